@@ -1,5 +1,5 @@
-//! The limits of a run, in one table for making a run as well as for opening one. So every run that
-//! can be made can be saved and shared, and opens again.
+//! The limits of a run. The same limits apply to creating a run and to opening one, so any run that
+//! you can create can also be saved, shared, and opened again.
 
 use kvorum_determinism::time::{Duration, Time};
 

@@ -25,16 +25,21 @@ use crate::syntax::parse::{KNOWN_BEHAVIOR, parse_script};
 
 pub use limits::{LIMITS, Limits};
 
-/// An instant of a run: after `events` events, and not before the time `at`. Several actions can
-/// share one.
+/// An error repeats at most this much of an unsupported first line.
+const MAX_ECHOED_HEADER_CHARS: usize = 60;
+
+const DEVIATION_SEPARATOR: &str = ", ";
+
+/// A moment in a run: after `events` events, and no earlier than the time `at`. Several actions can
+/// happen at the same instant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Instant {
     pub events: u64,
     pub at: Time,
 }
 
-/// By time, and then by the number of events: so the instants of runs that differ are in order,
-/// too.
+/// Compares the time before the event count, so that the order also makes sense for instants from
+/// different runs.
 impl Ord for Instant {
     fn cmp(&self, other: &Self) -> Ordering {
         (self.at, self.events).cmp(&(other.at, other.events))
@@ -47,48 +52,48 @@ impl PartialOrd for Instant {
     }
 }
 
-/// A position in a run: an instant, and the number of recorded actions done by then.
+/// A position in a run. Unlike an [`Instant`], it distinguishes between simultaneous actions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RunPosition {
     pub instant: Instant,
+    /// How many of the recorded actions have been applied.
     pub done: usize,
 }
 
-/// An action and its instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimedAction {
     pub when: Instant,
     pub action: Action,
 }
 
-/// The configuration of a run and its actions. Its [`Behavior`] is stored separately, by the
-/// cluster, archive or link that holds the recording.
+/// A run's cluster configuration and actions. The simulation version ([`Behavior`]) is stored
+/// separately, in the cluster, archive, or link that holds the recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recording {
     pub cluster_config: ClusterConfig,
-    /// In the order of time.
+    /// The actions, in chronological order.
     pub actions: Vec<TimedAction>,
 }
 
-/// The first line of the text; another version is refused.
+/// The first line of every recording. Any other format version is rejected.
 pub const VERSION: &str = "# Kvorum recording, version 1";
 
-/// Why a text is not a recording.
+/// Why a recording can't be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RecordingError {
-    /// It does not begin like a recording.
+    /// The text doesn't start with a recording's header.
     NoRecording,
-    /// Its version is not supported.
+    /// The header names an unsupported format version.
     Version(String),
-    /// It was made by a newer version, whose behavior is not known here.
+    /// The recording needs a simulation version that this build of Kvorum doesn't have.
     Newer(UnknownBehavior),
     /// A line can't be parsed.
     Mistake(Mistake),
-    /// A line is not allowed in a recording.
+    /// The line with this number is out of order or isn't allowed in a recording.
     Line(usize),
-    /// It is longer than the limits of a run allow.
+    /// The recording is too large, for example because it has too many bytes or actions.
     TooLong,
-    /// It goes beyond the limits of a run.
+    /// The recorded run exceeds the [`LIMITS`].
     TooFar,
     /// A part is missing or was changed.
     Damaged,
@@ -125,13 +130,18 @@ impl std::error::Error for RecordingError {}
 
 impl From<Mistake> for RecordingError {
     fn from(mistake: Mistake) -> Self {
-        let number = mistake.found.parse().ok().filter(|_| mistake.expected == KNOWN_BEHAVIOR);
-        number.map_or(Self::Mistake(mistake), |number| Self::Newer(UnknownBehavior(number)))
+        // An unknown simulation version isn't a typo. It means that a newer Kvorum wrote the text.
+        if mistake.expected == KNOWN_BEHAVIOR
+            && let Ok(version) = mistake.found.parse()
+        {
+            return Self::Newer(UnknownBehavior(version));
+        }
+        Self::Mistake(mistake)
     }
 }
 
 impl RecordingError {
-    /// The same error, `lines` lines further down.
+    /// Adds `lines` to the error's line number, for a recording that's embedded in a larger file.
     pub fn moved(self, lines: usize) -> Self {
         match self {
             Self::Line(line) => Self::Line(line + lines),
@@ -144,31 +154,26 @@ impl RecordingError {
 }
 
 impl Recording {
-    /// Parses a recording's text. Fails on an unknown header or behavior, a syntax error, a line
-    /// that is not allowed or out of order, or too many bytes or actions.
+    /// Parses a recording. Fails if the header or simulation version is unknown, if a line is
+    /// invalid or out of order, or if there are too many bytes or actions.
     pub fn parse(text: &str) -> Result<Self, RecordingError> {
         Self::parse_with_behavior(text).map(|(recording, _)| recording)
     }
 
-    /// Like [`Recording::parse`], but also returns the behavior that the text names.
+    /// Like [`Recording::parse`], but also returns the simulation version, if the text names one.
     pub fn parse_with_behavior(text: &str) -> Result<(Self, Option<Behavior>), RecordingError> {
-        let first = text.lines().next().unwrap_or_default().trim();
-        if first != VERSION {
-            let other = first.starts_with("# Kvorum recording");
-            return Err(if other {
-                RecordingError::Version(first.chars().take(60).collect())
-            } else {
-                RecordingError::NoRecording
-            });
-        }
+        check_header(text)?;
         if text.len() > LIMITS.bytes {
             return Err(RecordingError::TooLong);
         }
-        let mut lines = parse_script(text)?.into_iter();
-        let Some((_, Command::Cluster(cluster_config, behavior))) = lines.next() else {
+
+        // The header is a comment, so the `cluster` line that belongs on line 2 comes first.
+        let mut commands = parse_script(text)?.into_iter();
+        let Some((_, Command::Cluster(cluster_config, behavior))) = commands.next() else {
             return Err(RecordingError::Line(2));
         };
-        Ok((Self { cluster_config, actions: timed(lines, &[])? }, behavior))
+        let actions = collect_actions(commands, &[])?;
+        Ok((Self { cluster_config, actions }, behavior))
     }
 
     /// Parses lines that continue this recording, with the same checks as [`Recording::parse`].
@@ -176,77 +181,97 @@ impl Recording {
         if lines.len() > LIMITS.bytes {
             return Err(RecordingError::TooLong);
         }
-        timed(parse_script(lines)?.into_iter(), &self.actions)
+        collect_actions(parse_script(lines)?.into_iter(), &self.actions)
     }
 
-    /// How the run deviates from Raft: rules that were switched, a disk that was wiped or that
-    /// lied. Empty for unmodified Raft, also that of the paper.
+    /// Lists the ways in which the run deviates from standard Raft, as in
+    /// `no-op off, disk of n2 wiped`. Returns an empty string if there are none.
     pub fn modified(&self) -> String {
-        let mut words: Vec<String> = Vec::new();
-        let paper = Action::choose_raft(true);
-        let actions = self.actions.iter().map(|timed| &timed.action);
-        let is_paper = paper.iter().all(|switch| actions.clone().any(|action| action == switch));
-        for word in
-            actions.filter(|action| !is_paper || !paper.contains(action)).filter_map(deviation)
-        {
-            if !words.contains(&word) {
-                words.push(word);
+        let actions = || self.actions.iter().map(|timed| &timed.action);
+
+        // Turning off all the extensions together leaves the paper's protocol, which is standard.
+        let paper_switches = Action::choose_raft(true);
+        let is_paper = paper_switches.iter().all(|switch| actions().any(|action| action == switch));
+
+        let mut deviations: Vec<String> = Vec::new();
+        for action in actions() {
+            if is_paper && paper_switches.contains(action) {
+                continue;
+            }
+            if let Some(deviation) = describe_deviation(action)
+                && !deviations.contains(&deviation)
+            {
+                deviations.push(deviation);
             }
         }
-        words.join(DEVIATIONS_JOINED_BY)
+        deviations.join(DEVIATION_SEPARATOR)
     }
 
-    /// Writes the lines after the header, with the behavior in the `cluster` line.
+    /// Writes everything after the header. If `behavior` is given, the `cluster` line names it.
     pub fn write_lines(&self, f: &mut impl fmt::Write, behavior: Option<Behavior>) -> fmt::Result {
         let ClusterConfig { nodes, seed } = self.cluster_config;
         let behavior = behavior.map_or(String::new(), |number| format!(" behavior {number}"));
         writeln!(f, "cluster {nodes} seed {seed}{behavior}")?;
-        let modified = self.modified();
-        if !modified.is_empty() {
-            writeln!(f, "# Modified, so not standard Raft: {modified}.")?;
+
+        let deviations = self.modified();
+        if !deviations.is_empty() {
+            writeln!(f, "# Modified, so not standard Raft: {deviations}.")?;
         }
+
         self.actions.iter().try_for_each(|timed| writeln!(f, "{timed}"))
     }
 }
 
-/// The actions of lines that continue the `known` ones. Fails if a line is not allowed or out of
-/// order, or there are too many.
-fn timed(
-    lines: impl Iterator<Item = (usize, Command)>,
-    known: &[TimedAction],
+/// Checks that the first line of `text` identifies a recording in the supported format.
+fn check_header(text: &str) -> Result<(), RecordingError> {
+    let header = text.lines().next().unwrap_or_default().trim();
+    if header == VERSION {
+        Ok(())
+    } else if header.starts_with("# Kvorum recording") {
+        Err(RecordingError::Version(header.chars().take(MAX_ECHOED_HEADER_CHARS).collect()))
+    } else {
+        Err(RecordingError::NoRecording)
+    }
+}
+
+/// Converts numbered `at` commands to the actions that follow `earlier_actions` in a recording.
+/// Fails if there's any other command, if one is out of order, or if there are too many in total.
+fn collect_actions(
+    commands: impl Iterator<Item = (usize, Command)>,
+    earlier_actions: &[TimedAction],
 ) -> Result<Vec<TimedAction>, RecordingError> {
-    let mut last = known.last().map_or(Instant::default(), |last| last.when);
+    let mut previous = earlier_actions.last().map_or(Instant::default(), |last| last.when);
     let mut actions = Vec::new();
-    for (number, command) in lines {
+
+    for (line, command) in commands {
         let Command::At { at, events: Some(events), action } = command else {
-            return Err(RecordingError::Line(number));
+            return Err(RecordingError::Line(line));
         };
-        let when = Instant { events, at };
-        if when.events < last.events || when.at < last.at {
-            return Err(RecordingError::Line(number));
+        if events < previous.events || at < previous.at {
+            return Err(RecordingError::Line(line));
         }
-        if known.len() + actions.len() == LIMITS.actions {
+        if earlier_actions.len() + actions.len() == LIMITS.actions {
             return Err(RecordingError::TooLong);
         }
+
+        let when = Instant { events, at };
         actions.push(TimedAction { when, action });
-        last = when;
+        previous = when;
     }
     Ok(actions)
 }
 
-const DEVIATIONS_JOINED_BY: &str = ", ";
-
-/// How an action makes a run deviate from Raft, if it does.
-fn deviation(action: &Action) -> Option<String> {
-    Some(match action {
+/// Describes how an action makes a run deviate from standard Raft, if it does.
+fn describe_deviation(action: &Action) -> Option<String> {
+    match action {
         Action::Rule { rule, on } if *on != rule.on_by_default() => {
-            format!("{rule} {}", if *on { "on" } else { "off" })
+            Some(format!("{rule} {}", if *on { "on" } else { "off" }))
         }
-        Action::Wipe(node) => format!("disk of {node} wiped"),
-        Action::Program { .. } => "nodes run a program".to_string(),
-        Action::SetDisk { node, state: DiskState::Lying } => format!("disk of {node} lies"),
-        _ => return None,
-    })
+        Action::Wipe(node) => Some(format!("disk of {node} wiped")),
+        Action::Program { .. } => Some("nodes run a program".to_string()),
+        Action::SetDisk { node, state: DiskState::Lying } => Some(format!("disk of {node} lies")),
+        _ => None,
+    }
 }
 
 impl fmt::Display for Recording {
@@ -257,12 +282,15 @@ impl fmt::Display for Recording {
 }
 
 impl TimedAction {
-    /// The number of bytes that it adds to a recording's text, at most.
+    /// Returns an upper bound on the number of bytes that this action adds to a recording's text.
     pub fn bytes(&self) -> usize {
-        // Deviations from Raft are named once more at the top.
-        let named_again = deviation(&self.action);
-        let named_again = named_again.map_or(0, |words| words.len() + DEVIATIONS_JOINED_BY.len());
-        self.to_string().len() + "\n".len() + named_again
+        let line_bytes = self.to_string().len() + "\n".len();
+
+        // A deviation from Raft is also listed in a comment at the top of the recording.
+        let comment_bytes = describe_deviation(&self.action)
+            .map_or(0, |deviation| deviation.len() + DEVIATION_SEPARATOR.len());
+
+        line_bytes + comment_bytes
     }
 }
 

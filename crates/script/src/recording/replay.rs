@@ -1,20 +1,18 @@
-//! Moves a run through time: the one place that decides whether an event or a recorded action comes
-//! next.
+//! Advances a run during a replay. This is the only place that decides whether an event or a
+//! recorded action comes next.
 //!
-//! Each function makes at most one move and returns, so the caller's `while` is the loop. The
-//! caller can look at the run after every move, stop early, or play in pieces.
+//! Each function makes at most one move, and leaves the loop to its caller. That lets the caller
+//! inspect the run after every move, stop early, or replay a little at a time.
 
 use kvorum_determinism::time::Time;
 use kvorum_sim::check::Run;
 
 use super::Instant;
 
-/// The thing that happens next in a replay.
+/// What happens next in a replay: a recorded action, or one of the cluster's own events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Move {
-    /// The next recorded action.
     Action,
-    /// The cluster's next event.
     Event,
 }
 
@@ -24,43 +22,54 @@ pub fn has_event_by(run: &mut Run, until: Time) -> bool {
     run.cluster_mut().next_time().is_some_and(|next| next <= until)
 }
 
-/// Whether an action recorded for `when` comes before the next event. If both have the same time,
-/// the number of events decides.
+/// Whether an action recorded at `when` comes before the next event. If their times are equal, the
+/// event count breaks the tie.
 #[inline]
 pub fn is_action_next(run: &mut Run, when: Instant) -> bool {
-    next_event(run).is_none_or(|event| when <= event)
+    next_event_instant(run).is_none_or(|event| when <= event)
 }
 
 /// The instant just before the next event.
 #[inline]
-fn next_event(run: &mut Run) -> Option<Instant> {
+fn next_event_instant(run: &mut Run) -> Option<Instant> {
     let events = run.cluster().events();
     run.cluster_mut().next_time().map(|at| Instant { events, at })
 }
 
-/// Lets time pass without events: up to `until`, or to the next event if that is earlier.
+/// Advances the clock to `until` without processing any events. If an event is due earlier, the
+/// clock stops at that event's time.
 pub fn rest(run: &mut Run, until: Time) {
     let cluster = run.cluster_mut();
     let until = cluster.next_time().map_or(until, |next| next.min(until));
     cluster.rest_until(until);
 }
 
-/// Chooses between the next event and the action recorded for `action`; `None` if neither is due by
-/// `until`. The caller makes the move. For an action, the run has already rested up to its time.
+/// Chooses between the next event and the next recorded action, which happens at `next_action`.
+/// Returns `None` if neither is due by `until`.
+///
+/// The caller makes the move. For an action, this has already advanced the clock to its time.
 #[inline]
-pub fn next_move(run: &mut Run, action: Option<Instant>, until: Time) -> Option<Move> {
-    let event = next_event(run);
-    match action.filter(|when| event.is_none_or(|event| *when <= event)) {
-        Some(when) if when.at > until => None,
-        Some(when) => {
-            rest(run, when.at);
-            Some(Move::Action)
+pub fn next_move(run: &mut Run, next_action: Option<Instant>, until: Time) -> Option<Move> {
+    let next_event = next_event_instant(run);
+
+    if let Some(action) = next_action
+        && next_event.is_none_or(|event| action <= event)
+    {
+        if action.at > until {
+            return None;
         }
-        None => event.is_some_and(|event| event.at <= until).then_some(Move::Event),
+        rest(run, action.at);
+        return Some(Move::Action);
+    }
+
+    match next_event {
+        Some(event) if event.at <= until => Some(Move::Event),
+        _ => None,
     }
 }
 
-/// Handles the next event up to `until`. If there is none, rests until then and returns `false`.
+/// Processes the next event if it's due by `until`. Otherwise, advances the clock to `until` and
+/// returns `false`.
 #[inline]
 pub fn step_to_time(run: &mut Run, until: Time) -> bool {
     let has_stepped = has_event_by(run, until) && run.step().is_some();
@@ -70,9 +79,11 @@ pub fn step_to_time(run: &mut Run, until: Time) -> bool {
     has_stepped
 }
 
-/// Handles the next event before a recorded instant. If there is none, rests until then and returns
-/// `false`. Only the number of events counts, since a nondeterministic program can replay with
-/// other times.
+/// Processes the next event if it comes before a recorded instant. Otherwise, advances the clock
+/// toward that instant and returns `false`.
+///
+/// Only the event count decides, because a nondeterministic program's events can happen at
+/// different times in a replay.
 pub fn step_to_instant(run: &mut Run, when: Instant) -> bool {
     let has_stepped = run.cluster().events() < when.events && run.step().is_some();
     if !has_stepped {
