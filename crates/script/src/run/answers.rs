@@ -1,39 +1,41 @@
-//! Remembers the clients' last answers. `expect answer` refers to the client that sent the latest
-//! request.
+//! Tracks the response that `expect answer` refers to, which is the most recent one received by the
+//! client that sent the latest request.
 
 use std::collections::BTreeMap;
 
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Answer, YOU};
 
-/// The last answer of each client, and who asked last.
+/// Each client's most recent response, and which client sent the latest request.
 #[derive(Clone, Debug)]
 pub struct Answers {
-    asker: ClientId,
-    last: BTreeMap<ClientId, Answer>,
+    last_sender: ClientId,
+    last_by_client: BTreeMap<ClientId, Answer>,
 }
 
 impl Default for Answers {
     fn default() -> Self {
-        Self { asker: YOU, last: BTreeMap::new() }
+        Self { last_sender: YOU, last_by_client: BTreeMap::new() }
     }
 }
 
 impl Answers {
-    /// Records an action. If it is a request, its client becomes the last asker.
+    /// Records which client sent a request, if `action` sends one.
     pub fn did(&mut self, action: &Action) {
-        self.asker = action.asker().unwrap_or(self.asker);
-    }
-
-    /// Records the answer to a client's request.
-    pub fn ended(&mut self, client: ClientId, answer: &Answer) {
-        if client.is_by_hand() {
-            self.last.insert(client, answer.clone());
+        if let Some(client) = action.asker() {
+            self.last_sender = client;
         }
     }
 
-    /// The last answer to the client that asked last.
+    /// Records the response to a client's request. Responses to automatic clients are ignored.
+    pub fn ended(&mut self, client: ClientId, answer: &Answer) {
+        if client.is_by_hand() {
+            self.last_by_client.insert(client, answer.clone());
+        }
+    }
+
+    /// Returns the most recent response received by the client that sent the latest request.
     pub fn of_last_asker(&self) -> Option<&Answer> {
-        self.last.get(&self.asker)
+        self.last_by_client.get(&self.last_sender)
     }
 }

@@ -1,8 +1,8 @@
-//! A run's events for other programs to read, one JSON object per line: the input, the messages
-//! sent, and the event log's sentences.
+//! Formats a run's events as JSON for other programs to read. Each line describes one event, the
+//! messages that it sent, and the sentences that it added to the event log.
 //!
-//! The nodes' states are deliberately omitted: sentences and messages show an event's effects, and
-//! the digest distinguishes two runs.
+//! The nodes' states are deliberately omitted, because the sentences and messages already show an
+//! event's effects, and the digest is enough to tell two runs apart.
 
 use std::collections::BTreeMap;
 
@@ -19,42 +19,44 @@ pub(crate) struct Event {
     #[serde(skip_serializing_if = "Option::is_none")]
     request: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    message: Option<Mail>,
+    message: Option<Message>,
 }
 
 #[derive(Serialize)]
-struct Mail {
+struct Message {
     id: u64,
     kind: String,
     from: String,
     to: String,
     sent_at_us: u64,
     arrives_at_us: u64,
-    /// Why it never arrives, if it does not.
+    /// Why the message will never arrive, if it's lost.
     #[serde(skip_serializing_if = "Option::is_none")]
     lost: Option<String>,
     fields: BTreeMap<&'static str, FieldValue>,
 }
 
-/// One line: an event or an action, and its effects.
+/// One line of output, which describes an event or an action along with its effects.
 #[derive(Serialize)]
 struct Line<'a> {
+    /// How many events have been processed, including this one. Omitted for an action.
     #[serde(skip_serializing_if = "Option::is_none")]
     events: Option<u64>,
     #[serde(flatten)]
     event: Option<Event>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    sends: Vec<Mail>,
+    sends: Vec<Message>,
+    /// The new sentences in the event log.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     told: &'a [String],
     digest: String,
 }
 
 impl Event {
-    /// The next event of a cluster.
-    pub(crate) fn next(cluster: &mut Cluster) -> Option<Self> {
-        let (at, upcoming) = cluster.upcoming()?;
-        let (kind, node, request, mail) = match upcoming {
+    /// Describes the cluster's next event without processing it.
+    pub(crate) fn peek(cluster: &mut Cluster) -> Option<Self> {
+        let (at, next_event) = cluster.upcoming()?;
+        let (kind, node, request, flight) = match next_event {
             NextEvent::Timer(node) => ("timer", Some(node.to_string()), None, None),
             NextEvent::Mail(flight) => ("message", receiver(flight), None, Some(flight)),
             NextEvent::Fsync(node) => ("fsync", Some(node.to_string()), None, None),
@@ -63,16 +65,17 @@ impl Event {
             NextEvent::Chaos => ("chaos", None, None, None),
             NextEvent::Turn(client) => ("turn", Some(client.to_string()), None, None),
         };
-        let message = mail.map(Mail::of);
+        let message = flight.map(Message::of);
         Some(Self { at_us: at.as_micros(), kind, node, request, message })
     }
 }
 
+/// Returns the name of the message's receiver, or `None` if the message is lost.
 fn receiver(flight: &Flight) -> Option<String> {
     flight.lost.is_none().then(|| flight.to.to_string())
 }
 
-impl Mail {
+impl Message {
     fn of(flight: &Flight) -> Self {
         Self {
             id: flight.id.0,
@@ -87,20 +90,27 @@ impl Mail {
     }
 }
 
-/// The line for a processed event, or for an action if `event` is `None`. It lists the messages
-/// after the first `sent`, and the sentences `told`.
-pub(crate) fn line(event: Option<Event>, cluster: &Cluster, sent: u64, told: &[String]) -> String {
+/// Formats the line for the event that was just processed, or for an action if `event` is `None`.
+/// `sent_before` is the number of messages that had been sent before it.
+pub(crate) fn event_line(
+    event: Option<Event>,
+    cluster: &Cluster,
+    sent_before: u64,
+    sentences: &[String],
+) -> String {
     let network = cluster.network();
-    let mut sends: Vec<Mail> =
-        network.flights().filter(|flight| flight.id.0 > sent).map(Mail::of).collect();
-    sends.sort_unstable_by_key(|mail| mail.id);
+    let mut sends: Vec<Message> =
+        network.flights().filter(|flight| flight.id.0 > sent_before).map(Message::of).collect();
+    sends.sort_unstable_by_key(|message| message.id);
+
     let events = event.is_some().then(|| cluster.events());
-    let line = Line { events, event, sends, told, digest: cluster.digest().to_string() };
-    // Can't fail: a line contains only numbers and strings.
+    let line = Line { events, event, sends, told: sentences, digest: cluster.digest().to_string() };
+
+    // Serializing can't fail, because a line contains only numbers and strings.
     serde_json::to_string(&line).unwrap_or_default()
 }
 
-/// The line for a script's command or output.
-pub(crate) fn note(kind: &'static str, text: &str) -> String {
+/// Formats the line for a script's command or output, such as `{"command":"kill n1"}`.
+pub(crate) fn text_line(kind: &'static str, text: &str) -> String {
     serde_json::to_string(&BTreeMap::from([(kind, text)])).unwrap_or_default()
 }

@@ -1,9 +1,9 @@
-//! Turns a script into steps for its host.
+//! Turns a script into steps for a host to perform.
 //!
-//! The interpreter keeps the place in the script, unrolls `repeat`, resolves `leader` and `all`,
-//! and splits `at` into its two parts. It has no cluster and no clock: a host asks for the next
-//! [`Step`], performs it in its own kind of time, and asks again. The hosts are
-//! [`Runner`](crate::run::runner::Runner), a playground, and a cluster of real processes.
+//! The interpreter tracks the position in the script, unrolls `repeat`, resolves `leader` and
+//! `all`, and splits `at` into a wait and an action. It has no cluster or clock. Instead, a host
+//! asks for the next [`Step`], performs it at its own pace, and asks again. The host can be a
+//! [`Runner`](crate::run::runner::Runner), a playground, or a cluster of real processes.
 
 use std::collections::VecDeque;
 
@@ -19,26 +19,27 @@ use crate::syntax::parse::statements;
 use crate::syntax::question::Question;
 use crate::syntax::{Command, Expect, Statement, Wait};
 
-/// One thing that a script asks of its host.
+/// One thing that a script asks its host to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// A line with this text begins.
+    /// Announces that the line with this text is about to run.
     Line(String),
-    /// Starts a new cluster with this behavior, or with the newest.
+    /// Starts a new cluster with the given simulation version, or with the newest one.
     NewCluster(ClusterConfig, Option<Behavior>),
-    /// Performs an action. Unless it is in the background, the next step follows its answer.
+    /// Performs an action. If it sends a request, the host waits for the response unless
+    /// `background` is set.
     Act { action: Action, background: bool },
     /// Performs several actions together.
     ActAll(Vec<Action>),
-    /// Sends a request, waits for its answer, and prints that as `curl` does.
+    /// Sends a request, waits for the response, and prints it as `curl` would.
     Curl { action: Action, operation: Operation },
-    /// Prints the answer to a `curl` request that lists keys.
+    /// Prints the response to a `curl` request that lists keys.
     Listed(CurlAnswer),
     /// Reports a malformed `curl` request.
     BadCurl(CurlAnswer),
-    /// Lets time pass up to `at` and, if given, to exactly this event count.
+    /// Advances the run to the time `at`, and to exactly this event count if one is given.
     PassTo { at: Time, events: Option<u64> },
-    /// Lets time pass.
+    /// Waits for a duration or a condition.
     Wait(Wait),
     /// Checks the current state.
     Check(Expect),
@@ -49,17 +50,20 @@ pub enum Step {
 }
 
 impl Step {
-    /// The step of a single command in a simulated cluster; `None` for `repeat` and `at`, which
-    /// have several.
+    /// Converts a single command to a step in a simulated cluster. Returns `None` for `repeat` and
+    /// `at`, which take several steps.
     pub fn of(command: Command, cluster: &Cluster) -> Result<Option<Self>, AliasError> {
         if matches!(command, Command::Repeat(_) | Command::At { .. }) {
             return Ok(None);
         }
-        Interpreter { rest: [(0, command)].into(), ..Interpreter::default() }.next_step_in(cluster)
+
+        // The interpreter starts on line 0, so it won't announce this command with a `Step::Line`.
+        let mut script = Interpreter { queue: [(0, command)].into(), ..Interpreter::default() };
+        script.next_step_in(cluster)
     }
 
-    /// The number of events that a host must handle before this step. An action on a message waits
-    /// until its sender has sent it, and an expectation until a delivered message has arrived.
+    /// Returns how many events a host must process before this step. An action on a message has to
+    /// wait until the message is sent, and an expectation until manually delivered messages arrive.
     pub fn awaited_events(&self, cluster: &Cluster) -> u64 {
         match self {
             Self::Act { action: Action::Mail { which, .. }, .. } => {
@@ -71,16 +75,17 @@ impl Step {
     }
 }
 
-/// A script that is being run.
+/// A script in progress.
 #[derive(Debug, Default)]
 pub struct Interpreter {
     lines: Vec<String>,
-    rest: VecDeque<(usize, Command)>,
+    /// The remaining commands, each with its line number.
+    queue: VecDeque<(usize, Command)>,
     line: usize,
-    /// The numbers of the lines with `logs`.
+    /// The numbers of the lines that have a `logs` command.
     logs_lines: Vec<usize>,
-    /// The behavior of a `cluster` line that names none. A recording omits only the first; a script
-    /// gets the newest.
+    /// The simulation version for a `cluster` line that doesn't name one. A recording omits the
+    /// version only if it's the first. For other scripts, this is `None`, which means the newest.
     implied_behavior: Option<Behavior>,
 }
 
@@ -92,12 +97,14 @@ impl Interpreter {
             implied_behavior: text.starts_with(VERSION).then_some(Behavior::FIRST),
             ..Self::default()
         };
-        for numbered in statements(text) {
-            match numbered? {
-                (line, Statement::Command(command)) => script.rest.push_back((line, command)),
-                (line, Statement::Logs(commands)) => {
+
+        for parsed in statements(text) {
+            let (line, statement) = parsed?;
+            match statement {
+                Statement::Command(command) => script.queue.push_back((line, command)),
+                Statement::Logs(commands) => {
                     script.logs_lines.push(line);
-                    script.rest.extend(commands.into_iter().map(|command| (line, command)));
+                    script.queue.extend(commands.into_iter().map(|command| (line, command)));
                 }
             }
         }
@@ -106,20 +113,20 @@ impl Interpreter {
 
     /// The remaining commands, each with its line number.
     pub fn commands(&self) -> &VecDeque<(usize, Command)> {
-        &self.rest
+        &self.queue
     }
 
-    /// The number of the current line; 0 before the first.
+    /// The current line number, or 0 if the script hasn't started.
     pub fn line(&self) -> usize {
         self.line
     }
 
-    /// Whether the current line is a `logs`, whose history a page plays at once.
+    /// Whether the current line is a `logs` command, whose setup steps the app runs all at once.
     pub fn sets_logs(&self) -> bool {
         self.logs_lines.contains(&self.line)
     }
 
-    /// The number of lines of the text, including empty ones.
+    /// The number of lines in the script, including blank ones.
     pub fn line_count(&self) -> usize {
         self.lines.len()
     }
@@ -130,21 +137,25 @@ impl Interpreter {
         self.next_step(|command| command.resolve(cluster))
     }
 
-    /// The next step, or `None` at the end. `resolve` replaces the aliases in a command, just
-    /// before it runs.
+    /// Returns the next step, or `None` at the end of the script. `resolve` replaces a command's
+    /// aliases just before it runs, so `leader` can mean a different node each time.
     pub fn next_step<E>(
         &mut self,
         resolve: impl Fn(&UnresolvedCommand) -> Result<Command, E>,
     ) -> Result<Option<Step>, E> {
-        while let Some((line, command)) = self.rest.pop_front() {
-            let mut put_back = |command| self.rest.push_front((line, command));
+        while let Some((line, command)) = self.queue.pop_front() {
+            let mut put_back = |command| self.queue.push_front((line, command));
+
+            // Announce each line before its first command.
             if self.line != line {
                 self.line = line;
                 put_back(command);
                 return Ok(Some(Step::Line(self.lines[line - 1].clone())));
             }
-            return Ok(Some(match command {
+
+            let step = match command {
                 Command::Repeat(repeat) => {
+                    // Each command goes to the front of the queue, so add them in reverse order.
                     for command in (0..repeat.times).flat_map(|_| repeat.commands.iter().rev()) {
                         put_back(command.clone());
                     }
@@ -161,6 +172,7 @@ impl Interpreter {
                 Command::Curl(Curl { call: Ok(operation), via }) => {
                     Step::Curl { action: action_of(YOU, operation.clone(), via), operation }
                 }
+                // The only successful responses that are known in advance are listings.
                 Command::Curl(Curl { call: Err(answer), .. }) if answer.status == 200 => {
                     Step::Listed(answer)
                 }
@@ -174,7 +186,8 @@ impl Interpreter {
                 Command::Expect(expect) => Step::Check(expect),
                 Command::Why(question) => Step::Why(question),
                 Command::Help => Step::Help,
-            }));
+            };
+            return Ok(Some(step));
         }
         Ok(None)
     }

@@ -12,12 +12,12 @@ use kvorum_sim::program::Source;
 
 use super::answers::Answers;
 use super::event_json::{self, Event};
+use super::interpreter::{Interpreter, Step};
 use crate::checks::expect::UnmetExpectation;
 use crate::checks::wait::{PendingWait, WaitTimeout};
 use crate::http::http_answer;
 use crate::recording::replay::{has_event_by, rest};
 use crate::recording::{Instant, Recording, TimedAction};
-use crate::run::interpreter::{Interpreter, Step};
 use crate::syntax::aliases::AliasError;
 use crate::syntax::error::Mistake;
 use crate::syntax::grammar::help_lines;
@@ -29,20 +29,20 @@ const MAX_SENTENCE_CHARS: usize = 200;
 /// Why a script stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// A line that can't be read.
+    /// A line has a syntax error.
     Mistake(Mistake),
-    /// An action that can't be done.
+    /// The cluster rejected an action.
     Refused { line: usize, refused: ActionError },
-    /// An expectation that is not met.
+    /// An expectation wasn't met.
     Unmet { line: usize, unmet: UnmetExpectation },
     /// A wait timed out.
     Waited { line: usize, in_vain: WaitTimeout },
     /// `leader` or `all` matches no node.
     Nobody { line: usize, nobody: AliasError },
-    /// The run does not reach the time and event count of an `at` line, which must belong to
-    /// another run.
+    /// The run never reaches the time and event count on an `at` line, so the line must have been
+    /// recorded in a different run.
     Diverged { line: usize },
-    /// A malformed `curl` request.
+    /// A `curl` request is invalid.
     BadRequest { line: usize, body: String },
 }
 
@@ -66,13 +66,14 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// Executes commands on a run of its own.
+/// Executes scripts on its own simulated cluster.
 #[derive(Debug)]
 pub struct Runner {
     run: Run,
     /// The violations in runs that a later `cluster` command has replaced.
     earlier_violations: Vec<(Time, Violation)>,
-    done: Vec<PerformedAction>,
+    /// The actions that have been performed on the current cluster.
+    performed_actions: Vec<PerformedAction>,
     answers: Answers,
     transcript: Vec<String>,
     verbosity: Verbosity,
@@ -91,12 +92,12 @@ pub struct PerformedAction {
 /// The level of detail of the transcript.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Verbosity {
-    /// Sentences, without details.
+    /// The event log, without the details.
     #[default]
     Summary,
-    /// All sentences.
+    /// The full event log.
     Details,
-    /// Every event, each as one JSON object.
+    /// Every event, as one JSON object per line.
     Events,
 }
 
@@ -107,34 +108,37 @@ impl Default for Runner {
 }
 
 impl Runner {
-    /// A runner with a cluster of five nodes.
+    /// Creates a runner with a five-node cluster, which a `cluster` command can replace.
     pub fn new(verbosity: Verbosity) -> Self {
-        let run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
-        let (done, transcript) = (Vec::new(), Vec::new());
         Self {
-            run,
+            run: Run::new(ClusterConfig { nodes: 5, seed: 1 }),
             earlier_violations: Vec::new(),
-            done,
+            performed_actions: Vec::new(),
             answers: Answers::default(),
-            transcript,
+            transcript: Vec::new(),
             verbosity,
             program: None,
         }
     }
 
-    /// A runner whose nodes run this program instead of Raft, from the beginning of each cluster.
+    /// Creates a runner in which every cluster's nodes run `program` instead of the built-in Raft.
     pub fn with_program(verbosity: Verbosity, program: Source) -> Self {
         Self { program: Some(program), ..Self::new(verbosity) }
     }
 
-    /// Executes a script. Stops at the first line that is refused, has a failed expectation, or
-    /// times out. Syntax errors are found before anything is executed.
+    /// Executes a script until it ends or a line fails. If the script has a syntax error, nothing
+    /// is executed.
     pub fn run_script(&mut self, text: &str) -> Result<(), Failure> {
         let mut script = Interpreter::parse(text).map_err(Failure::Mistake)?;
-        let is_new = self.done.is_empty() && self.run.cluster().events() == 0;
-        if is_new && !matches!(script.commands().front(), Some((_, Command::Cluster(..)))) {
-            self.start_program(1)?;
+
+        // A `cluster` command loads the program itself, but the default cluster needs it too.
+        let is_unused = self.performed_actions.is_empty() && self.run.cluster().events() == 0;
+        let starts_with_cluster =
+            matches!(script.commands().front(), Some((_, Command::Cluster(..))));
+        if is_unused && !starts_with_cluster {
+            self.load_program(1)?;
         }
+
         while let Some(step) = script
             .next_step_in(self.run.cluster())
             .map_err(|nobody| Failure::Nobody { line: script.line(), nobody })?
@@ -153,12 +157,12 @@ impl Runner {
         self.earlier_violations.iter().chain(self.run.violations())
     }
 
-    /// All actions performed in the run.
+    /// The actions that have been performed on the current cluster.
     pub fn done(&self) -> &[PerformedAction] {
-        &self.done
+        &self.performed_actions
     }
 
-    /// The last answer to the client that asked last.
+    /// The most recent response received by the client that sent the latest request.
     pub fn answer(&self) -> Option<&Answer> {
         self.answers.of_last_asker()
     }
@@ -167,49 +171,53 @@ impl Runner {
         self.run
     }
 
-    /// Takes the transcript since the last call, one sentence per line.
+    /// Removes and returns the lines that were added to the transcript since the last call.
     pub fn take_story(&mut self) -> Vec<String> {
         std::mem::take(&mut self.transcript)
     }
 
+    /// Performs one step of a script. `line` is the line number to report if the step fails.
     fn perform(&mut self, line: usize, step: Step) -> Result<(), Failure> {
         for _ in 0..step.awaited_events(self.run.cluster()) {
-            self.step();
+            self.process_event();
             self.record_answers(None);
         }
+
         match step {
             Step::Line(text) => self.transcript.push(match self.verbosity {
-                Verbosity::Events => event_json::note("command", &text),
+                Verbosity::Events => event_json::text_line("command", &text),
                 Verbosity::Summary | Verbosity::Details => format!("> {text}"),
             }),
             Step::NewCluster(cluster_config, behavior) => {
                 self.earlier_violations.extend_from_slice(self.run.violations());
                 self.run = Run::with_behavior(cluster_config, behavior.unwrap_or_default());
-                self.done.clear();
-                self.start_program(line)?;
+                self.performed_actions.clear();
+                self.load_program(line)?;
             }
             Step::Act { action, background } => {
-                if let Some(id) = self.act(line, &action)?.filter(|_| !background) {
-                    self.wait_for_answer(line, id)?;
+                let request = self.apply(line, &action)?;
+                if !background && let Some(request) = request {
+                    self.wait_for_answer(line, request)?;
                 }
                 self.print(warning_after(&action, self.run.cluster()).map(str::to_string));
             }
             Step::ActAll(actions) => {
-                let refused = self.run.cluster().check_all(&actions);
-                refused.map_err(|refused| Failure::Refused { line, refused })?;
+                // Check them all first, so that none is performed if any would be rejected.
+                let result = self.run.cluster().check_all(&actions);
+                result.map_err(|refused| Failure::Refused { line, refused })?;
                 for action in &actions {
-                    self.act(line, action)?;
+                    self.apply(line, action)?;
                 }
             }
             Step::Curl { action, operation } => {
-                if let Some(id) = self.act(line, &action)? {
-                    let answer = self.wait_for_answer(line, id)?;
+                if let Some(request) = self.apply(line, &action)? {
+                    let answer = self.wait_for_answer(line, request)?;
                     self.print(http_answer(&operation, &answer).lines());
                 }
             }
             Step::Listed(answer) => self.print(answer.lines()),
             Step::BadCurl(answer) => return Err(Failure::BadRequest { line, body: answer.body }),
-            Step::PassTo { at, events } => self.pass_to(line, at, events)?,
+            Step::PassTo { at, events } => self.advance_to(line, at, events)?,
             Step::Wait(wait) => self.wait(line, &PendingWait::new(wait, self.now()))?,
             Step::Check(expect) => expect
                 .check(&mut self.run, self.answers.of_last_asker())
@@ -220,128 +228,160 @@ impl Runner {
         Ok(())
     }
 
-    /// Gives the nodes of a new cluster their program, if they have one.
-    fn start_program(&mut self, line: usize) -> Result<(), Failure> {
-        let Some(source) = self.program.clone() else { return Ok(()) };
-        self.act(line, &Action::Program { nodes: Vec::new(), source }).map(drop)
+    /// Loads the runner's program, if it has one, onto every node of a new cluster.
+    fn load_program(&mut self, line: usize) -> Result<(), Failure> {
+        if let Some(source) = self.program.clone() {
+            self.apply(line, &Action::Program { nodes: Vec::new(), source })?;
+        }
+        Ok(())
     }
 
-    /// Advances the run to `at` and, if given, to exactly this event count.
-    fn pass_to(&mut self, line: usize, at: Time, events: Option<u64>) -> Result<(), Failure> {
-        let wants_more = |run: &Run| events.is_none_or(|events| run.cluster().events() < events);
-        while wants_more(&self.run) && has_event_by(&mut self.run, at) {
-            self.step();
+    /// Advances the run to the time `at`, and to exactly `events` events if that's given. Fails if
+    /// the run never passes through that moment.
+    fn advance_to(&mut self, line: usize, at: Time, events: Option<u64>) -> Result<(), Failure> {
+        let needs_events = |run: &Run| events.is_none_or(|count| run.cluster().events() < count);
+        while needs_events(&self.run) && has_event_by(&mut self.run, at) {
+            self.process_event();
             self.record_answers(None);
         }
+
         let cluster = self.run.cluster_mut();
-        let is_there = events.is_none_or(|events| cluster.events() == events);
-        if !is_there || cluster.now() > at || cluster.next_time().is_some_and(|next| next < at) {
+        let has_wrong_count = events.is_some_and(|count| cluster.events() != count);
+        let is_too_late = cluster.now() > at;
+        if has_wrong_count || is_too_late || cluster.next_time().is_some_and(|next| next < at) {
             return Err(Failure::Diverged { line });
         }
+
         rest(&mut self.run, at);
         Ok(())
     }
 
-    fn act(&mut self, line: usize, action: &Action) -> Result<Option<RequestId>, Failure> {
+    /// Applies an action and records it. Returns the ID of the request that it sent, if any.
+    fn apply(&mut self, line: usize, action: &Action) -> Result<Option<RequestId>, Failure> {
         let cluster = self.run.cluster();
-        let (events, at, sent) = (cluster.events(), cluster.now(), cluster.network().sent());
+        let events = cluster.events();
+        let at = cluster.now();
+        let sent_before = cluster.network().sent();
+
         let result = self.run.apply(action);
-        self.transcribe(None, sent);
-        if result.is_ok() {
-            self.done.push(PerformedAction { events, at, action: action.clone() });
-            self.answers.did(action);
-        }
-        result.map_err(|refused| Failure::Refused { line, refused })
+        self.transcribe(None, sent_before);
+        let request = result.map_err(|refused| Failure::Refused { line, refused })?;
+
+        self.performed_actions.push(PerformedAction { events, at, action: action.clone() });
+        self.answers.did(action);
+        Ok(request)
     }
 
-    fn step(&mut self) {
-        let sent = self.run.cluster().network().sent();
-        let traces = self.verbosity == Verbosity::Events;
-        let event = if traces { Event::next(self.run.cluster_mut()) } else { None };
-        self.run.step();
-        self.transcribe(event, sent);
-    }
-
-    /// Adds the new facts to the transcript. `sent` is the number of messages sent before them.
-    fn transcribe(&mut self, event: Option<Event>, sent: u64) {
-        let details = self.verbosity != Verbosity::Summary;
-        let has_programs = self.run.cluster().has_programs();
-        let words = |fact: &Fact| {
-            let general = has_programs.then(|| fact.what.in_general_words()).flatten();
-            shortened(general.unwrap_or_else(|| fact.what.to_string()), MAX_SENTENCE_CHARS)
+    /// Processes the cluster's next event and adds it to the transcript.
+    fn process_event(&mut self) {
+        let sent_before = self.run.cluster().network().sent();
+        let event = match self.verbosity {
+            Verbosity::Events => Event::peek(self.run.cluster_mut()),
+            Verbosity::Summary | Verbosity::Details => None,
         };
-        let facts =
-            self.run.cluster_mut().take_facts().filter(|fact| details || !fact.what.is_detail());
+
+        self.run.step();
+        self.transcribe(event, sent_before);
+    }
+
+    /// Adds the effects of the latest event or action to the transcript. Only the JSON format uses
+    /// `event` and `sent_before`, the number of messages that had been sent beforehand.
+    fn transcribe(&mut self, event: Option<Event>, sent_before: u64) {
+        let has_programs = self.run.cluster().has_programs();
+        let shows_details = self.verbosity != Verbosity::Summary;
+        let is_shown = |fact: &Fact| shows_details || !fact.what.is_detail();
+        let facts = self.run.cluster_mut().take_facts().filter(is_shown);
+
         if self.verbosity == Verbosity::Events {
-            let sentences: Vec<String> = facts.map(|fact| words(&fact)).collect();
-            self.transcript.push(event_json::line(event, self.run.cluster(), sent, &sentences));
-            return;
+            let sentences: Vec<String> = facts.map(|fact| describe(&fact, has_programs)).collect();
+            let json = event_json::event_line(event, self.run.cluster(), sent_before, &sentences);
+            self.transcript.push(json);
+        } else {
+            let lines = facts.map(|fact| format!("{} {}", fact.at, describe(&fact, has_programs)));
+            self.transcript.extend(lines);
         }
-        let sentence = |fact: Fact| format!("{} {}", fact.at, words(&fact));
-        self.transcript.extend(facts.map(sentence));
     }
 
-    /// Adds output that is not an event to the transcript.
+    /// Adds a command's output to the transcript.
     fn print(&mut self, lines: impl IntoIterator<Item = String>) {
-        let traces = self.verbosity == Verbosity::Events;
-        let lines = lines.into_iter();
-        self.transcript.extend(
-            lines.map(|line| if traces { event_json::note("output", &line) } else { line }),
-        );
+        for line in lines {
+            self.transcript.push(match self.verbosity {
+                Verbosity::Events => event_json::text_line("output", &line),
+                Verbosity::Summary | Verbosity::Details => line,
+            });
+        }
     }
 
-    fn wait_for_answer(&mut self, line: usize, id: RequestId) -> Result<Answer, Failure> {
-        // Background requests that end meanwhile appear in the transcript.
-        let end = self.run.cluster().now() + Wait::LIMIT;
-        while has_event_by(&mut self.run, end) {
-            self.step();
-            if let Some(answer) = self.record_answers(Some(id)) {
+    /// Processes events until `request` gets a response, or fails after [`Wait::LIMIT`].
+    fn wait_for_answer(&mut self, line: usize, request: RequestId) -> Result<Answer, Failure> {
+        let deadline = self.now() + Wait::LIMIT;
+        while has_event_by(&mut self.run, deadline) {
+            self.process_event();
+            if let Some(answer) = self.record_answers(Some(request)) {
                 return Ok(answer);
             }
         }
+
         let what = "a response".to_string();
-        let in_vain = WaitTimeout { limit: Wait::LIMIT, what, instead: None };
-        Err(Failure::Waited { line, in_vain })
+        let timeout = WaitTimeout { limit: Wait::LIMIT, what, instead: None };
+        Err(Failure::Waited { line, in_vain: timeout })
     }
 
+    /// Processes events until the wait's condition is met or its deadline passes. Reaching the
+    /// deadline is a failure unless the script was waiting for a fixed duration.
     fn wait(&mut self, line: usize, wait: &PendingWait) -> Result<(), Failure> {
-        let end = wait.ends();
+        let deadline = wait.ends();
         while !wait.has_come(&mut self.run, &[], self.answers.of_last_asker()) {
-            if !has_event_by(&mut self.run, end) {
+            if !has_event_by(&mut self.run, deadline) {
                 let timeout = wait.timeout_error(&mut self.run, self.answers.of_last_asker());
-                rest(&mut self.run, end);
-                return timeout.map_or(Ok(()), |in_vain| Err(Failure::Waited { line, in_vain }));
+                rest(&mut self.run, deadline);
+                return match timeout {
+                    Some(timeout) => Err(Failure::Waited { line, in_vain: timeout }),
+                    None => Ok(()),
+                };
             }
-            self.step();
+
+            self.process_event();
             self.record_answers(None);
         }
         Ok(())
     }
 
-    /// Records finished requests, and returns the answer to `awaited`. That one is recorded last,
-    /// so it is its client's last answer.
+    /// Records the responses to the requests that have finished, and returns the response to
+    /// `awaited` if it's among them.
     fn record_answers(&mut self, awaited: Option<RequestId>) -> Option<Answer> {
-        let mut own = None;
-        for request_trace in self.run.cluster_mut().take_finished() {
-            let Some((_, answer)) = request_trace.answer else { continue };
-            if Some(request_trace.id) == awaited {
-                own = Some((request_trace.client, answer));
+        let mut awaited_response = None;
+        for request in self.run.cluster_mut().take_finished() {
+            let Some((_, answer)) = request.answer else { continue };
+            if Some(request.id) == awaited {
+                awaited_response = Some((request.client, answer));
             } else {
-                self.answers.ended(request_trace.client, &answer);
+                self.answers.ended(request.client, &answer);
             }
         }
-        let (client, answer) = own?;
+
+        // Record this one last, so that `expect answer` sees it even if one of the same client's
+        // background requests finished in the same event.
+        let (client, answer) = awaited_response?;
         self.answers.ended(client, &answer);
         Some(answer)
     }
 
-    /// The time of the run.
+    /// The current cluster time.
     pub fn now(&self) -> Time {
         self.run.cluster().now()
     }
 }
 
-/// Runs and judges `events` events without recording facts. The benchmarks measure this.
+/// Returns the transcript's sentence for a fact. Custom programs might not have leaders, terms, or
+/// logs, so their clusters get more general wording where there is any.
+fn describe(fact: &Fact, has_programs: bool) -> String {
+    let general_sentence = if has_programs { fact.what.in_general_words() } else { None };
+    let sentence = general_sentence.unwrap_or_else(|| fact.what.to_string());
+    shortened(sentence, MAX_SENTENCE_CHARS)
+}
+
+/// Processes and checks up to `events` events without recording facts. The benchmarks measure this.
 pub fn spin(run: &mut Run, events: u64) {
     run.cluster_mut().be_quiet();
     for _ in 0..events {
@@ -352,13 +392,13 @@ pub fn spin(run: &mut Run, events: u64) {
 }
 
 impl Recording {
-    /// The recording of everything that a script has done so far.
+    /// Creates a recording of everything that `runner` has done to its current cluster.
     pub fn of(runner: &Runner) -> Self {
-        let timed = |PerformedAction { events, at, action }: &PerformedAction| TimedAction {
+        let to_timed = |PerformedAction { events, at, action }: &PerformedAction| TimedAction {
             when: Instant { events: *events, at: *at },
             action: action.clone(),
         };
         let cluster_config = runner.run().cluster().cluster_config();
-        Self { cluster_config, actions: runner.done().iter().map(timed).collect() }
+        Self { cluster_config, actions: runner.done().iter().map(to_timed).collect() }
     }
 }
