@@ -1,4 +1,4 @@
-//! `kvorum export`: prints a run or a trace in a format for other programs.
+//! `kvorum export` converts a run or a trace to text, images, or a standalone HTML file.
 
 mod page;
 
@@ -20,20 +20,23 @@ use crate::files::saved_run::{OpenedRun, difference, open};
 use crate::output::exit::CommandResult;
 use crate::output::{note, print};
 
+/// The length at which a file's name is cut off, not counting its number and extension.
+const MAX_FILE_STEM_CHARS: usize = 80;
+
 #[derive(Clone, Copy, Debug)]
-enum ExportFormat {
+enum RunFormat {
     Text(Format),
-    /// The key instants, as HTML.
+    /// Images of the key moments, as HTML.
     Storyboard,
-    /// A view of the last instant, as SVG.
+    /// One view of the last exported moment, as SVG.
     Picture(Picture),
 }
 
-/// The page is no format of a run: it needs none, and may carry something else.
 #[derive(Clone, Copy, Debug)]
-enum Output {
+enum ExportFormat {
+    /// The app as a standalone HTML file. Unlike the other formats, this one doesn't need a run.
     Page,
-    Run(ExportFormat),
+    Run(RunFormat),
 }
 
 #[derive(Args, Debug)]
@@ -47,8 +50,8 @@ pub(crate) struct ExportArgs {
     /// view), `logs`, `space-time`, `clients`, `charts`, `states`, or `branches`.
     ///
     /// Use `page` to export the whole app as a standalone HTML file.
-    #[arg(value_parser = read_output)]
-    format: Output,
+    #[arg(value_parser = parse_format)]
+    format: ExportFormat,
     /// The saved run, trace, script, or link to export, or a file that contains a link
     ///
     /// This argument is optional for the `page` format, which also accepts a walkthrough, a
@@ -71,94 +74,118 @@ pub(crate) struct ExportArgs {
     page: Option<PathBuf>,
 }
 
-fn read_output(name: &str) -> Result<Output> {
-    if name == "page" { Ok(Output::Page) } else { read_format(name).map(Output::Run) }
+fn parse_format(name: &str) -> Result<ExportFormat> {
+    if name == "page" {
+        return Ok(ExportFormat::Page);
+    }
+    if name == "storyboard" {
+        return Ok(ExportFormat::Run(RunFormat::Storyboard));
+    }
+    if let Some(format) = Format::ALL.into_iter().find(|format| format.name() == name) {
+        return Ok(ExportFormat::Run(RunFormat::Text(format)));
+    }
+    if let Some(picture) = Picture::ALL.into_iter().find(|picture| picture.name() == name) {
+        return Ok(ExportFormat::Run(RunFormat::Picture(picture)));
+    }
+
+    let text_formats = Format::ALL.map(Format::name).join(", ");
+    let pictures = Picture::ALL.map(Picture::name).join(", ");
+    bail!("use one of {text_formats}, storyboard, {pictures}, page")
 }
 
-fn read_format(name: &str) -> Result<ExportFormat> {
-    let format =
-        Format::ALL.into_iter().find(|format| format.name() == name).map(ExportFormat::Text);
-    let picture = Picture::ALL.into_iter().find(|picture| picture.name() == name);
-    let storyboard = (name == "storyboard").then_some(ExportFormat::Storyboard);
-    format.or(storyboard).or(picture.map(ExportFormat::Picture)).with_context(|| {
-        let (formats, pictures) = (Format::ALL.map(Format::name), Picture::ALL.map(Picture::name));
-        format!("use one of {}, storyboard, {}, page", formats.join(", "), pictures.join(", "))
-    })
-}
-
-/// Prints the export, or writes it into a folder.
-pub(crate) fn export(args: &ExportArgs, inside: &[u8]) -> CommandResult {
-    let is_printed = args.into.is_none() && args.output.file().is_none();
-    let text = match (args.format, args.run.as_deref()) {
-        (Output::Page, _) if is_printed && io::stdout().is_terminal() => {
-            bail!("The app is too large to print. Add `--output kvorum.html` to save it.");
-        }
-        (Output::Page, source) => page::write(source, args.end, args.page.as_deref(), inside)?,
-        (Output::Run(_), None) => {
-            bail!("Specify the run to export, as either a link or a file.");
-        }
-        (Output::Run(form), Some(run)) => match open(run, args.end)? {
-            OpenedRun::Run(playground) => {
-                if let Some(warning) = difference(&playground) {
-                    note!("{warning}");
-                }
-                write(form, &*playground)?
+/// Prints the export, or saves it in the folder given by `--into`.
+pub(crate) fn export(args: &ExportArgs, embedded_app: &[u8]) -> CommandResult {
+    let source = args.run.as_deref();
+    let text = match args.format {
+        ExportFormat::Page => {
+            let is_printed = args.into.is_none() && args.output.file().is_none();
+            if is_printed && io::stdout().is_terminal() {
+                bail!("The app is too large to print. Add `--output kvorum.html` to save it.");
             }
-            OpenedRun::Trace(observation) => write(form, &*observation)?,
-        },
+            page::standalone_html(source, args.end, args.page.as_deref(), embedded_app)?
+        }
+        ExportFormat::Run(format) => {
+            let source =
+                source.context("Specify the run to export, as either a link or a file.")?;
+            match open(source, args.end)? {
+                OpenedRun::Run(playground) => {
+                    if let Some(warning) = difference(&playground) {
+                        note!("{warning}");
+                    }
+                    render(format, &*playground)?
+                }
+                OpenedRun::Trace(observation) => render(format, &*observation)?,
+            }
+        }
     };
+
     match &args.into {
-        Some(folder) => save(args, &text, folder)?,
+        Some(folder) => save_in_folder(args, &text, folder)?,
         None => print(format_args!("{text}")),
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Writes an export as one or more files, and prints their names. The names can depend on the
-/// run, so they are checked only now, but all before the first is written.
-fn save(args: &ExportArgs, text: &str, folder: &Path) -> Result<()> {
-    let (files, extension) = match args.format {
-        Output::Page => (vec![("kvorum".to_string(), text)], "html"),
-        Output::Run(ExportFormat::Text(format)) => (format.files(text), format.extension()),
-        Output::Run(ExportFormat::Storyboard) => (vec![("storyboard".to_string(), text)], "html"),
-        Output::Run(ExportFormat::Picture(picture)) => {
-            (vec![(picture.name().to_string(), text)], "svg")
+fn render(format: RunFormat, run: &dyn Exportable) -> Result<String> {
+    let title = run.title();
+    match format {
+        RunFormat::Text(format) => {
+            // The app's size limit doesn't apply on the command line.
+            let export = run.export(format).at_most(usize::MAX);
+            Ok(export.finish()?)
         }
+        RunFormat::Storyboard => Ok(storyboard(&title, &run.storyboard().finish())),
+        RunFormat::Picture(picture) => {
+            picture.draw(run, &PictureOptions::default(), &title).map_err(Error::msg)
+        }
+    }
+}
+
+/// Writes an export as one or more files, and prints their paths.
+fn save_in_folder(args: &ExportArgs, text: &str, folder: &Path) -> Result<()> {
+    let single_file = |label: &str| vec![(label.to_string(), text)];
+    let (parts, extension) = match args.format {
+        ExportFormat::Page => (single_file("kvorum"), "html"),
+        ExportFormat::Run(RunFormat::Text(format)) => (format.files(text), format.extension()),
+        ExportFormat::Run(RunFormat::Storyboard) => (single_file("storyboard"), "html"),
+        ExportFormat::Run(RunFormat::Picture(picture)) => (single_file(picture.name()), "svg"),
     };
     fs::create_dir_all(folder).map_err(|error| OutputOption::Into.failure(folder, &error))?;
-    let mut checked = Vec::new();
-    for (place, (part, text)) in files.iter().enumerate() {
-        let plain = |c: char| if c.is_alphanumeric() || c == '-' { c } else { '_' };
-        let name: String = part.chars().take(80).map(plain).collect();
-        let name = if name.is_empty() { "run".to_string() } else { name };
-        // Two keys may differ only in case, or in characters that a file name can't contain.
-        let is_taken = files[..place].iter().any(|(other, _)| {
-            other.chars().take(80).map(plain).collect::<String>().eq_ignore_ascii_case(&name)
-        });
-        let is_taken = is_taken || platform::is_device_name(&name);
-        let number = if is_taken { format!("-{}", place + 1) } else { String::new() };
-        let file = folder.join(format!("{name}{number}.{extension}"));
+
+    // The names can depend on the run, so they couldn't be checked any earlier. Check them all
+    // before writing anything, so that a rejected name doesn't leave a partial export.
+    let mut files = Vec::new();
+    for (index, (label, contents)) in parts.iter().enumerate() {
+        let stem = unique_file_stem(label, &parts[..index]);
+        let file = folder.join(format!("{stem}.{extension}"));
         OutputOption::Into.check(&file, &args.run)?;
-        checked.push((file, text));
+        files.push((file, contents));
     }
-    for (file, text) in checked {
-        OutputOption::Into.write(&file, [text])?;
+
+    for (file, contents) in files {
+        OutputOption::Into.write(&file, [contents])?;
         print(format_args!("{}\n", file.display()));
     }
     Ok(())
 }
 
-fn write(form: ExportFormat, source: &dyn Exportable) -> Result<String> {
-    let title = source.title();
-    match form {
-        ExportFormat::Text(format) => {
-            // The page's size limit does not apply to the CLI.
-            let export = source.export(format).at_most(usize::MAX);
-            Ok(export.finish()?)
-        }
-        ExportFormat::Storyboard => Ok(storyboard(&title, &source.storyboard().finish())),
-        ExportFormat::Picture(picture) => {
-            picture.draw(source, &PictureOptions::default(), &title).map_err(Error::msg)
-        }
+/// Names the file for one part of an export, adding the part's number if the name is taken.
+/// `earlier_parts` holds the label and contents of each part before it.
+fn unique_file_stem(label: &str, earlier_parts: &[(String, &str)]) -> String {
+    let stem = if label.is_empty() { "run".to_string() } else { sanitize_file_stem(label) };
+
+    // Two keys may differ only in case, or in characters that a file name can't contain.
+    let is_duplicate = earlier_parts
+        .iter()
+        .any(|(other_label, _)| sanitize_file_stem(other_label).eq_ignore_ascii_case(&stem));
+    if is_duplicate || platform::is_device_name(&stem) {
+        format!("{stem}-{}", earlier_parts.len() + 1)
+    } else {
+        stem
     }
+}
+
+fn sanitize_file_stem(label: &str) -> String {
+    let sanitize = |c: char| if c.is_alphanumeric() || c == '-' { c } else { '_' };
+    label.chars().take(MAX_FILE_STEM_CHARS).map(sanitize).collect()
 }

@@ -1,4 +1,5 @@
-//! `kvorum export page`: the page as one HTML file, and what that opens with.
+//! `kvorum export page` packs the app into a standalone HTML file, along with the run or teaching
+//! material that it should open with.
 
 use std::path::Path;
 
@@ -16,85 +17,107 @@ use crate::files;
 use crate::files::saved_run;
 use crate::files::saved_run::OpenedRun;
 
-/// `source` is a link or a file. `folder` has the page to pack instead of the one `inside`.
-pub(crate) fn write(
+/// Builds the HTML file. It opens with `source`, which is a link or a file, and contains the app
+/// from `app_folder` if there is one.
+pub(super) fn standalone_html(
     source: Option<&str>,
     end: bool,
-    folder: Option<&Path>,
-    inside: &[u8],
+    app_folder: Option<&Path>,
+    embedded_app: &[u8],
 ) -> Result<String> {
     let content = match source {
-        Some(source) => content(source, end)?,
+        Some(source) => load_content(source, end)?,
         None => Content::default(),
     };
-    let site = serve::site(folder, inside)?;
+    let site = serve::site(app_folder, embedded_app)?;
     pack(|name| site.file(name), &content)
 }
 
-fn content(source: &str, end: bool) -> Result<Content> {
+/// Loads a link or a file as teaching material if it is any, and as a run or a trace otherwise.
+fn load_content(source: &str, end: bool) -> Result<Content> {
     let is_link = source.contains('=') && !Path::new(source).exists();
     let material = if is_link {
-        teaching_material(source)?
+        parse_teaching_material(source)?
     } else {
-        files::parse(source.as_ref(), teaching_material)?
+        files::parse(source.as_ref(), parse_teaching_material)?
     };
+
     match material {
         Some(content) => Ok(content),
-        None => run(source, end),
+        None => run_content(source, end),
     }
 }
 
-/// An assignment, a challenge, a talk or a board; `None` for any other text.
-fn teaching_material(text: &str) -> Result<Option<Content>> {
+/// Parses an assignment, a challenge, a walkthrough, or a blackboard. Returns `None` for any other
+/// text, such as a saved run.
+fn parse_teaching_material(text: &str) -> Result<Option<Content>> {
     if Archive::is_meant(text) {
         return Ok(None);
     }
+
     match Assignment::parse(text) {
-        Ok(given) => return Ok(Some(assignment(given))),
+        Ok(assignment) => return Ok(Some(assignment_content(assignment))),
         Err(BadHomework::NoLink) => {}
         Err(why) => return Err(why.into()),
     }
-    if let Some(linked) = talk_in(text) {
-        return course_file(&linked.map_err(Error::msg)?).map(Some);
+    if let Some(linked_walkthrough) = talk_in(text) {
+        let walkthrough = linked_walkthrough.map_err(Error::msg)?;
+        return course_file_content(&walkthrough).map(Some);
     }
+
     ensure!(!is_handout(text), "this file is already a standalone HTML file");
     if CourseFile::is_meant(text) {
-        return course_file(text).map(Some);
+        return course_file_content(text).map(Some);
     }
-    let board = BoardLink::find(text).or_else(|| {
-        // One row, such as `kil 1`, is more likely a script with a mistake.
-        let has_rows = Board::parse(text).is_ok_and(|board| board.logs().len() > 1);
-        let is_board = has_rows && parse_script(text).is_err();
-        is_board.then(|| BoardLink { logs: text.to_string(), hides_answers: false })
-    });
-    Ok(board.map(|board| Content::of_link("Blackboard", board.to_query())))
+
+    Ok(find_blackboard(text).map(|board| Content::of_link("Blackboard", board.to_query())))
 }
 
-fn assignment(assignment: Assignment) -> Content {
+/// Finds a link to a blackboard in `text`, or makes one if the text consists of logs.
+fn find_blackboard(text: &str) -> Option<BoardLink> {
+    if let Some(link) = BoardLink::find(text) {
+        return Some(link);
+    }
+
+    // A single row, such as `kil 1`, is more likely to be a script with a typo.
+    let has_several_logs = Board::parse(text).is_ok_and(|board| board.logs().len() > 1);
+    if !has_several_logs || parse_script(text).is_ok() {
+        return None;
+    }
+    Some(BoardLink { logs: text.to_string(), hides_answers: false })
+}
+
+/// Prepares an assignment for students, which means leaving out the teacher's private notes.
+fn assignment_content(assignment: Assignment) -> Content {
     let parts = assignment.parts.into_iter().map(Part::without_notes).collect();
     let public = Assignment { parts, ..assignment };
     Content::of_link(&public.title, format!("#{}", public.to_fragment()))
 }
 
-/// A challenge becomes an assignment with one part, so that students can hand it in.
-fn course_file(text: &str) -> Result<Content> {
+/// Prepares a challenge or a walkthrough for students.
+fn course_file_content(text: &str) -> Result<Content> {
     let file = CourseFile::parse(text)?;
     let title = file.heading().title.clone();
+
+    // A challenge becomes an assignment with one part, so that students can submit their work.
     if let CourseFile::Challenge(_) = file {
         let parts = vec![Part::Own(text.to_string())];
-        return Ok(assignment(Assignment { title, parts, ..Assignment::default() }));
+        return Ok(assignment_content(Assignment { title, parts, ..Assignment::default() }));
     }
-    let talk = Talk::parse(text)?.without_notes();
-    Ok(Content::of_link(title, format!("#{}", talk_fragment(&talk.to_string()))))
+
+    let walkthrough = Talk::parse(text)?.without_notes();
+    Ok(Content::of_link(title, format!("#{}", talk_fragment(&walkthrough.to_string()))))
 }
 
-fn run(source: &str, end: bool) -> Result<Content> {
+/// Includes a run or a trace as a link if it fits in one, and as a file otherwise.
+fn run_content(source: &str, end: bool) -> Result<Content> {
     match saved_run::open(source, end)? {
         OpenedRun::Run(playground) => {
             let link = format!("#{}", playground.bookmark().to_fragment());
             if playground.base().is_none() && link.len() < LIMITS.link {
                 return Ok(Content::of_link(playground.title(), link));
             }
+
             let text = playground.saved_run().shown_alone().to_string();
             Ok(Content::of_file(playground.title(), text))
         }
