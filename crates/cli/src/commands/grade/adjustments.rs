@@ -55,6 +55,8 @@ impl Adjustments {
 
         let ids: Vec<&str> = tasks.iter().map(|task| &*task.id).collect();
         let task_list = format!("The tasks are: {}", ids.join(", "));
+
+        // Unnamed points are matched by position, so they must cover every task by themselves.
         let unnamed_count = self.points.iter().filter(|item| item.task_id.is_none()).count();
         if unnamed_count > 0 && (unnamed_count != ids.len() || self.points.len() != ids.len()) {
             bail!("--points needs exactly one number for each task. {task_list}");
@@ -104,6 +106,7 @@ impl Adjustments {
     }
 }
 
+/// Finds the student that a value of `--accept` refers to. Fails unless exactly one matches.
 fn find_student<'a>(
     name: &str,
     flagged_students: impl Iterator<Item = &'a Identity>,

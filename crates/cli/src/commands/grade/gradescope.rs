@@ -12,7 +12,8 @@ use crate::files;
 const SUBMISSION_FOLDER: &str = "submission";
 const METADATA_FILE: &str = "submission_metadata.json";
 
-/// Returns an empty list if there's no metadata, as when a teacher tests the autograder locally.
+/// Reads the uploaders from Gradescope's metadata. Returns an empty list if there's no metadata, as
+/// when a teacher tests the autograder locally.
 pub(super) fn uploaders(sources: &[String]) -> Result<Vec<Identity>> {
     let Some(file) = sources.iter().find_map(|source| find_metadata(Path::new(source))) else {
         warn(&format!("{METADATA_FILE} wasn't found, so the uploader's name can't be checked."));

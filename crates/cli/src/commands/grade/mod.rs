@@ -1,4 +1,4 @@
-//! `kvorum grade`: grades the answers of a class.
+//! `kvorum grade` grades a class's submissions, or a single student's upload to Gradescope.
 
 mod adjustments;
 mod gradescope;
@@ -91,32 +91,34 @@ pub(crate) struct GradeArgs {
 
 /// The submissions, and everything that's needed to grade them.
 struct GradingJob {
-    class: Submissions,
+    submissions: Submissions,
     assignment: Option<Assignment>,
     grader: SubmissionGrader,
-    values: PointValues,
+    point_values: PointValues,
 }
 
 pub(crate) fn grade(args: &GradeArgs, output_file: Option<&Path>) -> CommandResult {
+    // To test a submitted program, this command starts itself again as a worker process.
     if worker::is_worker() {
-        return Ok(trials::serve());
+        return Ok(trials::run_worker());
     }
 
     interrupt::catch().context("Couldn't set up Ctrl-C")?;
     let job = GradingJob::load(args, output_file)?;
-    for (file, reason) in &job.class.skipped {
+    for (file, reason) in &job.submissions.skipped {
         warn(&format!("{file} was skipped: {reason}"));
     }
-    for (file, doubt) in &job.class.doubts {
+    for (file, doubt) in &job.submissions.doubts {
         warn(&format!("{file}: {doubt}"));
     }
 
     if args.gradescope { grade_upload(args, job) } else { grade_class(args, job) }
 }
 
-/// Exits with status 1 if any submission failed or is missing.
+/// Grades a whole class and prints the result. Exits with status 1 if any submission failed or is
+/// missing.
 fn grade_class(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
-    ensure!(!job.class.answers.is_empty(), "No submissions were found in these files.");
+    ensure!(!job.submissions.answers.is_empty(), "No submissions were found in these files.");
 
     // Grading programs can take minutes, so problems with the sheet are reported first.
     let title = job.assignment.as_ref().map_or("", |assignment| &assignment.title);
@@ -129,7 +131,7 @@ fn grade_class(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
     }
 
     let mut graded = job.run(bug_search::threads())?;
-    let columns = &job.class.columns;
+    let columns = &job.submissions.columns;
     args.adjustments.accept_in_class(&mut graded, columns)?;
     let gradebook = job.summarize(&graded);
     if graded.iter().any(GradedSubmission::can_be_accepted) {
@@ -162,7 +164,8 @@ fn grade_upload(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
     }
 
     let assignment = job.assignment.context("--gradescope requires --assignment.")?;
-    let results = gradescope_results(&graded, &job.class.skipped, &assignment, &job.values);
+    let results =
+        gradescope_results(&graded, &job.submissions.skipped, &assignment, &job.point_values);
     print(format_args!("{results:#}\n"));
     Ok(ExitCode::SUCCESS)
 }
@@ -173,24 +176,28 @@ fn format_grades(
     graded: &[GradedSubmission],
     gradebook: &Gradebook,
 ) -> String {
-    let columns = &job.class.columns;
-    let style = CsvStyle { delimiter: job.class.delimiter, decimal_comma: args.decimal_comma };
+    let columns = &job.submissions.columns;
+    let style =
+        CsvStyle { delimiter: job.submissions.delimiter, decimal_comma: args.decimal_comma };
 
     match args {
         GradeArgs { students: true, json: true, .. } => format!("{:#}\n", gradebook.to_json()),
         GradeArgs { students: true, csv: true, .. } => gradebook.to_csv(style),
-        GradeArgs { students: true, .. } => table::students(gradebook),
+        GradeArgs { students: true, .. } => table::students_with_notes(gradebook),
         GradeArgs { json: true, .. } => {
-            format!("{:#}\n", submissions_as_json(graded, columns, &job.values))
+            format!("{:#}\n", submissions_as_json(graded, columns, &job.point_values))
         }
-        GradeArgs { csv: true, .. } => submissions_as_csv(graded, columns, &job.values, style),
+        GradeArgs { csv: true, .. } => {
+            submissions_as_csv(graded, columns, &job.point_values, style)
+        }
         GradeArgs { .. } => table::report(&listed_answers(graded, columns), gradebook),
     }
 }
 
 impl GradingJob {
+    /// Reads the submissions, the assignment, and any extra challenges that `args` names.
     fn load(args: &GradeArgs, output_file: Option<&Path>) -> Result<Self> {
-        let (class, mut assignment) =
+        let (submissions, mut assignment) =
             sources::collect(&args.answers, args.assignment.as_deref(), output_file)?;
         if let Some(source) = &args.assignment {
             assignment = Some(read_assignment(source).with_context(|| source.clone())?);
@@ -213,18 +220,18 @@ impl GradingJob {
         };
 
         let tasks = assignment.as_ref().map(assigned_tasks).unwrap_or_default();
-        let values = args.adjustments.point_values(&tasks)?;
-        Ok(Self { class, assignment, grader, values })
+        let point_values = args.adjustments.point_values(&tasks)?;
+        Ok(Self { submissions, assignment, grader, point_values })
     }
 
     /// Grades every submission, testing up to `workers` programs at a time.
     fn run(&mut self, workers: usize) -> Result<Vec<GradedSubmission>> {
         let progress = Progress::begin();
-        let submissions = &self.class.answers;
-        self.grader.identify(&self.class);
+        let submissions = &self.submissions.answers;
+        self.grader.identify(&self.submissions);
 
         let programs = self.grader.trials(submissions);
-        let verdicts = trials::play_all(&programs, workers, &progress)?;
+        let verdicts = trials::test_programs(&programs, workers, &progress)?;
         if verdicts.len() < programs.len() {
             let total = counted(programs.len() as u64, "program", "programs");
             return Err(interruption_error(verdicts.len(), &total));
@@ -249,7 +256,8 @@ impl GradingJob {
     /// Builds the gradebook and prints its warnings.
     fn summarize(&self, graded: &[GradedSubmission]) -> Gradebook {
         let assignment = self.assignment.as_ref();
-        let gradebook = Gradebook::new(graded, &self.class.columns, assignment, &self.values);
+        let gradebook =
+            Gradebook::new(graded, &self.submissions.columns, assignment, &self.point_values);
         for warning in gradebook.warnings() {
             warn(&warning);
         }
@@ -257,7 +265,8 @@ impl GradingJob {
     }
 }
 
-/// Partial grades would make the remaining students look as if they hadn't submitted anything.
+/// The error after Ctrl-C. No grades are written, because the remaining students would look as if
+/// they hadn't submitted anything.
 fn interruption_error(finished: usize, total: &str) -> Error {
     let finished = grouped(finished as u64);
     anyhow!("Grading was interrupted after {finished} of {total}. No grades were written.")
@@ -268,6 +277,7 @@ fn warn(message: &str) {
     try_print_error(format_args!("{}", table::printable(message)));
 }
 
+/// Reads the value of `--assignment`, which can also be a file with a single challenge.
 fn read_assignment(link_or_file: &str) -> Result<Assignment> {
     let text = if sources::is_link(link_or_file) {
         link_or_file.to_string()
@@ -279,7 +289,6 @@ fn read_assignment(link_or_file: &str) -> Result<Assignment> {
     if text.contains(ASSIGNMENT_MARK) {
         Ok(Assignment::parse(&text)?)
     } else {
-        // The file is a single challenge.
         Ok(Assignment { parts: vec![Part::Own(text)], ..Assignment::default() })
     }
 }

@@ -1,4 +1,4 @@
-//! Reads the links, files and folders that `kvorum grade` is given.
+//! Reads the links, files, and folders that `kvorum grade` is given.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -23,12 +23,14 @@ pub(super) fn collect(
     chosen_assignment: Option<&str>,
     output_file: Option<&Path>,
 ) -> Result<(Submissions, Option<Assignment>)> {
-    let (mut collected, mut handouts) = (Submissions::default(), Handouts::default());
+    let mut submissions = Submissions::default();
+    let mut handouts = Handouts::default();
     for (number, source) in (1..).zip(sources) {
         if is_link(source) {
-            collected.add_link(&format!("link {number}"), source);
+            submissions.add_link(&format!("link {number}"), source);
             continue;
         }
+
         let source = Path::new(source);
         for path in files_in(source)? {
             let name = path.display().to_string().replace('\\', "/");
@@ -42,30 +44,31 @@ pub(super) fn collect(
             let bytes = files::read_bytes(&path, MAX_SUBMISSION_BYTES)
                 .with_context(|| format!("{name}: can't be read"))?;
             let Some(bytes) = bytes else {
-                collected.skipped.push((name, "it is too large to grade".to_string()));
+                submissions.skipped.push((name, "it is too large to grade".to_string()));
                 continue;
             };
 
-            match assignment_text(&bytes, &path, source, chosen_assignment) {
-                Some(text) => handouts.add(&name, &text, &mut collected),
-                None => collected.add(&name, &bytes),
+            match possible_assignment(&bytes, &path, source, chosen_assignment) {
+                Some(text) => handouts.add(&name, &text, &mut submissions),
+                None => submissions.add(&name, &bytes),
             }
         }
     }
 
     let assignment = if chosen_assignment.is_none() {
-        handouts.choose(&mut collected)
+        handouts.choose(&mut submissions)
     } else {
-        handouts.skip_all(&mut collected);
+        handouts.skip_all(&mut submissions);
         None
     };
-    collected.complete();
-    Ok((collected, assignment))
+    submissions.complete();
+    Ok((submissions, assignment))
 }
 
 /// Returns a file's text if it may be the teacher's assignment. `source` is the argument that led
-/// to the file. Students also hand in the assignment by mistake, and they should still get a row.
-fn assignment_text(
+/// to the file. The file's location matters, because students sometimes submit the assignment by
+/// mistake, and they should still get a row.
+fn possible_assignment(
     bytes: &[u8],
     path: &Path,
     source: &Path,
@@ -90,17 +93,25 @@ fn is_same_file(path: &Path, other: &Path) -> bool {
     matches!((path.canonicalize(), other.canonicalize()), (Ok(path), Ok(other)) if path == other)
 }
 
-/// The file itself, or all files below a folder.
+/// Lists all files below a folder in sorted order, or just `path` if it isn't a folder.
 fn files_in(path: &Path) -> Result<Vec<PathBuf>> {
     if !path.is_dir() {
         return Ok(vec![path.to_path_buf()]);
     }
-    let failed = || format!("{}: can't be read", path.display());
-    let inside = path.read_dir().with_context(failed)?;
-    let inside: io::Result<Vec<PathBuf>> = inside.map(|entry| Ok(entry?.path())).collect();
-    let mut inside = inside.with_context(failed)?;
-    inside.sort();
+
+    let mut children =
+        list_folder(path).with_context(|| format!("{}: can't be read", path.display()))?;
+    children.sort();
     // Skip symlinks to folders, which could form a cycle.
-    inside.retain(|path| !(path.is_symlink() && path.is_dir()));
-    Ok(inside.iter().map(|path| files_in(path)).collect::<Result<Vec<_>>>()?.concat())
+    children.retain(|child| !(child.is_symlink() && child.is_dir()));
+
+    let mut files = Vec::new();
+    for child in &children {
+        files.extend(files_in(child)?);
+    }
+    Ok(files)
+}
+
+fn list_folder(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    folder.read_dir()?.map(|entry| Ok(entry?.path())).collect()
 }

@@ -1,4 +1,4 @@
-//! The grades as tables for a terminal. No line is wider than `MAX_COLUMNS`.
+//! Formats grades as tables for a terminal.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,28 +9,34 @@ use kvorum_course::{
 use kvorum_determinism::text::counts::counted;
 use kvorum_render::format::columns::{columns, fitted};
 
-const MAX_COLUMNS: usize = 100;
+const MAX_LINE_WIDTH: usize = 100;
 
 const MAX_MISCONCEPTIONS: usize = 3;
 
-/// The space between two cells, and before a note.
+/// The space between two cells.
 const GAP: &str = "  ";
+/// The space before each line of a note.
 const INDENT: &str = "    ";
 
-/// The header of the column of paths. A path is shortened at its beginning, where all paths are
-/// alike.
-const PATH_HEAD: &str = "submission";
+/// The header of the column of paths. Paths tend to start alike, so unlike other cells, they're
+/// shortened at the start.
+const PATH_HEADER: &str = "submission";
 
-/// A table of the answers, a table of the students, and the number of answers that passed.
+/// Each table starts with this many columns of free text, such as names, which may be shortened.
+const SHRINKABLE_COLUMNS: usize = 4;
+
+/// Formats the default output: the submissions, the students, and how many submissions passed.
 pub(super) fn report(listed: &[ListedAnswer<'_>], gradebook: &Gradebook) -> String {
-    let passed = listed.iter().filter(|listing| listing.graded.passed()).count();
-    let all = counted(listed.len() as u64, "submission", "submissions");
+    let submissions = submissions_with_notes(listed);
     let students = student_lines(gradebook).concat();
-    let misconceptions = misconceptions(gradebook);
-    format!("{}\n{students}{misconceptions}\n{passed} of {all} passed\n", answers(listed))
+    let misconceptions = common_misconceptions(gradebook);
+
+    let passed = listed.iter().filter(|listing| listing.graded.passed()).count();
+    let total = counted(listed.len() as u64, "submission", "submissions");
+    format!("{submissions}\n{students}{misconceptions}\n{passed} of {total} passed\n")
 }
 
-fn misconceptions(gradebook: &Gradebook) -> String {
+fn common_misconceptions(gradebook: &Gradebook) -> String {
     if gradebook.misconceptions.is_empty() {
         return String::new();
     }
@@ -38,25 +44,27 @@ fn misconceptions(gradebook: &Gradebook) -> String {
     let mut text = "\nCommon misconceptions:\n".to_string();
     for common in gradebook.misconceptions.iter().take(MAX_MISCONCEPTIONS) {
         let students = counted(common.students as u64, "student", "students");
-        text += &wrapped(&format!("{students} may think that {}.", common.misconception.belief()));
+        text +=
+            &wrap_note(&format!("{students} may think that {}.", common.misconception.belief()));
     }
     text
 }
 
 /// Formats the table of students, with each student's notes below their row.
-pub(super) fn students(gradebook: &Gradebook) -> String {
+pub(super) fn students_with_notes(gradebook: &Gradebook) -> String {
     let mut lines = student_lines(gradebook);
     for (line, record) in lines.iter_mut().skip(1).zip(&gradebook.records) {
-        line.extend(record.copies.iter().map(|note| wrapped(note)));
+        line.extend(record.copies.iter().map(|note| wrap_note(note)));
         line.extend(
-            record.unreadable.iter().map(|note| wrapped(&format!("can't be read: {note}"))),
+            record.unreadable.iter().map(|note| wrap_note(&format!("can't be read: {note}"))),
         );
-        line.extend(record.flagged.iter().map(|note| wrapped(&format!("flagged: {note}"))));
-        line.extend(record.remarks.iter().map(|note| wrapped(note)));
+        line.extend(record.flagged.iter().map(|note| wrap_note(&format!("flagged: {note}"))));
+        line.extend(record.remarks.iter().map(|note| wrap_note(note)));
     }
     lines.concat()
 }
 
+/// Formats the table of students as a header followed by one line per student.
 fn student_lines(gradebook: &Gradebook) -> Vec<String> {
     let cells = |(student, record): (&Student, &StudentRecord)| {
         let scores: Vec<_> = record.scores.iter().flatten().map(Score::to_string).collect();
@@ -74,7 +82,7 @@ fn student_lines(gradebook: &Gradebook) -> Vec<String> {
         ]
     };
 
-    let head = [
+    let headers = [
         "student",
         "email",
         "id",
@@ -86,33 +94,40 @@ fn student_lines(gradebook: &Gradebook) -> Vec<String> {
         "not counted",
         "late",
     ];
-    lines(head, 4, gradebook.students().map(cells))
+    table_lines(headers, gradebook.students().map(cells))
 }
 
-/// Reasons are long, so they follow their answer in lines of their own.
-fn answers(listed: &[ListedAnswer<'_>]) -> String {
-    let mut contacts: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+/// Formats the table of submissions. Notes are too long for a column, so they go below their row.
+fn submissions_with_notes(listed: &[ListedAnswer<'_>]) -> String {
+    let mut contacts_by_name: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for ListedAnswer { graded, student, .. } in listed {
-        contacts.entry(&graded.name).or_default().insert(student.contact());
+        contacts_by_name.entry(&graded.name).or_default().insert(student.contact());
     }
 
     let cells = |ListedAnswer { graded, student, .. }: &ListedAnswer<'_>| {
-        let result = if graded.passed() { "passed" } else { "not passed" }.to_string();
-        // Only namesakes need an id, and the paths need the room.
+        // To leave room for the paths, IDs are only shown for students who share a name.
+        let shares_name = contacts_by_name[&*graded.name].len() > 1;
         let id = if student.id.is_empty() { &student.email } else { &student.id };
-        let id = cell((contacts[&*graded.name].len() > 1).then_some(id));
-        [graded.source.clone(), graded.name.clone(), id, graded.task.clone(), result, work(graded)]
+        let result = if graded.passed() { "passed" } else { "not passed" };
+        [
+            graded.source.clone(),
+            graded.name.clone(),
+            cell(shares_name.then_some(id)),
+            graded.task.clone(),
+            result.to_string(),
+            describe_work(graded),
+        ]
     };
 
-    let head = [PATH_HEAD, "name", "id", "challenge", "result", "work"];
-    let mut lines = lines(head, 4, listed.iter().map(cells));
-    for (line, answer) in lines.iter_mut().skip(1).zip(listed) {
-        line.extend(notes(answer.graded).iter().map(|note| wrapped(note)));
+    let headers = [PATH_HEADER, "name", "id", "challenge", "result", "work"];
+    let mut lines = table_lines(headers, listed.iter().map(cells));
+    for (line, listing) in lines.iter_mut().skip(1).zip(listed) {
+        line.extend(submission_notes(listing.graded).iter().map(|note| wrap_note(note)));
     }
     lines.concat()
 }
 
-fn notes(graded: &GradedSubmission) -> Vec<String> {
+fn submission_notes(graded: &GradedSubmission) -> Vec<String> {
     let mut notes = Vec::new();
     if !graded.passed() {
         notes.push(graded.reason());
@@ -128,7 +143,7 @@ fn notes(graded: &GradedSubmission) -> Vec<String> {
 }
 
 /// Summarizes a result, as in "2 actions (par 1), 0.046 s" or "6 of 8 correct".
-fn work(graded: &GradedSubmission) -> String {
+fn describe_work(graded: &GradedSubmission) -> String {
     match &graded.result {
         TaskResult::Challenge(challenge) => {
             let actions = counted(challenge.actions as u64, "action", "actions");
@@ -144,84 +159,123 @@ fn work(graded: &GradedSubmission) -> String {
     }
 }
 
-/// The lines of a table, the header first. Empty columns are left out. The first `flexible` columns
-/// have texts from outside, and the widest of them gives way until the table fits.
-fn lines<const N: usize>(
-    head: [&str; N],
-    flexible: usize,
-    rows: impl Iterator<Item = [String; N]>,
-) -> Vec<String> {
-    let rows = rows.map(|row| row.map(|cell| printable(&cell)));
-    let table: Vec<[String; N]> = [head.map(str::to_string)].into_iter().chain(rows).collect();
-    let is_used = |column: &usize| table[1..].iter().any(|row| !row[*column].is_empty());
-    let width = |column: usize| table.iter().map(|row| columns(&row[column])).max().unwrap_or(0);
-    let mut widths: Vec<(usize, usize)> =
-        (0..N).filter(is_used).map(|column| (column, width(column).min(MAX_COLUMNS))).collect();
-    let total: usize = widths.iter().map(|(_, width)| width + GAP.len()).sum();
-    for _ in MAX_COLUMNS + GAP.len()..total {
-        let texts = widths.iter_mut().filter(|(column, _)| *column < flexible);
-        if let Some((_, width)) = texts.max_by_key(|(_, width)| *width) {
-            *width = width.saturating_sub(1);
-        }
-    }
-    let paths = widths.iter().find(|(column, _)| head[*column] == PATH_HEAD);
-    let paths =
-        paths.map(|&(column, width)| short_paths(table.iter().map(|row| &*row[column]), width));
-    let paths = paths.unwrap_or_default();
-    let line = |row: &[String; N]| {
-        let cell = |&(column, width): &(usize, usize)| {
-            let text = match &*row[column] {
-                "" => String::new(),
-                path if head[column] == PATH_HEAD => paths[path].clone(),
-                text => fitted(text, width),
-            };
-            format!("{text}{}{GAP}", " ".repeat(width.saturating_sub(columns(&text))))
-        };
-        format!("{}\n", widths.iter().map(cell).collect::<String>().trim_end())
-    };
-    table.iter().map(line).collect()
+/// A column that appears in the output.
+struct Column {
+    /// The position of the column's cell in each row.
+    index: usize,
+    width: usize,
 }
 
-/// Each path with its text in a column. Paths that would look alike lose their common end instead:
-/// a platform gives all students' files the same one.
-fn short_paths<'p>(
+/// Formats a table as aligned lines, starting with the headers. Each line ends with a newline.
+fn table_lines<const N: usize>(
+    headers: [&str; N],
+    rows: impl Iterator<Item = [String; N]>,
+) -> Vec<String> {
+    let mut table = vec![headers.map(str::to_string)];
+    table.extend(rows.map(|row| row.map(|text| printable(&text))));
+
+    let layout = lay_out_columns(&table);
+    let short_paths = match layout.iter().find(|column| headers[column.index] == PATH_HEADER) {
+        Some(column) => shorten_paths(table.iter().map(|row| &*row[column.index]), column.width),
+        None => BTreeMap::new(),
+    };
+
+    let mut lines = Vec::new();
+    for row in &table {
+        let mut line = String::new();
+        for column in &layout {
+            let text = match &*row[column.index] {
+                // `fitted` would show an empty cell as a pair of quotes.
+                "" => String::new(),
+                path if headers[column.index] == PATH_HEADER => short_paths[path].clone(),
+                text => fitted(text, column.width),
+            };
+            let padding = " ".repeat(column.width.saturating_sub(columns(&text)));
+            line += &format!("{text}{padding}{GAP}");
+        }
+        lines.push(format!("{}\n", line.trim_end()));
+    }
+    lines
+}
+
+/// Chooses column widths that fit on a line, leaving out columns that have nothing but a header.
+/// The first row of `table` holds the headers.
+fn lay_out_columns<const N: usize>(table: &[[String; N]]) -> Vec<Column> {
+    let mut layout = Vec::new();
+    for index in 0..N {
+        if table[1..].iter().all(|row| row[index].is_empty()) {
+            continue;
+        }
+        let widest_cell = table.iter().map(|row| columns(&row[index])).max().unwrap_or(0);
+        layout.push(Column { index, width: widest_cell.min(MAX_LINE_WIDTH) });
+    }
+
+    // Take any excess from whichever shrinkable column is widest, one character at a time. The gap
+    // after the last column doesn't count, because it isn't printed.
+    let width_with_gaps: usize = layout.iter().map(|column| column.width + GAP.len()).sum();
+    let excess = width_with_gaps.saturating_sub(MAX_LINE_WIDTH + GAP.len());
+    for _ in 0..excess {
+        let shrinkable = layout.iter_mut().filter(|column| column.index < SHRINKABLE_COLUMNS);
+        if let Some(widest) = shrinkable.max_by_key(|column| column.width) {
+            widest.width = widest.width.saturating_sub(1);
+        }
+    }
+    layout
+}
+
+/// Maps each path to a version that fits in `width`, which is normally its end. A learning platform
+/// can give every student's file the same ending, though, so paths that would look identical lose
+/// their common suffix first.
+fn shorten_paths<'p>(
     paths: impl Iterator<Item = &'p str>,
     width: usize,
 ) -> BTreeMap<&'p str, String> {
-    let end = |path: &str| reversed(&fitted(&reversed(path), width));
-    let mut groups: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
+    let mut paths_by_end: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     for path in paths {
-        groups.entry(end(path)).or_default().insert(path);
+        paths_by_end.entry(fitted_end(path, width)).or_default().insert(path);
     }
-    let mut texts = BTreeMap::new();
-    for (text, alike) in groups {
-        let Some(first) = alike.first().filter(|_| alike.len() > 1) else {
-            texts.extend(alike.into_iter().map(|path| (path, text.clone())));
-            continue;
-        };
-        // The common end begins between words, so that a number stays whole.
-        let ends = first.match_indices(|c: char| !c.is_alphanumeric()).map(|(at, _)| &first[at..]);
-        let mut ends = ends.filter(|end| alike.iter().all(|path| path.ends_with(end)));
-        let common = ends.next().map_or(0, str::len);
-        let mark = if common > 0 { "…" } else { "" };
-        let distinct = |path: &str| end(&format!("{}{mark}", &path[..path.len() - common]));
-        texts.extend(alike.iter().map(|path| (*path, distinct(path))));
+
+    let mut short_paths = BTreeMap::new();
+    for lookalikes in paths_by_end.values() {
+        let suffix = if lookalikes.len() > 1 { common_suffix(lookalikes) } else { "" };
+        let ellipsis = if suffix.is_empty() { "" } else { "…" };
+        for &path in lookalikes {
+            let distinct_part = &path[..path.len() - suffix.len()];
+            short_paths.insert(path, fitted_end(&format!("{distinct_part}{ellipsis}"), width));
+        }
     }
-    texts
+    short_paths
+}
+
+/// Finds the longest suffix that all paths share and that starts between two words. Cutting within
+/// a word could remove some digits of a student's ID.
+fn common_suffix<'p>(paths: &BTreeSet<&'p str>) -> &'p str {
+    let Some(&first) = paths.first() else { return "" };
+    first
+        .match_indices(|c: char| !c.is_alphanumeric())
+        .map(|(start, _)| &first[start..])
+        .find(|suffix| paths.iter().all(|path| path.ends_with(*suffix)))
+        .unwrap_or("")
+}
+
+/// Like [`fitted`], but keeps the end of the text.
+fn fitted_end(text: &str, width: usize) -> String {
+    reversed(&fitted(&reversed(text), width))
 }
 
 fn reversed(text: &str) -> String {
     text.chars().rev().collect()
 }
 
-/// Names and a program's errors can have control characters, which a terminal would interpret.
+/// Replaces control characters with spaces. A student's name or a program's error may contain some,
+/// and the terminal would interpret them.
 pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
-/// A note as indented lines, broken between words.
-fn wrapped(note: &str) -> String {
-    let width = MAX_COLUMNS - INDENT.len();
+/// Breaks a note into indented lines at word boundaries.
+fn wrap_note(note: &str) -> String {
+    let width = MAX_LINE_WIDTH - INDENT.len();
     let mut lines: Vec<String> = Vec::new();
     for word in printable(note).split_whitespace() {
         match lines.last_mut() {
@@ -259,18 +313,18 @@ mod tests {
     #[test]
     fn shortened_paths_leave_namesakes_apart() {
         let rows = [row(101, "answer.txt"), row(201, "answer.txt"), row(301, "kvorum-answer.txt")];
-        let table = answers(&listed_answers(&rows, &[]));
+        let table = submissions_with_notes(&listed_answers(&rows, &[]));
         let lines: Vec<&str> = table.lines().skip(1).collect();
         assert!(lines[0].contains("Kim_101…") && lines[1].contains("Kim_201…"), "{table}");
         assert!(lines[2].contains("Alex Kim  301"), "{table}");
-        assert!(lines.iter().all(|line| columns(line) <= MAX_COLUMNS), "{table}");
+        assert!(lines.iter().all(|line| columns(line) <= MAX_LINE_WIDTH), "{table}");
     }
 
     #[test]
     fn the_table_of_students_marks_copies() {
         let mut rows = [row(101, "a"), row(102, "a")];
         rows[1].same_as = Some("a.txt".to_string());
-        let table = students(&Gradebook::new(&rows, &[], None, &PointValues::default()));
+        let table = students_with_notes(&Gradebook::new(&rows, &[], None, &PointValues::default()));
         assert!(table.ends_with("\n    one-term-two-leaders: the same run as a.txt\n"), "{table}");
     }
 }
