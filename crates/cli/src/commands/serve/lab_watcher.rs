@@ -1,5 +1,4 @@
-//! `kvorum nodes FOLDER`: builds a Go lab for the page, and again whenever one of its files is
-//! saved.
+//! Builds a Go lab for `kvorum nodes FOLDER`, and rebuilds it whenever one of its files changes.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -21,18 +20,19 @@ use crate::output::{inform, note, report_error};
 use crate::real_cluster::fault_injection::StormArgs;
 use crate::real_cluster::nodes::ProcessArgs;
 
-/// How often the files are read. A change is built once two readings agree, since an editor saves
-/// in several steps.
+/// How often the lab's files are checked for changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
-/// The texts of a lab's files, or why there is no lab.
-type Texts = Result<Vec<String>, String>;
+/// The contents of a lab's source files, or the reason why the lab couldn't be found.
+type SourceTexts = Result<Vec<String>, String>;
 
-/// The digest and the file of the last build. The user's cache has the earlier ones, but it may be
-/// unusable.
-type LastBuild = Arc<Mutex<(Digest, Vec<u8>)>>;
+/// A built module, in the form that the app downloads.
+struct ModuleFile {
+    digest: Digest,
+    bytes: Vec<u8>,
+}
 
-/// Fails if a flag of `kvorum nodes` does not fit a lab.
+/// Rejects the flags of `kvorum nodes` that don't apply to a Go lab.
 pub(crate) fn check_flags(setup: &ProcessArgs, has_data: bool, storm: &StormArgs) -> Result<()> {
     let flags = [
         ("--latency", setup.latency.is_some()),
@@ -48,48 +48,61 @@ pub(crate) fn check_flags(setup: &ProcessArgs, has_data: bool, storm: &StormArgs
              FOLDER` to test with random faults."
         );
     }
-    let is_small = setup.count().is_none_or(|nodes| nodes <= MAX_MODULE_NODES);
-    ensure!(is_small, "A Go project can run on at most {MAX_MODULE_NODES} nodes.");
+
+    let is_count_allowed = setup.count().is_none_or(|nodes| nodes <= MAX_MODULE_NODES);
+    ensure!(is_count_allowed, "A Go project can run on at most {MAX_MODULE_NODES} nodes.");
     Ok(())
 }
 
-/// A lab that is built and served.
+/// A Go lab or a saved module that the app can run.
 pub(crate) struct WatchedLab {
     served: ServedLab,
-    last_build: LastBuild,
-    /// The part of `--part`.
-    part: Option<Part>,
+    /// Every build goes into the user's cache, but the latest is also kept here in case the cache
+    /// is unusable.
+    last_build: Arc<Mutex<ModuleFile>>,
+    /// The part that the user chose with `--part`.
+    chosen_part: Option<Part>,
     pub(crate) program: ModuleRef,
-    /// The folder of the package, and its files before the last build. `None` for a saved module.
-    sources: Option<(PathBuf, Texts)>,
+    /// The package's folder, and its files as they were just before the first build. This is `None`
+    /// for a saved module.
+    sources: Option<(PathBuf, SourceTexts)>,
 }
 
 impl WatchedLab {
-    /// Builds a folder, or reads a module.
-    pub(crate) fn open(target: &Path, part: Option<Part>, setup: &ProcessArgs) -> Result<Self> {
-        let lab = target.is_dir().then(|| Lab::find(target)).transpose()?;
+    /// Builds the lab if `target` is a folder, and reads it as a saved module otherwise.
+    pub(crate) fn open(
+        target: &Path,
+        chosen_part: Option<Part>,
+        setup: &ProcessArgs,
+    ) -> Result<Self> {
+        // Read the files first, so that an edit during the build still counts as a change.
+        let lab = if target.is_dir() { Some(Lab::find(target)?) } else { None };
         let sources = lab.map(|lab| (lab.package().to_owned(), Ok(lab.texts())));
+
         let LoadedLab { module, survey, .. } = LoadedLab::open(target)?;
-        let program = program_of(&survey, part, setup.node_count)?;
-        if let Some((next, why)) = survey.missing.filter(|_| part.is_none()) {
-            note!("note: {next} hasn't been started: {why}");
+        let program = program_of(&survey, chosen_part, setup.node_count)?;
+        if chosen_part.is_none()
+            && let Some((next_part, why)) = survey.missing
+        {
+            note!("note: {next_part} hasn't been started: {why}");
         }
-        let last_build = Arc::new(Mutex::new(keep(&module, program)));
+
+        let last_build = Arc::new(Mutex::new(cache_module(&module, program)));
         let served = ServedLab::new(program, setup.count())?;
-        Ok(Self { served, last_build, part, program, sources })
+        Ok(Self { served, last_build, chosen_part, program, sources })
     }
 
     pub(crate) fn has_folder(&self) -> bool {
         self.sources.is_some()
     }
 
-    /// Adds the lab to a site, and watches its folder until the process ends.
+    /// Adds the lab to a site, and starts a thread that watches its folder until the process exits.
     pub(crate) fn serve(mut self, site: Site) -> Result<Site> {
         let last_build = Arc::clone(&self.last_build);
-        let site = site.with_lab(self.served.clone()).with_modules(move |digest| {
-            let last = Some(lock(&last_build)).filter(|last| last.0 == digest);
-            last.map(|last| last.1.clone()).or_else(|| saved_modules::file(digest))
-        });
+        let site = site
+            .with_lab(self.served.clone())
+            .with_modules(move |digest| find_module_file(&last_build, digest));
+
         if let Some((folder, texts)) = self.sources.take() {
             let watcher = platform::thread_builder().name("lab".to_owned());
             watcher
@@ -99,18 +112,26 @@ impl WatchedLab {
         Ok(site)
     }
 
-    fn watch(mut self, folder: &Path, mut built: Texts) {
-        let mut last_read = built.clone();
+    /// Rebuilds the lab whenever its files differ from those of the last build. Never returns.
+    fn watch(mut self, folder: &Path, mut built_texts: SourceTexts) {
+        let mut previous_texts = built_texts.clone();
         loop {
             thread::sleep(POLL_INTERVAL);
             let lab = Lab::find(folder);
             let texts = lab.as_ref().map(Lab::texts).map_err(ToString::to_string);
-            if std::mem::replace(&mut last_read, texts) != last_read || last_read == built {
+
+            // Editors save in several steps, so wait until the files are the same twice in a row.
+            if texts != previous_texts {
+                previous_texts = texts;
                 continue;
             }
-            built.clone_from(&last_read);
+            if texts == built_texts {
+                continue;
+            }
+
+            built_texts = texts;
             self.served.set_building();
-            if let Err(why) = lab.and_then(|lab| self.build(&lab)) {
+            if let Err(why) = lab.and_then(|lab| self.rebuild(&lab)) {
                 report_error(format_args!(
                     "{why:#}\nThe cluster is still running the last successful build."
                 ));
@@ -119,14 +140,15 @@ impl WatchedLab {
         }
     }
 
-    fn build(&mut self, lab: &Lab) -> Result<()> {
+    fn rebuild(&mut self, lab: &Lab) -> Result<()> {
+        // Publish right away, with the previous build's settings. The survey that checks them needs
+        // machine code, which takes seconds to compile, and it rarely finds a change.
         let module = kvorum_lab::build(lab)?.module;
-        // The survey needs machine code, which takes seconds, and it rarely finds a change. So the
-        // page does not wait for it.
         self.publish(&module, ModuleRef { digest: module.program().digest, ..self.program });
         inform!("Rebuilt your code.");
+
         kvorum_lab::load(&module)?;
-        let program = program_of(&Survey::of(&module)?, self.part, self.program.node_count)?;
+        let program = program_of(&Survey::of(&module)?, self.chosen_part, self.program.node_count)?;
         if program.part != self.program.part {
             inform!("Kvorum is now running {}.", program.part);
         }
@@ -136,15 +158,28 @@ impl WatchedLab {
         Ok(())
     }
 
+    /// Makes a build available for download, and tells the app about it.
     fn publish(&mut self, module: &Module, program: ModuleRef) {
-        let build = keep(module, program);
-        (*lock(&self.last_build), self.program) = (build, program);
+        let file = cache_module(module, program);
+        *lock(&self.last_build) = file;
+        self.program = program;
         self.served.set_built(program);
     }
 }
 
-/// Stores a module in the user's cache, and returns its digest and its file.
-fn keep(module: &Module, program: ModuleRef) -> (Digest, Vec<u8>) {
+/// Stores a module in the user's cache, and returns it as a file.
+fn cache_module(module: &Module, program: ModuleRef) -> ModuleFile {
     kvorum_lab::keep_module(module, program);
-    (program.digest, module.to_file(program))
+    ModuleFile { digest: program.digest, bytes: module.to_file(program) }
+}
+
+/// Finds a module that the app has asked for, either in the latest build or in the user's cache.
+fn find_module_file(last_build: &Mutex<ModuleFile>, digest: Digest) -> Option<Vec<u8>> {
+    let last_build = lock(last_build);
+    if last_build.digest == digest {
+        return Some(last_build.bytes.clone());
+    }
+
+    drop(last_build);
+    saved_modules::file(digest)
 }

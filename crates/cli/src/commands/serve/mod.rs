@@ -1,5 +1,5 @@
-//! The commands that serve a page: one's own, that of a class, that of a saved run, and that of a
-//! real cluster.
+//! The commands that serve the app: `kvorum` itself, `kvorum class`, `kvorum open`, `kvorum etcd`,
+//! and `kvorum nodes`.
 
 mod lab_watcher;
 
@@ -50,7 +50,7 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    /// Runs a serving command.
+    /// Runs a serving command until it finishes or, with `--with-parent`, until the parent exits.
     pub(crate) fn run(&self, work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
         run_with_parent(self.with_parent, work)
     }
@@ -76,12 +76,17 @@ fn data_folder_parser() -> impl TypedValueParser<Value = PathBuf> {
 }
 
 impl DataArgs {
+    /// Opens the folder given by `--data`, if any, and loads the Go modules that its run needs.
     pub(crate) fn open(&self) -> Result<Option<DataFolder>> {
         let Some(path) = &self.data else { return Ok(None) };
         let folder = DataFolder::open(path)?;
-        if let Some(run) = folder.run().filter(|run| !run.archive.programs().is_empty()) {
+
+        if let Some(run) = folder.run()
+            && !run.archive.programs().is_empty()
+        {
             match saved_modules::load(&run.archive) {
-                // Only now can the replay be compared with its digest.
+                // Read the folder again, because the run couldn't be replayed and compared with its
+                // digest until its modules were loaded.
                 Ok(()) => drop(DataFolder::read(path)?),
                 Err(why) => note!("The cluster can't serve requests: {why:#}."),
             }
@@ -89,7 +94,7 @@ impl DataArgs {
         Ok(Some(folder))
     }
 
-    /// Says where the data lives.
+    /// Tells the user where the cluster's data is kept.
     fn announce(&self, folder: Option<&DataFolder>) {
         match (&self.data, folder.and_then(DataFolder::run)) {
             (Some(path), Some(_)) => inform!("Resuming the cluster stored in {}.", path.display()),
@@ -179,7 +184,7 @@ pub(crate) fn run_blocking(work: impl Future<Output = Result<ExitCode>>) -> Exit
     exit_code(runtime().and_then(|runtime| runtime.block_on(work)))
 }
 
-/// Like [`run_blocking`]. With `with_parent`, stops early when the parent process exits.
+/// Like [`run_blocking`], but if `with_parent` is set, stops early when the parent process exits.
 pub(crate) fn run_with_parent(
     with_parent: bool,
     work: impl Future<Output = Result<ExitCode>>,
@@ -192,33 +197,39 @@ pub(crate) fn run_with_parent(
     })
 }
 
-/// The page to serve: the first of the named folder, the embedded page, the folder `page` beside
-/// the binary, and `dist`.
-pub(crate) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
-    match named {
-        Some(folder) => Site::of_folder(folder)
-            .map_err(|why| anyhow!("{why:#}. Choose another folder, or leave out --page.")),
-        None if !inside.is_empty() => Site::inside(inside),
-        None => {
-            let beside = env::current_exe().ok().map(|program| program.with_file_name("page"));
-            // A folder of that name may be something else, as in the repository.
-            let beside = beside.filter(|folder| folder.join("index.html").exists());
-            Site::of_folder(&beside.unwrap_or_else(|| "dist".into())).map_err(|why| {
-                anyhow!(
-                    "{why:#}. This binary doesn't include the app. In the Kvorum repository, run \
-                     `cargo xtask build` to build the app, or `cargo install --locked --path .` to \
-                     install a binary that includes it."
-                )
-            })
-        }
+/// Finds the app to serve. In order of preference, it comes from the folder given by `--page`, the
+/// copy embedded in the binary, the `page` folder next to the binary, or `dist`.
+pub(crate) fn site(app_folder: Option<&Path>, embedded_app: &[u8]) -> Result<Site> {
+    if let Some(folder) = app_folder {
+        return Site::of_folder(folder)
+            .map_err(|why| anyhow!("{why:#}. Choose another folder, or leave out --page."));
     }
+    if !embedded_app.is_empty() {
+        return Site::inside(embedded_app);
+    }
+
+    let folder = app_folder_next_to_binary().unwrap_or_else(|| "dist".into());
+    Site::of_folder(&folder).map_err(|why| {
+        anyhow!(
+            "{why:#}. This binary doesn't include the app. In the Kvorum repository, run `cargo \
+             xtask build` to build the app, or `cargo install --locked --path .` to install a \
+             binary that includes it."
+        )
+    })
 }
 
-/// Opens an address in the user's browser, where there is one.
-fn open(address: &str, options: &Options) {
+fn app_folder_next_to_binary() -> Option<PathBuf> {
+    let folder = env::current_exe().ok()?.with_file_name("page");
+    // The name could also belong to something other than the app, as it does in the repository.
+    if folder.join("index.html").exists() { Some(folder) } else { None }
+}
+
+/// Opens an address in the user's browser, unless they passed `--no-open`.
+fn open_browser(address: &str, options: &Options) {
     if options.no_open {
         return;
     }
+
     // Without a desktop, Linux would open a text-mode browser in this terminal.
     let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
     let has_desktop = !cfg!(target_os = "linux") || is_set("DISPLAY") || is_set("WAYLAND_DISPLAY");
@@ -227,59 +238,63 @@ fn open(address: &str, options: &Options) {
     }
 }
 
-/// `kvorum`: a simulated cluster for this machine.
+/// Serves the app with a simulated cluster. This is what `kvorum` does without a subcommand.
 pub(crate) async fn own(
     args: &PageArgs,
     data: &DataArgs,
     listen: &ListenArgs,
-    inside: &[u8],
+    embedded_app: &[u8],
 ) -> Result<ExitCode> {
     let folder = data.open()?;
-    let server = PageServer::bind_store(args, listen, inside).await?;
+    let server = PageServer::bind_store(args, listen, embedded_app).await?;
+
     inform!("Kvorum runs at {}", server.address);
     inform!("To set a key, run: curl \"{}/set?key=myKey&value=myValue\"", server.address);
     data.announce(folder.as_ref());
     inform!("Press Ctrl-C to stop.");
-    server.serve(folder).await
+    server.serve_simulated_cluster(folder).await
 }
 
-/// `kvorum class`: one cluster that a class shares.
-pub(crate) async fn class(args: &ClassCommand, inside: &[u8]) -> Result<ExitCode> {
+/// Runs `kvorum class`, which serves one cluster that a whole class shares.
+pub(crate) async fn class(args: &ClassCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     let ClassCommand { options, data, .. } = args;
     let folder = data.open()?;
-    let site = site(options.page.as_deref(), inside)?;
+    let site = site(options.page.as_deref(), embedded_app)?;
     let listener = match args.port {
         Some(port) => listen((args.listen.ip(), port).into(), PortFlag::Port).await?,
         None => listen(args.listen, PortFlag::Listen).await?,
     };
 
-    let listens = listener.local_addr()?;
+    let local_address = listener.local_addr()?;
     let listeners = Listeners { stop: Box::pin(shutdown::requested()?), ..listener.into() };
     let token = token(folder.as_ref())?;
+
     data.announce(folder.as_ref());
-    let own = addresses::of_host(listens, token.secret());
-    let class = announced(listens, site, token);
-    open(&own, options);
+    let host_address = addresses::of_host(local_address, token.secret());
+    let class = announced(local_address, site, token);
+    open_browser(&host_address, options);
+
     kvorum_server::serve(listeners, Audience::Class(class), folder).await?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// The host's token: the one in the data folder, or a new one.
+/// Returns the host's token from the data folder, or generates one if none is stored.
 pub(crate) fn token(folder: Option<&DataFolder>) -> Result<Token> {
     folder.and_then(DataFolder::token).map_or_else(Token::generate, Ok)
 }
 
 /// Prints the addresses for the host and for the participants, and returns the class's options.
-pub(crate) fn announced(listens: SocketAddr, site: Site, token: Token) -> ClassOptions {
-    let addresses = addresses::of_network(listens);
+pub(crate) fn announced(local_address: SocketAddr, site: Site, token: Token) -> ClassOptions {
+    let addresses = addresses::of_network(local_address);
     inform!("\nOpen this address to lead the class (don't share it):");
-    inform!("  {}", addresses::of_host(listens, token.secret()));
+    inform!("  {}", addresses::of_host(local_address, token.secret()));
+
     match addresses.as_slice() {
         [] => inform!("\nThis machine isn't on a network, so no one else can join."),
-        [only] if listens.ip().is_loopback() => {
+        [only] if local_address.ip().is_loopback() => {
             inform!(
                 "\nOther devices can't join because the server is only listening on {}.",
-                listens.ip()
+                local_address.ip()
             );
             inform!("To join from a browser on this machine, open:\n  {only}");
         }
@@ -293,14 +308,15 @@ pub(crate) fn announced(listens: SocketAddr, site: Site, token: Token) -> ClassO
                  networks block connections between devices, so you may need to use a phone's \
                  hotspot instead. Press Ctrl-C to end the class.",
                 addresses::code(first).unwrap_or_default(),
-                listens.port()
+                local_address.port()
             );
         }
     }
     ClassOptions { site, token, addresses }
 }
 
-/// The site and ports of a server. Set up before a real cluster starts, since a port may be taken.
+/// A server that has bound its ports but isn't serving yet. Create it before starting a real
+/// cluster, because a port may turn out to be taken.
 struct PageServer<'a> {
     site: Site,
     listeners: Listeners,
@@ -309,34 +325,40 @@ struct PageServer<'a> {
 }
 
 impl<'a> PageServer<'a> {
-    async fn bind(args: &'a PageArgs, inside: &[u8]) -> Result<Self> {
-        Self::bind_port(args.port, &args.options, inside).await
+    async fn bind(args: &'a PageArgs, embedded_app: &[u8]) -> Result<Self> {
+        Self::bind_port(args.port, &args.options, embedded_app).await
     }
 
-    /// A server of a store, which other machines may use, and which ends gracefully.
-    async fn bind_store(args: &'a PageArgs, listen: &ListenArgs, inside: &[u8]) -> Result<Self> {
+    /// Like [`Self::bind`], but also binds the store's address from `listen`, if there is one, and
+    /// arranges for a graceful shutdown.
+    async fn bind_store(
+        args: &'a PageArgs,
+        listen: &ListenArgs,
+        embedded_app: &[u8],
+    ) -> Result<Self> {
         let store = listen.bind().await?;
         let port = listen.page_port(args.port);
-        let mut server = Self::bind_port(port, &args.options, inside).await?;
+        let mut server = Self::bind_port(port, &args.options, embedded_app).await?;
         server.listeners.store = store;
         server.listeners.stop = Box::pin(shutdown::requested()?);
         Ok(server)
     }
 
-    async fn bind_port(port: u16, options: &'a Options, inside: &[u8]) -> Result<Self> {
-        let site = site(options.page.as_deref(), inside)?;
+    async fn bind_port(port: u16, options: &'a Options, embedded_app: &[u8]) -> Result<Self> {
+        let site = site(options.page.as_deref(), embedded_app)?;
         let listener = listen((Ipv4Addr::LOCALHOST, port).into(), PortFlag::Port).await?;
         let address = format!("http://localhost:{}", listener.local_addr()?.port());
         Ok(Self { site, listeners: listener.into(), address, options })
     }
 
-    /// Opens the page, or names the store's address. An open page would slow other machines'
-    /// requests.
+    /// Opens the app in a browser. If the store has its own address, this prints that address
+    /// instead, because an open app would slow down other machines' requests.
     fn announce(&self) -> Result<()> {
         let Some(store) = &self.listeners.store else {
-            open(&self.address, self.options);
+            open_browser(&self.address, self.options);
             return Ok(());
         };
+
         let clients = if store.token.is_some() {
             "Clients with the token"
         } else {
@@ -346,122 +368,138 @@ impl<'a> PageServer<'a> {
         Ok(())
     }
 
-    /// Serves a simulated cluster.
-    async fn serve(self, data: Option<DataFolder>) -> Result<ExitCode> {
+    async fn serve_simulated_cluster(self, data: Option<DataFolder>) -> Result<ExitCode> {
         self.announce()?;
         kvorum_server::serve(self.listeners, Audience::Own(self.site), data).await?;
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Serves a real cluster.
-    async fn show(self, cluster: Arc<dyn LiveStore>) -> Result<ExitCode> {
+    async fn serve_real_cluster(self, cluster: Arc<dyn LiveStore>) -> Result<ExitCode> {
         self.announce()?;
         kvorum_server::serve_live(self.listeners, self.site, cluster).await?;
         Ok(ExitCode::SUCCESS)
     }
 }
 
-/// The path that leads to the run of `kvorum open`.
+/// The URL path at which `kvorum open` shows its run.
 const RUN_PATH: &str = "/open";
 
-/// `kvorum open`: the page, with a saved run or a trace.
+/// Runs `kvorum open`, which shows a saved run or a trace in the app.
 pub(crate) async fn saved_run(
     run: &str,
     program: Option<&str>,
     args: &PageArgs,
-    inside: &[u8],
+    embedded_app: &[u8],
 ) -> Result<ExitCode> {
     let opened = program_override::apply(saved_run::open(run, false)?, program)?;
-    let (what, fragment) = match opened {
+    let (kind, fragment) = match opened {
         OpenedRun::Run(playground) if playground.base().is_some() => ("run", None),
         OpenedRun::Run(playground) => ("run", Some(playground.bookmark().to_fragment())),
         OpenedRun::Trace(trace) => ("trace", at_first_violation(*trace).to_fragment()),
     };
-    let mut server = PageServer::bind(args, inside).await?;
-    let address = &mut server.address;
+
+    let mut server = PageServer::bind(args, embedded_app).await?;
     if let Some(fragment) = fragment {
         server.site = server.site.with_link(RUN_PATH, &fragment);
-        *address += RUN_PATH;
-        inform!("Kvorum shows the run at {address}");
+        server.address += RUN_PATH;
+        inform!("Kvorum shows the run at {}", server.address);
     } else {
-        inform!("The {what} is too long for a link. Drag the file into the app at {address}");
+        inform!(
+            "The {kind} is too long for a link. Drag the file into the app at {}",
+            server.address
+        );
     }
     inform!("Press Ctrl-C to stop.");
+
     server.site = server.site.with_modules(saved_modules::file);
-    server.serve(None).await
+    server.serve_simulated_cluster(None).await
 }
 
+/// Moves a trace to its first violation, if it has one, so that the app opens there.
 fn at_first_violation(mut trace: Observation) -> Observation {
     if let Some(first) = trace.contradictions().first() {
-        // Every instant of a recording can be shown.
+        // This can't fail, because every moment of a trace can be shown.
         let _ = trace.apply(Input::Return(first.broken_by.spot));
     }
     trace
 }
 
-/// `kvorum etcd`: a real cluster.
-pub(crate) async fn etcd(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
+/// Runs `kvorum etcd`, which starts a real etcd cluster or connects to an existing one.
+pub(crate) async fn etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     if !args.existing.endpoints.is_empty() {
-        return endpoints(args, inside).await;
+        return existing_etcd(args, embedded_app).await;
     }
+
     platform::check_processes()?;
     let data = args.data.clone().map_or_else(etcd::usual_data, Ok)?;
-    let (members, settings) = (args.members, args.settings.for_storm(&args.storm));
+    let members = args.members;
+    let settings = args.settings.for_storm(&args.storm);
     let config = etcd::EtcdConfig { program: etcd::program()?, data, members, settings };
     let plan = args.storm.plan(System::Etcd, !settings.new)?;
-    let server = PageServer::bind_store(&args.page, &args.listen, inside).await?;
+
+    let server = PageServer::bind_store(&args.page, &args.listen, embedded_app).await?;
     let cluster = etcd::started(&config, &server.listeners.page).await?;
-    fault_injection::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
+
+    let serving = server.serve_real_cluster(cluster.clone());
+    fault_injection::run_beside_page(serving, plan, cluster.into()).await
 }
 
-/// `kvorum etcd --endpoints`: a cluster that exists.
-async fn endpoints(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
+/// Runs `kvorum etcd --endpoints`, which shows a cluster that's already running.
+async fn existing_etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     let etcd::EndpointArgs { endpoints, write, credentials } = &args.existing;
-    let server = PageServer::bind_store(&args.page, &args.listen, inside).await?;
+    let server = PageServer::bind_store(&args.page, &args.listen, embedded_app).await?;
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
+
     inform!("Kvorum shows the cluster at {}", server.address);
     for line in cluster.introduction() {
         inform!("  {line}");
     }
-    let may = if *write {
+    let write_notice = if *write {
         "Any writes you make will change the cluster's data"
     } else {
         "Kvorum is in read-only mode"
     };
-    inform!("{may}. Press Ctrl-C to stop Kvorum. The cluster will keep running.");
-    server.show(cluster).await
+    inform!("{write_notice}. Press Ctrl-C to stop Kvorum. The cluster will keep running.");
+    server.serve_real_cluster(cluster).await
 }
 
-/// `kvorum nodes`: processes of any program. Without `--data`, their folders are temporary.
-pub(crate) async fn nodes(args: &NodesCommand, inside: &[u8]) -> Result<ExitCode> {
+/// Runs `kvorum nodes`, which starts a cluster of processes from the user's program. A Go lab runs
+/// in simulated time instead.
+pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     if let Some(target) = lab::target(&args.command) {
-        return watched_lab(target, args, inside).await;
+        return serve_lab(target, args, embedded_app).await;
     }
+
     lab::refuse_part(&args.command, args.part)?;
     platform::check_processes()?;
     let program = NodeCommand::new(&args.command)?;
     let plan = args.storm.plan(System::Program, args.data.is_some())?;
-    let mut server = PageServer::bind(&args.page, inside).await?;
+
+    let mut server = PageServer::bind(&args.page, embedded_app).await?;
     let scratch = Scratch::new()?;
     let data = args.data.as_deref().unwrap_or(scratch.path());
     let cluster = nodes::started(&program, &args.setup, data).await?;
     server.listeners.stop = Box::pin(shutdown::requested()?);
+
     inform!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, server.address);
     inform!("To set a key, run: curl \"{}/set?key=1&value=2\"", server.address);
     inform!(
         "The nodes store their data in {}. Press Ctrl-C to stop all processes.",
         data.display()
     );
-    fault_injection::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
+
+    let serving = server.serve_real_cluster(cluster.clone());
+    fault_injection::run_beside_page(serving, plan, cluster.into()).await
 }
 
-/// `kvorum nodes FOLDER`: a Go lab or a saved module, in simulated time.
-async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Result<ExitCode> {
+/// Runs `kvorum nodes FOLDER`, which serves a Go lab or a saved module in simulated time.
+async fn serve_lab(target: &Path, args: &NodesCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     lab_watcher::check_flags(&args.setup, args.data.is_some(), &args.storm)?;
     let name = target.to_string_lossy();
-    let mut server = PageServer::bind(&args.page, inside).await?;
+    let mut server = PageServer::bind(&args.page, embedded_app).await?;
     let lab = WatchedLab::open(target, args.part, &args.setup)?;
     server.listeners.stop = Box::pin(shutdown::requested()?);
+
     inform!("{name} runs in simulated time, as {}, at {}", lab.program.part, server.address);
     if lab.program.part.serves_clients() {
         inform!("To set a key, run: curl \"{}/set?key=1&value=2\"", server.address);
@@ -470,6 +508,7 @@ async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Resul
         inform!("Whenever you save a file, Kvorum replays the run with your changes.");
     }
     inform!("Press Ctrl-C to stop.");
+
     server.site = lab.serve(server.site)?;
-    server.serve(None).await
+    server.serve_simulated_cluster(None).await
 }
