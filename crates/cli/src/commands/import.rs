@@ -1,4 +1,4 @@
-//! `kvorum import`: merges the logs of nodes into one trace, and judges it.
+//! `kvorum import` merges the logs of a cluster's nodes into one trace, and checks it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,11 +20,17 @@ use crate::output::{print, quoted, say};
 use crate::report::checks::exit_status;
 use crate::report::run::Report;
 
-/// The most bytes of all files together. An import needs up to ten times as much memory.
-const MAX_BYTES: u64 = 512 << 20;
+const BYTES_PER_MB: u64 = 1 << 20;
 
-/// How many other runs are named.
+/// The limit for all files together. An import needs up to ten times as much memory.
+const MAX_LOG_MB: u64 = 512;
+const MAX_LOG_BYTES: u64 = MAX_LOG_MB * BYTES_PER_MB;
+
+/// The summary lists up to this many of the runs that weren't imported.
 const MAX_LISTED_RUNS: usize = 5;
+
+const COMPRESSED_EXTENSIONS: [&str; 4] = ["gz", "xz", "zst", "zip"];
+const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The arguments of `kvorum import`.
 #[derive(Args)]
@@ -52,89 +58,85 @@ pub(crate) struct ImportArgs {
     json: bool,
 }
 
-/// Saves the trace and prints a summary. The exit status reflects the judges' verdicts.
+/// Saves the trace and prints a summary. Exits with status 1 if a property is violated.
 pub(crate) fn import(args: &ImportArgs) -> CommandResult {
     let inputs = args.files.iter().chain(&args.patterns).chain(&args.mapping);
     OutputOption::Save.check(&args.save, inputs)?;
-    let patterns = args.patterns.as_deref().map(|file| files::parse(file, Patterns::parse));
-    let dialect = args.mapping.as_deref().map(|file| files::parse(file, Dialect::read));
-    let (patterns, dialect) = (patterns.transpose()?, dialect.transpose()?.unwrap_or_default());
-    check_size(
-        args.files
-            .iter()
-            .filter_map(|file| fs::metadata(file).ok())
-            .map(|metadata| metadata.len())
-            .sum(),
-    )?;
-    let texts = read_logs(&args.files)?;
-    let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
-    let import =
-        import::import_with_omissions(&logs, &Options { patterns, dialect, run: args.run });
-    let (mut import, omissions) = import.map_err(|why| anyhow!(explain(&why, args, &logs)))?;
-    if omissions.lacks_fractions {
-        import.notes.push(WHOLE_SECONDS.to_string());
-    }
-    let summary = summary(&import, &omissions, &logs);
-    drop(texts);
-    let (name, bytes) = (args.save.display(), save(&import, &args.save)?);
-    let saved = match bytes {
-        ..=MAX_TRACE_BYTES => {
-            format!("Saved {name}. To view it, run `kvorum open {}`.", quoted(&name.to_string()))
-        }
-        _ => format!(
-            "Saved {name}, but it's {} MB, and the app and `kvorum replay` can only open traces \
-             up to {} MB. To view it, import a shorter section of the logs.",
-            bytes.div_ceil(1 << 20),
-            MAX_TRACE_BYTES >> 20
-        ),
-    };
-    // The JSON has no summary, so its report carries the notes.
-    if bytes > MAX_TRACE_BYTES {
-        import.notes.push(saved.clone());
-    }
+
+    let (mut import, summary) = import_logs(args)?;
+    let trace_bytes = save_trace(&import, &args.save)?;
+    let saved_message = saved_message(&args.save, trace_bytes);
+
+    // In text, the notes are part of the summary. JSON has no summary, so the report carries them.
     if !args.json {
         import.notes.clear();
+    } else if trace_bytes > MAX_TRACE_BYTES {
+        import.notes.push(saved_message.clone());
     }
+
     let trace = Observation::of_import(import)?;
     let report = Report::new(trace.at_end());
     if args.json {
         say!("{}", report.to_json())
     } else {
-        print(format_args!("{summary}{saved}\n\n{report}"))
+        print(format_args!("{summary}{saved_message}\n\n{report}"))
     }
     Ok(exit_status(!report.is_sound(), false))
 }
 
-fn check_size(bytes: u64) -> Result<()> {
-    match bytes {
-        ..=MAX_BYTES => Ok(()),
-        _ => bail!(too_long(&format!("{} MB", grouped(bytes.div_ceil(1 << 20))))),
+/// Reads and merges the logs. Returns the result, along with a summary of what was understood.
+fn import_logs(args: &ImportArgs) -> Result<(Import, String)> {
+    let patterns = match &args.patterns {
+        Some(file) => Some(files::parse(file, Patterns::parse)?),
+        None => None,
+    };
+    let dialect = match &args.mapping {
+        Some(file) => files::parse(file, Dialect::read)?,
+        None => Dialect::default(),
+    };
+    let options = Options { patterns, dialect, run: args.run };
+
+    check_total_size(&args.files)?;
+    let texts = read_logs(&args.files)?;
+    let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
+
+    let (mut import, omissions) = import::import_with_omissions(&logs, &options)
+        .map_err(|error| anyhow!(explain_error(&error, args, &logs)))?;
+    if omissions.lacks_fractions {
+        import.notes.push(WHOLE_SECONDS.to_string());
     }
+
+    let summary = summarize(&import, &omissions, &logs);
+    Ok((import, summary))
 }
 
-fn too_long(size: &str) -> String {
+/// Rejects files that are too large, without having to read them.
+fn check_total_size(files: &[PathBuf]) -> Result<()> {
+    let sizes = files.iter().filter_map(|file| fs::metadata(file).ok()).map(|file| file.len());
+    let total_bytes: u64 = sizes.sum();
+    if total_bytes > MAX_LOG_BYTES {
+        let size = format!("{} MB", grouped(total_bytes.div_ceil(BYTES_PER_MB)));
+        bail!(too_large_message(&size));
+    }
+    Ok(())
+}
+
+fn too_large_message(size: &str) -> String {
     format!(
-        "The logs total {size}, but Kvorum can import at most {} MB. Trim them to the period \
-         you're interested in, for example with `journalctl --since` and `--until`.",
-        MAX_BYTES >> 20
+        "The logs total {size}, but Kvorum can import at most {MAX_LOG_MB} MB. Trim them to the \
+         period you're interested in, for example with `journalctl --since` and `--until`."
     )
 }
 
-/// Whether a text is a JSON array of objects, or an object that is spread over lines.
-fn is_json_document(text: &str) -> bool {
-    let text = text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
-    let is_array = text.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with('{'));
-    is_array || text.lines().next().is_some_and(|line| line.trim_end() == "{")
-}
-
-/// The name and the text of each file. A pipe has no size before it is read, so the limit is
-/// checked here too.
-fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>> {
-    let mut left = MAX_BYTES;
-    let read = |file: &PathBuf| {
+/// Returns the name and text of each file. The size limit is enforced again here, because a pipe's
+/// size isn't known until it has been read.
+fn read_logs(paths: &[PathBuf]) -> Result<Vec<(String, String)>> {
+    let mut logs = Vec::new();
+    let mut remaining_bytes = MAX_LOG_BYTES;
+    for file in paths {
         let name = file.display().to_string();
         if file.is_dir() {
-            bail!(imported_folder(file, files));
+            bail!(imported_folder(file, paths));
         }
         if name == "-" && !file.exists() {
             bail!(
@@ -142,60 +144,88 @@ fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>> {
                  save the log to a file first."
             );
         }
-        if file
-            .extension()
-            .is_some_and(|extension| ["gz", "xz", "zst", "zip"].iter().any(|end| extension == *end))
-        {
+        if is_compressed(file) {
             bail!("{name}: this file is compressed, so you need to unpack it first");
         }
-        let text = files::read_up_to(file, left).with_context(|| name.clone())?;
-        let text = text.with_context(|| too_long(&format!("over {} MB", MAX_BYTES >> 20)))?;
-        left = left.saturating_sub(text.len() as u64);
-        Ok((name, text))
-    };
-    files.iter().map(read).collect()
+
+        let text = files::read_up_to(file, remaining_bytes).with_context(|| name.clone())?;
+        let text = text.with_context(|| too_large_message(&format!("over {MAX_LOG_MB} MB")))?;
+        remaining_bytes = remaining_bytes.saturating_sub(text.len() as u64);
+        logs.push((name, text));
+    }
+    Ok(logs)
 }
 
-fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String {
-    let own = || logs.iter().find(|log| import::is_trace(log.text));
-    let may_be_log = |file: &PathBuf| matches!(FileKind::of(file), None | Some(FileKind::Log));
-    let no_logs =
-        || wrong_files(&args.files, FileKind::Log).filter(|_| !args.files.iter().any(may_be_log));
-    let document = logs.iter().find(|log| is_json_document(log.text));
-    if let Some(log) = document.filter(|_| !matches!(why, ImportError::NoSuchRun(_))) {
+fn is_compressed(file: &Path) -> bool {
+    let Some(extension) = file.extension() else { return false };
+    COMPRESSED_EXTENSIONS.iter().any(|compressed| extension == *compressed)
+}
+
+/// Describes why an import failed and, where possible, what the user can do about it.
+fn explain_error(error: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String {
+    // Kvorum reads JSON line by line, so a JSON document is the likely cause of a parsing error.
+    if !matches!(error, ImportError::NoSuchRun(_))
+        && let Some(log) = logs.iter().find(|log| is_json_document(log.text))
+    {
         return format!("{}: {ONE_OBJECT_A_LINE}.", log.name);
     }
-    match (why, &args.patterns) {
-        (ImportError::Unknown, Some(table)) => {
-            format!(
-                "None of the patterns in {} match a line written by a node. See \
-                 docs/test-your-system/logs.md for how to write patterns.",
-                table.display()
-            )
-        }
-        (ImportError::Unknown, None) => match own() {
-            Some(log) if !format::is_own(log.text) => format!(
-                "Nothing was imported. Kvorum recognized some lines in {}, but couldn't tell \
-                 which node any of the events came from.",
-                log.name
-            ),
-            Some(log) => {
-                format!("{} is already a trace. Use `kvorum replay` to check it.", log.name)
-            }
-            None => no_logs().unwrap_or_else(|| {
-                format!(
-                    "Nothing was imported: {why}. Kvorum can read logs from etcd, hashicorp/raft, \
-                     and MIT's Raft lab. For other formats, write a patterns file and pass it to \
-                     --patterns (see docs/test-your-system/logs.md)."
-                )
-            }),
-        },
-        (ImportError::NoSuchRun(_), _) => format!("There is no such run: {why}."),
-        (ImportError::Line { .. }, _) => why.to_string(),
+
+    match error {
+        ImportError::Unknown => explain_unrecognized_logs(error, args, logs),
+        ImportError::NoSuchRun(_) => format!("There is no such run: {error}."),
+        ImportError::Line { .. } => error.to_string(),
     }
 }
 
-fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> String {
+/// Whether `text` starts like a JSON array of objects, or like an object that spans several lines.
+fn is_json_document(text: &str) -> bool {
+    let text = text.trim_start_matches(|c: char| c.is_whitespace() || c == BYTE_ORDER_MARK);
+    let is_array = text.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with('{'));
+    is_array || text.lines().next().is_some_and(|line| line.trim_end() == "{")
+}
+
+/// Gives the most specific reason why none of the lines could be imported.
+fn explain_unrecognized_logs(
+    error: &ImportError,
+    args: &ImportArgs,
+    logs: &[LogFile<'_>],
+) -> String {
+    if let Some(patterns_file) = &args.patterns {
+        return format!(
+            "None of the patterns in {} match a line written by a node. See \
+             docs/test-your-system/logs.md for how to write patterns.",
+            patterns_file.display()
+        );
+    }
+
+    if let Some(log) = logs.iter().find(|log| import::is_trace(log.text)) {
+        if format::is_own(log.text) {
+            return format!("{} is already a trace. Use `kvorum replay` to check it.", log.name);
+        }
+        return format!(
+            "Nothing was imported. Kvorum recognized some lines in {}, but couldn't tell which \
+             node any of the events came from.",
+            log.name
+        );
+    }
+
+    // The files may be meant for another command.
+    let may_be_log = |file: &PathBuf| matches!(FileKind::of(file), None | Some(FileKind::Log));
+    if let Some(advice) = wrong_files(&args.files, FileKind::Log)
+        && !args.files.iter().any(may_be_log)
+    {
+        return advice;
+    }
+
+    format!(
+        "Nothing was imported: {error}. Kvorum can read logs from etcd, hashicorp/raft, and MIT's \
+         Raft lab. For other formats, write a patterns file and pass it to --patterns (see \
+         docs/test-your-system/logs.md)."
+    )
+}
+
+/// Describes how the logs were read, and which runs and lines were left out.
+fn summarize(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> String {
     let mut text = format!("Read as {}.\n", import.format);
     for (log, understood) in logs.iter().zip(&import.understood) {
         let lines = counted(log.text.lines().count() as u64, "line", "lines");
@@ -205,6 +235,7 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
         text += &format!("n{node} is {}\n", name.escape_debug());
     }
     text.extend(import.notes.iter().map(|note| format!("{note}\n")));
+
     let Omissions { lines, runs, .. } = omissions;
     if !runs.is_empty() {
         text += "The report covers only this run. To choose a different one, use --run NUMBER:\n";
@@ -215,6 +246,7 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
             text += &format!("  and {} more\n", runs.len() - MAX_LISTED_RUNS);
         }
     }
+
     if !lines.is_empty() {
         text += "Here are some of the lines that didn't produce an event:\n";
         text.extend(lines.iter().map(|line| format!("  {line}\n")));
@@ -223,9 +255,24 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
 }
 
 /// Writes the trace, and returns its size in bytes.
-fn save(import: &Import, file: &Path) -> Result<usize> {
+fn save_trace(import: &Import, file: &Path) -> Result<usize> {
     let mut bytes = 0;
     let lines = import.events.iter().map(format::write).inspect(|line| bytes += line.len());
     OutputOption::Save.write(file, lines)?;
     Ok(bytes)
+}
+
+/// Tells the user how to view the saved trace, or that it's too large to view.
+fn saved_message(file: &Path, trace_bytes: usize) -> String {
+    let name = file.display().to_string();
+    if trace_bytes <= MAX_TRACE_BYTES {
+        return format!("Saved {name}. To view it, run `kvorum open {}`.", quoted(&name));
+    }
+
+    format!(
+        "Saved {name}, but it's {} MB, and the app and `kvorum replay` can only open traces up to \
+         {} MB. To view it, import a shorter section of the logs.",
+        (trace_bytes as u64).div_ceil(BYTES_PER_MB),
+        MAX_TRACE_BYTES as u64 / BYTES_PER_MB
+    )
 }

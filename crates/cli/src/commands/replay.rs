@@ -1,4 +1,4 @@
-//! `kvorum replay`: plays a run that the page shared or saved, or judges a trace.
+//! `kvorum replay` replays a link, a saved run, or a trace, and reports what the checkers found.
 
 use kvorum_diagnosis::{Explanation, explain_stall};
 use kvorum_playground::Playground;
@@ -14,10 +14,10 @@ use crate::report::checks;
 use crate::report::run::{Report, instant, is_sound, node_line, state};
 use crate::report::wrong_step::{ExplainedStep, lines_in_words, with_explanation};
 
-/// Plays the run or the trace, and prints the result. The exit status reflects the judges'
-/// verdicts.
+/// Replays a run or a trace and prints the result. Exits with status 1 if a property is violated.
 pub(crate) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) -> CommandResult {
-    let (words, object, is_sound) = match program_override::apply(open(run, end)?, program)? {
+    let opened = program_override::apply(open(run, end)?, program)?;
+    let (text, object, is_sound) = match opened {
         OpenedRun::Run(playground) => {
             (to_text(&playground), to_json(&playground), is_sound(&*playground))
         }
@@ -26,10 +26,11 @@ pub(crate) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) ->
             (report.to_string(), report.to_json(), report.is_sound())
         }
     };
+
     if json {
         say!("{object}")
     } else {
-        print(format_args!("{words}"))
+        print(format_args!("{text}"))
     }
     Ok(checks::exit_status(!is_sound, false))
 }
@@ -38,9 +39,10 @@ fn to_json(playground: &Playground) -> Value {
     let mut object = state(playground);
     object["digest"] = json!(playground.digest().to_string());
     object["modified"] = json!(playground.view().summary.modified.to_string());
-    object["wrong_step"] =
-        json!(playground.wrong_step().map(|step| explained(playground, &step).to_json()));
-    if let Some(stall) = stall(playground) {
+
+    let wrong_step = playground.wrong_step().map(|step| explain_step(playground, &step).to_json());
+    object["wrong_step"] = json!(wrong_step);
+    if let Some(stall) = diagnose_stall(playground) {
         object["stall"] = with_explanation(json!({}), &stall);
     }
     if let Some(event) = playground.differs_from() {
@@ -52,35 +54,43 @@ fn to_json(playground: &Playground) -> Value {
 fn to_text(playground: &Playground) -> String {
     let view = playground.view();
     let mut text = format!("{}\ndigest {}\n", instant(playground), playground.digest());
-    text.extend(difference(playground).map(|warning| format!("{warning}\n")));
+    if let Some(warning) = difference(playground) {
+        text += &format!("{warning}\n");
+    }
     if playground.is_paper() {
         text += "Raft as in Figure 2 of the paper\n";
     }
     if view.summary.modified != RaftDeviation::No {
         text += &format!("modified: {}\n", view.summary.modified);
     }
+
     text.extend(view.nodes.iter().map(|node| node_line(node, true)));
     text += &checks::to_text(&playground.judgments());
-    if let Some(stall) = stall(playground) {
-        text +=
-            &format!("possible causes of the stall:\n{}", lines_in_words(Vec::new(), &stall, None));
+
+    if let Some(stall) = diagnose_stall(playground) {
+        text += "possible causes of the stall:\n";
+        text += &lines_in_words(Vec::new(), &stall, None);
     }
-    let step = playground.wrong_step().or_else(|| playground.forbidden_step());
-    text + &step.map(|step| explained(playground, &step).to_text()).unwrap_or_default()
+    if let Some(step) = playground.wrong_step().or_else(|| playground.forbidden_step()) {
+        text += &explain_step(playground, &step).to_text();
+    }
+    text
 }
 
-/// The causes of a failure of liveness, unless a wrong step explains it.
-fn stall(playground: &Playground) -> Option<Explanation> {
+/// Looks for the reasons why the cluster stopped making progress. Returns `None` if liveness wasn't
+/// violated, or if no cause was found.
+fn diagnose_stall(playground: &Playground) -> Option<Explanation> {
     let is_stall = |verdict: &Verdict| {
         verdict.property == Property::Liveness.name() && verdict.broken.is_some()
     };
     if !playground.verdicts().iter().any(is_stall) {
         return None;
     }
+
     let stall = explain_stall(playground.recording(), playground.view().clock.events);
-    (!stall.causes.is_empty()).then_some(stall)
+    if stall.causes.is_empty() { None } else { Some(stall) }
 }
 
-fn explained(playground: &Playground, step: &WrongStep) -> ExplainedStep {
+fn explain_step(playground: &Playground, step: &WrongStep) -> ExplainedStep {
     ExplainedStep::new(step, playground.recording(), playground.view().clock.events)
 }

@@ -1,12 +1,12 @@
-//! `kvorum run` and `kvorum trace`. This file plays scripts in simulated time, and leaves real time
-//! to `real` and `storm`.
+//! `kvorum run` and `kvorum trace`. This module runs scripts in simulated time, and hands anything
+//! that needs real time to `real_cluster`.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{panic, thread};
 
-use anyhow::{Context, Error, Result, bail};
+use anyhow::{Context, Error, Result, bail, ensure};
 use clap::Args;
 use kvorum_course::{CourseFile, Rehearsal};
 use kvorum_determinism::time::Time;
@@ -73,44 +73,74 @@ pub(crate) struct RunArgs {
     storm: fault_injection::StormArgs,
 }
 
+/// Runs the scripts, or a fault-injection run, on the kind of cluster that the flags select.
 pub(crate) fn run(args: RunArgs) -> CommandResult {
+    check_save_file(&args)?;
+    check_flag_conflicts(&args)?;
+
     let args = Arc::new(args);
     let RunArgs { files, setup, storm, json, .. } = &*args;
-    let (on, save) = (args.on.as_deref(), args.save.as_deref());
-    if let Some(file) = save {
-        let of_nodes = on.map(inputs_of_command).unwrap_or_default();
-        let inputs = files.iter().chain(&args.program).chain(&setup.mapping).chain(&of_nodes);
-        OutputOption::Save.check(file, inputs)?;
+    let on = args.on.as_deref();
+    let save = args.save.as_deref();
+    if storm.is_given() {
+        return Ok(run_blocking(fault_injection::run(on, setup, storm, save, *json)));
     }
+    if args.simulated {
+        return run_simulated(&args, on);
+    }
+
     let target = save.map_or(SaveTarget::Nowhere, SaveTarget::File);
-    let refusal = match on {
-        _ if storm.is_given() && args.simulated => {
-            "--storm cannot be used with --simulated. To inject faults in simulated time, run: \
-             kvorum swarm --on PROGRAM"
-        }
-        _ if storm.is_given() && !files.is_empty() => {
-            "Scripts cannot be used with --storm. To test a program, pass its command to --on, in \
-             quotes if it has arguments: kvorum run --on \"go run .\" --storm 60s"
-        }
-        _ if storm.is_given() => {
-            return Ok(run_blocking(fault_injection::run(on, setup, storm, save, *json)));
-        }
-        _ if save.is_some() && files.len() > 1 => "--save works with only one script at a time.",
-        Some(_) if *json => "--json cannot be used with --on unless you also use --storm.",
-        _ if args.simulated => return run_simulated(&args, on),
-        None | Some("kvorum") if setup.is_given() => {
-            "--nodes, --latency, --patience, and --mapping only apply to real processes. Use --on \
-             to specify what to run."
-        }
-        None | Some("kvorum") => return run_simulated(&args, None),
-        Some("etcd") => return Ok(run_blocking(etcd::run(setup, files, target))),
-        Some(command) => return Ok(run_blocking(nodes::run(command, setup, files, target))),
-    };
-    bail!(refusal)
+    match on {
+        None | Some("kvorum") => run_simulated(&args, None),
+        Some("etcd") => Ok(run_blocking(etcd::run(setup, files, target))),
+        Some(command) => Ok(run_blocking(nodes::run(command, setup, files, target))),
+    }
 }
 
-/// Executes the scripts in simulated time, and prints a summary. `command` starts a node's process,
-/// if the nodes are processes.
+/// Checks that the file for `--save` can be written, and that it isn't one of the command's inputs.
+fn check_save_file(args: &RunArgs) -> Result<()> {
+    let Some(file) = &args.save else { return Ok(()) };
+    let node_inputs = args.on.as_deref().map(inputs_of_command).unwrap_or_default();
+    let inputs =
+        args.files.iter().chain(&args.program).chain(&args.setup.mapping).chain(&node_inputs);
+    OutputOption::Save.check(file, inputs)
+}
+
+/// Rejects the invalid combinations of flags that clap doesn't catch.
+fn check_flag_conflicts(args: &RunArgs) -> Result<()> {
+    if args.storm.is_given() {
+        ensure!(
+            !args.simulated,
+            "--storm cannot be used with --simulated. To inject faults in simulated time, run: \
+             kvorum swarm --on PROGRAM"
+        );
+        ensure!(
+            args.files.is_empty(),
+            "Scripts cannot be used with --storm. To test a program, pass its command to --on, in \
+             quotes if it has arguments: kvorum run --on \"go run .\" --storm 60s"
+        );
+        return Ok(());
+    }
+
+    if args.save.is_some() && args.files.len() > 1 {
+        bail!("--save works with only one script at a time.");
+    }
+    if args.on.is_some() && args.json {
+        bail!("--json cannot be used with --on unless you also use --storm.");
+    }
+
+    let has_processes = args.simulated || args.on.as_deref().is_some_and(|on| on != "kvorum");
+    if args.setup.is_given() && !has_processes {
+        bail!(
+            "--nodes, --latency, --patience, and --mapping only apply to real processes. Use --on \
+             to specify what to run."
+        );
+    }
+    Ok(())
+}
+
+/// Runs the scripts in simulated time, and prints a summary. If the nodes are processes, `command`
+/// starts one of them.
 ///
 /// A script can't be stopped partway, so the scripts get a thread of their own. After Ctrl-C, that
 /// thread is left running until the process exits.
@@ -120,9 +150,10 @@ fn run_simulated(args: &Arc<RunArgs>, command: Option<&str>) -> CommandResult {
         .transpose()?;
     let tally = Arc::new(Mutex::new(ScriptTally::default()));
 
-    let (thread_args, thread_tally) = (Arc::clone(args), Arc::clone(&tally));
+    let thread_args = Arc::clone(args);
+    let thread_tally = Arc::clone(&tally);
     let scripts = platform::thread_builder()
-        .spawn(move || execute_all(&thread_args, engine.as_ref(), &thread_tally))
+        .spawn(move || run_scripts(&thread_args, engine.as_ref(), &thread_tally))
         .context("Couldn't start a thread for the scripts")?;
     while !scripts.is_finished() && !interrupt::is_requested() {
         thread::sleep(POLL_INTERVAL);
@@ -140,8 +171,8 @@ fn run_simulated(args: &Arc<RunArgs>, command: Option<&str>) -> CommandResult {
     Ok(tally.exit_status(&args.files))
 }
 
-/// Executes each script, prints its result, and adds it to `tally`.
-fn execute_all(
+/// Runs each script, prints its result, and adds it to `tally`.
+fn run_scripts(
     args: &RunArgs,
     engine: Option<&Arc<ProcessEngine>>,
     tally: &Mutex<ScriptTally>,
@@ -150,8 +181,9 @@ fn execute_all(
         Some(engine) => Some(engine.source()),
         None => args.program.as_deref().map(program).transpose()?,
     };
+    let verbosity = if args.details { Verbosity::Details } else { Verbosity::Summary };
+
     for file in &args.files {
-        let verbosity = if args.details { Verbosity::Details } else { Verbosity::Summary };
         let mut runner = match &program {
             Some(program) => Runner::with_program(verbosity, program.clone()),
             None => Runner::new(verbosity),
@@ -170,7 +202,7 @@ fn execute_all(
         }
 
         let result =
-            text.and_then(|text| execute(&text, &mut runner, verbosity, program.is_some()));
+            text.and_then(|text| run_file(&text, &mut runner, verbosity, program.is_some()));
 
         // Holding the lock keeps the process from exiting while a result is half printed or saved.
         let mut tally = lock(tally);
@@ -183,41 +215,52 @@ fn execute_all(
             Err(_) => ScriptOutcome::Unreadable,
         });
 
-        let check_protocol = || match engine.and_then(|engine| engine.protocol_error()) {
-            Some(why) => bail!("{}: {why}", file.display()),
-            None => Ok(()),
-        };
-        check_protocol()?;
-        let story = runner.take_story();
-        let link = args.link.then(|| link(&runner));
+        check_protocol(file, engine)?;
         if args.json {
-            say!("{}", report(file, &runner, &story, result.as_ref().err(), link));
+            print_json(file, &mut runner, &result, args.link);
         } else if is_readable {
-            say!("{}", file.display());
-            print_story(&runner, &story);
-            print_outcome(file, &runner, &result);
-            if let Some(link) = &link {
-                say!("  {link}");
-            }
-            say!("");
+            print_text(file, &mut runner, &result, args.link);
         }
-        if let Some(into) = &args.save
+
+        if let Some(save_file) = &args.save
             && is_readable
         {
-            let text = match engine {
-                Some(engine) => simulated_time::trace(
-                    engine,
-                    &Recording::of(&runner),
-                    runner.run().cluster().behavior(),
-                    end(&runner),
-                ),
-                None => Archive::from(Bookmark::of(&runner)).to_string(),
-            };
-            check_protocol()?;
-            OutputOption::Save.write(into, [text])?;
+            let saved_run = serialize_run(&runner, engine);
+            // Making a trace runs the processes again, which can cause a new protocol error.
+            check_protocol(file, engine)?;
+            OutputOption::Save.write(save_file, [saved_run])?;
         }
     }
     Ok(())
+}
+
+/// Fails if a node's process has broken the protocol while running `script`.
+fn check_protocol(script: &Path, engine: Option<&Arc<ProcessEngine>>) -> Result<()> {
+    match engine.and_then(|engine| engine.protocol_error()) {
+        Some(why) => bail!("{}: {why}", script.display()),
+        None => Ok(()),
+    }
+}
+
+/// Returns the contents of the file for `--save`. The app can't start processes to replay a run, so
+/// a run of processes is saved as a trace.
+fn serialize_run(runner: &Runner, engine: Option<&Arc<ProcessEngine>>) -> String {
+    let Some(engine) = engine else { return Archive::from(Bookmark::of(runner)).to_string() };
+
+    let cluster = runner.run().cluster();
+    let end = Instant { events: cluster.events(), at: runner.now() };
+    simulated_time::trace(engine, &Recording::of(runner), cluster.behavior(), end)
+}
+
+fn print_text(file: &Path, runner: &mut Runner, result: &Result<()>, with_link: bool) {
+    let story = runner.take_story();
+    say!("{}", file.display());
+    print_story(runner, &story);
+    print_outcome(file, runner, result);
+    if with_link {
+        say!("  {}", link_to_end(runner));
+    }
+    say!("");
 }
 
 fn print_outcome(file: &Path, runner: &Runner, result: &Result<()>) {
@@ -241,7 +284,7 @@ fn print_story(runner: &Runner, story: &[String]) {
     for (at, violation) in runner.violations() {
         say!("  {} at {at}: {violation}", bad("violation"));
     }
-    if let Some(step) = wrong_step(runner) {
+    if let Some(step) = explain_wrong_step(runner) {
         for line in step.to_text().lines() {
             say!("  {line}");
         }
@@ -252,32 +295,48 @@ fn print_story(runner: &Runner, story: &[String]) {
     }
 }
 
-/// Executes a script. The page's own code reads a lesson or a challenge, and plays a lesson; the
-/// runner then only tells the story. The page can't give either a program, so with one they are
-/// plain scripts.
-fn execute(text: &str, runner: &mut Runner, verbosity: Verbosity, has_program: bool) -> Result<()> {
+/// Runs the text of a script, a lesson, or a challenge. The app can't run a lesson or a challenge
+/// with another program, so if `has_program` is set, they're treated as plain scripts.
+fn run_file(
+    text: &str,
+    runner: &mut Runner,
+    verbosity: Verbosity,
+    has_program: bool,
+) -> Result<()> {
     if has_program || !CourseFile::is_meant(text) {
         return Ok(runner.run_script(text)?);
     }
-    let file = CourseFile::parse(text)?;
-    let as_script = runner.run_script(text);
-    let CourseFile::Lesson(lesson) = file else { return Ok(as_script?) };
+
+    let course_file = CourseFile::parse(text)?;
+    let script_result = runner.run_script(text);
+    let CourseFile::Lesson(lesson) = course_file else { return Ok(script_result?) };
+
+    // A lesson passes if it works in the app. The runner is only needed for the story.
     let mut playground = Playground::new(1, 1);
     Rehearsal::on(&lesson, &mut playground).whole().map_err(Error::msg)?;
-    // In a lesson, `expect` waits instead of failing.
-    as_script.or_else(|_| {
-        let recording = playground.recording();
-        let last = recording.actions.last().map_or(Time::ZERO, |timed| timed.when.at);
+
+    // In a lesson, `expect` waits instead of failing, so a valid lesson can still fail as a script.
+    // In that case, take the story from what happened in the app.
+    if script_result.is_err() {
         *runner = Runner::new(verbosity);
-        let mut script = String::new();
-        // Writing to a string can't fail.
-        let _ = recording.write_lines(&mut script, None);
-        script += &format!("wait {}\n", playground.now().since(last));
-        Ok(runner.run_script(&script)?)
-    })
+        runner.run_script(&script_of(&playground))?;
+    }
+    Ok(())
 }
 
-/// The engine that runs a command's processes in simulated time.
+/// Writes a script that repeats the playground's run up to its current time.
+fn script_of(playground: &Playground) -> String {
+    let recording = playground.recording();
+    let mut script = String::new();
+    // Writing to a string can't fail.
+    let _ = recording.write_lines(&mut script, None);
+
+    let last_action_at = recording.actions.last().map_or(Time::ZERO, |timed| timed.when.at);
+    script += &format!("wait {}\n", playground.now().since(last_action_at));
+    script
+}
+
+/// Creates an engine that runs each node as a process of `command`, in simulated time.
 pub(crate) fn process_engine(command: &str, mapping: Option<&Path>) -> Result<Arc<ProcessEngine>> {
     if ["etcd", "kvorum"].contains(&command) {
         bail!(
@@ -288,45 +347,36 @@ pub(crate) fn process_engine(command: &str, mapping: Option<&Path>) -> Result<Ar
     Ok(ProcessEngine::new(NodeCommand::parse(command)?, nodes::dialect(mapping)?))
 }
 
-fn end(runner: &Runner) -> Instant {
-    Instant { events: runner.run().cluster().events(), at: runner.now() }
-}
-
-/// The program's first wrong step, if a property is broken.
-fn wrong_step(runner: &Runner) -> Option<ExplainedStep> {
+/// Explains the program's first wrong step, but only if a property was violated.
+fn explain_wrong_step(runner: &Runner) -> Option<ExplainedStep> {
     let step = runner.run().violation().and_then(|_| runner.run().wrong_step())?;
     Some(ExplainedStep::new(&step, &Recording::of(runner), runner.run().cluster().events()))
 }
 
-fn link(runner: &Runner) -> String {
+fn link_to_end(runner: &Runner) -> String {
     format!("http://127.0.0.1:8080/#{}", Bookmark::of(runner).to_fragment())
 }
 
-fn report(
-    file: &Path,
-    runner: &Runner,
-    story: &[String],
-    error: Option<&Error>,
-    link: Option<String>,
-) -> Value {
+fn print_json(file: &Path, runner: &mut Runner, result: &Result<()>, with_link: bool) {
+    let story = runner.take_story();
     let cluster = runner.run().cluster();
     let mut report = json!({
         "file": file.display().to_string(),
-        "ok": error.is_none(),
-        "error": error.map(|error| format!("{error:#}")),
+        "ok": result.is_ok(),
+        "error": result.as_ref().err().map(|error| format!("{error:#}")),
         "ended_at_us": runner.now().as_micros(),
         "events": cluster.events(),
         "digest": cluster.digest().to_string(),
         "violation": runner.run().violation().map(|(_, violation)| violation.to_string()),
         "violations": Vec::from_iter(runner.violations().map(violation_to_json)),
-        "wrong_step": wrong_step(runner).as_ref().map(ExplainedStep::to_json),
+        "wrong_step": explain_wrong_step(runner).as_ref().map(ExplainedStep::to_json),
         "judgments": checks::to_json(&runner.run().judgments()),
         "story": story,
     });
-    if let Some(link) = &link {
-        report["link"] = json!(link);
+    if with_link {
+        report["link"] = json!(link_to_end(runner));
     }
-    report
+    say!("{report}");
 }
 
 fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
@@ -337,11 +387,12 @@ fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
     })
 }
 
-/// Prints every event of a script.
+/// Runs a script for `kvorum trace`, and prints every event.
 pub(crate) fn trace(file: &Path) -> CommandResult {
     let mut runner = Runner::new(Verbosity::Events);
     let text = files::script(file).with_context(|| file.display().to_string())?;
     let result = runner.run_script(&text);
+
     for line in runner.take_story() {
         say!("{line}");
     }
