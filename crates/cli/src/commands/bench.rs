@@ -1,5 +1,5 @@
-//! `kvorum bench`: measures the speed of the core on this machine, and the length of links. It
-//! has no thresholds.
+//! `kvorum bench` measures how fast the simulator runs on this machine, and how long links get. It
+//! only reports the numbers, so a slow result isn't a failure.
 
 use std::process::ExitCode;
 use std::time::Instant;
@@ -40,9 +40,9 @@ impl Measurements {
     fn take() -> Result<Self> {
         Ok(Self {
             events_per_second: events_per_second()?.round(),
-            cluster_seconds_per_second: swarm()?.round(),
-            longest_search_events: searches(),
-            link_length: link()?,
+            cluster_seconds_per_second: cluster_seconds_per_second()?.round(),
+            longest_search_events: longest_search_events(),
+            link_length: link_length()?,
         })
     }
 
@@ -69,78 +69,95 @@ impl Measurements {
     }
 }
 
-/// Events per second of a busy cluster, with the judges checking each event.
+/// Measures how fast a busy cluster is simulated, including the checks after each event.
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
 fn events_per_second() -> Result<f64> {
     const EVENTS: u64 = 2_000_000;
-    let mut run = busy()?;
+    let mut run = busy_cluster()?;
+
     let start = Instant::now();
     spin(&mut run, EVENTS);
     let seconds = start.elapsed().as_secs_f64();
+
     match run.violation() {
         None => Ok(EVENTS as f64 / seconds),
         Some((_, violation)) => bail!("the benchmark run violated a property: {violation}"),
     }
 }
 
-fn busy() -> Result<Run, Failure> {
+fn busy_cluster() -> Result<Run, Failure> {
     let mut runner = Runner::default();
     runner.run_script(include_str!("../../../../content/benchmarks/busy.kvorum"))?;
     Ok(runner.into_run())
 }
 
-/// Seconds of cluster time that one core searches per second.
+/// Measures how much cluster time a search for bugs covers per second on one core.
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
-fn swarm() -> Result<f64> {
+fn cluster_seconds_per_second() -> Result<f64> {
     const SEEDS: u64 = 300;
     let start = Instant::now();
-    let mut lasted = 0.0;
+    let mut cluster_seconds = 0.0;
     for seed in 0..SEEDS {
         let report = Search::default().run(seed);
         if let Some(finding) = report.finding {
             bail!("the swarm benchmark failed on seed {seed}: {finding}");
         }
-        lasted += report.lasted.as_micros() as f64 / 1e6;
+        cluster_seconds += report.lasted.as_micros() as f64 / 1e6;
     }
-    Ok(lasted / start.elapsed().as_secs_f64())
+    Ok(cluster_seconds / start.elapsed().as_secs_f64())
 }
 
-/// The number of events until two workers of the page find a run that breaks without a rule: the
-/// median of five searches, for the rule that takes the most. A worker of a browser handles about
-/// 500,000 events a second.
-fn searches() -> u64 {
-    let median = |rule: Rule| {
-        let mut events: Vec<u64> =
-            (0..5).map(|round| events_until_found(rule, round * 100_000)).collect();
-        events.sort_unstable();
-
-        let median = events[events.len() / 2];
-        note!("Finding a counterexample for {rule} took a median of {} events.", grouped(median));
-        median
-    };
-    Rule::TABLE.iter().map(|about| median(about.rule)).max().unwrap_or_default()
+/// Measures how many events it takes to find a counterexample for the hardest rule. For comparison,
+/// each of the app's workers simulates about 500,000 events per second.
+fn longest_search_events() -> u64 {
+    Rule::TABLE.iter().map(|about| median_search_events(about.rule)).max().unwrap_or_default()
 }
 
-/// The total events of two equally fast workers that take alternate seeds, until the first
-/// counterexample.
-fn events_until_found(rule: Rule, first: u64) -> u64 {
+/// Searches for a counterexample several times, and prints and returns the median number of events.
+fn median_search_events(rule: Rule) -> u64 {
+    const SEARCHES: u64 = 5;
+    const SEEDS_PER_SEARCH: u64 = 100_000;
+    let mut events: Vec<u64> = (0..SEARCHES)
+        .map(|search| events_until_counterexample(rule, search * SEEDS_PER_SEARCH))
+        .collect();
+    events.sort_unstable();
+
+    let median = events[events.len() / 2];
+    note!("Finding a counterexample for {rule} took a median of {} events.", grouped(median));
+    median
+}
+
+/// Imitates a search in the app, where two equally fast workers take alternate seeds. Returns how
+/// many events they simulate in total before one of them finds a counterexample.
+fn events_until_counterexample(rule: Rule, first_seed: u64) -> u64 {
+    struct Worker {
+        next_seed: u64,
+        events: u64,
+    }
+
     let search = Search { most_nodes: 5, aimed_at: vec![rule], ..Search::for_rule(rule) };
-    let mut workers = [(first, 0), (first + 1, 0)];
+    let mut first = Worker { next_seed: first_seed, events: 0 };
+    let mut second = Worker { next_seed: first_seed + 1, events: 0 };
     loop {
-        let [one, other] = &mut workers;
-        let (seed, events) = if one.1 <= other.1 { one } else { other };
-        let report = search.run(*seed);
-        *seed += 2;
-        *events += report.events;
+        // The worker that has simulated fewer events is the next to become free.
+        let worker = if first.events <= second.events { &mut first } else { &mut second };
+        let report = search.run(worker.next_seed);
+        worker.next_seed += 2;
+        worker.events += report.events;
+
         if matches!(report.finding, Some(Finding::Broken(..))) {
-            return 2 * *events;
+            // The other worker has been busy for just as long.
+            return 2 * worker.events;
         }
     }
 }
 
-/// The number of characters of a link's fragment after ten minutes of cluster time with an action
-/// every ten seconds.
-fn link() -> Result<usize> {
+/// Measures a link's fragment after a ten-minute run with an action every ten seconds.
+fn link_length() -> Result<usize> {
+    // Users don't act at round times, so the frames add up to slightly less than ten seconds.
+    const FRAME_MICROS: u64 = 16_667;
+    const FRAMES_PER_ACTION: usize = 599;
+    const ACTION_COUNT: usize = 60;
     const ACTIONS: [&str; 10] = [
         "set color blue",
         "kill n2",
@@ -153,13 +170,14 @@ fn link() -> Result<usize> {
         "cas color blue green",
         "network latency 5ms..25ms loss 2%",
     ];
-    let mut playground = Playground::new(5, 482_913);
+
     let mut inputs = vec![Input::Speed(Speed::new(1_000)), Input::Play];
-    for line in ACTIONS.iter().cycle().take(60) {
-        // Not at round times: a user is not that exact.
-        inputs.extend(vec![Input::Advance(RealTime::from_micros(16_667)); 599]);
+    for line in ACTIONS.iter().cycle().take(ACTION_COUNT) {
+        inputs.extend(vec![Input::Advance(RealTime::from_micros(FRAME_MICROS)); FRAMES_PER_ACTION]);
         inputs.push(Input::Console((*line).to_string()));
     }
+
+    let mut playground = Playground::new(5, 482_913);
     for input in inputs {
         playground.apply(input)?;
     }

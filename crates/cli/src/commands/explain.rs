@@ -1,4 +1,5 @@
-//! `kvorum explain`: the blackboard's three answers about logs.
+//! `kvorum explain` answers the blackboard's three questions about a set of logs: whether they can
+//! happen, who can win an election, and which entries are safe.
 
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
@@ -10,37 +11,42 @@ use serde_json::{Value, json};
 use crate::output::exit::CommandResult;
 use crate::output::say;
 
-/// Without an argument, the logs come from stdin. An impossible board is an answer, and no failure.
+/// Explains `logs`, or the logs on standard input if there's no argument. The command succeeds even
+/// if Raft couldn't have produced them.
 pub(crate) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
     let text = match logs {
+        Some(logs) => logs,
+        // Nothing was piped in, so don't wait for input.
         None if io::stdin().is_terminal() => String::new(),
         None => {
             io::read_to_string(io::stdin()).context("Couldn't read the logs from standard input")?
         }
-        Some(logs) => logs,
     };
+
     let draft = Draft::parse(&text);
     let explanation = draft.board().map_err(|mistake| anyhow!(mistake.sentence))?.explain();
+
     if as_json {
-        say!(
-            "{}",
-            json!({
-                "possible": explanation.is_possible(),
-                "reason": explanation.reason(),
-                "electable": explanation.electable(),
-                "safe": explanation.safe_index(),
-                "unsafe": unsafe_entries(&explanation),
-                "script": explanation.story().map(|story| story.text),
-            })
-        );
+        say!("{}", to_json(&explanation));
     } else {
-        print(&explanation);
-        print_logs(&draft);
+        print_answers(&explanation);
+        print_parsed_logs(&draft);
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn unsafe_entries(explanation: &Explanation) -> Vec<Value> {
+fn to_json(explanation: &Explanation) -> Value {
+    json!({
+        "possible": explanation.is_possible(),
+        "reason": explanation.reason(),
+        "electable": explanation.electable(),
+        "safe": explanation.safe_index(),
+        "unsafe": unsafe_entries_to_json(explanation),
+        "script": explanation.story().map(|story| story.text),
+    })
+}
+
+fn unsafe_entries_to_json(explanation: &Explanation) -> Vec<Value> {
     let mut entries = Vec::new();
     for entry in explanation.unsafe_entries() {
         let term = explanation.board.logs()[entry.square.node][entry.square.index];
@@ -55,18 +61,16 @@ fn unsafe_entries(explanation: &Explanation) -> Vec<Value> {
     entries
 }
 
-fn print(explanation: &Explanation) {
+fn print_answers(explanation: &Explanation) {
     say!("Can this happen? {}\n  {}\n", explanation.verdict(), explanation.reason());
+
     say!("Who can win? {}\n  {}", explanation.winners(), explanation.election_rule());
-    let width = width(&explanation.board.naming().names);
+    let name_width = max_width(&explanation.board.naming().names);
     for ballot in explanation.ballots() {
-        say!(
-            "  {:width$} {:5}  {}",
-            ballot.candidate,
-            if ballot.wins { "wins" } else { "loses" },
-            ballot.votes
-        );
+        let outcome = if ballot.wins { "wins" } else { "loses" };
+        say!("  {:name_width$} {outcome:5}  {}", ballot.candidate, ballot.votes);
     }
+
     let (safe, reason) = explanation.safety();
     say!("\nWhich entries are safe? {safe}\n  {reason}");
     for entry in explanation.unsafe_entries() {
@@ -74,25 +78,29 @@ fn print(explanation: &Explanation) {
     }
 }
 
-fn print_logs(draft: &Draft) {
+/// Prints the logs as a table, so that the user can check that they were read as intended.
+fn print_parsed_logs(draft: &Draft) {
     let naming = draft.naming();
-    let width = width(&naming.names).max("index".len());
-    let longest = draft.rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    let longest_log = draft.rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     let indexes: Vec<String> =
-        (0..longest).map(|position| naming.index(position).to_string()).collect();
-    let column = self::width(&indexes).max(2);
-    let columns =
-        |cells: &[String]| cells.iter().map(|cell| format!(" {cell:>column$}")).collect::<String>();
-    say!("\nKvorum read the logs as follows:\n  {:width$}{}", "index", columns(&indexes));
+        (0..longest_log).map(|position| naming.index(position).to_string()).collect();
+
+    let name_width = max_width(&naming.names).max("index".len());
+    let cell_width = max_width(&indexes).max(2);
+    let align = |cells: &[String]| -> String {
+        cells.iter().map(|cell| format!(" {cell:>cell_width$}")).collect()
+    };
+
+    say!("\nKvorum read the logs as follows:\n  {:name_width$}{}", "index", align(&indexes));
     for (name, row) in naming.names.iter().zip(&draft.rows) {
-        let terms = if row.cells.is_empty() { columns(&["-".into()]) } else { columns(&row.cells) };
-        say!("  {name:width$}{terms}{}", row.marks());
+        let terms = if row.cells.is_empty() { align(&["-".into()]) } else { align(&row.cells) };
+        say!("  {name:name_width$}{terms}{}", row.marks());
     }
     if let Some(sentence) = draft.skipped_sentence() {
         say!("  {sentence}");
     }
 }
 
-fn width(texts: &[String]) -> usize {
+fn max_width(texts: &[String]) -> usize {
     texts.iter().map(|text| text.chars().count()).max().unwrap_or(0)
 }

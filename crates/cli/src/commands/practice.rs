@@ -1,4 +1,4 @@
-//! `kvorum practice`: prints generated problems as a worksheet or as JSON.
+//! `kvorum practice` prints generated problems as a worksheet or as JSON.
 
 use std::process::ExitCode;
 
@@ -66,6 +66,7 @@ fn parse_generator(text: &str) -> Result<u32> {
 }
 
 pub(crate) fn practice(arguments: &PracticeArgs) -> CommandResult {
+    // Commands that were saved with only a seed must keep printing the same problems.
     let default_version = if arguments.seed.is_some() { FIRST_VERSION } else { VERSION };
     let version = arguments.generator.unwrap_or(default_version);
     let seed = match arguments.seed {
@@ -77,6 +78,7 @@ pub(crate) fn practice(arguments: &PracticeArgs) -> CommandResult {
     Ok(ExitCode::SUCCESS)
 }
 
+/// Picks a random seed, and tells the user how to get the same problems again.
 fn pick_seed(version: u32) -> Result<u64> {
     let random = getrandom::u64()
         .map_err(|why| anyhow!("Kvorum couldn't pick a seed ({why}). Choose one with --seed."))?;
