@@ -1,4 +1,4 @@
-//! `kvorum dump`.
+//! `kvorum dump`, which prints every key and value in a store, as one JSON object per line.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -21,29 +21,35 @@ use crate::output::exit::{CommandResult, exit_code};
 use crate::output::{note, say};
 use crate::system::isolation::isolate;
 
+/// Dumps the store in `source`, which is a server's address, a data folder, or a saved run.
 pub(crate) fn dump(source: &str, token: &TokenArgs, output: &OutputArgs) -> CommandResult {
-    if StoreClient::is_address(source) && !source.contains(RUN_MARK) && !Path::new(source).exists()
-    {
+    // A link to a run looks like an address too, and so can a file's name.
+    let is_server = StoreClient::is_address(source)
+        && !source.contains(RUN_MARK)
+        && !Path::new(source).exists();
+    if is_server {
         return output.redirect(|| dump_server(source, token, output));
     }
 
-    // A run can contain a program.
+    // A run can contain a custom program, so replay it in a worker process.
     isolate(1, || exit_code(output.redirect(|| dump_run(source, output))))
 }
 
 fn dump_server(url: &str, token: &TokenArgs, output: &OutputArgs) -> CommandResult {
     let client = StoreClient::new(url, token)?;
-    let lines = block_on(client.ask(Method::GET, "/dump", String::new()))?;
+    let lines = block_on(client.send(Method::GET, "/dump", String::new()))?;
     print_lines(&String::from_utf8_lossy(&lines), output);
     Ok(ExitCode::SUCCESS)
 }
 
+/// Prints a dump with exactly one final newline, or nothing at all if it's empty.
 fn print_lines(lines: &str, output: &OutputArgs) {
     let lines = lines.trim_end();
     if lines.is_empty() {
         return;
     }
 
+    // Windows PowerShell can garble non-ASCII text on its way through standard output.
     if cfg!(windows) && output.file().is_none() {
         say!("{}", escape_non_ascii(lines));
     } else {
@@ -51,6 +57,7 @@ fn print_lines(lines: &str, output: &OutputArgs) {
     }
 }
 
+/// Dumps the store as it was at the end of a saved run, or of the run in a data folder.
 fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
     if has_lock_but_no_journal(Path::new(source)) {
         note!(
@@ -60,24 +67,26 @@ fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
         return Ok(ExitCode::SUCCESS);
     }
 
-    let playground = open(source)?;
+    let playground = replay_to_end(source)?;
     if let Some(warning) = saved_run::difference(&playground) {
         note!("{warning}");
     }
-    let answer = playground.list(&Listing::Dump);
-    ensure!(answer.status == 200, "{source}: {}.", answer.body);
-    print_lines(&answer.body, output);
+
+    let response = playground.list(&Listing::Dump);
+    ensure!(response.status == 200, "{source}: {}.", response.body);
+    print_lines(&response.body, output);
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints the intact keys of a folder. The exit status is 1 if anything may be missing.
+/// Dumps the keys that can still be recovered from a damaged data folder (`--salvage`). The exit
+/// status is 1 if anything may be missing.
 pub(crate) fn salvage(source: &str, output: &OutputArgs) -> CommandResult {
     isolate(1, || exit_code(output.redirect(|| salvage_folder(source, output))))
 }
 
 fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
-    let salvage = folder_of(source).map_or(Ok(None), Salvage::read)?;
-    let salvage = salvage.with_context(|| no_cluster(source))?;
+    let folder = data_folder_of(source).with_context(|| no_cluster_message(source))?;
+    let salvage = Salvage::read(folder)?.with_context(|| no_cluster_message(source))?;
     if let Some(run) = salvage.run() {
         saved_modules::load(&run.archive)?;
     }
@@ -99,35 +108,40 @@ fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
     Ok(if losses.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// The data folder that is named, also by its journal.
-fn folder_of(source: &str) -> Option<&Path> {
+/// Returns the folder that `source` refers to, either directly or by naming the journal inside it.
+fn data_folder_of(source: &str) -> Option<&Path> {
     let path = Path::new(source);
     if path.ends_with(JOURNAL) { path.parent() } else { path.is_dir().then_some(path) }
 }
 
-fn no_cluster(source: &str) -> String {
+fn no_cluster_message(source: &str) -> String {
     format!("{source} doesn't contain a cluster. Specify a folder created by `kvorum --data`.")
 }
 
-/// The cluster at the end of its run.
-fn open(source: &str) -> Result<Playground> {
-    let Some(folder) = folder_of(source) else {
-        return match saved_run::open(source, true)? {
-            OpenedRun::Run(playground) => Ok(*playground),
-            OpenedRun::Trace(_) => {
-                bail!(
-                    "A trace doesn't contain the whole store. Specify a data folder, a saved run, \
-                     or a server instead."
-                )
-            }
-        };
-    };
-    let run = DataFolder::read(folder)?.with_context(|| no_cluster(source))?;
+/// Replays the whole run in a data folder, a file, or a link.
+fn replay_to_end(source: &str) -> Result<Playground> {
+    if let Some(folder) = data_folder_of(source) {
+        return replay_data_folder(folder, source);
+    }
+
+    let to_end = true;
+    match saved_run::open(source, to_end)? {
+        OpenedRun::Run(playground) => Ok(*playground),
+        OpenedRun::Trace(_) => bail!(
+            "A trace doesn't contain the whole store. Specify a data folder, a saved run, or a \
+             server instead."
+        ),
+    }
+}
+
+/// Replays the journal in `folder`. Errors refer to the folder as `source`, as the user typed it.
+fn replay_data_folder(folder: &Path, source: &str) -> Result<Playground> {
+    let run = DataFolder::read(folder)?.with_context(|| no_cluster_message(source))?;
     saved_modules::load(&run.archive)?;
-    kvorum_server::replay(run).map_err(|why| match why {
+    kvorum_server::replay(run).map_err(|error| match error {
         ReplayError::MissingProgram => {
             anyhow!("Couldn't find the program used by the cluster in {source}.")
         }
-        ReplayError::Rejected(_) => anyhow!("{source}: {why}."),
+        ReplayError::Rejected(_) => anyhow!("{source}: {error}."),
     })
 }

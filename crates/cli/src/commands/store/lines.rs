@@ -1,4 +1,4 @@
-//! Reads the lines of a dump.
+//! Parses a dump, in which each line is a JSON object such as `{"key":"color","value":"blue"}`.
 
 use std::collections::BTreeMap;
 
@@ -7,33 +7,38 @@ use kvorum_hub_protocol::MAX_STORE_BYTES;
 use kvorum_raft::store::{Key, Value};
 use serde_json::value::RawValue;
 
-/// A full store, with each byte escaped.
+/// This leaves room for a full store in which every byte needs a six-character JSON escape.
 pub(super) const MAX_DUMP_BYTES: usize = 7 * MAX_STORE_BYTES;
 
-/// etcd's JSON has keys and values in Base64, and leaves an empty value out. The filter takes a
-/// whole export, or one that is already split into a line for each key.
-const FROM_ETCDCTL: &str =
+/// Converts etcd's JSON to a dump. etcd encodes keys and values in Base64, and omits empty values.
+/// The filter accepts a whole export, or one that has already been split into one line per key.
+const ETCD_TO_DUMP_COMMAND: &str =
     r#"jq -c '.kvs[]?, select(.key) | {key, value} | map_values(. // "" | @base64d)'"#;
 
-/// The last value of each key. The error names the first bad line.
+/// Parses a whole dump. If a key appears more than once, its last value wins. An error gives the
+/// number of the first invalid line.
 pub(super) fn parse(text: &str) -> Result<BTreeMap<Key, Value>> {
     let mut entries = BTreeMap::new();
-    for (number, line) in (1..).zip(text.lines()) {
-        // Files that were joined can each begin with a byte order mark.
+    for (line_number, line) in (1..).zip(text.lines()) {
+        // If several files were concatenated, each of them can start with a byte order mark.
         let line = line.trim_start_matches('\u{feff}');
-        if !line.trim().is_empty() {
-            let (key, value) = parse_line(line).map_err(|why| {
-                let advice = entries.is_empty().then(|| conversion(text)).flatten();
-                anyhow!("line {number}: {why:#}{}", advice.unwrap_or_default())
-            })?;
-            entries.insert(key, value);
+        if line.trim().is_empty() {
+            continue;
         }
+
+        let (key, value) = parse_line(line).map_err(|error| {
+            // If even the first entry is invalid, the whole text may be in another format.
+            let hint = if entries.is_empty() { conversion_hint(text) } else { None };
+            anyhow!("line {line_number}: {error:#}{}", hint.unwrap_or_default())
+        })?;
+        entries.insert(key, value);
     }
     Ok(entries)
 }
 
-/// Says how to make a dump of a text in another usual form.
-fn conversion(text: &str) -> Option<String> {
+/// Explains how to convert `text` to a dump if it looks like a JSON array or etcdctl's output. The
+/// hint starts with a period because it's appended to an error message.
+fn conversion_hint(text: &str) -> Option<String> {
     let text = text.trim_start();
     let has_etcd_field = [r#""kvs""#, r#""mod_revision""#].iter().any(|name| text.contains(name));
     if text.starts_with('[') {
@@ -41,31 +46,38 @@ fn conversion(text: &str) -> Option<String> {
     } else if has_etcd_field || !text.starts_with('{') {
         Some(format!(
             ". If this data came from etcdctl, export it with `-w json` and decode the Base64 with \
-             `{FROM_ETCDCTL}`. This only works for UTF-8 text, because jq replaces any other bytes"
+             `{ETCD_TO_DUMP_COMMAND}`. This only works for UTF-8 text, because jq replaces any \
+             other bytes"
         ))
     } else {
         None
     }
 }
 
+/// Parses a JSON object that has a `key`, a `value`, and no other fields.
 fn parse_line(line: &str) -> Result<(Key, Value)> {
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_str(line)
         .ok()
         .context(r#"expected one JSON object, such as {"key":"color","value":"blue"}"#)?;
-    let mut take = |name: &str| -> Result<String> {
-        let json = fields.remove(name).with_context(|| format!("`{name}` is missing"))?.get();
-        // As in `/set`, a number is stored as it was typed.
-        if json.starts_with(|first: char| first == '-' || first.is_ascii_digit()) {
-            return Ok(json.to_string());
-        }
-        serde_json::from_str(json).map_err(|_| anyhow!("`{name}` must be a string or a number"))
-    };
-    let key = Key::new(take("key")?)?;
-    let value = Value::new(take("value")?)?;
-    match fields.into_keys().next() {
-        Some(other) => bail!("only `key` and `value` can be stored, not {other:?}"),
-        None => Ok((key, value)),
+
+    let key = Key::new(take_field(&mut fields, "key")?)?;
+    let value = Value::new(take_field(&mut fields, "value")?)?;
+    if let Some(extra_field) = fields.keys().next() {
+        bail!("only `key` and `value` can be stored, not {extra_field:?}");
     }
+    Ok((key, value))
+}
+
+/// Removes a field that must be a string or a number, and returns the text to store for it.
+fn take_field(fields: &mut BTreeMap<String, &RawValue>, name: &str) -> Result<String> {
+    let json = fields.remove(name).with_context(|| format!("`{name}` is missing"))?.get();
+
+    // As in `/set`, a number is stored exactly as it was typed, so `1.10` doesn't become `1.1`.
+    let is_number = json.starts_with(|first: char| first == '-' || first.is_ascii_digit());
+    if is_number {
+        return Ok(json.to_string());
+    }
+    serde_json::from_str(json).map_err(|_| anyhow!("`{name}` must be a string or a number"))
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! `--listen`: the store's routes at a second address, for other machines.
+//! The `--listen` option, which serves the store's HTTP API at a second address so that other
+//! machines can use it.
 
 use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
 
@@ -14,13 +15,14 @@ pub(crate) struct ListenArgs {
     /// Also serve the store's HTTP API at this address, without the app
     ///
     /// If other machines can reach the address, you must provide a token.
-    #[arg(long, value_name = "ADDRESS", value_parser = read_address)]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     listen: Option<SocketAddr>,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 impl ListenArgs {
+    /// Starts listening if `--listen` was given. Any address but a loopback one requires a token.
     pub(crate) async fn bind(&self) -> Result<Option<StoreListener>> {
         let Some(address) = self.listen else {
             ensure!(
@@ -29,6 +31,7 @@ impl ListenArgs {
             );
             return Ok(None);
         };
+
         let token = self.token.read()?;
         ensure!(
             token.is_some() || address.ip().to_canonical().is_loopback(),
@@ -36,30 +39,34 @@ impl ListenArgs {
              environment variable, or use --token-file to read the token from a file. You can \
              generate a token with `openssl rand -hex 16`."
         );
+
         let listener = listen(address, PortFlag::Listen).await?;
         Ok(Some(StoreListener { listener, token }))
     }
 
-    /// The port of the page: the wanted one, unless the store takes that.
-    pub(crate) fn page_port(&self, wanted: u16) -> u16 {
-        let is_taken = self.listen.is_some_and(|address| {
-            let has_loopback = address.ip().is_unspecified() || address.ip() == Ipv4Addr::LOCALHOST;
-            has_loopback && address.port() == wanted && wanted != 0
-        });
-        if is_taken { other_than(wanted) } else { wanted }
+    /// Returns the port to serve the app on, which is `wanted_port` unless `--listen` would
+    /// occupy that port on the app's address, 127.0.0.1.
+    pub(crate) fn page_port(&self, wanted_port: u16) -> u16 {
+        let Some(address) = self.listen else { return wanted_port };
+
+        let covers_localhost = address.ip().is_unspecified() || address.ip() == Ipv4Addr::LOCALHOST;
+        // Port 0 means any free port, so it never conflicts.
+        let is_same_port = address.port() == wanted_port && wanted_port != 0;
+        if covers_localhost && is_same_port { fallback_port(wanted_port) } else { wanted_port }
     }
 }
 
-/// The port that the app moves to when the store takes this one.
-const fn other_than(port: u16) -> u16 {
-    if port == 8090 { 8080 } else { 8090 }
+/// Returns the port that the app moves to when the store occupies `taken_port`.
+const fn fallback_port(taken_port: u16) -> u16 {
+    if taken_port == 8090 { 8080 } else { 8090 }
 }
 
-/// Reads a host and a port. As in Go, `:8080` means all addresses of this machine.
-fn read_address(text: &str) -> Result<SocketAddr> {
+/// Parses a host and a port, preferring IPv4 if the host has several addresses. As in Go, `:8080`
+/// means all of this machine's addresses.
+fn parse_address(text: &str) -> Result<SocketAddr> {
     let text = text.trim_start_matches("http://").trim_end_matches('/');
-    let host = if text.starts_with(':') { "0.0.0.0" } else { "" };
-    let addresses = format!("{host}{text}").to_socket_addrs().into_iter().flatten();
+    let implied_host = if text.starts_with(':') { "0.0.0.0" } else { "" };
+    let addresses = format!("{implied_host}{text}").to_socket_addrs().into_iter().flatten();
     addresses.min_by_key(SocketAddr::is_ipv6).context(
         "expected this machine's address and a port, such as 10.0.0.1:8080 or 0.0.0.0:8080",
     )
@@ -78,10 +85,10 @@ mod tests {
             ("10.0.0.1:8080", 8080),
             ("0.0.0.0:9000", 8080),
         ] {
-            let listen = Some(read_address(text).unwrap());
+            let listen = Some(parse_address(text).unwrap());
             let args = ListenArgs { listen, token: TokenArgs { token_file: None } };
             assert_eq!(args.page_port(8080), port, "{text}");
         }
-        assert!(read_address("8080").is_err() && read_address("10.0.0.1").is_err());
+        assert!(parse_address("8080").is_err() && parse_address("10.0.0.1").is_err());
     }
 }

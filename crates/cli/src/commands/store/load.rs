@@ -1,4 +1,4 @@
-//! `kvorum load`.
+//! `kvorum load`, which writes the keys and values in a dump to a running store.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -23,19 +23,22 @@ use crate::files;
 use crate::output::exit::CommandResult;
 use crate::output::{Progress, note, say};
 
-/// Writes that are open at the same time share a sync.
-const CONNECTIONS: usize = 64;
+/// Concurrent writes load faster, because the server can sync them to disk together.
+const MAX_CONCURRENT_WRITES: usize = 64;
 
-const PROGRESS_UPDATES: usize = 200;
+const MAX_PROGRESS_UPDATES: usize = 200;
 const MAX_EXAMPLE_CHARS: usize = 60;
 
+/// Loads the dump in `file`, or in standard input if `file` is missing or `-`. The whole dump is
+/// parsed first, so nothing is written if any line is invalid.
 pub(crate) fn load(url: &str, file: Option<&Path>, token: &TokenArgs) -> CommandResult {
     let client = StoreClient::new(url, token)?;
+
     let file = file.filter(|file| *file != Path::new("-"));
     let name = file.unwrap_or(Path::new("standard input"));
-    let entries = read(file)
+    let entries = read_dump(file)
         .and_then(|bytes| lines::parse(&files::into_text(name, bytes)?))
-        .map_err(|why| anyhow!("{}: {why:#}. Nothing was loaded.", name.display()))?;
+        .map_err(|error| anyhow!("{}: {error:#}. Nothing was loaded.", name.display()))?;
     warn_if_garbled(&entries);
 
     block_on(set_all(&client, &entries))?;
@@ -43,7 +46,8 @@ pub(crate) fn load(url: &str, file: Option<&Path>, token: &TokenArgs) -> Command
     Ok(ExitCode::SUCCESS)
 }
 
-fn read(file: Option<&Path>) -> Result<Vec<u8>> {
+/// Reads a file, or standard input for `None`. Fails if it's larger than any dump could be.
+fn read_dump(file: Option<&Path>) -> Result<Vec<u8>> {
     let source: Box<dyn Read> = match file {
         Some(file) => Box::new(File::open(file).context("can't be read")?),
         None if io::stdin().is_terminal() => {
@@ -51,6 +55,7 @@ fn read(file: Option<&Path>) -> Result<Vec<u8>> {
         }
         None => Box::new(io::stdin()),
     };
+
     let mut bytes = Vec::new();
     source.take(MAX_DUMP_BYTES as u64 + 1).read_to_end(&mut bytes).context("can't be read")?;
     ensure!(
@@ -61,7 +66,8 @@ fn read(file: Option<&Path>) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// This is only a warning, because a store may really contain such text.
+/// Warns if the dump seems to have been decoded with the wrong code page. This isn't an error,
+/// because a store may really contain such text.
 fn warn_if_garbled(entries: &BTreeMap<Key, Value>) {
     let texts = entries.iter().flat_map(|(key, value)| [key.as_str(), value.as_str()]);
     let Some(garbled) = find_garbled(texts) else { return };
@@ -75,15 +81,18 @@ fn warn_if_garbled(entries: &BTreeMap<Key, Value>) {
     );
 }
 
+/// Writes every entry to the store while showing a progress bar. If a write fails or the user
+/// presses Ctrl-C, the error says how many keys were loaded.
 async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result<()> {
-    client.ask(Method::GET, "/cluster", String::new()).await?;
+    // Make sure that the store is reachable before sending any writes.
+    client.send(Method::GET, "/cluster", String::new()).await?;
     interrupt::catch().context("Couldn't set up Ctrl-C")?;
 
     // After Ctrl-C, the writes in flight are allowed to finish so that the final count is exact.
     let writes = entries.iter().take_while(|_| !interrupt::is_requested()).map(|(key, value)| {
-        client.ask(Method::POST, "/set", json!({ "key": key, "value": value }).to_string())
+        client.send(Method::POST, "/set", json!({ "key": key, "value": value }).to_string())
     });
-    let mut responses = stream::iter(writes).buffer_unordered(CONNECTIONS);
+    let mut responses = stream::iter(writes).buffer_unordered(MAX_CONCURRENT_WRITES);
 
     let progress = Progress::begin();
     let total = entries.len();
@@ -95,9 +104,9 @@ async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result
         }
 
         loaded += 1;
-        if loaded % total.div_ceil(PROGRESS_UPDATES) == 0 {
-            progress
-                .bar(loaded as f64 / total as f64, format_args!("{}", key_count(loaded, total)));
+        if loaded % total.div_ceil(MAX_PROGRESS_UPDATES) == 0 {
+            let count = key_count(loaded, total);
+            progress.bar(loaded as f64 / total as f64, format_args!("{count}"));
         }
     }
 

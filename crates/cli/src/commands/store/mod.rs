@@ -1,4 +1,4 @@
-//! Kvorum as a store: `--listen` with its token, and `kvorum dump` and `kvorum load`.
+//! Implements `kvorum dump`, `kvorum load`, and `--listen`, for using Kvorum as a key-value store.
 
 mod client;
 mod code_pages;

@@ -10,7 +10,7 @@ use kvorum_server::Token;
 
 use crate::files;
 
-const VARIABLE: &str = "KVORUM_TOKEN";
+const TOKEN_VARIABLE: &str = "KVORUM_TOKEN";
 
 #[derive(Args)]
 pub(crate) struct TokenArgs {
@@ -22,18 +22,21 @@ pub(crate) struct TokenArgs {
 }
 
 impl TokenArgs {
+    /// Reads the token from `--token-file`, or else from the environment. Returns `None` if there's
+    /// no such option and the variable is unset or empty.
     pub(super) fn read(&self) -> Result<Option<Token>> {
-        let (source, text) = match (&self.token_file, env::var_os(VARIABLE)) {
-            (Some(file), _) => {
-                let name = file.display().to_string();
-                let text = files::read(file).with_context(|| name.clone())?;
-                (name, text)
+        let (source, text) = if let Some(file) = &self.token_file {
+            let name = file.display().to_string();
+            let text = files::read(file).with_context(|| name.clone())?;
+            (name, text)
+        } else {
+            let value = env::var_os(TOKEN_VARIABLE).unwrap_or_default();
+            if value.is_empty() {
+                return Ok(None);
             }
-            (None, Some(text)) if !text.is_empty() => {
-                (VARIABLE.into(), text.to_string_lossy().into())
-            }
-            (None, _) => return Ok(None),
+            (TOKEN_VARIABLE.to_owned(), value.to_string_lossy().into_owned())
         };
+
         Token::chosen(&text).map(Some).with_context(|| {
             format!(
                 "{source} must contain a token made up of ASCII letters, digits, or punctuation, \
