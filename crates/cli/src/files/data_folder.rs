@@ -15,8 +15,8 @@ pub(crate) fn is_journal_or_lock(file: &Path) -> bool {
     has_reserved_name && file.parent().is_some_and(is_data_folder)
 }
 
-/// A server creates its lock when it starts, but doesn't write a journal until its first request.
-/// A new store therefore looks the same as one whose journal was deleted.
+/// Whether `folder` belongs to a store that's either new or has lost its journal. The two look the
+/// same, because a server creates its lock when it starts but its journal on the first request.
 pub(crate) fn has_lock_but_no_journal(folder: &Path) -> bool {
     // If the journal is a dangling link, the data is missing rather than empty.
     let journal = folder.join(JOURNAL).symlink_metadata();

@@ -11,10 +11,10 @@ pub(crate) mod saved_modules;
 pub(crate) mod saved_run;
 
 use std::borrow::Cow;
-use std::env;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::{env, iter};
 
 use anyhow::{Context, Error, Result, bail, ensure};
 use kvorum_course::CourseFile;
@@ -27,23 +27,25 @@ use kvorum_trace::format::{self, MAX_TRACE_BYTES};
 use self::hints::FileKind;
 use super::output::note;
 
-/// The limit of every text except a log. The longest is a run with its trace.
+/// The size limit for every text file except a log. It fits the largest such file, which is a saved
+/// run with an embedded trace.
 const MAX_TEXT_BYTES: u64 = (MAX_ARCHIVE_BYTES + MAX_TRACE_BYTES).next_multiple_of(1 << 20) as u64;
 
-/// How much of a file is read to tell its kind.
+/// How much of a file is read to find out what kind of file it is.
 const BEGINNING_BYTES: u64 = 64 << 10;
 
-/// The bytes of a file; `None` if it has more than `max`. A pipe has no size, so it is read only up
-/// to the limit.
-pub(super) fn read_bytes(file: &Path, max: u64) -> io::Result<Option<Vec<u8>>> {
+/// Reads a whole file, or returns `None` if it's larger than `max_bytes`.
+pub(super) fn read_bytes(file: &Path, max_bytes: u64) -> io::Result<Option<Vec<u8>>> {
     let file = File::open(file)?;
     let size = file.metadata()?.len();
-    if size > max {
+    if size > max_bytes {
         return Ok(None);
     }
+
+    // A pipe doesn't report its size, so the limit also has to be enforced while reading.
     let mut bytes = Vec::with_capacity(usize::try_from(size).unwrap_or_default());
-    file.take(max + 1).read_to_end(&mut bytes)?;
-    Ok((bytes.len() as u64 <= max).then_some(bytes))
+    file.take(max_bytes + 1).read_to_end(&mut bytes)?;
+    Ok((bytes.len() as u64 <= max_bytes).then_some(bytes))
 }
 
 /// Reads a text file, detecting its encoding.
@@ -52,7 +54,8 @@ pub(super) fn read(file: &Path) -> Result<String> {
     read_up_to(file, MAX_TEXT_BYTES)?.with_context(too_long)
 }
 
-/// Reads a script. One without a command would pass, although it has checked nothing.
+/// Reads a script, a lesson, or a challenge, and rejects files that clearly aren't one. Syntax
+/// errors are left for the caller, which reports them with a line number when it runs the script.
 pub(super) fn script(file: &Path) -> Result<String> {
     let text = read(file)?;
     if SavedRun::has_base(&text) {
@@ -61,29 +64,35 @@ pub(super) fn script(file: &Path) -> Result<String> {
              `kvorum replay`"
         );
     }
-    match parse_script(&text) {
-        _ if CourseFile::is_meant(&text) => Ok(text),
-        Ok(script) if script.is_empty() => bail!("this script has no commands"),
-        // A script with a mistake fails when it runs, with its line.
-        Err(_) if !has_command(&text) => match FileKind::of(file) {
-            None | Some(FileKind::Script) => Ok(text),
-            Some(other) => bail!(other.advice([file])),
-        },
-        _ => Ok(text),
+    if CourseFile::is_meant(&text) {
+        return Ok(text);
     }
+
+    match parse_script(&text) {
+        // An empty script would pass without having checked anything.
+        Ok(script) => ensure!(!script.is_empty(), "this script has no commands"),
+        Err(_) if starts_with_command(&text) => {}
+        // Not even the first command is valid, so the file may be meant for another subcommand.
+        Err(_) => match FileKind::of(file) {
+            None | Some(FileKind::Script) => {}
+            Some(other_kind) => bail!(other_kind.advice([file])),
+        },
+    }
+    Ok(text)
 }
 
-/// Whether a text begins with a command, after any comments.
-fn has_command(text: &str) -> bool {
+/// Whether the first line that isn't blank or a comment is a valid script command.
+fn starts_with_command(text: &str) -> bool {
     text.lines().map_while(|line| parse_script(line).ok()).any(|commands| !commands.is_empty())
 }
 
-/// Like [`read`]; `None` if the file has more than `max` bytes.
-pub(super) fn read_up_to(file: &Path, max: u64) -> Result<Option<String>> {
-    let bytes = read_bytes(file, max).context("can't be read")?;
+/// Like [`read`], but returns `None` if the file is larger than `max_bytes`.
+pub(super) fn read_up_to(file: &Path, max_bytes: u64) -> Result<Option<String>> {
+    let bytes = read_bytes(file, max_bytes).context("can't be read")?;
     bytes.map(|bytes| into_text(file, bytes)).transpose()
 }
 
+/// Decodes the contents of `file`, and prints a warning if it has to fall back to Windows-1252.
 pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String> {
     let (text, encoding) = decode(&bytes);
     if encoding == Encoding::Windows {
@@ -93,28 +102,29 @@ pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String> {
              look wrong, save the file as UTF-8."
         );
     }
+
     match text {
-        // A log can have hundreds of megabytes, so its bytes become the text without a copy.
+        // A log can be hundreds of megabytes long, so reuse its buffer instead of copying it.
         Cow::Borrowed(text) => {
-            let mark = bytes.len() - text.len();
-            bytes.drain(..mark);
+            let byte_order_mark_len = bytes.len() - text.len();
+            bytes.drain(..byte_order_mark_len);
             String::from_utf8(bytes).context("can't be read")
         }
         Cow::Owned(text) => Ok(text),
     }
 }
 
-/// Reads a text file and parses it. The error names the file.
+/// Reads a text file and parses it, adding the file's name to any error.
 pub(super) fn parse<T, E: Into<Box<dyn std::error::Error + Send + Sync>>>(
     file: &Path,
     parse: impl FnOnce(&str) -> Result<T, E>,
 ) -> Result<T> {
     let parsed =
-        read(file).and_then(|text| parse(&text).map_err(|why| Error::from_boxed(why.into())));
+        read(file).and_then(|text| parse(&text).map_err(|error| Error::from_boxed(error.into())));
     parsed.with_context(|| file.display().to_string())
 }
 
-/// The program in a file, for nodes to run instead of Raft. The error names the file and the line.
+/// Reads and checks a custom program for the nodes to run instead of the built-in Raft.
 pub(super) fn program(file: &Path) -> Result<Source> {
     parse(file, |text| {
         ensure!(!text.trim().is_empty(), "this file is empty");
@@ -126,26 +136,30 @@ pub(super) fn program(file: &Path) -> Result<Source> {
     })
 }
 
-/// Enough of a file's text to tell its kind.
+/// Reads just enough of a file to find out what kind of file it is.
 pub(super) fn beginning(file: &Path) -> io::Result<String> {
     let mut bytes = Vec::new();
     File::open(file)?.take(BEGINNING_BYTES).read_to_end(&mut bytes)?;
     Ok(decode(&bytes).0.into_owned())
 }
 
-/// Whether a text begins as a saved run or a trace does. One that only quotes them does not.
+/// Whether `text` is a saved run or a trace. Only the first line counts, so that a file that merely
+/// quotes one doesn't match.
 pub(super) fn is_recording(text: &str) -> bool {
-    let first = text.trim_start().lines().next().unwrap_or_default();
-    Archive::is_meant(first) || SavedRun::has_base(first) || format::is_own(first)
+    let first_line = text.trim_start().lines().next().unwrap_or_default();
+    Archive::is_meant(first_line) || SavedRun::has_base(first_line) || format::is_own(first_line)
 }
 
-/// A file in this folder that is unused, or has this text already. Other recordings are kept, since
-/// the same seed may not fail again.
+/// Chooses a file in the current folder to save the recording `text` in. It tries `STEM.EXTENSION`,
+/// `STEM-2.EXTENSION`, and so on, until a name is unused or its file already contains `text`.
+/// Other recordings are never overwritten, because the same seed may not fail again.
 pub(super) fn name_for(text: &str, stem: &str, extension: &str) -> PathBuf {
-    let later = (2..).map(|number| format!("{stem}-{number}.{extension}"));
-    let mut names = [format!("{stem}.{extension}")].into_iter().chain(later).map(PathBuf::from);
-    let has_text = |file: &Path| fs::read(file).is_ok_and(|bytes| bytes == text.as_bytes());
-    names.find(|file| !file.exists() || has_text(file)).unwrap_or_default()
+    let numbered_names = (2..).map(|number| format!("{stem}-{number}.{extension}"));
+    let mut candidates =
+        iter::once(format!("{stem}.{extension}")).chain(numbered_names).map(PathBuf::from);
+
+    let has_same_text = |file: &Path| fs::read(file).is_ok_and(|bytes| bytes == text.as_bytes());
+    candidates.find(|file| !file.exists() || has_same_text(file)).unwrap_or_default()
 }
 
 /// Looks for a program in the folders of the `PATH` environment variable.

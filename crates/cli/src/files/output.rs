@@ -7,6 +7,7 @@ use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Error, Result, anyhow, bail};
+use kvorum_process::system::platform;
 use quick_xml::Reader;
 use quick_xml::events::Event;
 use same_file::is_same_file;
@@ -27,23 +28,26 @@ pub(crate) enum OutputOption {
 }
 
 impl OutputOption {
-    /// Refuses a file that can't be written, is one of the inputs, or has foreign contents.
+    /// Checks that `file` can be written without destroying anything. It can't be one of the
+    /// command's `inputs` or part of a store, and `--save` and `--junit` only replace their own
+    /// kind of file.
     pub(crate) fn check(
         self,
         file: &Path,
         inputs: impl IntoIterator<Item: AsRef<Path>>,
     ) -> Result<()> {
-        // A comparison opens both files, which would block on a pipe.
+        // Only compare regular files, because `is_same_file` would block while opening a pipe.
         let is_input = |input: &Path| input.is_file() && is_same_file(input, file).unwrap_or(false);
         if file.is_file() && inputs.into_iter().any(|input| is_input(input.as_ref())) {
-            return Err(self.refusal(file, "won't be overwritten because this command uses it"));
+            return Err(self.rejection(file, "won't be overwritten because this command uses it"));
         }
-        let failed = |error| self.failure(file, &error);
-        let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
+
+        let write_error = |error| self.failure(file, &error);
+        let Some(target) = resolve_regular_file(file).map_err(write_error)? else { return Ok(()) };
 
         // Checking the contents won't protect an empty lock or a journal that doesn't exist yet.
         if data_folder::is_journal_or_lock(&target) {
-            return Err(self.refusal(file, "can't be used because it belongs to a store"));
+            return Err(self.rejection(file, "can't be used because it belongs to a store"));
         }
 
         self.check_contents(file, |text| match self {
@@ -51,7 +55,9 @@ impl OutputOption {
             Self::Junit if !is_junit_report(text) => bail!("it isn't a JUnit report"),
             _ => Ok(()),
         })?;
-        draft_for(&target).map(drop).map_err(failed)
+
+        // Create a temporary file and delete it again, to find out whether writing will work.
+        create_temp_file(&target).map(drop).map_err(write_error)
     }
 
     /// Passes the beginning of a nonempty file to `inspect`, which can return a reason to keep it.
@@ -63,59 +69,59 @@ impl OutputOption {
         file: &Path,
         inspect: impl FnOnce(&str) -> Result<()>,
     ) -> Result<()> {
-        let failed = |error| self.failure(file, &error);
-        let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
+        let write_error = |error| self.failure(file, &error);
+        let Some(target) = resolve_regular_file(file).map_err(write_error)? else { return Ok(()) };
         if !target.exists() {
             return Ok(());
         }
 
-        let text = files::beginning(&target).map_err(failed)?;
+        let text = files::beginning(&target).map_err(write_error)?;
         if text.trim().is_empty() {
             return Ok(());
         }
-        inspect(&text)
-            .map_err(|why| self.refusal(file, &format!("won't be overwritten because {why:#}")))
+        inspect(&text).map_err(|reason| {
+            self.rejection(file, &format!("won't be overwritten because {reason:#}"))
+        })
     }
 
-    /// Refuses the file of another option, although neither may exist yet.
-    pub(crate) fn check_apart(self, file: &Path, other: &Path) -> Result<()> {
-        let place = |file| {
-            let target = regular_target(file).ok()??;
-            Some(target.parent()?.canonicalize().ok()?.join(target.file_name()?))
-        };
-        if place(file).is_some_and(|own| Some(own) == place(other)) {
-            return Err(self.refusal(file, "can't hold two different results"));
+    /// Checks that `file` isn't the same as `other_file`, which another option is going to write.
+    /// This works even if neither file exists yet.
+    pub(crate) fn check_apart(self, file: &Path, other_file: &Path) -> Result<()> {
+        if let Some(path) = canonical_path(file)
+            && Some(path) == canonical_path(other_file)
+        {
+            return Err(self.rejection(file, "can't hold two different results"));
         }
         Ok(())
     }
 
-    /// Writes all pieces, or leaves the file as it was. Only a file that can't be replaced, such
-    /// as a device, is written in place.
+    /// Writes `pieces` to `file`, one after another. A failure leaves the file as it was, unless it
+    /// can't be replaced and has to be written in place, as a device does.
     pub(crate) fn write(
         self,
         file: &Path,
         pieces: impl IntoIterator<Item: AsRef<[u8]>>,
     ) -> Result<()> {
-        let fill = |file: &File| {
+        let write_to = |file: &File| {
             let mut output = BufWriter::new(file);
             pieces.into_iter().try_for_each(|piece| output.write_all(piece.as_ref()))?;
             output.flush()
         };
-        replace(file, fill).map_err(|error| self.failure(file, &error))
+        replace_file(file, write_to).map_err(|error| self.failure(file, &error))
     }
 
     pub(crate) fn failure(self, file: &Path, error: &io::Error) -> Error {
-        self.refusal(file, &format!("can't be written: {error}"))
+        self.rejection(file, &format!("can't be written: {error}"))
     }
 
-    fn refusal(self, file: &Path, why: &str) -> Error {
-        let other = match self {
+    fn rejection(self, file: &Path, problem: &str) -> Error {
+        let replacement = match self {
             Self::Save => "file for --save",
             Self::Junit => "file for --junit",
             Self::Into => "folder for --into",
             Self::Output => "file for --output",
         };
-        anyhow!("{} {why}. Choose another {other}.", file.display())
+        anyhow!("{} {problem}. Choose another {replacement}.", file.display())
     }
 }
 
@@ -135,70 +141,106 @@ fn is_junit_report(text: &str) -> bool {
     }
 }
 
-/// The files that a node's command may name: `python3 raft.py --config=raft.toml` has two.
+/// Lists every part of a node's command that could name a file, so that no output overwrites it.
+/// For `python3 raft.py --config=raft.toml`, that includes both `raft.py` and `raft.toml`.
 pub(crate) fn inputs_of_command(command: &str) -> Vec<PathBuf> {
     let mut words = shlex::split(command).unwrap_or_default();
+    // The whole command could be a single path that contains spaces.
     words.push(command.to_owned());
-    let values = words.iter().filter_map(|word| Some(word.split_once('=')?.1));
-    words.iter().map(String::as_str).chain(values).map(PathBuf::from).collect()
+
+    let option_values = words.iter().filter_map(|word| Some(word.split_once('=')?.1));
+    words.iter().map(String::as_str).chain(option_values).map(PathBuf::from).collect()
 }
 
-fn replace(file: &Path, fill: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
-    let Some(target) = regular_target(file)? else { return fill(&File::create(file)?) };
-    let Some(draft) = draft_for(&target)? else { return fill(&File::create(file)?) };
-    let earlier = fs::metadata(&target);
-    if let Ok(earlier) = &earlier {
-        // Some file systems have no permissions.
-        let _ = draft.as_file().set_permissions(earlier.permissions());
+/// Replaces `file` atomically, by writing a temporary file and renaming it. Where that's
+/// impossible, it writes the file in place.
+fn replace_file(file: &Path, write_to: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
+    let Some(target) = resolve_regular_file(file)? else {
+        return write_to(&File::create(file)?);
+    };
+    let Some(temp_file) = create_temp_file(&target)? else {
+        return write_to(&File::create(file)?);
+    };
+
+    let old_metadata = fs::metadata(&target).ok();
+    if let Some(old_metadata) = &old_metadata {
+        // Ignore errors, because some file systems don't support permissions.
+        let _ = temp_file.as_file().set_permissions(old_metadata.permissions());
     }
-    fill(draft.as_file())?;
-    if earlier.is_ok() {
-        draft.as_file().sync_all()?;
+
+    write_to(temp_file.as_file())?;
+    if old_metadata.is_some() {
+        // The old contents must not be replaced until the new ones are on disk.
+        temp_file.as_file().sync_all()?;
     }
-    // A file that is mounted into a container can be written, but not replaced.
-    draft.persist(&target).map(drop).or_else(|refused| {
-        io::copy(&mut refused.file.reopen()?, &mut File::create(&target)?).map(drop)
-    })
+
+    if let Err(failed_rename) = temp_file.persist(&target) {
+        // A file that's mounted into a container can be written, but not replaced.
+        io::copy(&mut failed_rename.file.reopen()?, &mut File::create(&target)?)?;
+    }
+    Ok(())
 }
 
-/// The path behind all symbolic links, which need not exist; `None` for a device or a pipe.
-fn regular_target(file: &Path) -> io::Result<Option<PathBuf>> {
+/// Like [`Path::canonicalize`], but only the file's folder has to exist. Returns `None` for
+/// anything that can't be a regular file.
+fn canonical_path(file: &Path) -> Option<PathBuf> {
+    let target = resolve_regular_file(file).ok()??;
+    let folder = target.parent()?.canonicalize().ok()?;
+    Some(folder.join(target.file_name()?))
+}
+
+/// Follows symbolic links to the regular file that `file` refers to, which doesn't have to exist
+/// yet. Returns `None` for a device or a pipe, and fails for a folder.
+fn resolve_regular_file(file: &Path) -> io::Result<Option<PathBuf>> {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+    if platform::is_device_name(&stem) {
+        return Ok(None);
+    }
+
     match fs::metadata(file) {
-        _ if kvorum_process::system::platform::is_device_name(&stem) => return Ok(None),
         Ok(metadata) if metadata.is_dir() => return Err(ErrorKind::IsADirectory.into()),
         Ok(metadata) if !metadata.is_file() => return Ok(None),
-        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
-        Err(error) if file.to_string_lossy().ends_with(std::path::is_separator) => {
-            return Err(error);
+        Ok(_) => {}
+        Err(error) => {
+            // A missing file can be created, unless a trailing slash says that it's a folder.
+            let names_folder = file.to_string_lossy().ends_with(std::path::is_separator);
+            if error.kind() != ErrorKind::NotFound || names_folder {
+                return Err(error);
+            }
         }
-        _ => {}
     }
+
     let mut target = std::path::absolute(file)?;
     for _ in 0..MAX_LINKS {
         // `/dev/stdout` leads here, even if the shell has redirected it into a regular file.
         if target.starts_with("/dev/fd") || target.starts_with("/proc") {
             return Ok(None);
         }
-        let Ok(next) = fs::read_link(&target) else { break };
+        let Ok(link_target) = fs::read_link(&target) else { break };
         target.pop();
-        target.push(next);
+        target.push(link_target);
     }
     Ok(Some(target))
 }
 
-/// A new file beside the target; `None` if the target can be written, but its folder can't.
-fn draft_for(target: &Path) -> io::Result<Option<NamedTempFile>> {
-    let exists = target.exists();
-    if exists {
-        // Renaming would ignore that the file is read-only.
+/// Creates a temporary file next to `target`, so that it can be renamed over it. Returns `None` if
+/// `target` is writable but its folder isn't.
+fn create_temp_file(target: &Path) -> io::Result<Option<NamedTempFile>> {
+    let target_exists = target.exists();
+    if target_exists {
+        // Fail if the file is read-only, because a rename would replace it anyway.
         File::options().write(true).open(target)?;
     }
+
     let folder = target.parent().unwrap_or(target);
-    let draft =
+    let temp_file =
         tempfile::Builder::new().prefix(".kvorum-").make_in(folder, |path| File::create_new(path));
-    match draft.as_ref().map_err(io::Error::kind) {
-        Err(ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) if exists => Ok(None),
-        _ => draft.map(Some),
+    let is_folder_read_only = matches!(
+        temp_file.as_ref().map_err(io::Error::kind),
+        Err(ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem)
+    );
+    if is_folder_read_only && target_exists {
+        return Ok(None);
     }
+    temp_file.map(Some)
 }

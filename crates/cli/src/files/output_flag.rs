@@ -100,11 +100,13 @@ fn signature(text: &str) -> String {
     header.replace(|c: char| c.is_ascii_digit() || c == '.' || c.is_whitespace(), "")
 }
 
-/// Looks beyond the first line, because a form's questions can contain line breaks.
+/// Whether `text` is a table of graded submissions. This looks beyond the first line, because a
+/// form's questions can contain line breaks.
 fn has_grade_columns(text: &str) -> bool {
     DELIMITERS.iter().any(|delimiter| text.contains(&GRADE_COLUMNS.join(&delimiter.to_string())))
 }
 
+/// Returns the first few columns of an output's first line, stopping before any data.
 fn leading_columns(line: &str) -> String {
     // Two formats have no header. An event log starts with `0.17 s  EVENT`, and a Jepsen history
     // starts with `;; key "KEY"`.

@@ -1,5 +1,5 @@
-//! `--program` of `kvorum open` and `kvorum replay`: the actions of a saved run, on the code as it
-//! is after a fix.
+//! The `--program` option of `kvorum open` and `kvorum replay`. It replays a saved run's actions
+//! against a newer version of the program, so that the user can check a fix.
 
 use std::path::Path;
 
@@ -12,17 +12,19 @@ use crate::files;
 use crate::files::lab::{self, LoadedLab};
 use crate::files::saved_run::OpenedRun;
 
-/// Plays the run again, up to the same time, with the program that `target` names.
+/// Replays the run up to the same time with the program in `target`, which must be written in the
+/// same language as the run's own program. Without a target, the run is returned unchanged.
 pub(crate) fn apply(run: OpenedRun, target: Option<&str>) -> Result<OpenedRun> {
     let Some(target) = target else { return Ok(run) };
     let OpenedRun::Run(mut playground) = run else {
         bail!("--program can't be used with a trace, because it needs a run's actions to replay.");
     };
-    let own = playground
+    let old_program = playground
         .program()
         .context("--program only works with runs that use a custom program.")?;
-    let source = match (lab::target(&[target.to_owned()]), own.source.module()) {
-        (Some(folder), Some(module)) => built(folder, module)?,
+
+    let source = match (lab::target(&[target.to_owned()]), old_program.source.module()) {
+        (Some(folder), Some(old_module)) => rebuild_lab(folder, old_module)?,
         (None, None) => files::program(Path::new(target))?,
         (None, Some(_)) => {
             bail!("This run uses Go, but {target} isn't a folder containing Go code.");
@@ -31,23 +33,27 @@ pub(crate) fn apply(run: OpenedRun, target: Option<&str>) -> Result<OpenedRun> {
             bail!("This run uses JavaScript, but {target} isn't a JavaScript file.");
         }
     };
-    let input = Input::Program(Program { source, ..own });
-    playground.apply_and_finish(input)?;
+
+    playground.apply_and_finish(Input::Program(Program { source, ..old_program }))?;
     Ok(OpenedRun::Run(playground))
 }
 
-/// The lab as it is now, run in the same way as `own`.
-fn built(folder: &Path, own: ModuleRef) -> Result<Source> {
+/// Builds the lab's current code, and sets it up to run with the same options as `old`.
+fn rebuild_lab(folder: &Path, old: ModuleRef) -> Result<Source> {
     let LoadedLab { module, survey } = LoadedLab::open(folder)?;
     let new = survey.program;
     ensure!(
-        (own.part == Part::LinKv) == (new.part == Part::LinKv),
+        (old.part == Part::LinKv) == (new.part == Part::LinKv),
         "This run can't be replayed against {}, because one uses the Maelstrom protocol and the \
          other is a Raft lab.",
         folder.display()
     );
-    let is_same = own.digest == new.digest || own.numbering.has_no_log;
-    let numbering = if is_same { own.numbering } else { new.numbering };
+
+    // Changed code may number its log entries differently, but a run that was checked without its
+    // log stays that way.
+    let keeps_numbering = old.digest == new.digest || old.numbering.has_no_log;
+    let numbering = if keeps_numbering { old.numbering } else { new.numbering };
+
     kvorum_lab::keep_module(&module, new);
-    Ok(ModuleRef { digest: new.digest, numbering, ..own }.source())
+    Ok(ModuleRef { digest: new.digest, numbering, ..old }.source())
 }

@@ -12,86 +12,109 @@ use kvorum_trace::simulated::embedded_trace;
 use crate::files::{self, saved_modules};
 use crate::output::note;
 
-/// A run or a trace, played up to the requested instant.
+/// A run or a trace, replayed up to the requested position.
 pub(crate) enum OpenedRun {
     Run(Box<Playground>),
     Trace(Box<Observation>),
 }
 
-const IS_ANSWER: &str = "this is a homework submission, so use `kvorum grade` to check it";
+const IS_SUBMISSION: &str = "this is a homework submission, so use `kvorum grade` to check it";
 
-/// Opens a link or a file, and plays it up to the instant that it names, or to its end.
-pub(crate) fn open(run: &str, end: bool) -> Result<OpenedRun> {
-    let of_run = |saved: SavedRun| {
-        saved_modules::load(&saved.archive)?;
-        play(saved, end).map(|playground| OpenedRun::Run(Box::new(playground)))
-    };
-    let of_trace =
-        |trace: Observation| OpenedRun::Trace(Box::new(if end { trace.at_end() } else { trace }));
-    ensure!(!run.contains(ANSWER_MARK), IS_ANSWER);
-    if run.contains(RUN_MARK) {
-        return of_run(Archive::from(Bookmark::parse(run)?).into());
+/// Opens a link or a file and replays it up to its saved position, or all the way if `to_end` is
+/// set. A trace file always opens at its end.
+pub(crate) fn open(link_or_file: &str, to_end: bool) -> Result<OpenedRun> {
+    ensure!(!link_or_file.contains(ANSWER_MARK), IS_SUBMISSION);
+
+    if link_or_file.contains(RUN_MARK) {
+        return open_run(Archive::from(Bookmark::parse(link_or_file)?).into(), to_end);
     }
-    if Observation::has_link(run) {
-        return Observation::of_link(run).map(of_trace).map_err(Error::msg);
+    if Observation::has_link(link_or_file) {
+        return open_trace_link(link_or_file, to_end);
     }
-    let name = || run.to_owned();
-    let text = files::read(run.as_ref()).with_context(name)?;
-    if SavedRun::has_base(&text) {
-        return of_run(SavedRun::parse(&text).with_context(name)?);
-    }
-    if is_trace(&text) {
-        let trace = Observation::of_file(&text).with_context(name)?;
-        return Ok(of_trace(trace.at_end()));
-    }
-    if Observation::has_link(&text) && !Archive::is_meant(&text) && parse_script(&text).is_err() {
-        return Observation::of_link(&text).map(of_trace).map_err(Error::msg).with_context(name);
-    }
-    let archive = read(run, &text).with_context(name)?;
-    if let Err(why) = saved_modules::load(&archive) {
-        let Some(trace) = embedded_trace(&text) else { return Err(why.context(name())) };
-        note!("{run}: {why:#}. Opening the run as a trace instead.");
-        let trace = Observation::of_file(&trace).with_context(name)?;
-        return Ok(of_trace(trace.at_end()));
-    }
-    of_run(archive.into())
+    open_file(link_or_file, to_end)
 }
 
-/// Reads the text of a file with a link, a saved run or a script.
-fn read(run: &str, text: &str) -> Result<Archive> {
+/// Opens a file that contains a saved run, a trace, a link to either of them, or a script.
+fn open_file(file: &str, to_end: bool) -> Result<OpenedRun> {
+    let file_name = || file.to_owned();
+    let text = files::read(file.as_ref()).with_context(file_name)?;
+
+    if SavedRun::has_base(&text) {
+        return open_run(SavedRun::parse(&text).with_context(file_name)?, to_end);
+    }
+    if is_trace(&text) {
+        return open_trace_text(&text).with_context(file_name);
+    }
+    // A saved run or a script can mention a link to a trace without being one.
+    if Observation::has_link(&text) && !Archive::is_meant(&text) && parse_script(&text).is_err() {
+        return open_trace_link(&text, to_end).with_context(file_name);
+    }
+
+    let archive = parse_archive(file, &text).with_context(file_name)?;
+
+    // A run can't be replayed without its Go module, but the file may include a trace of the run.
+    if let Err(error) = saved_modules::load(&archive) {
+        let Some(trace) = embedded_trace(&text) else { return Err(error.context(file_name())) };
+        note!("{file}: {error:#}. Opening the run as a trace instead.");
+        return open_trace_text(&trace).with_context(file_name);
+    }
+    open_run(archive.into(), to_end)
+}
+
+fn open_run(run: SavedRun, to_end: bool) -> Result<OpenedRun> {
+    saved_modules::load(&run.archive)?;
+    Ok(OpenedRun::Run(Box::new(play(run, to_end)?)))
+}
+
+fn open_trace_link(link: &str, to_end: bool) -> Result<OpenedRun> {
+    let trace = Observation::of_link(link).map_err(Error::msg)?;
+    let trace = if to_end { trace.at_end() } else { trace };
+    Ok(OpenedRun::Trace(Box::new(trace)))
+}
+
+fn open_trace_text(text: &str) -> Result<OpenedRun> {
+    let trace = Observation::of_file(text)?;
+    Ok(OpenedRun::Trace(Box::new(trace.at_end())))
+}
+
+/// Turns the text of a saved run, a link, or a script into an archive. A script has to be run for
+/// that. If it stops partway, this prints the reason and returns the run up to that point.
+fn parse_archive(file: &str, text: &str) -> Result<Archive> {
     ensure!(!text.trim().is_empty(), "this file is empty");
     if Archive::is_meant(text) {
         return Ok(Archive::parse(text)?);
     }
+
     match Bookmark::parse(text) {
         Ok(bookmark) => return Ok(bookmark.into()),
-        Err(BadLink::NoLink) if Answer::parse(text).is_ok() => bail!(IS_ANSWER),
+        Err(BadLink::NoLink) if Answer::parse(text).is_ok() => bail!(IS_SUBMISSION),
         Err(BadLink::NoLink) => {}
-        Err(why) => return Err(why.into()),
+        Err(error) => return Err(error.into()),
     }
+
     let mut runner = Runner::default();
     match runner.run_script(text) {
         Ok(()) => {}
-        Err(Failure::Mistake(why)) => {
-            bail!("this is not a link, a saved run, or a valid script: {why}");
+        Err(Failure::Mistake(mistake)) => {
+            bail!("this is not a link, a saved run, or a valid script: {mistake}");
         }
-        Err(why) => note!("{run}: {why}"),
+        Err(failure) => note!("{file}: {failure}"),
     }
     Ok(Bookmark::of(&runner).into())
 }
 
-/// Plays a run up to its saved position, or to its end. If the replay diverges from the recording,
-/// the actions are performed at their recorded times.
-pub(crate) fn play(run: SavedRun, end: bool) -> Result<Playground> {
+/// Replays a run up to its saved position, or all the way if `to_end` is set. If the replay
+/// diverges from the recording, the actions are performed at their recorded times.
+pub(crate) fn play(run: SavedRun, to_end: bool) -> Result<Playground> {
     let mut playground = Playground::new(1, 0);
     playground.open_at_once(run)?;
-    if end {
+    if to_end {
         playground.apply_and_finish(Input::SeekEnd)?;
     }
     Ok(playground)
 }
 
-/// A warning if the replay diverges from the recording.
+/// Returns a warning if the replay has diverged from the recording.
 pub(crate) fn difference(playground: &Playground) -> Option<String> {
     let event = grouped(playground.differs_from()?);
     Some(format!(
