@@ -57,14 +57,13 @@ use self::output::exit::exit_code;
 
 pub use self::system::binary_name::BinaryName;
 
-/// Runs the CLI. `inside` is the embedded page as a zip archive; it is empty if the binary has
-/// none.
-pub fn main(name: BinaryName, inside: &'static [u8]) -> ExitCode {
+/// Runs the CLI. `embedded_app` is the app as a zip archive, or empty if the binary has no app.
+pub fn main(name: BinaryName, embedded_app: &'static [u8]) -> ExitCode {
     install(&WatchedEngine(JavaScript));
     let status = platform::run_main(|| match name {
-        BinaryName::Kvorum => command_line::parse().carry_out(inside),
-        BinaryName::Headless => Headless::parse().carry_out(inside),
-        BinaryName::Hub => hub::Arguments::parse().carry_out(inside),
+        BinaryName::Kvorum => command_line::parse().carry_out(embedded_app),
+        BinaryName::Headless => Headless::parse().carry_out(embedded_app),
+        BinaryName::Hub => hub::Arguments::parse().carry_out(embedded_app),
     });
     exit_code(output::finish().map(|()| status))
 }

@@ -3,8 +3,8 @@
 
 use std::process::ExitCode;
 
-use kvorum_cli::{BinaryName, main as carry_out};
+use kvorum_cli::BinaryName;
 
 fn main() -> ExitCode {
-    carry_out(BinaryName::Hub, &[])
+    kvorum_cli::main(BinaryName::Hub, &[])
 }

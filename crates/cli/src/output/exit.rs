@@ -6,16 +6,16 @@ use anyhow::Result;
 
 use super::report_error;
 
-/// The exit status of a command that could not be carried out.
+/// The exit status of a command that couldn't run, or whose result was inconclusive.
 pub(crate) const EXIT_ERROR: u8 = 2;
 
-/// The exit status of a command, or the message that says why it could not be carried out.
+/// A command's exit status, or the error that kept it from running.
 pub(crate) type CommandResult = Result<ExitCode>;
 
-/// Prints the message of a command that could not be carried out.
+/// Returns a command's exit status. If the command returned an error, this prints it first.
 pub(crate) fn exit_code(result: CommandResult) -> ExitCode {
-    result.unwrap_or_else(|why| {
-        report_error(why);
+    result.unwrap_or_else(|error| {
+        report_error(error);
         ExitCode::from(EXIT_ERROR)
     })
 }

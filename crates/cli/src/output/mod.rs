@@ -16,6 +16,10 @@ use anstream::{AutoStream, ColorChoice};
 use anyhow::{Result, bail};
 use clap::builder::styling::{AnsiColor, Style};
 
+// These widths are in characters.
+const PROGRESS_BAR_WIDTH: usize = 30;
+const PROGRESS_LINE_WIDTH: usize = 70;
+
 /// The first error from writing to standard output. Nothing more is written after it.
 static STDOUT_ERROR: OnceLock<io::Error> = OnceLock::new();
 
@@ -96,17 +100,17 @@ pub(super) fn finish() -> Result<()> {
     }
 }
 
-/// A word of success, green on a terminal.
+/// Formats a word that reports success. It's green on a terminal.
 pub(super) fn good(word: &str) -> impl Display {
     colored(word, AnsiColor::Green)
 }
 
-/// A word of failure, red on a terminal.
+/// Formats a word that reports failure. It's red on a terminal.
 pub(super) fn bad(word: &str) -> impl Display {
     colored(word, AnsiColor::Red)
 }
 
-/// Colors a word, unless the output is no terminal or `NO_COLOR` is set.
+/// Colors a word, unless the output is being captured, isn't a terminal, or `NO_COLOR` is set.
 fn colored(word: &str, color: AnsiColor) -> impl Display {
     let is_captured = CAPTURED.with_borrow(Option::is_some);
     let is_plain = is_captured || AutoStream::choice(&io::stdout()) == ColorChoice::Never;
@@ -114,13 +118,13 @@ fn colored(word: &str, color: AnsiColor) -> impl Display {
     format!("{style}{word}{style:#}")
 }
 
-/// Quotes a text as one shell word.
+/// Quotes `text` if necessary, so that a shell reads it as one word.
 pub(super) fn quoted(text: &str) -> Cow<'_, str> {
     // Only a NUL can't be quoted, and no argument contains one.
     shlex::try_quote(text).unwrap_or(text.into())
 }
 
-/// A progress line on stderr. It is shown only on a terminal, and erased when dropped.
+/// A progress line on standard error. It's only shown on a terminal, and it's erased when dropped.
 pub(super) struct Progress {
     is_shown: bool,
 }
@@ -130,14 +134,16 @@ impl Progress {
         Self { is_shown: io::stderr().is_terminal() }
     }
 
-    /// Shows a bar that is filled up to a share between 0 and 1, and a text after it.
-    pub(super) fn bar(&self, share: f64, text: Arguments<'_>) {
-        self.say(format_args!("[{:30}] {text}", "#".repeat((share.min(1.0) * 30.0) as usize)));
+    /// Shows a progress bar followed by `text`. `fraction_done` ranges from 0 to 1.
+    pub(super) fn bar(&self, fraction_done: f64, text: Arguments<'_>) {
+        let filled_width = (fraction_done.min(1.0) * PROGRESS_BAR_WIDTH as f64) as usize;
+        self.say(format_args!("[{:PROGRESS_BAR_WIDTH$}] {text}", "#".repeat(filled_width)));
     }
 
+    /// Replaces the progress line, first overwriting the previous one with spaces.
     pub(super) fn say(&self, line: Arguments<'_>) {
         if self.is_shown {
-            let _ = write!(io::stderr(), "\r{:70}\r{line}", "");
+            let _ = write!(io::stderr(), "\r{:PROGRESS_LINE_WIDTH$}\r{line}", "");
         }
     }
 }

@@ -46,6 +46,7 @@ impl Suggestion {
         }
     }
 
+    /// Returns a flag's value, whether it's written as `--flag value` or as `--flag=value`.
     pub(crate) fn value_of(&self, flag: &str) -> Option<&str> {
         let position = self.position_of(flag)?;
         match self.words[position].split_once('=') {

@@ -1,9 +1,9 @@
-//! Tells `kvorum` from its aliases `hub` and `headless`.
+//! Detects whether the binary was started as `kvorum` or as its alias `hub` or `headless`.
 
 use std::env;
 use std::path::Path;
 
-/// The name under which the binary runs. It selects the set of arguments.
+/// The name that the binary was started under, which determines the arguments that it accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BinaryName {
     Kvorum,
@@ -12,7 +12,7 @@ pub enum BinaryName {
 }
 
 impl BinaryName {
-    /// The name by which this process was started.
+    /// Returns the name that this process was started under. Unknown names count as `kvorum`.
     pub fn called() -> Self {
         env::args_os().next().map_or(Self::Kvorum, |path| Self::of(Path::new(&path)))
     }
@@ -25,7 +25,7 @@ impl BinaryName {
         }
     }
 
-    /// The name to print in suggested commands, for those that `kvorum` and `headless` share.
+    /// Returns the name to use when suggesting a command that both `kvorum` and `headless` have.
     pub(crate) const fn command_name(self) -> &'static str {
         match self {
             Self::Headless => "headless",

@@ -1,6 +1,6 @@
-//! Carries out a whole command in a worker, if the command may run somebody's JavaScript. The
-//! worker has the same arguments and the same terminal, so the user notices it only when a program
-//! must be stopped.
+//! Runs a whole command in a worker process if it may execute a user's program, so that the program
+//! can be stopped when it takes too much time or memory. The worker gets the same arguments and the
+//! same terminal, so the user doesn't otherwise notice it.
 
 use std::env;
 use std::process::ExitCode;
@@ -13,20 +13,27 @@ use kvorum_process::worker::{self, Breach, Limits, watchdog};
 use crate::output::exit::{CommandResult, EXIT_ERROR};
 use crate::output::{Progress, report_error};
 
-/// Starts a worker and waits for it; in that worker, calls `command`, which may use so many
-/// threads.
+const START_ERROR: &str = "Couldn't start a process for the simulation";
+
+/// Runs `command` in a worker process and returns its exit status. The worker's memory limit grows
+/// with the number of `threads` that the command uses.
+///
+/// The worker is this binary with the same arguments, so it reaches this function too. Only there
+/// is `command` called.
 pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> CommandResult {
     let limits = Limits::from_env(threads)?;
-    let failed = "Couldn't start a process for the simulation";
     if worker::is_worker() {
-        watchdog::start(limits, report_breach).context(failed)?;
+        watchdog::start(limits, report_breach).context(START_ERROR)?;
         return Ok(command());
     }
-    let mut worker =
-        Process::start_worker(worker::command().args(env::args_os().skip(1))).context(failed)?;
-    let status = interrupt::wait_for_worker(worker.child()).context(failed)?;
+
+    let mut worker = Process::start_worker(worker::command().args(env::args_os().skip(1)))
+        .context(START_ERROR)?;
+    let status = interrupt::wait_for_worker(worker.child()).context(START_ERROR)?;
+
+    // No command exits with a status above `EXIT_ERROR`, so anything else is an abnormal end.
     match status.code().and_then(|code| u8::try_from(code).ok()) {
-        Some(code @ ..=EXIT_ERROR) => Ok(ExitCode::from(code)),
+        Some(code) if code <= EXIT_ERROR => Ok(ExitCode::from(code)),
         _ if interrupt::is_requested() => bail!("The simulation was interrupted."),
         _ => bail!(
             "The simulation crashed ({status}). If it was running a custom program, that program \
@@ -36,7 +43,7 @@ pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> Com
 }
 
 fn report_breach(breach: Breach) {
-    // Erases the progress line.
+    // Dropping a `Progress` erases any progress line that the command was showing.
     drop(Progress::begin());
     report_error(breach);
 }
