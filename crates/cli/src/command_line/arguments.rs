@@ -1,4 +1,4 @@
-//! The CLI's commands, with their `--help` texts.
+//! Defines and dispatches every command. Clap turns their doc comments into the text of `--help`.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -19,8 +19,8 @@ use crate::output::print;
 use crate::system::binary_name::BinaryName;
 use crate::system::isolation::isolate;
 
-const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run, or submission failed its \
-    checks, and 2 if the result is inconclusive or the command couldn't run.";
+const EXIT_STATUS_HELP: &str = "Exit status: 0 on success, 1 if a script, run, or submission \
+    failed its checks, and 2 if the result is inconclusive or the command couldn't run.";
 
 /// A distributed key-value store that lets you watch and break a Raft cluster in your browser.
 ///
@@ -38,7 +38,7 @@ const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run, or submis
   kvorum --data my-cluster --listen 10.0.0.1:8080 --token-file token
   curl \"http://localhost:8080/set?key=myKey&value=myValue\"
 
-{STATUSES}"))]
+{EXIT_STATUS_HELP}"))]
 pub(crate) struct Kvorum {
     #[command(subcommand)]
     command: Option<Command>,
@@ -52,7 +52,7 @@ pub(crate) struct Kvorum {
 
 /// Run Kvorum without a browser.
 #[derive(Parser)]
-#[command(name = "headless", version, after_help = STATUSES)]
+#[command(name = "headless", version, after_help = EXIT_STATUS_HELP)]
 pub(crate) struct Headless {
     #[command(subcommand)]
     command: HeadlessCommand,
@@ -311,15 +311,19 @@ run. With --gradescope, the status is 0 whenever there are results.")]
 }
 
 impl Kvorum {
-    pub(crate) fn carry_out(self, inside: &'static [u8]) -> ExitCode {
+    /// Runs the command, or starts the local server if there's no command. `app` is the embedded
+    /// browser app as a zip archive, which is empty if the binary doesn't include it.
+    pub(crate) fn carry_out(self, app: &'static [u8]) -> ExitCode {
         match self.command {
-            None => self.page.options.run(serve::own(&self.page, &self.data, &self.listen, inside)),
+            None => self.page.options.run(serve::own(&self.page, &self.data, &self.listen, app)),
             Some(Command::Test(args)) => test::test(&args),
             Some(Command::Open { run, program, page }) => {
-                let show = serve::saved_run(&run, program.as_deref(), &page, inside);
-                exit_code(isolate(1, || page.options.run(show)))
+                // A saved run can contain a JavaScript program, so open it in a worker process.
+                let serve_run = serve::saved_run(&run, program.as_deref(), &page, app);
+                let javascript_threads = 1;
+                exit_code(isolate(javascript_threads, || page.options.run(serve_run)))
             }
-            Some(Command::Class(args)) => args.options.run(serve::class(&args, inside)),
+            Some(Command::Class(args)) => args.options.run(serve::class(&args, app)),
             Some(Command::Dump { source, salvage: true, output, .. }) => {
                 exit_code(store::salvage(&source, &output))
             }
@@ -333,12 +337,12 @@ impl Kvorum {
             Some(Command::Practice { args, output }) => {
                 exit_code(output.redirect(|| practice::practice(&args)))
             }
-            Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
-            Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),
+            Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, app)),
+            Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, app)),
             Some(Command::Completions { shell, output }) => {
                 exit_code(output.redirect(|| Ok(print_completions(shell))))
             }
-            Some(Command::Headless(command)) => command.carry_out(BinaryName::Kvorum, inside),
+            Some(Command::Headless(command)) => command.carry_out(BinaryName::Kvorum, app),
         }
     }
 }
@@ -352,12 +356,13 @@ fn print_completions(shell: Shell) -> ExitCode {
 }
 
 impl Headless {
-    pub(crate) fn carry_out(self, inside: &[u8]) -> ExitCode {
-        self.command.carry_out(BinaryName::Headless, inside)
+    pub(crate) fn carry_out(self, app: &[u8]) -> ExitCode {
+        self.command.carry_out(BinaryName::Headless, app)
     }
 }
 
 impl HeadlessCommand {
+    /// Whether `--on` names etcd or a program, rather than Kvorum's own Raft implementation.
     fn starts_processes(&self) -> bool {
         let engine = match self {
             Self::Run(args) => args.on.as_deref(),
@@ -367,18 +372,26 @@ impl HeadlessCommand {
         engine.is_some_and(|engine| engine != "kvorum")
     }
 
-    /// On how many threads the command may run JavaScript. Any script, link or saved run can
-    /// contain a program. `grade` isolates each program itself.
+    /// Returns the number of threads on which the command may run JavaScript, or `None` if the
+    /// command doesn't need to be isolated in a worker process.
     fn javascript_threads(&self) -> Option<usize> {
+        if self.starts_processes() {
+            return None;
+        }
+
         match self {
-            _ if self.starts_processes() => None,
+            // Any script, link, or saved run can contain a program.
             Self::Run(_) | Self::Replay { .. } | Self::Export(_) | Self::Trace { .. } => Some(1),
             Self::Swarm { args, .. } if args.program.is_some() => Some(bug_search::threads()),
-            Self::Swarm { .. } | Self::Import(_) | Self::Grade { .. } | Self::Bench { .. } => None,
+            // `grade` isolates each program itself.
+            Self::Grade { .. } => None,
+            Self::Swarm { .. } | Self::Import(_) | Self::Bench { .. } => None,
         }
     }
 
-    fn carry_out(self, name: BinaryName, inside: &[u8]) -> ExitCode {
+    /// Runs the command. If it may run JavaScript, it runs in a worker process with limits, so that
+    /// a runaway program results in an error message.
+    fn carry_out(self, name: BinaryName, app: &[u8]) -> ExitCode {
         // This has to precede `isolate`, so that both the worker and its parent survive Ctrl-C.
         if matches!(self, Self::Run(_) | Self::Swarm { .. })
             && let Err(error) = interrupt::catch()
@@ -387,12 +400,13 @@ impl HeadlessCommand {
         }
 
         exit_code(match self.javascript_threads() {
-            Some(threads) => isolate(threads, || exit_code(self.carry_out_here(name, inside))),
-            None => self.carry_out_here(name, inside),
+            Some(threads) => isolate(threads, || exit_code(self.dispatch(name, app))),
+            None => self.dispatch(name, app),
         })
     }
 
-    fn carry_out_here(self, name: BinaryName, inside: &[u8]) -> CommandResult {
+    /// Runs the command in the current process.
+    fn dispatch(self, name: BinaryName, app: &[u8]) -> CommandResult {
         if self.starts_processes() {
             platform::check_processes()?;
         }
@@ -401,7 +415,7 @@ impl HeadlessCommand {
             Self::Replay { run, program, end, json } => {
                 replay::replay(&run, program.as_deref(), end, json)
             }
-            Self::Export(args) => args.output.redirect(|| export::export(&args, inside)),
+            Self::Export(args) => args.output.redirect(|| export::export(&args, app)),
             Self::Import(args) => import::import(&args),
             Self::Grade { args, output } => output.redirect(|| grade::grade(&args, output.file())),
             Self::Trace { file, output } => output.redirect(|| run::trace(&file)),

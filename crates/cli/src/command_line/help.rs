@@ -1,9 +1,10 @@
-//! The layout of `kvorum --help`: its commands, grouped by who needs them. Clap itself can only
-//! print one list.
+//! Lays out `kvorum --help`. Clap can only print the commands as a single list, so this module
+//! writes a template that groups them by task.
 
 use clap::Command;
 use clap::builder::StyledStr;
 
+/// The title of each group, and the names of the commands in it.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Export and import data", &["dump", "load"]),
     ("Teach Raft", &["class", "explain", "practice", "grade"]),
@@ -12,10 +13,12 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Other commands", &["bench", "completions"]),
 ];
 
-/// Clap's template for the help of a command that has these subcommands.
+/// Builds the help template. Each command's summary comes from the subcommands of `commands`.
 pub(crate) fn template(commands: &Command) -> StyledStr {
-    let (heading, literal) =
-        (commands.get_styles().get_header(), commands.get_styles().get_literal());
+    // Formatting a style with `{style}` turns it on, and `{style:#}` turns it off again.
+    let heading = commands.get_styles().get_header();
+    let literal = commands.get_styles().get_literal();
+
     let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n\n");
     for (title, names) in GROUPS {
         text += &format!("{heading}{title}:{heading:#}\n");

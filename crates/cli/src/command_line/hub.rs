@@ -1,13 +1,14 @@
-//! The arguments of the CLI's alias `hub`, which the development commands start.
+//! The command line of the `hub` alias, which the development commands use to start a server.
 
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, Parser};
 use kvorum_process::system::platform;
 use kvorum_server::Audience;
+use tokio::net::TcpListener;
 
 use crate::commands::serve;
 use crate::output::inform;
@@ -39,13 +40,13 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     data: serve::DataArgs,
     #[command(flatten)]
-    of_etcd: HubEtcdArgs,
+    etcd_args: HubEtcdArgs,
     /// Exit when the parent process exits
     #[arg(long)]
     with_parent: bool,
 }
 
-/// The options of a real cluster.
+/// The flags that apply to `--etcd`.
 #[derive(Args)]
 struct HubEtcdArgs {
     /// Show the etcd cluster using the release build of the app in this folder
@@ -67,47 +68,65 @@ struct HubEtcdArgs {
 }
 
 impl Arguments {
-    pub(crate) fn carry_out(self, inside: &[u8]) -> ExitCode {
-        serve::run_with_parent(self.with_parent, self.work(inside))
+    /// Runs the command. `app` is the embedded browser app, as a zip archive.
+    pub(crate) fn carry_out(self, app: &[u8]) -> ExitCode {
+        match &self.etcd {
+            Some(program) => serve::run_with_parent(self.with_parent, self.run_etcd(program, app)),
+            None => serve::run_with_parent(self.with_parent, self.serve_simulation(app)),
+        }
     }
 
-    async fn work(&self, inside: &[u8]) -> Result<ExitCode> {
-        if self.etcd.is_some() {
-            platform::check_processes()?;
-        }
-        let HubEtcdArgs { members, settings, .. } = self.of_etcd;
-        let data = self.data.data.clone().unwrap_or_else(|| "target/etcd".into());
-        let config = |program| etcd::EtcdConfig { program, data, members, settings };
-        let config = self.etcd.clone().map(config);
-        if let Some(config) = &config
-            && !self.of_etcd.run.is_empty()
-        {
-            let save = match &self.of_etcd.save {
-                Some(folder) => SaveTarget::in_folder(folder, &self.of_etcd.run)?,
+    /// Runs the `--run` scripts on etcd. If there aren't any, starts a cluster and serves the app.
+    async fn run_etcd(&self, program: &Path, app: &[u8]) -> Result<ExitCode> {
+        platform::check_processes()?;
+
+        let args = &self.etcd_args;
+        let config = etcd::EtcdConfig {
+            program: program.to_path_buf(),
+            data: self.data.data.clone().unwrap_or_else(|| "target/etcd".into()),
+            members: args.members,
+            settings: args.settings,
+        };
+
+        if !args.run.is_empty() {
+            let save = match &args.save {
+                Some(folder) => SaveTarget::in_folder(folder, &args.run)?,
                 None => SaveTarget::Nowhere,
             };
-            return etcd::run_scripts(config, &self.of_etcd.run, save).await;
+            return etcd::run_scripts(&config, &args.run, save).await;
         }
-        let address = self.listen.unwrap_or(match self.class {
-            None => (Ipv4Addr::LOCALHOST, 8081).into(),
-            Some(_) => (Ipv4Addr::UNSPECIFIED, 8080).into(),
-        });
-        let listener = listen(address, PortFlag::Listen).await?;
-        if let Some(config) = &config {
-            let site = serve::site(self.of_etcd.page.as_deref(), inside)?;
-            let cluster = etcd::started(config, &listener).await?;
-            kvorum_server::serve_live(listener.into(), site, cluster).await?;
-        } else if let Some(page) = &self.class {
-            let site = serve::site(page.as_deref(), inside)?;
-            let folder = self.data.open()?;
-            let token = serve::token(folder.as_ref())?;
+
+        let listener = self.bind().await?;
+        let site = serve::site(args.page.as_deref(), app)?;
+        let cluster = etcd::started(&config, &listener).await?;
+        kvorum_server::serve_live(listener.into(), site, cluster).await?;
+        Ok(ExitCode::SUCCESS)
+    }
+
+    /// Serves a simulated cluster to a class if `--class` was given, or else to HTTP clients.
+    async fn serve_simulation(&self, app: &[u8]) -> Result<ExitCode> {
+        let listener = self.bind().await?;
+
+        if let Some(app_folder) = &self.class {
+            let site = serve::site(app_folder.as_deref(), app)?;
+            let data_folder = self.data.open()?;
+            let token = serve::token(data_folder.as_ref())?;
             let class = serve::announced(listener.local_addr()?, site, token);
-            kvorum_server::serve(listener.into(), Audience::Class(class), folder).await?;
+            kvorum_server::serve(listener.into(), Audience::Class(class), data_folder).await?;
         } else {
-            let folder = self.data.open()?;
+            let data_folder = self.data.open()?;
             inform!("the hub listens on http://{}", listener.local_addr()?);
-            kvorum_server::serve(listener.into(), Audience::Terminals, folder).await?;
+            kvorum_server::serve(listener.into(), Audience::Terminals, data_folder).await?;
         }
         Ok(ExitCode::SUCCESS)
+    }
+
+    /// Listens on the `--listen` address. By default, only a class is open to other machines.
+    async fn bind(&self) -> Result<TcpListener> {
+        let default_address = match self.class {
+            None => SocketAddr::from((Ipv4Addr::LOCALHOST, 8081)),
+            Some(_) => SocketAddr::from((Ipv4Addr::UNSPECIFIED, 8080)),
+        };
+        listen(self.listen.unwrap_or(default_address), PortFlag::Listen).await
     }
 }

@@ -35,6 +35,8 @@ pub(super) fn parse() -> Kvorum {
     }
 }
 
+/// Parses a whole command line, including the binary's name. `nodes` and `test` accept flags among
+/// the arguments of the user's program, so their words are reordered for clap first.
 fn try_parse(mut words: Vec<OsString>) -> Result<Kvorum, clap::Error> {
     if let Some(name) = words.get(1).filter(|word| *word == "nodes" || *word == "test")
         && let Some(command) = Kvorum::command().find_subcommand(name)
@@ -61,7 +63,7 @@ fn advice(error: &clap::Error, words: &[String]) -> Option<String> {
     let commands = Kvorum::command();
     let first = words.first()?;
     if first == "explain" {
-        return Some(unquoted_logs(&words[1..]));
+        return Some(advice_for_unquoted_logs(&words[1..]));
     }
     if commands.find_subcommand(first).is_some() {
         return None;
@@ -76,7 +78,7 @@ fn advice(error: &clap::Error, words: &[String]) -> Option<String> {
             kvorum_command(&[options, arguments].concat())
         )),
         "set" | "put" | "get" | "delete" | "del" | "cas" | "keys" => {
-            Some(store_request(&rejected, arguments, &kvorum_command(words)))
+            Some(advice_for_store_request(&rejected, arguments, &kvorum_command(words)))
         }
         "backup" | "restore" => Some(format!(
             "`{rejected}` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a \
@@ -84,9 +86,9 @@ fn advice(error: &clap::Error, words: &[String]) -> Option<String> {
              docs/store.md#back-up-and-restore."
         )),
         name if commands.find_subcommand(name).is_some() => {
-            Some(misplaced_options(name, options, arguments))
+            Some(advice_for_misplaced_options(name, options, arguments))
         }
-        path => path_without_command(path, &[options, arguments].concat()),
+        path => advice_for_path_without_command(path, &[options, arguments].concat()),
     }
 }
 
@@ -94,8 +96,8 @@ fn kvorum_command(arguments: &[String]) -> Suggestion {
     Suggestion::new([&["kvorum".to_owned()], arguments].concat())
 }
 
-/// Advises on `kvorum explain 1 2 / 1 / 1`.
-fn unquoted_logs(words: &[String]) -> String {
+/// Shows how to quote the logs in a command such as `kvorum explain 1 2 / 1 / 1`.
+fn advice_for_unquoted_logs(words: &[String]) -> String {
     let (flags, terms): (Vec<_>, Vec<_>) =
         words.iter().cloned().partition(|word| word.starts_with("--"));
 
@@ -108,8 +110,8 @@ fn unquoted_logs(words: &[String]) -> String {
     format!("The logs must be a single quoted argument. Run `{command}` instead.")
 }
 
-/// Advises on `kvorum set a 1`.
-fn store_request(verb: &str, arguments: &[String], command: &Suggestion) -> String {
+/// Suggests the HTTP request that does what a command such as `kvorum set a 1` was meant to do.
+fn advice_for_store_request(verb: &str, arguments: &[String], command: &Suggestion) -> String {
     // If the user named a port, the default one could belong to a different store.
     let address = match command.value_of("--listen") {
         Some(address) if address.starts_with(':') => format!("localhost{address}"),
@@ -136,8 +138,9 @@ fn store_request(verb: &str, arguments: &[String], command: &Suggestion) -> Stri
     )
 }
 
-/// Advises on `kvorum --port 9000 open FILE`.
-fn misplaced_options(name: &str, options: &[String], arguments: &[String]) -> String {
+/// Explains where the options belong in a command such as `kvorum --port 9000 open FILE`. It only
+/// suggests the reordered command if that one is valid.
+fn advice_for_misplaced_options(name: &str, options: &[String], arguments: &[String]) -> String {
     let words = [&["kvorum".to_owned(), name.to_owned()], options, arguments].concat();
     if try_parse(words.iter().map(OsString::from).collect()).is_err() {
         return format!(
@@ -150,8 +153,9 @@ fn misplaced_options(name: &str, options: &[String], arguments: &[String]) -> St
     format!("Options go after the command. Run `{command}` instead.")
 }
 
-/// Advises on `kvorum story.kvorum` and `kvorum my-store`.
-fn path_without_command(name: &str, options: &[String]) -> Option<String> {
+/// Suggests a command for a path that was given without one, as in `kvorum story.kvorum` or
+/// `kvorum my-store`. Returns `None` if Kvorum doesn't recognize what's at that path.
+fn advice_for_path_without_command(name: &str, options: &[String]) -> Option<String> {
     let path = Path::new(name);
     if data_folder::is_data_folder(path) {
         let mut command = kvorum_command(options);

@@ -81,6 +81,7 @@ fn check_file_name(flag: &str, value: Option<&OsStr>, precedes_program: bool) ->
     }
 }
 
+/// Whether `word` names a command on the `PATH`, or a file that looks like a program.
 fn is_program(word: &OsStr) -> bool {
     let is_bare_name = !word.to_string_lossy().contains(is_separator);
     let is_installed = is_bare_name && files::find_on_path(word).is_some();
