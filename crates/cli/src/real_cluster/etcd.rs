@@ -1,4 +1,4 @@
-//! A real etcd cluster from the command line: for a page, or for scripts.
+//! Starts a real etcd cluster, either to show it in the app or to run scripts on it.
 
 use std::env;
 use std::path::PathBuf;
@@ -23,16 +23,17 @@ use crate::real_cluster::fault_injection;
 pub(crate) struct EtcdConfig {
     /// The etcd executable.
     pub(crate) program: PathBuf,
+    /// The folder in which the members store their data.
     pub(crate) data: PathBuf,
-    /// The number of members of a new cluster.
+    /// The number of members to start with, unless a stored cluster is resumed.
     pub(crate) members: u32,
     pub(crate) settings: EtcdArgs,
 }
 
-/// The size of a cluster for scripts and storms.
+/// The default cluster size for scripts and fault-injection runs.
 pub(crate) const DEFAULT_MEMBERS: u32 = 3;
 
-/// How a cluster runs.
+/// The flags for an etcd cluster that Kvorum starts.
 #[derive(Args, Clone, Copy, Debug, Default)]
 pub(crate) struct EtcdArgs {
     /// Run etcd at its normal speed
@@ -50,7 +51,7 @@ pub(crate) struct EtcdArgs {
     pub(crate) new: bool,
 }
 
-/// A cluster that Kvorum does not start.
+/// The flags for connecting to an etcd cluster that's already running.
 #[derive(Args)]
 #[command(next_help_heading = "Connecting to an existing cluster")]
 pub(crate) struct EndpointArgs {
@@ -71,20 +72,25 @@ pub(crate) struct EndpointArgs {
 }
 
 impl EtcdArgs {
-    /// Adds the latency that a storm needs, if messages would have none.
-    pub(crate) fn for_storm(self, storm: &fault_injection::StormArgs) -> Self {
-        Self { latency: self.latency.or(storm.latency().filter(|_| self.fast)), ..self }
+    /// Adds a default latency if a `--fast` cluster, which normally has none, is about to have
+    /// faults injected. A fault can only hold back a message that's still in flight.
+    pub(crate) fn for_storm(mut self, storm: &fault_injection::StormArgs) -> Self {
+        if self.fast && self.latency.is_none() {
+            self.latency = storm.default_latency_ms();
+        }
+        self
     }
 }
 
 impl EtcdConfig {
-    /// A new cluster at full speed, as `run --on etcd` starts it.
+    /// Configures a new cluster that runs at full speed, as `kvorum run --on etcd` does.
     pub(crate) fn new(setup: &ProcessArgs, data: PathBuf) -> Result<Self> {
         let settings = EtcdArgs { fast: true, latency: setup.latency, new: true };
         let members = setup.count().unwrap_or(DEFAULT_MEMBERS);
         Ok(Self { program: program()?, data, members, settings })
     }
 
+    /// Converts the flags to the options for [`Cluster::start`], filling in the defaults.
     pub(crate) async fn options(&self) -> Result<Options> {
         let EtcdArgs { fast, latency, new: is_new } = self.settings;
         let pace = if fast { Pace::Fast } else { Pace::Slow };
@@ -100,9 +106,10 @@ impl EtcdConfig {
     }
 }
 
-/// Starts the cluster, and prints the address of its page.
+/// Starts a cluster to show in the app, and prints the app's address and where the data is stored.
 pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(config.options().await?).await?;
+
     inform!("a real etcd cluster, at http://{}", listener.local_addr()?);
     if cluster.journal().look(kvorum_trace::Cluster::has_old_data) {
         inform!(
@@ -117,7 +124,8 @@ pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Resu
     Ok(cluster)
 }
 
-/// Runs each script on a new cluster, and reports failures.
+/// Runs each script on a new etcd cluster and prints the results. A script that specifies a cluster
+/// size overrides the one in `config`.
 pub(crate) async fn run_scripts(
     config: &EtcdConfig,
     files: &[PathBuf],
@@ -128,13 +136,14 @@ pub(crate) async fn run_scripts(
         let members = nodes.unwrap_or(options.members);
         Cluster::start(Options { data, members, ..options.clone() }).await
     };
+
     let folder = &options.data;
     std::fs::create_dir_all(folder)
         .with_context(|| format!("Couldn't create the folder {}", folder.display()))?;
     super::run_scripts(files, save, System::Etcd, folder, start).await
 }
 
-/// `run --on etcd`.
+/// Implements `kvorum run --on etcd`, which keeps its data in the temporary folder.
 pub(crate) async fn run(
     setup: &ProcessArgs,
     files: &[PathBuf],
@@ -143,7 +152,7 @@ pub(crate) async fn run(
     run_scripts(&EtcdConfig::new(setup, env::temp_dir())?, files, save).await
 }
 
-/// The etcd executable: `$ETCD`, or the one on the PATH.
+/// Finds the etcd executable, using `$ETCD` if it's set and searching the `PATH` otherwise.
 pub(crate) fn program() -> Result<PathBuf> {
     if let Some(etcd) = env::var_os("ETCD") {
         return Ok(etcd.into());
@@ -154,11 +163,13 @@ pub(crate) fn program() -> Result<PathBuf> {
     )
 }
 
-/// The default data folder, which persists between starts.
+/// Returns the default data folder for `kvorum etcd`, which is kept so that the cluster can resume.
 pub(crate) fn usual_data() -> Result<PathBuf> {
-    let home = || env::home_dir().map(|home| home.join(".local/share"));
-    let data = env::var_os("XDG_DATA_HOME").map(PathBuf::from).or_else(home);
-    let data =
-        data.context("Couldn't find your home folder. Use --data to choose a data folder.")?;
-    Ok(data.join("kvorum/etcd"))
+    let data_home = match env::var_os("XDG_DATA_HOME") {
+        Some(folder) => PathBuf::from(folder),
+        None => env::home_dir()
+            .context("Couldn't find your home folder. Use --data to choose a data folder.")?
+            .join(".local/share"),
+    };
+    Ok(data_home.join("kvorum/etcd"))
 }

@@ -1,5 +1,5 @@
-//! Real processes from the command line: those of [`etcd`] and of any program ([`nodes`]). This
-//! file runs scripts on both, in real time.
+//! Runs clusters of real processes, either [`etcd`] or the user's own program ([`nodes`]). This
+//! file runs scripts on them in real time, and [`fault_injection`] tests them with random faults.
 
 pub(super) mod etcd;
 pub(crate) mod fault_injection;
@@ -22,7 +22,7 @@ use super::files::output::OutputOption;
 use super::output::{bad, good, report_error, say};
 use super::report::scripts::{ScriptOutcome, ScriptTally};
 
-/// Where the recordings of scripts go.
+/// Where to save the trace of each script.
 #[derive(Clone, Copy)]
 pub(crate) enum SaveTarget<'a> {
     Nowhere,
@@ -31,8 +31,15 @@ pub(crate) enum SaveTarget<'a> {
     Folder(&'a Path),
 }
 
-/// Runs each script on a new cluster, and reports failures. `start` gets a fresh data folder below
-/// `folder`, and the number of nodes if the script specifies it.
+/// How a script on a real cluster ended.
+enum ScriptEnd {
+    Passed,
+    Failed(anyhow::Error),
+    Interrupted,
+}
+
+/// Runs each script on a new cluster, and prints the results. To start a cluster, it calls `start`
+/// with a fresh data folder inside `folder`, and the number of nodes if the script specifies one.
 pub(super) async fn run_scripts<L: Live>(
     files: &[PathBuf],
     save: SaveTarget<'_>,
@@ -52,36 +59,60 @@ pub(super) async fn run_scripts<L: Live>(
         };
 
         say!("{}", file.display());
-        let done = match read_script(&text, system) {
-            Err(why) => Err(why),
-            Ok(script) => {
-                let nodes = match script.commands().front() {
-                    Some((_, Command::Cluster(config, _))) => Some(config.nodes),
-                    _ => None,
-                };
-                let data = Scratch::below(folder)?;
-                let starting = start(data.path().join("data"), nodes);
-                let Some(cluster) = unless_interrupted(starting).await.transpose()? else { break };
-
-                let running = run_script(Arc::clone(&cluster), &text, |line| say!("  {line}"));
-                let done = unless_interrupted(running).await;
-                cluster.end().await;
-                if let Some(into) = save.file_for(file) {
-                    OutputOption::Save.write(&into, [cluster.journal().trace()])?;
-                }
-
-                let Some(done) = done else { break };
-                done
+        match run_on_new_cluster(file, &text, save, system, folder, &start).await? {
+            ScriptEnd::Passed => {
+                tally.add(ScriptOutcome::Passed);
+                say!("  {}\n", good("ok"));
             }
-        };
-        tally.add(if done.is_ok() { ScriptOutcome::Passed } else { ScriptOutcome::Failed });
-        match done {
-            Ok(()) => say!("  {}\n", good("ok")),
-            Err(error) => say!("  {}: {}: {error:#}\n", bad("FAILED"), file.display()),
+            ScriptEnd::Failed(error) => {
+                tally.add(ScriptOutcome::Failed);
+                say!("  {}: {}: {error:#}\n", bad("FAILED"), file.display());
+            }
+            ScriptEnd::Interrupted => break,
         }
     }
+
     say!("{}", tally.summary(files));
     Ok(tally.exit_status(files))
+}
+
+/// Starts a cluster, runs the script `text` on it, stops it, and saves its trace. An error means
+/// that the cluster couldn't start or the trace couldn't be saved, not that the script failed.
+async fn run_on_new_cluster<L: Live>(
+    file: &Path,
+    text: &str,
+    save: SaveTarget<'_>,
+    system: System,
+    folder: &Path,
+    start: &impl AsyncFn(PathBuf, Option<u32>) -> Result<Arc<L>>,
+) -> Result<ScriptEnd> {
+    let script = match read_script(text, system) {
+        Ok(script) => script,
+        Err(error) => return Ok(ScriptEnd::Failed(error)),
+    };
+    let node_count = match script.commands().front() {
+        Some((_, Command::Cluster(config, _))) => Some(config.nodes),
+        _ => None,
+    };
+
+    let scratch = Scratch::below(folder)?;
+    let starting = start(scratch.path().join("data"), node_count);
+    let Some(cluster) = unless_interrupted(starting).await.transpose()? else {
+        return Ok(ScriptEnd::Interrupted);
+    };
+
+    let running = run_script(Arc::clone(&cluster), text, |line| say!("  {line}"));
+    let result = unless_interrupted(running).await;
+    cluster.end().await;
+
+    if let Some(trace_file) = save.file_for(file) {
+        OutputOption::Save.write(&trace_file, [cluster.journal().trace()])?;
+    }
+    Ok(match result {
+        Some(Ok(())) => ScriptEnd::Passed,
+        Some(Err(error)) => ScriptEnd::Failed(error),
+        None => ScriptEnd::Interrupted,
+    })
 }
 
 /// Returns the result of `work`, or `None` after Ctrl-C.
@@ -96,10 +127,11 @@ async fn unless_interrupted<T>(work: impl Future<Output = T>) -> Option<T> {
 }
 
 impl<'a> SaveTarget<'a> {
-    /// Creates the folder, and checks the file that each script gets in it.
+    /// Creates `folder` and checks up front that each script's trace may be saved in it.
     pub(crate) fn in_folder(folder: &'a Path, scripts: &[PathBuf]) -> Result<Self> {
         fs::create_dir_all(folder)
             .with_context(|| format!("Couldn't create the folder {}", folder.display()))?;
+
         let target = Self::Folder(folder);
         for file in scripts.iter().filter_map(|script| target.file_for(script)) {
             OutputOption::Save.check(&file, scripts)?;
@@ -107,6 +139,7 @@ impl<'a> SaveTarget<'a> {
         Ok(target)
     }
 
+    /// Returns the path for a script's trace, or `None` if traces aren't saved.
     fn file_for(self, script: &Path) -> Option<PathBuf> {
         match self {
             Self::Nowhere => None,

@@ -1,4 +1,4 @@
-//! Processes of any program from the command line: for a page, or for scripts.
+//! Starts the user's program as a cluster, either to show it in the app or to run scripts on it.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -18,17 +18,19 @@ use super::{SaveTarget, run_scripts};
 use crate::files;
 use crate::output::note;
 
-/// The delay of messages on the page: long enough to be seen, and short enough for usual election
-/// timeouts.
-const PAGE_LATENCY: Duration = Duration::from_millis(50);
+/// The default message latency when the cluster is shown in the app. It's long enough to see each
+/// message, but short enough for typical election timeouts.
+const APP_LATENCY: Duration = Duration::from_millis(50);
 
-/// How a cluster of processes runs.
+const PROBLEM_POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The flags for a cluster of real processes.
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct ProcessArgs {
     /// The number of nodes in the cluster
     ///
     /// The default is 5, or 3 for etcd.
-    #[arg(long, value_parser = read_nodes)]
+    #[arg(long, value_parser = parse_node_count)]
     pub(crate) nodes: Option<u32>,
     /// Run this many nodes and number them from n0, as Maelstrom does
     ///
@@ -63,12 +65,9 @@ pub(crate) struct ProcessArgs {
     pub(crate) message_log: MessageLog,
 }
 
-/// Parses a number of nodes, or Maelstrom's list of their names.
-fn read_nodes(text: &str) -> Result<u32> {
-    let name =
-        |(number, name): (u32, &str)| (name.trim() == format!("n{number}")).then_some(number);
-    let listed = || (1..).zip(text.split(',')).map(name).collect::<Option<Vec<_>>>()?.pop();
-    let count = text.parse().ok().or_else(listed);
+/// Parses `--nodes`, which is either a number or a Maelstrom-style list of names such as `n1,n2`.
+fn parse_node_count(text: &str) -> Result<u32> {
+    let count = text.parse::<u32>().ok().or_else(|| count_node_names(text));
     count.filter(|count| (1..=MAX_PROCESS_NODES).contains(count)).with_context(|| {
         format!(
             "expected a number from 1 to {MAX_PROCESS_NODES}, or a list of consecutive node names \
@@ -77,48 +76,62 @@ fn read_nodes(text: &str) -> Result<u32> {
     })
 }
 
+/// Counts the names in a list such as `n1,n2,n3`. Returns `None` unless they count up from `n1`.
+fn count_node_names(list: &str) -> Option<u32> {
+    let mut count = 0;
+    for name in list.split(',') {
+        count += 1;
+        if name.trim() != format!("n{count}") {
+            return None;
+        }
+    }
+    Some(count)
+}
+
 impl ProcessArgs {
     /// Whether any of these flags was given.
     pub(crate) fn is_given(&self) -> bool {
         self.count().is_some() || self.latency.or(self.patience).is_some() || self.mapping.is_some()
     }
 
-    /// The number of nodes, from either flag.
+    /// Returns the cluster size given by `--nodes` or `--node-count`.
     pub(crate) fn count(&self) -> Option<u32> {
         self.nodes.or(self.node_count)
     }
 
+    /// Converts the flags to the options for [`Cluster::start`], filling in the defaults.
     pub(crate) fn options(&self, program: &NodeCommand, data: &Path) -> Result<Options> {
-        let usual = Options::new(program.clone(), std::path::absolute(data)?);
+        let defaults = Options::new(program.clone(), std::path::absolute(data)?);
         Ok(Options {
-            nodes: self.count().unwrap_or(usual.nodes),
+            nodes: self.count().unwrap_or(defaults.nodes),
             has_n0: self.node_count.is_some(),
             distribution: self.distribution,
             conventions: self.conventions,
             message_log: self.message_log,
-            latency: self.latency.map_or(usual.latency, Duration::from_millis),
-            patience: self.patience.map_or(usual.patience, Duration::from_millis),
+            latency: self.latency.map_or(defaults.latency, Duration::from_millis),
+            patience: self.patience.map_or(defaults.patience, Duration::from_millis),
             dialect: dialect(self.mapping.as_deref())?,
-            ..usual
+            ..defaults
         })
     }
 }
 
-/// The dialect from the `--mapping` file, or the default one.
+/// Reads the program's message and field names from the `--mapping` file, or uses the defaults.
 pub(crate) fn dialect(mapping: Option<&Path>) -> Result<Dialect> {
     let Some(file) = mapping else { return Ok(Dialect::default()) };
     files::parse(file, Dialect::read)
 }
 
-/// Starts the cluster for a page.
+/// Starts a cluster to show in the app, and prints its nodes' problems in the background.
 pub(crate) async fn started(
     program: &NodeCommand,
     setup: &ProcessArgs,
     data: &Path,
 ) -> Result<Arc<Cluster>> {
     let mut options = setup.options(program, data)?;
-    options.latency = setup.latency.map_or(PAGE_LATENCY, Duration::from_millis);
+    options.latency = setup.latency.map_or(APP_LATENCY, Duration::from_millis);
     let cluster = Cluster::start(options).await?;
+
     if let Some(note) = cluster.options().names().note() {
         note!("{note}");
     }
@@ -126,11 +139,13 @@ pub(crate) async fn started(
     Ok(cluster)
 }
 
-/// Prints the processes' protocol violations and exits to stderr, forever.
+/// Polls the journal forever, and prints to stderr whenever a node violates the protocol or exits.
 async fn print_problems(journal: Arc<Journal>) {
     let mut offset = 0;
     loop {
         let text = journal.read_from(&mut offset);
+
+        // Only parse the lines that could hold one of the two events.
         let lines =
             text.lines().filter(|line| line.contains("\"problem\"") || line.contains("\"ended\""));
         for event in lines.filter_map(|line| format::read(line).ok()).flatten() {
@@ -144,11 +159,12 @@ async fn print_problems(journal: Arc<Journal>) {
                 _ => {}
             }
         }
-        tokio::time::sleep(Duration::from_millis(200)).await;
+
+        tokio::time::sleep(PROBLEM_POLL_INTERVAL).await;
     }
 }
 
-/// `run --on PROGRAM`.
+/// Implements `kvorum run --on PROGRAM`, which runs each script on a new cluster of that program.
 pub(crate) async fn run(
     command: &str,
     setup: &ProcessArgs,

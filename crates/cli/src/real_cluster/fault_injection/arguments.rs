@@ -1,4 +1,4 @@
-//! The flags of a storm, which `run`, `nodes` and `etcd` share.
+//! The fault-injection flags that `kvorum run`, `kvorum nodes`, and `kvorum etcd` share.
 
 use std::ffi::OsStr;
 use std::time::Duration;
@@ -11,7 +11,9 @@ use kvorum_process::fault_injection::{LATENCY, Plan, Workload, read_duration};
 use kvorum_search::FaultChoice;
 use kvorum_trace::format::System;
 
-/// The storm that is asked for, if any.
+const RANDOM_SEED_LIMIT: u64 = 1_000_000;
+
+/// `--storm`, which requests a fault-injection run, and the flags that configure it.
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "storm-flags")]
 #[command(next_help_heading = "Real-time fault injection")]
@@ -35,26 +37,31 @@ pub(crate) struct StormArgs {
 }
 
 impl StormArgs {
+    /// Whether `--storm` was given.
     pub(crate) fn is_given(&self) -> bool {
         self.storm.is_some()
     }
 
-    /// The latency in milliseconds to use instead of none, if a storm is requested.
-    pub(crate) fn latency(&self) -> Option<u64> {
-        self.storm.map(|_| LATENCY.as_millis() as u64)
+    /// Returns the message latency that fault injection needs, or `None` without `--storm`.
+    pub(crate) fn default_latency_ms(&self) -> Option<u64> {
+        if self.is_given() { Some(LATENCY.as_millis() as u64) } else { None }
     }
 
-    /// `None` if no storm is requested. Fails if this kind of cluster does not support it.
+    /// Builds the plan for the fault-injection run, or returns `None` without `--storm`. It fails
+    /// if `system` doesn't support the plan.
     pub(crate) fn plan(&self, system: System, has_old_data: bool) -> Result<Option<Plan>> {
         let Some(duration) = self.storm else { return Ok(None) };
+
         let seed = seed_or_new(self.seed)?;
         let faults = self.faults.iter().cloned().collect();
         let plan = Plan { faults, has_old_data, ..Plan::new(duration, seed, self.workload) };
-        plan.check(system).map(|()| Some(plan))
+        plan.check(system)?;
+        Ok(Some(plan))
     }
 }
 
-/// Parses a workload, and says so if it is one of Maelstrom's that Kvorum lacks.
+/// Parses `--workload`. It gives a specific error for a Maelstrom workload that Kvorum doesn't
+/// support, which clap would otherwise treat like a typo.
 #[derive(Clone)]
 pub(crate) struct WorkloadParser;
 
@@ -67,19 +74,21 @@ impl TypedValueParser for WorkloadParser {
         flag: Option<&Arg>,
         value: &OsStr,
     ) -> Result<Workload, clap::Error> {
-        if !Workload::MISSING.iter().any(|name| value == *name) {
+        let is_unsupported = Workload::MISSING.iter().any(|name| value == *name);
+        if !is_unsupported {
             return EnumValueParser::new().parse_ref(command, flag, value);
         }
-        let known =
-            self.possible_values().into_iter().flatten().map(|value| value.get_name().to_owned());
-        let sentence = format!(
+
+        let workloads = self.possible_values().into_iter().flatten();
+        let supported: Vec<_> = workloads.map(|workload| workload.get_name().to_owned()).collect();
+        let message = format!(
             "Kvorum doesn't support the {} workload. Choose one of these: {}. The following \
              Maelstrom workloads aren't supported: {}.\n",
             value.display(),
-            known.collect::<Vec<_>>().join(", "),
+            supported.join(", "),
             Workload::MISSING.join(", ")
         );
-        Err(clap::Error::raw(ErrorKind::InvalidValue, sentence).with_cmd(command))
+        Err(clap::Error::raw(ErrorKind::InvalidValue, message).with_cmd(command))
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
@@ -87,8 +96,12 @@ impl TypedValueParser for WorkloadParser {
     }
 }
 
-/// The seed of `--seed`, or else a random one.
+/// Returns the seed that the user chose with `--seed`, or else a random one.
 pub(crate) fn seed_or_new(chosen: Option<u64>) -> Result<u64> {
-    let random = || getrandom::u64().map(|seed| seed % 1_000_000);
-    chosen.map_or_else(random, Ok).map_err(|why| anyhow!("{why}"))
+    if let Some(seed) = chosen {
+        return Ok(seed);
+    }
+
+    let random = getrandom::u64().map_err(|error| anyhow!("{error}"))?;
+    Ok(random % RANDOM_SEED_LIMIT)
 }

@@ -1,5 +1,8 @@
-//! `--storm`: plays a [storm](kvorum_process::fault_injection), prints its result, and saves its
-//! recording.
+//! Implements `--storm`, which [injects faults](kvorum_process::fault_injection) into a real
+//! cluster, prints the result, and saves the recording.
+//!
+//! The result has two sources. The run itself checks that the nodes keep running and responding,
+//! while the trace checkers examine its recording. [`all_judgments`] combines the two.
 
 mod arguments;
 
@@ -33,7 +36,7 @@ use crate::report::run::Report;
 
 pub(crate) use self::arguments::{StormArgs, WorkloadParser, seed_or_new};
 
-/// The processes that a storm starts.
+/// The kind of cluster to start and inject faults into.
 pub(crate) enum StormTarget {
     Etcd,
     Program(NodeCommand),
@@ -55,23 +58,27 @@ impl StormTarget {
         })
     }
 
-    /// Starts a new cluster with the latency that a storm needs.
+    /// Starts a new cluster with its data in `folder`. Messages have some latency by default,
+    /// because a fault can only hold back a message that's still in flight.
     pub(crate) async fn start(&self, setup: &ProcessArgs, folder: &Scratch) -> Result<Target> {
         let data = folder.path().join("data");
         let latency = setup.latency.or(Some(LATENCY.as_millis() as u64));
         let setup = ProcessArgs { latency, ..setup.clone() };
-        Ok(match self {
+
+        match self {
             Self::Etcd => {
-                etcd::Cluster::start(EtcdConfig::new(&setup, data)?.options().await?).await?.into()
+                let options = EtcdConfig::new(&setup, data)?.options().await?;
+                Ok(etcd::Cluster::start(options).await?.into())
             }
             Self::Program(program) => {
-                maelstrom::Cluster::start(setup.options(program, &data)?).await?.into()
+                let options = setup.options(program, &data)?;
+                Ok(maelstrom::Cluster::start(options).await?.into())
             }
-        })
+        }
     }
 }
 
-/// `run --on ENGINE --storm`.
+/// Implements `kvorum run --on ENGINE --storm`, which injects faults into a temporary cluster.
 pub(crate) async fn run(
     engine: Option<&str>,
     setup: &ProcessArgs,
@@ -83,43 +90,51 @@ pub(crate) async fn run(
         "--storm requires real processes. Specify what to run, such as --on etcd or --on \
          \"python3 raft.py\". To inject faults in simulated time, use `kvorum swarm`.",
     )?;
-    let subject = if engine == "etcd" {
+    let target = if engine == "etcd" {
         StormTarget::Etcd
     } else {
         StormTarget::Program(NodeCommand::parse(engine)?)
     };
+    let has_old_data = false;
     let plan = args
-        .plan(subject.system(), false)?
+        .plan(target.system(), has_old_data)?
         .context("Use --storm to specify how long to inject faults.")?;
+
     let scratch = Scratch::new()?;
-    let target = subject.start(setup, &scratch).await?;
+    let cluster = target.start(setup, &scratch).await?;
     if !json {
         announce(&plan);
     }
-    let report = play_until(target.clone(), &plan, interrupt::is_requested).await;
-    target.live().end().await;
-    if json { print_json(&plan, &report?, save) } else { print_result(&plan, &report?, save) }
+
+    // Stop the processes even if the run ended with an error.
+    let result = inject_faults(cluster.clone(), &plan, interrupt::is_requested).await;
+    cluster.live().end().await;
+    let report = result?;
+
+    if json { print_json(&plan, &report, save) } else { print_result(&plan, &report, save) }
 }
 
-/// Serves a cluster's page and runs the storm, if any, concurrently. The cluster keeps running
-/// after the storm. If the server stops first, the storm reports its result so far.
+/// Runs `server`, which shows the cluster in the app, and injects faults at the same time if
+/// there's a plan. The cluster keeps running until the server stops. If that happens before the
+/// plan is finished, the result so far is printed.
 pub(crate) async fn run_beside_page(
-    page: impl Future<Output = Result<ExitCode>>,
+    server: impl Future<Output = Result<ExitCode>>,
     plan: Option<Plan>,
     target: Target,
 ) -> Result<ExitCode> {
     let has_server_stopped = Cell::new(false);
-    let page = async {
-        let status = page.await;
+    let serving = async {
+        let status = server.await;
         has_server_stopped.set(true);
         status
     };
 
-    let storm = async {
+    let injecting = async {
         let Some(plan) = plan else { return Ok(()) };
         announce(&plan);
-        let report = play_until(target.clone(), &plan, || has_server_stopped.get()).await?;
-        // Not fatal: the page still has the recording.
+        let report = inject_faults(target.clone(), &plan, || has_server_stopped.get()).await?;
+
+        // Keep serving after an error, because the app still has the recording.
         if let Err(why) = print_result(&plan, &report, None) {
             report_error(why);
         }
@@ -132,15 +147,16 @@ pub(crate) async fn run_beside_page(
         }
         anyhow::Ok(())
     };
-    let (status, ()) = tokio::try_join!(page, storm)?;
+    let (status, ()) = tokio::try_join!(serving, injecting)?;
 
     target.live().end().await;
     inform!("Stopped all processes.");
     Ok(status)
 }
 
-/// Plays a storm, which is inconclusive if `should_stop` cuts it short.
-async fn play_until(
+/// Injects faults until the plan is finished, a property is violated, or `should_stop` returns
+/// true. Stopping early makes the result inconclusive.
+async fn inject_faults(
     target: Target,
     plan: &Plan,
     should_stop: impl Fn() -> bool,
@@ -154,67 +170,80 @@ fn announce(plan: &Plan) {
     say!("injecting faults for {} with seed {}", span(plan.duration), plan.seed);
 }
 
+/// Prints the result as text, saves the recording if needed, and returns the exit status.
 fn print_result(
     plan: &Plan,
     report: &fault_injection::Report,
     save: Option<&Path>,
 ) -> Result<ExitCode> {
-    if let Some(trace) = judge_recording(plan, report)? {
-        print(format_args!("{}", report.names.rename(&format!("{trace:#}"))));
+    if let Some(trace_report) = judge_recording(plan, report)? {
+        let without_stores = format!("{trace_report:#}");
+        print(format_args!("{}", report.names.rename(&without_stores)));
     }
     print(format_args!("{report}"));
-    match &report.inconclusive {
-        _ if report.is_broken() => {
-            let command = command_with(&[("--seed", Some(plan.seed))]);
-            say!("{}: to repeat the test with the same seed, run: {command}", bad("FAILED"));
-        }
-        Some(missing) => checks::print_inconclusive(missing),
-        None => say!("{}: no violation was found", good("ok")),
+
+    if report.is_broken() {
+        let command = command_with(&[("--seed", Some(plan.seed))]);
+        say!("{}: to repeat the test with the same seed, run: {command}", bad("FAILED"));
+    } else if let Some(missing) = &report.inconclusive {
+        checks::print_inconclusive(missing);
+    } else {
+        say!("{}: no violation was found", good("ok"));
     }
+
     if let Some(file) = save_recording(plan, report, save)? {
         say!("Saved the recording to {}. To watch it, drop the file onto the app.", file.display());
     }
     Ok(checks::exit_status(report.is_broken(), report.inconclusive.is_some()))
 }
 
+/// Prints the result as a JSON object, saves the recording if needed, and returns the exit status.
 fn print_json(
     plan: &Plan,
     report: &fault_injection::Report,
     save: Option<&Path>,
 ) -> Result<ExitCode> {
-    let all = all_judgments(judge_recording(plan, report)?.as_ref(), report);
+    let trace_report = judge_recording(plan, report)?;
+    let judgments = all_judgments(trace_report.as_ref(), report);
+    let recording_file = save_recording(plan, report, save)?;
+
     let faults = report.counts.faults.iter().map(|(fault, count)| (fault.to_string(), *count));
     let object = json!({
         "seed": plan.seed,
-        "judgments": checks::to_json(&all),
+        "judgments": checks::to_json(&judgments),
         "inconclusive": report.inconclusive.as_ref().map(checks::missing_to_json),
         "requests": requests_to_json(&report.counts),
         "performance": performance_to_json(&report.performance),
         "faults": faults.collect::<Value>(),
         "notes": report.notes,
-        "recording": save_recording(plan, report, save)?.map(|file| file.display().to_string()),
+        "recording": recording_file.map(|file| file.display().to_string()),
     });
     say!("{object}");
     Ok(checks::exit_status(report.is_broken(), report.inconclusive.is_some()))
 }
 
-/// Writes the recording if that was asked for or a property broke, and returns its file.
+/// Saves the recording to the file that the user chose, and returns its path. If there's no such
+/// file, only a failed run is saved, under a name based on its seed.
 fn save_recording(
     plan: &Plan,
     report: &fault_injection::Report,
     chosen: Option<&Path>,
 ) -> Result<Option<PathBuf>> {
-    let stem = format!("storm-{}", plan.seed);
-    let new = || report.is_broken().then(|| files::name_for(&report.recording, &stem, "trace"));
-    let file = chosen.map(Path::to_path_buf).or_else(new);
-    if let Some(file) = &file {
-        OutputOption::Save.write(file, [&report.recording])?;
-    }
-    Ok(file)
+    let file = match chosen {
+        Some(file) => file.to_path_buf(),
+        None if report.is_broken() => {
+            let stem = format!("storm-{}", plan.seed);
+            files::name_for(&report.recording, &stem, "trace")
+        }
+        None => return Ok(None),
+    };
+
+    OutputOption::Save.write(&file, [&report.recording])?;
+    Ok(Some(file))
 }
 
-/// The result of the journal's judges, without the storm's own. `None` if they have no say in this
-/// workload.
+/// Runs the trace checkers on the recording. They're meant for the lin-kv workload, so for any
+/// other workload this returns `None` unless they found a violation during the run.
 pub(crate) fn judge_recording(
     plan: &Plan,
     report: &fault_injection::Report,
@@ -222,12 +251,15 @@ pub(crate) fn judge_recording(
     if plan.workload != Workload::LinKv && report.broken.is_empty() {
         return Ok(None);
     }
+
+    // The run adds its own failure to the recording, but `report` already covers that one.
     let mut events = format::read(&report.recording)?;
     events.retain(|event| !matches!(event.what, TraceEventKind::Violated { .. }));
     Ok(Some(Report::new(Observation::of_events(events)?.at_end())))
 }
 
-/// The judgments of the recording and of the storm itself, with the program's names for the nodes.
+/// Combines the results of the trace checkers with those of the run's own checks. Violations refer
+/// to the nodes by the names that the program uses.
 pub(crate) fn all_judgments(
     recording: Option<&Report>,
     report: &fault_injection::Report,
@@ -247,6 +279,7 @@ pub(crate) fn performance_to_json(performance: &Performance) -> Value {
             [median, p95, p99, max].map(|latency| span(latency).as_micros());
         json!({ "median": median, "p95": p95, "p99": p99, "max": max })
     };
+
     json!({
         "server_messages": performance.server_messages,
         "messages_per_operation": performance.messages_per_operation(),
