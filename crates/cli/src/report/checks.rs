@@ -1,4 +1,4 @@
-//! Judgments as text and as JSON, in the same form for all commands.
+//! Formats the checkers' results as text and as JSON, and turns them into an exit status.
 
 use std::process::ExitCode;
 
@@ -8,31 +8,46 @@ use serde_json::{Value, json};
 use crate::output::exit::EXIT_ERROR;
 use crate::output::{bad, say};
 
-/// A line for each property.
+/// Formats the results with one line per property, plus advice for any that couldn't be checked.
 pub(crate) fn to_text(judgments: &Judgments) -> String {
     with_details(judgments, |_| String::new())
 }
 
-/// A line for each property, followed by its `details`. Each advice comes once, after the last
-/// property that needs it.
+/// Like [`to_text`], but adds the text that `details` returns for each property below its line.
 pub(crate) fn with_details(judgments: &Judgments, details: impl Fn(&str) -> String) -> String {
-    let advice = |place: usize| Some(judgments.get(place)?.1.missing_evidence()?.advice);
     let mut text = String::new();
-    for (place, (property, judgment)) in judgments.iter().enumerate() {
-        let judgment = match judgment {
-            Judgment::Broken { at, how } => {
-                &Judgment::Broken { at: *at, how: evidence_of(property, how).to_owned() }
-            }
-            other => other,
-        };
-        text += &format!("{property}: {judgment}\n{}", details(property));
-        let mut later = (place + 1..judgments.len()).filter_map(advice);
-        let own = advice(place).filter(|own| later.all(|other| other != *own));
-        text.extend(own.map(|advice| format!("  {advice}\n")));
+    for (index, (property, judgment)) in judgments.iter().enumerate() {
+        text += &property_line(property, judgment);
+        text += &details(property);
+
+        // If several properties share the same advice, print it only after the last of them.
+        let Some(advice) = advice_for(judgment) else { continue };
+        let remaining = &judgments[index + 1..];
+        let is_repeated = remaining.iter().any(|(_, later)| advice_for(later) == Some(advice));
+        if !is_repeated {
+            text += &format!("  {advice}\n");
+        }
     }
     text
 }
 
+/// Formats one result as `property: result`.
+fn property_line(property: &str, judgment: &Judgment) -> String {
+    let Judgment::Broken { at, how } = judgment else {
+        return format!("{property}: {judgment}\n");
+    };
+
+    // A violation's text may start with the property's name, which shouldn't appear twice.
+    let violation = Judgment::Broken { at: *at, how: evidence_of(property, how).to_owned() };
+    format!("{property}: {violation}\n")
+}
+
+/// Returns how to get the missing evidence, if the property couldn't be checked.
+fn advice_for(judgment: &Judgment) -> Option<&'static str> {
+    judgment.missing_evidence().map(|missing| missing.advice)
+}
+
+/// Formats the results as a JSON object that's keyed by property.
 pub(crate) fn to_json(judgments: &Judgments) -> Value {
     let outcome = |judgment: &Judgment| match judgment {
         Judgment::Holds { count, unit } => {
@@ -54,9 +69,9 @@ pub(crate) fn print_inconclusive(MissingEvidence { reason, advice }: &MissingEvi
     say!("{}: {reason}. {advice}", bad("INCONCLUSIVE"));
 }
 
-/// The exit status of a command that has judged something.
-pub(crate) fn exit_status(is_broken: bool, is_inconclusive: bool) -> ExitCode {
-    match (is_broken, is_inconclusive) {
+/// Returns the exit status of a command that ran checks. A failure takes priority.
+pub(crate) fn exit_status(has_failed: bool, is_inconclusive: bool) -> ExitCode {
+    match (has_failed, is_inconclusive) {
         (true, _) => ExitCode::FAILURE,
         (false, true) => ExitCode::from(EXIT_ERROR),
         (false, false) => ExitCode::SUCCESS,

@@ -1,4 +1,4 @@
-//! Results that several commands report in the same form.
+//! Formats the results that several commands share, so that they look the same everywhere.
 
 pub(crate) mod checks;
 mod leader_changes;

@@ -18,22 +18,23 @@ use serde_json::{Value, json};
 use crate::files::saved_run::play;
 use crate::report::{checks, leader_changes};
 
-/// The result of a trace, as of the instant that it shows: the states of the nodes, the verdicts,
-/// and the facts that contradict each other.
+/// A report on a trace at its current position. It covers the state of each node, the checkers'
+/// results, and the evidence for any violation.
 pub(crate) struct Report {
     trace: Observation,
     contradictions: Vec<Contradiction>,
-    without_order: Vec<Bar>,
+    /// If linearizability is violated, a minimal set of operations that have no valid order.
+    non_linearizable: Vec<Bar>,
 }
 
 impl Report {
     pub(crate) fn new(trace: Observation) -> Self {
-        let (contradictions, without_order) =
-            (trace.contradictions(), trace.operations_without_order());
-        Self { trace, contradictions, without_order }
+        let contradictions = trace.contradictions();
+        let non_linearizable = trace.operations_without_order();
+        Self { trace, contradictions, non_linearizable }
     }
 
-    /// Whether no property is broken.
+    /// Whether no property has been violated.
     pub(crate) fn is_sound(&self) -> bool {
         is_sound(&self.trace)
     }
@@ -46,78 +47,68 @@ impl Report {
         &self.contradictions
     }
 
-    /// The report as JSON.
+    /// Formats the report as JSON, by adding the details of a trace to the fields from [`state`].
     pub(crate) fn to_json(&self) -> Value {
-        let fact = |ContraryFact { title, made_by }: &ContraryFact| {
-            let (at, node) = (made_by.at.as_micros(), made_by.node.map(|node| node.to_string()));
-            json!({
-                "at_us": at,
-                "event": made_by.events,
-                "node": node,
-                "fact": title,
-                "seen": made_by.text,
-            })
-        };
-        let operation = |bar: &Bar| {
-            json!({
-                "client": bar.client.to_string(),
-                "operation": bar.operation,
-                "began_us": bar.began.as_micros(),
-                "ended_us": bar.ended.map(Time::as_micros),
-                "answer": bar.answer,
-            })
-        };
         let mut object = state(&self.trace);
         object["engine"] = json!(self.trace.engine());
-        for (place, node) in self.trace.view().nodes.iter().enumerate() {
-            if !has_store(node) {
-                object["nodes"][place]["store"] = Value::Null;
+
+        // A store that the trace doesn't reveal shouldn't look like an empty one.
+        for (index, node) in self.trace.view().nodes.iter().enumerate() {
+            if !is_store_known(node) {
+                object["nodes"][index]["store"] = Value::Null;
             }
         }
+
         for verdict in self.trace.verdicts().iter().filter(|verdict| verdict.broken.is_some()) {
-            object["verdicts"][verdict.property]["facts"] = self.facts(verdict).map(fact).collect();
+            let facts = self.conflicting_facts(verdict);
+            object["verdicts"][verdict.property]["facts"] =
+                facts.iter().map(fact_to_json).collect();
         }
+
         leader_changes::add_json(&self.trace, &mut object);
         object["notes"] = json!(self.trace.notes());
-        object["without_order"] = self.without_order.iter().map(operation).collect();
+        object["without_order"] = self.non_linearizable.iter().map(operation_to_json).collect();
         object
     }
 
-    /// The facts that contradict a property, if it is broken by now.
-    fn facts(&self, verdict: &Verdict) -> impl Iterator<Item = &ContraryFact> {
-        let mut all = self.contradictions.iter().filter(|_| verdict.broken.is_some());
-        all.find(|contradiction| contradiction.property == verdict.property)
-            .into_iter()
-            .flat_map(|contradiction| &contradiction.facts)
-    }
-}
+    /// Returns the facts that show a property's violation, or nothing if the property still holds.
+    fn conflicting_facts(&self, verdict: &Verdict) -> &[ContraryFact] {
+        if verdict.broken.is_none() {
+            return &[];
+        }
 
-/// The alternate form, `{:#}`, leaves out the stores.
-impl fmt::Display for Report {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.trace.notes().iter().try_for_each(|note| writeln!(f, "{note}"))?;
-        f.write_str(&leader_changes::to_text(&self.trace))?;
-        writeln!(f, "trace of {}, {}", self.trace.engine(), instant(&self.trace))?;
-        for node in &self.trace.view().nodes {
-            f.write_str(&node_line(node, has_store(node) && !f.alternate()))?;
+        match self.contradictions.iter().find(|found| found.property == verdict.property) {
+            Some(contradiction) => contradiction.facts.as_slice(),
+            None => &[],
         }
+    }
+
+    /// Formats the result for each property, with the conflicting facts below each violation.
+    fn checks_to_text(&self) -> String {
         let verdicts = self.trace.verdicts();
-        let fact = |ContraryFact { title, made_by }: &ContraryFact| {
-            format!("  {}  {title}. {}\n", seconds(made_by.at), made_by.text)
-        };
-        let facts = |property: &str| {
-            let verdict = verdicts.iter().filter(|verdict| verdict.property == property);
-            verdict.flat_map(|verdict| self.facts(verdict)).map(fact).collect()
-        };
-        f.write_str(&checks::with_details(&self.trace.judgments(), facts))?;
-        if !self.without_order.is_empty() {
-            writeln!(
-                f,
-                "Given the earlier operations, there is no way to order the following ones that \
-                 explains their responses:"
-            )?;
+        checks::with_details(&self.trace.judgments(), |property| {
+            let mut text = String::new();
+            for verdict in verdicts.iter().filter(|verdict| verdict.property == property) {
+                for ContraryFact { title, made_by } in self.conflicting_facts(verdict) {
+                    text += &format!("  {}  {title}. {}\n", seconds(made_by.at), made_by.text);
+                }
+            }
+            text
+        })
+    }
+
+    /// Lists the operations that violate linearizability, if there are any.
+    fn write_non_linearizable(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.non_linearizable.is_empty() {
+            return Ok(());
         }
-        for Bar { client, operation, began, ended, answer, .. } in &self.without_order {
+
+        writeln!(
+            f,
+            "Given the earlier operations, there is no way to order the following ones that \
+             explains their responses:"
+        )?;
+        for Bar { client, operation, began, ended, answer, .. } in &self.non_linearizable {
             let until = ended.map_or("onward".to_string(), |at| format!("to {}", seconds(at)));
             let answer = answer.as_deref().unwrap_or("no response yet");
             writeln!(f, "  from {} {until}  {client}: `{operation}`: {answer}", seconds(*began))?;
@@ -126,81 +117,134 @@ impl fmt::Display for Report {
     }
 }
 
-/// Whether the store of an observed node was seen.
-fn has_store(node: &NodeView) -> bool {
+/// The alternate form, `{:#}`, leaves out the contents of the nodes' stores.
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.trace.notes().iter().try_for_each(|note| writeln!(f, "{note}"))?;
+        f.write_str(&leader_changes::to_text(&self.trace))?;
+
+        writeln!(f, "trace of {}, {}", self.trace.engine(), instant(&self.trace))?;
+        for node in &self.trace.view().nodes {
+            let with_store = is_store_known(node) && !f.alternate();
+            f.write_str(&node_line(node, with_store))?;
+        }
+
+        f.write_str(&self.checks_to_text())?;
+        self.write_non_linearizable(f)
+    }
+}
+
+fn fact_to_json(ContraryFact { title, made_by }: &ContraryFact) -> Value {
+    json!({
+        "at_us": made_by.at.as_micros(),
+        "event": made_by.events,
+        "node": made_by.node.map(|node| node.to_string()),
+        "fact": title,
+        "seen": made_by.text,
+    })
+}
+
+fn operation_to_json(bar: &Bar) -> Value {
+    json!({
+        "client": bar.client.to_string(),
+        "operation": bar.operation,
+        "began_us": bar.began.as_micros(),
+        "ended_us": bar.ended.map(Time::as_micros),
+        "answer": bar.answer,
+    })
+}
+
+/// Whether the trace reveals anything about a node's key-value store.
+fn is_store_known(node: &NodeView) -> bool {
     node.digest.is_some() || node.store_len > 0
 }
 
+/// Whether a run or a trace hasn't violated any property so far.
 pub(crate) fn is_sound(source: &dyn ViewSource) -> bool {
     source.verdicts().iter().all(|verdict| verdict.broken.is_none())
 }
 
-/// The instant, the nodes and the verdicts of a run or a trace, as JSON.
+/// Formats the current time, the nodes, and the checkers' results of a run or a trace as JSON.
 pub(crate) fn state(source: &dyn ViewSource) -> Value {
     let view = source.view();
-    let node = |node: &NodeView| {
-        json!({
-            "node": node.id.to_string(),
-            "status": node.status.to_string(),
-            "role": node.role.map(|role| role.to_string()),
-            "term": node.term,
-            "log": node.log_len,
-            "commit_index": node.commit_index,
-            "store": node.store.iter().cloned().collect::<BTreeMap<_, _>>(),
-        })
-    };
-    let verdict = |verdict: &Verdict| match &verdict.broken {
-        None => (verdict.property.to_string(), json!("holds")),
-        Some((at, how)) => {
-            (verdict.property.to_string(), json!({ "broken_at_us": at.as_micros(), "how": how }))
-        }
-    };
     json!({
         "at_us": source.now().as_micros(),
         "events": view.clock.events,
         "leader": view.summary.leader.map(|leader| leader.to_string()),
-        "nodes": view.nodes.iter().map(node).collect::<Vec<_>>(),
-        "verdicts": source.verdicts().iter().map(verdict).collect::<serde_json::Map<_, _>>(),
+        "nodes": view.nodes.iter().map(node_to_json).collect::<Vec<_>>(),
+        "verdicts": source.verdicts().iter().map(verdict_entry).collect::<serde_json::Map<_, _>>(),
         "judgments": checks::to_json(&source.judgments()),
     })
 }
 
-/// `at 1.500000 s, after 12 events`.
+fn node_to_json(node: &NodeView) -> Value {
+    json!({
+        "node": node.id.to_string(),
+        "status": node.status.to_string(),
+        "role": node.role.map(|role| role.to_string()),
+        "term": node.term,
+        "log": node.log_len,
+        "commit_index": node.commit_index,
+        "store": node.store.iter().cloned().collect::<BTreeMap<_, _>>(),
+    })
+}
+
+fn verdict_entry(verdict: &Verdict) -> (String, Value) {
+    let result = match &verdict.broken {
+        None => json!("holds"),
+        Some((at, how)) => json!({ "broken_at_us": at.as_micros(), "how": how }),
+    };
+    (verdict.property.to_string(), result)
+}
+
+/// Describes the current position in a run or a trace, as in `at 1.500000 s, after 12 events`.
 pub(crate) fn instant(source: &dyn ViewSource) -> String {
     let events = counted(source.view().clock.events, "event", "events");
     format!("at {}, after {events}", seconds(source.now()))
 }
 
-/// `1.500000 s`.
+/// Formats a time in seconds, down to the microsecond, as in `1.500000 s`.
 fn seconds(at: Time) -> String {
     format!("{}.{:06} s", at.as_micros() / 1_000_000, at.as_micros() % 1_000_000)
 }
 
-/// The state of a node, with its store if that is known.
+/// Describes a node in a line such as `n1: leader, term 2, 3 entries, 3 committed; color = blue`.
+/// It leaves out any part of Raft's state that the node doesn't have.
 pub(crate) fn node_line(node: &NodeView, with_store: bool) -> String {
-    let state = match (node.status, node.role) {
+    let role_or_status = match (node.status, node.role) {
         (Status::Running, Some(role)) => role.to_string().to_lowercase(),
         (status, _) => status.to_string(),
     };
-    let store: Vec<String> =
-        node.store.iter().map(|(key, value)| format!("{key} = {value}")).collect();
-    let (id, term, log, commit) = (node.id, node.term, node.log_len, node.commit_index);
-    let store = if store.is_empty() { "empty".to_string() } else { store.join(", ") };
-    let log = counted(log, "entry", "entries");
-    let parts = [
-        (Part::Term, format!(", term {term}")),
-        (Part::Log, format!(", {log}")),
-        (Part::Commit, format!(", {commit} committed")),
-        (Part::Store, if with_store { format!("; {store}") } else { String::new() }),
-    ];
-    let parts: String =
-        parts.into_iter().filter_map(|(part, words)| node.has(part).then_some(words)).collect();
-    format!("{id}: {state}{parts}\n")
+
+    let mut line = format!("{}: {role_or_status}", node.id);
+    if node.has(Part::Term) {
+        line += &format!(", term {}", node.term);
+    }
+    if node.has(Part::Log) {
+        line += &format!(", {}", counted(node.log_len, "entry", "entries"));
+    }
+    if node.has(Part::Commit) {
+        line += &format!(", {} committed", node.commit_index);
+    }
+    if with_store && node.has(Part::Store) {
+        line += &format!("; {}", store_to_text(node));
+    }
+    line + "\n"
 }
 
-/// The contradictions of a run that breaks this property at its saved position.
+/// Lists a node's keys and values, as in `a = 1, b = 2`.
+fn store_to_text(node: &NodeView) -> String {
+    let pairs: Vec<String> =
+        node.store.iter().map(|(key, value)| format!("{key} = {value}")).collect();
+    if pairs.is_empty() { "empty".to_string() } else { pairs.join(", ") }
+}
+
+/// Replays a run to its saved position, where it violates `property`, and returns the facts that
+/// contradict each other.
 pub(crate) fn explain(archive: Archive, property: Property) -> Result<Vec<Contradiction>> {
-    let mut playground = play(archive.into(), false)?;
+    let seek_to_end = false;
+    let mut playground = play(archive.into(), seek_to_end)?;
+
     let question = Input::Why(Question::Broken(property.name()));
     playground.apply_and_finish(question)?;
     Ok(playground.contradictions())

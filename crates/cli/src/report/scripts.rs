@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use crate::output::exit::EXIT_ERROR;
 use crate::report::checks::exit_status;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -23,14 +24,16 @@ impl ScriptTally {
         self.outcomes.push(outcome);
     }
 
-    /// The first script without an outcome. Only Ctrl-C leaves one.
+    /// Returns the script that Ctrl-C interrupted, which is the first one without an outcome.
     pub(crate) fn interrupted_script<'a>(&self, files: &'a [PathBuf]) -> Option<&'a PathBuf> {
         files.get(self.outcomes.len())
     }
 
+    /// Returns a line such as `2 passed, 1 failed`, in which an unreadable script counts as failed.
     pub(crate) fn summary(&self, files: &[PathBuf]) -> String {
         let finished = self.outcomes.len();
-        let passed = self.outcomes.iter().filter(|it| **it == ScriptOutcome::Passed).count();
+        let passed =
+            self.outcomes.iter().filter(|outcome| **outcome == ScriptOutcome::Passed).count();
         let counts = format!("{passed} passed, {} failed", finished - passed);
 
         let Some(script) = self.interrupted_script(files) else { return counts };
@@ -38,10 +41,11 @@ impl ScriptTally {
         format!("Interrupted during {} ({position}): {counts}", script.display())
     }
 
+    /// Returns the command's exit status. An interruption without any failure is inconclusive.
     pub(crate) fn exit_status(&self, files: &[PathBuf]) -> ExitCode {
         // A file that can't be read is a mistake in the command, which takes priority over failures.
         if self.outcomes.contains(&ScriptOutcome::Unreadable) {
-            return ExitCode::from(crate::output::exit::EXIT_ERROR);
+            return ExitCode::from(EXIT_ERROR);
         }
 
         let has_failure = self.outcomes.contains(&ScriptOutcome::Failed);

@@ -1,4 +1,5 @@
-//! The first wrong step of a program, as text and as JSON.
+//! Reports a program's first wrong step, which is the first thing it did that Raft forbids, as text
+//! and as JSON.
 
 use kvorum_diagnosis::{Cause, Explanation, explain};
 use kvorum_playground::Program;
@@ -8,25 +9,25 @@ use kvorum_sim::check::WrongStep;
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 
-/// A wrong step with the lines that have caused it.
+/// A wrong step, together with the source lines that caused it.
 pub(crate) struct ExplainedStep {
     step: WrongStep,
     explanation: Explanation,
     program: Option<Source>,
-    /// The size of the cluster.
-    nodes: u32,
+    cluster_size: u32,
 }
 
-/// A line of a program, as its author finds it.
+/// A line of a program's source, numbered as it is in the author's editor.
 pub(crate) struct SourceLine {
-    /// Only a module has several files.
+    /// The file's name, if the program is a module, which can have several files.
     pub(crate) file: Option<String>,
     pub(crate) number: u32,
     pub(crate) text: String,
 }
 
 impl SourceLine {
-    /// `line` counts through all files of the program.
+    /// Finds the file that contains `line`, a number that runs through all of the program's files
+    /// as if they were one.
     pub(crate) fn new(program: Option<&Source>, line: u32, text: String) -> Self {
         let listing = program.and_then(Source::listing);
         match listing.as_ref().and_then(|listing| listing.locate(line)) {
@@ -35,9 +36,12 @@ impl SourceLine {
         }
     }
 
-    /// `12`, or `raft.go:12`.
+    /// Formats the line's location as `raft.go:12`, or as `12` if there's no file name.
     pub(crate) fn place(&self) -> String {
-        self.file.iter().fold(self.number.to_string(), |number, file| format!("{file}:{number}"))
+        match &self.file {
+            Some(file) => format!("{file}:{}", self.number),
+            None => self.number.to_string(),
+        }
     }
 
     pub(crate) fn to_json(&self) -> Value {
@@ -50,31 +54,38 @@ impl SourceLine {
 }
 
 impl ExplainedStep {
-    /// Plays the first `events` of the step's run again, to find the causes.
+    /// Finds the causes of `step` by replaying the first `events` events of its recording.
     pub(crate) fn new(step: &WrongStep, recording: &Recording, events: u64) -> Self {
         let program = Program::of(recording).map(|program| program.source);
         let explanation = explain(recording, events, step);
+
+        // If a helper sent the offending message, start with the line that created the message.
         let lines = explanation.origin.iter().chain(&step.lines).cloned().collect();
-        let nodes = recording.cluster_config.nodes;
-        Self { step: WrongStep { lines, ..step.clone() }, explanation, program, nodes }
+        let step = WrongStep { lines, ..step.clone() };
+
+        Self { step, explanation, program, cluster_size: recording.cluster_config.nodes }
     }
 
-    pub(crate) fn of_shrunk(small: &ShrunkRun) -> Option<Self> {
-        Some(Self::new(small.wrong_step.as_ref()?, &small.recording, small.shown.events))
+    /// Explains the wrong step of a shrunk run, if it has one.
+    pub(crate) fn of_shrunk(shrunk: &ShrunkRun) -> Option<Self> {
+        let step = shrunk.wrong_step.as_ref()?;
+        Some(Self::new(step, &shrunk.recording, shrunk.shown.events))
     }
 
+    /// Describes the step in one line, starting with its location if that's known:
     /// `raft.go:12: n2 votes for n3 in term 4, but has already voted for n1 (paper 5.2, Figure 2)`.
     pub(crate) fn to_line(&self) -> String {
-        let line = self.step.lines.first().zip(self.program.as_ref());
-        let place = line.map(|((line, _), program)| format!("{}: ", program.place(*line)));
-        format!("{}{}", place.unwrap_or_default(), self.step)
+        match (self.step.lines.first(), &self.program) {
+            (Some((line, _)), Some(program)) => format!("{}: {}", program.place(*line), self.step),
+            _ => self.step.to_string(),
+        }
     }
 
-    /// The step in the first line of a report.
+    /// Describes the step for the first line of a report.
     pub(crate) fn to_headline(&self) -> String {
         format!(
             "Raft forbids a step that was taken in a cluster of {} nodes: {}",
-            self.nodes, self.step
+            self.cluster_size, self.step
         )
     }
 
@@ -87,17 +98,17 @@ impl ExplainedStep {
     }
 }
 
-/// Adds the fields `causes` and `background` to an object.
+/// Adds an explanation to a JSON object, as the fields `causes` and `background`.
 pub(crate) fn with_explanation(mut object: Value, explanation: &Explanation) -> Value {
-    let cause =
+    let cause_to_json =
         |cause: &Cause| json!({ "line": cause.line, "text": cause.text, "part": cause.part });
-    object["causes"] = explanation.causes.iter().map(cause).collect();
+    object["causes"] = explanation.causes.iter().map(cause_to_json).collect();
     object["background"] = json!(explanation.background);
     object
 }
 
-/// The step as text: a sentence, the offending line of the program, its callers and causes, the
-/// event, and the node's memory.
+/// Describes a wrong step in full. The text shows the mistake, the source lines that led to it, the
+/// event that the node was handling, and what was in the node's memory.
 pub(crate) fn to_text(
     step: &WrongStep,
     explanation: &Explanation,
@@ -106,52 +117,58 @@ pub(crate) fn to_text(
     let mut text = format!("first wrong step, at {}: {step}\n", step.at);
     text += &lines_in_words(explanation.shown_stack(step), explanation, program);
     text += &format!("  it handled {}\n", step.handled);
-    for (place, (field, value)) in step.knew.iter().enumerate() {
-        let label = if place == 0 { "it knew" } else { "" };
+
+    for (index, (field, value)) in step.knew.iter().enumerate() {
+        let label = if index == 0 { "it knew" } else { "" };
         text += &format!("  {label:10} {field}: {value}\n");
     }
     text
 }
 
-/// A line for each place of a call stack and for each cause, and then the background.
+/// Formats a call stack and the explanation's causes as a table of source lines, followed by the
+/// explanation's background. `stack` holds line numbers and source text, innermost call first.
 pub(crate) fn lines_in_words(
     stack: Vec<&(u32, String)>,
     explanation: &Explanation,
     program: Option<&Source>,
 ) -> String {
-    let stack = stack.into_iter().filter(|(_, code)| !code.is_empty());
-    let stack = stack.enumerate().map(|(place, (line, code))| {
-        (if place == 0 { "line" } else { "called by" }, line, code.clone())
-    });
-    let causes = explanation.causes.iter();
-    let causes =
-        causes.map(|cause| ("because", &cause.line, format!("{}  <- {}", cause.text, cause.part)));
-    let located =
-        |(label, line, code): (_, &u32, _)| (label, SourceLine::new(program, *line, code));
-    let rows: Vec<_> = stack.chain(causes).map(located).collect();
+    let mut rows: Vec<(&str, SourceLine)> = Vec::new();
+    for (line, code) in stack.into_iter().filter(|(_, code)| !code.is_empty()) {
+        let label = if rows.is_empty() { "line" } else { "called by" };
+        rows.push((label, SourceLine::new(program, *line, code.clone())));
+    }
+    for cause in &explanation.causes {
+        let annotated_code = format!("{}  <- {}", cause.text, cause.part);
+        rows.push(("because", SourceLine::new(program, cause.line, annotated_code)));
+    }
+
     let width = rows.iter().map(|(_, line)| line.place().len()).max().unwrap_or(0);
     let mut text = String::new();
     for (label, line) in rows {
         text += &format!("  {label:9} {:>width$}:  {}\n", line.place(), line.text);
     }
-    text.extend(explanation.background.iter().map(|background| format!("  {background}\n")));
+
+    if let Some(background) = &explanation.background {
+        text += &format!("  {background}\n");
+    }
     text
 }
 
+/// Formats a wrong step as JSON, without its causes. [`with_explanation`] adds those.
 pub(crate) fn to_json(step: &WrongStep, program: Option<&Source>) -> Value {
-    let line =
-        |(line, code): &(u32, String)| SourceLine::new(program, *line, code.clone()).to_json();
-    // A process has no lines, since its source is unknown.
+    // Skip the lines without any code. The source of a real process is unknown, so it has none.
     let lines = step.lines.iter().filter(|(_, code)| !code.is_empty());
-    let known = |(field, value): &(String, String)| json!({ "field": field, "value": value });
+    let lines = lines.map(|(line, code)| SourceLine::new(program, *line, code.clone()).to_json());
+    let memory = step.knew.iter().map(|(field, value)| json!({ "field": field, "value": value }));
+
     json!({
         "at_us": step.at.as_micros(),
         "events": step.events,
         "node": step.node.to_string(),
         "what": step.what,
         "handled": step.handled,
-        "knew": step.knew.iter().map(known).collect::<Vec<_>>(),
+        "knew": memory.collect::<Vec<_>>(),
         "section": step.section,
-        "lines": lines.map(line).collect::<Vec<_>>(),
+        "lines": lines.collect::<Vec<_>>(),
     })
 }
