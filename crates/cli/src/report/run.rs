@@ -242,8 +242,8 @@ fn store_to_text(node: &NodeView) -> String {
 /// Replays a run to its saved position, where it violates `property`, and returns the facts that
 /// contradict each other.
 pub(crate) fn explain(archive: Archive, property: Property) -> Result<Vec<Contradiction>> {
-    let seek_to_end = false;
-    let mut playground = play(archive.into(), seek_to_end)?;
+    let to_end = false;
+    let mut playground = play(archive.into(), to_end)?;
 
     let question = Input::Why(Question::Broken(property.name()));
     playground.apply_and_finish(question)?;

@@ -1,6 +1,6 @@
-//! Runs a whole command in a worker process if it may execute a user's program, so that the program
-//! can be stopped when it takes too much time or memory. The worker gets the same arguments and the
-//! same terminal, so the user doesn't otherwise notice it.
+//! Runs a whole command in a worker process if it may execute a user's JavaScript, so that the
+//! program can be stopped when it takes too much time or memory. The worker gets the same arguments
+//! and the same terminal, so the user doesn't otherwise notice it.
 
 use std::env;
 use std::process::ExitCode;
@@ -31,7 +31,7 @@ pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> Com
         .context(START_ERROR)?;
     let status = interrupt::wait_for_worker(worker.child()).context(START_ERROR)?;
 
-    // No command exits with a status above `EXIT_ERROR`, so anything else is an abnormal end.
+    // A command that finishes has a status up to `EXIT_ERROR`. Anything else is an abnormal end.
     match status.code().and_then(|code| u8::try_from(code).ok()) {
         Some(code) if code <= EXIT_ERROR => Ok(ExitCode::from(code)),
         _ if interrupt::is_requested() => bail!("The simulation was interrupted."),

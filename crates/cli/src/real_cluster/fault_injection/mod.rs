@@ -155,7 +155,7 @@ pub(crate) async fn run_beside_page(
 }
 
 /// Injects faults until the plan is finished, a property is violated, or `should_stop` returns
-/// true. Stopping early makes the result inconclusive.
+/// true. In that last case, a run without a violation is inconclusive.
 async fn inject_faults(
     target: Target,
     plan: &Plan,
