@@ -124,8 +124,8 @@ pub enum FromHub {
     Ask { ticket: u64, request: StoreRequest },
     /// The class, as its host sees it.
     Class(HostView),
-    /// A participant's request, as a script line that names the participant's client, such as `as
-    /// c1 set city Oslo`.
+    /// A participant's request, as a script line that names the participant's client, such as
+    /// `as c1 set city Oslo`.
     Request { ticket: u64, line: String },
 }
 

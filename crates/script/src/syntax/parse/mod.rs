@@ -219,7 +219,8 @@ pub(crate) fn at(input: Input<'_, '_>) -> ModalResult<Command> {
     let has_event_count = input.starts_with(|c: char| c.is_ascii_digit());
     let events = if has_event_count { Some(number(input)?) } else { None };
 
-    // A recorded line must not depend on which node is the leader, so aliases are rejected.
+    // A recorded line must not depend on which node is the leader, so aliases are rejected. Its
+    // values are read exactly as Kvorum writes them, as in `parse_recorded`.
     let outer_aliases = std::mem::replace(&mut input.state.aliases, Aliases::Rejected);
     let was_recorded = std::mem::replace(&mut input.state.is_recorded, true);
 
