@@ -112,8 +112,11 @@ fn import_logs(args: &ImportArgs) -> Result<(Import, String)> {
 
 /// Rejects files that are too large, without having to read them.
 fn check_total_size(files: &[PathBuf]) -> Result<()> {
-    let sizes = files.iter().filter_map(|file| fs::metadata(file).ok()).map(|file| file.len());
-    let total_bytes: u64 = sizes.sum();
+    let total_bytes: u64 = files
+        .iter()
+        .filter_map(|file| fs::metadata(file).ok())
+        .map(|metadata| metadata.len())
+        .sum();
     if total_bytes > MAX_LOG_BYTES {
         let size = format!("{} MB", grouped(total_bytes.div_ceil(BYTES_PER_MB)));
         bail!(too_large_message(&size));

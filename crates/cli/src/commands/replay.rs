@@ -78,7 +78,7 @@ fn to_text(playground: &Playground) -> String {
 }
 
 /// Looks for the reasons why the cluster stopped making progress. Returns `None` if liveness wasn't
-/// violated, or if no cause was found.
+/// violated, if a wrong step already explains the stall, or if no cause was found.
 fn diagnose_stall(playground: &Playground) -> Option<Explanation> {
     let is_stall = |verdict: &Verdict| {
         verdict.property == Property::Liveness.name() && verdict.broken.is_some()

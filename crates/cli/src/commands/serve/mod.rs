@@ -463,8 +463,8 @@ async fn existing_etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<ExitCo
     server.serve_real_cluster(cluster).await
 }
 
-/// Runs `kvorum nodes`, which starts a cluster of processes from the user's program. A Go lab runs
-/// in simulated time instead.
+/// Runs `kvorum nodes`, which starts a cluster of processes from the user's program. Without
+/// `--data`, their folders are temporary. A Go lab runs in simulated time instead.
 pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     if let Some(target) = lab::target(&args.command) {
         return serve_lab(target, args, embedded_app).await;

@@ -92,9 +92,9 @@ fn search(
     // The remaining steps use the first finding, or the first seed's run if nothing was found.
     let sample = totals.findings.first().or(totals.first_run.as_ref());
     let seed = sample.map_or(seeds.start, |report| report.seed);
-    let in_sample = |why: Error| with_replay_command(&why, seed);
+    let with_sample_command = |why: Error| with_replay_command(&why, seed);
     if let Some(report) = sample {
-        plan.check_determinism(report).map_err(in_sample)?;
+        plan.check_determinism(report).map_err(with_sample_command)?;
     }
 
     let to_shrink = if flags.shrink || flags.link { totals.findings.first() } else { None };
@@ -102,7 +102,7 @@ fn search(
     let shrunk = match to_shrink {
         Some(report) => {
             let (_, recording) = plan.record(seed);
-            plan.shrink(report, &recording, flags.shrink, None).map_err(in_sample)?
+            plan.shrink(report, &recording, flags.shrink, None).map_err(with_sample_command)?
         }
         None => None,
     };
@@ -111,7 +111,7 @@ fn search(
         let end = shrunk
             .as_ref()
             .map_or_else(|| bookmark_at_end(plan.record(seed)), bookmark_at_violation);
-        let trace = plan.trace(&end).map_err(in_sample)?;
+        let trace = plan.trace(&end).map_err(with_sample_command)?;
         let text = trace.unwrap_or_else(|| Archive::from(end).to_string());
         OutputOption::Save.write(file, [text])?;
     }

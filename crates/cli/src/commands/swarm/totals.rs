@@ -34,7 +34,7 @@ pub(super) struct Totals {
 }
 
 /// Runs one trial per seed, and returns the totals with the findings sorted by seed. A protocol
-/// error or Ctrl-C ends the search early.
+/// error or Ctrl-C ends the search early, as does a finding if `stops_at_first_finding` is set.
 pub(super) fn run_seeds(plan: &Plan, seeds: &Range<u64>, stops_at_first_finding: bool) -> Totals {
     let progress = Progress::begin();
     let next_seed = AtomicU64::new(seeds.start);

@@ -224,9 +224,8 @@ fn report_no_failure(
     if checks_processes && let Some(trial) = &sample {
         plan.check_determinism(&trial.0)?;
         if report.inconclusive.is_some() {
-            report
-                .notes
-                .extend(RecordedRun::new(plan, bookmark_at_end(trial.clone()))?.exceptions());
+            let run = RecordedRun::new(plan, bookmark_at_end(trial.clone()))?;
+            report.notes.extend(run.exceptions());
         }
     }
 
