@@ -14,7 +14,7 @@ pub struct LastRequest {
     /// `None` while the client waits.
     pub kind: Option<AnswerKind>,
     /// The words that follow `answer` and name the node, such as `from n1`. This is empty if the
-    /// request timed out.
+    /// request timed out or the node is unknown.
     pub source: String,
     /// For a stale read, the write that it missed, such as `Oslo was saved`.
     pub missed: Option<String>,

@@ -15,11 +15,15 @@ pub struct CardNote {
     pub is_warning: bool,
 }
 
-/// The notes that every card shows, even if nothing is unusual about its own node.
+/// The notes that the caption or the state of the whole cluster calls for. A card shows them even
+/// if nothing is unusual about its own node.
 #[derive(Clone, Copy)]
 struct SharedTopics {
+    /// Whether each node lists the voters that it knows of.
     members: bool,
+    /// Whether a node with a lease shows the time that's left.
     active_lease: bool,
+    /// Whether a leader without a lease says so.
     missing_lease: bool,
 }
 

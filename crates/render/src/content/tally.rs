@@ -33,7 +33,8 @@ pub struct CardTally {
 }
 
 impl CardTally {
-    /// Fits a tally on a card. The count is shortened first, and the dots are dropped last.
+    /// Fits a tally on a card. The dots get their room first, and the count gets what's left. If
+    /// there are too many dots or they don't fit, only the count is shown.
     pub fn new(tally: Tally, density: Density, card_width: f64) -> Self {
         // The tally shares its line with the timer and the term, or with the role and the term.
         let reserved_width = match density {

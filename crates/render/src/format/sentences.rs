@@ -103,7 +103,7 @@ fn split_at_node_names<'a>(text: &'a str, pieces: &mut Vec<Piece<'a>>) {
 
 /// The byte ranges where `query` occurs in `text`, ignoring ASCII case. `query` must be lowercase.
 pub fn find_matches(text: &str, query: &str) -> Vec<Range<usize>> {
-    // Lowercase only ASCII chars, so that byte offsets stay the same.
+    // Lowercase only ASCII letters, so that byte offsets stay the same.
     let text = text.to_ascii_lowercase();
     text.match_indices(query).map(|(at, part)| at..at + part.len()).collect()
 }

@@ -60,8 +60,8 @@ pub fn vote_count(node: &NodeView) -> Option<String> {
 pub(crate) fn votes_and_voters(node: &NodeView) -> Option<(usize, usize)> {
     let (votes, needed) = node.votes?;
 
-    // The view says only how many votes are needed, so find the voters with that majority. If there
-    // are none, assume the smallest cluster that has it.
+    // `votes` doesn't include the number of voters, so find the half of the configuration whose
+    // majority is `needed`. If there's none, assume the smallest odd cluster with that majority.
     let mut halves = node.config.iter().flat_map(Config::halves);
     let voters = halves.find(|half| majority(half) == needed);
     Some((votes, voters.map_or((2 * needed).saturating_sub(1), <[_]>::len)))
