@@ -10,6 +10,7 @@ use kvorum_playground::Input;
 use kvorum_playground::view::{
     BranchDivergence, BranchView, DivergentStep, NodeView, RequestFacts, Subject, View,
 };
+use kvorum_raft::Rule;
 use kvorum_render::content::StoreRows;
 use kvorum_render::display_list::stage::Network;
 use kvorum_render::format::clock::clock_text;
@@ -54,6 +55,17 @@ impl BranchNames {
             current: current.map(|branch| branch.name.clone()).unwrap_or_default(),
             other: other.map(|branch| branch.name.clone()).unwrap_or_default(),
         }
+    }
+}
+
+/// A counterexample names its branches after a rule's name in scripts, such as
+/// "without vote-on-disk". They get a plainer title, and any other branch keeps its name.
+fn branch_title(name: &str) -> &str {
+    let is_rule = |name: &str| Rule::TABLE.iter().any(|rule| rule.name == name);
+    match name.split_once(' ') {
+        Some(("without", rule)) if is_rule(rule) => "Without the rule",
+        Some(("with", rule)) if is_rule(rule) => "With the rule",
+        _ => name,
     }
 }
 
@@ -167,8 +179,8 @@ fn divergent_steps(
             if current_text == other_text {
                 { row("In both", &format!("{current_text} This has a different effect on each branch.")) }
             } else {
-                { row(&names.current, &current_text) }
-                { row(&names.other, &other_text) }
+                { row(branch_title(&names.current), &current_text) }
+                { row(branch_title(&names.other), &other_text) }
             }
         </dl>
     }
@@ -198,7 +210,7 @@ fn branch_heading(name: &str, view: &View, now: Time) -> Html {
 
     html! {
         <section class="split-view-head" aria-label={format!("Branch {name}")}>
-            <h2>{ name.to_string() }</h2>
+            <h2>{ branch_title(name) }</h2>
             <p class="split-view-verdict" data-tone={tone} title={tooltip}>{ verdict }</p>
             if has_ended {
                 <p class="quiet">{ format!("ended at {}", clock_text(view.clock.now)) }</p>

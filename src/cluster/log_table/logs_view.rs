@@ -13,6 +13,7 @@ use super::{
     EntryId, LogTable, Logs, Sizes, describe_entry, entry_containing, legend, no_logs_message,
 };
 use crate::browser::{focus, page};
+use crate::cluster::is_touch_likely;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
@@ -20,6 +21,7 @@ const PHONE_MEDIA_QUERY: &str = "(width < 600px)";
 
 // Sizes in pixels.
 const ROW_HEIGHT: usize = 48;
+const PHONE_ROW_HEIGHT: usize = 36;
 const FONT_SIZE: usize = 14;
 const PHONE_FONT_SIZE: usize = 12;
 const PROJECTOR_FONT_SIZE: usize = 16;
@@ -58,14 +60,13 @@ pub(crate) fn LogsView(props: &Props) -> Html {
         }
     });
     let description = (*selected).and_then(|entry| describe_entry(nodes, entry));
-    let hint = "To read an entry, point at it or select it with Tab and the arrow keys.";
 
-    let font_size = if page::media_matches(PHONE_MEDIA_QUERY) {
-        PHONE_FONT_SIZE
+    let sizes = if page::media_matches(PHONE_MEDIA_QUERY) {
+        Sizes { row_height: PHONE_ROW_HEIGHT, font_size: PHONE_FONT_SIZE }
     } else if *is_projector {
-        PROJECTOR_FONT_SIZE
+        Sizes { row_height: ROW_HEIGHT, font_size: PROJECTOR_FONT_SIZE }
     } else {
-        FONT_SIZE
+        Sizes { row_height: ROW_HEIGHT, font_size: FONT_SIZE }
     };
     let logs = Logs {
         nodes: nodes.clone(),
@@ -84,14 +85,22 @@ pub(crate) fn LogsView(props: &Props) -> Html {
             <LogTable
                 logs={logs.clone()}
                 subject={Subject { progress: naming.is_none(), ..subject.clone() }}
-                sizes={Sizes { row_height: ROW_HEIGHT, font_size }}
+                {sizes}
                 naming={naming.clone()}
                 has_buttons=true
                 selected_node={selected.map(|(node, _)| node)}
             />
-            <p class="matrix-words">{ description.unwrap_or(hint.to_string()) }</p>
+            <p class="matrix-words">{ description.unwrap_or_else(|| hint().to_string()) }</p>
             { legend(&logs, subject) }
         </div>
+    }
+}
+
+fn hint() -> &'static str {
+    if is_touch_likely() {
+        "Tap an entry to read it."
+    } else {
+        "To read an entry, point at it or select it with Tab and the arrow keys."
     }
 }
 

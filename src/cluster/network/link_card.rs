@@ -37,6 +37,8 @@ const CARD_SIZE: (f64, f64) = (296.0, 440.0);
 const LIST_SIZE: (f64, f64) = (216.0, 330.0);
 /// The area around a link's midpoint that its card shouldn't cover.
 const MIDPOINT_CLEARANCE: (f64, f64) = (28.0, 28.0);
+/// The width that a link's card needs beside the link's nodes, including its margins.
+const ROOM_FOR_CARD: f64 = CARD_SIZE.0 + 24.0;
 
 /// One direction of a link.
 #[derive(Clone, Copy, PartialEq)]
@@ -65,9 +67,7 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
     let LinkView { from: a, to: b, .. } = props.directions[0].link;
     use_effect_with((a, b), |_| focus::set(".one-way button"));
 
-    let ((x1, y1), (x2, y2)) = message_path::link(&props.layout, a, b).unwrap_or_default();
-    let midpoint = Rect::around((x1 + x2) / 2.0, (y1 + y2) / 2.0, MIDPOINT_CLEARANCE);
-    let (style, _) = beside(&props.layout, &midpoint, CARD_SIZE);
+    let (style, _) = beside(&props.layout, &area_to_keep_clear(&props.layout, a, b), CARD_SIZE);
 
     let controls =
         props.directions.iter().map(|direction| direction_controls(direction, &props.on_action));
@@ -95,6 +95,22 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
             </div>
         </section>
     }
+}
+
+/// The area that a link's card shouldn't cover: both of its nodes if the card fits beside them, or
+/// else only the link's midpoint.
+fn area_to_keep_clear(layout: &Layout, a: NodeId, b: NodeId) -> Rect {
+    if let (Some(a), Some(b)) = (layout.node(a), layout.node(b)) {
+        let size = ((a.x - b.x).abs() + a.width, (a.y - b.y).abs() + a.height);
+        let both = Rect::around((a.x + b.x) / 2.0, (a.y + b.y) / 2.0, size);
+        let room_on_right = layout.width - both.left() - both.width;
+        if both.left().max(room_on_right) >= ROOM_FOR_CARD {
+            return both;
+        }
+    }
+
+    let ((x1, y1), (x2, y2)) = message_path::link(layout, a, b).unwrap_or_default();
+    Rect::around((x1 + x2) / 2.0, (y1 + y2) / 2.0, MIDPOINT_CLEARANCE)
 }
 
 /// Renders a button that performs several actions in order. It's disabled if there are no actions,

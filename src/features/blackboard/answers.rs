@@ -133,7 +133,8 @@ fn safety(explanation: &Explanation, props: &Props) -> Answer {
         };
         html! {
             <>
-                <p>{ entry_select(&entries, entry, session) }{ " " }{ reason }</p>
+                <p>{ entry_select(&entries, entry, session) }</p>
+                <p>{ reason }</p>
                 if explanation.is_possible() == Some(true) { { ending_buttons(entry, session) } }
             </>
         }

@@ -22,6 +22,7 @@ use web_sys::{Document, Element, HtmlElement};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state, use_state_eq};
 
 use crate::browser::page;
+use crate::cluster::is_touch_likely;
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::palette::{TERM_HUES, hue};
 use crate::ui::highlight::Pointer;
@@ -87,10 +88,11 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
     let playground = session.shown();
     let parts = playground.parts();
     let (has_commits, has_elections) = (charts.has_commits(parts), charts.has_elections(parts));
+    let leader_hue = charts.reign(at).map(|reign| hue(reign.term.max(1)));
     html! {
         <div class="diagram charts">
             <p class="charts-when">{ when(interval.as_ref(), pointed.is_some()) }</p>
-            <div class="diagram-frame charts-plots">
+            <div class="diagram-frame charts-plots" data-hue={leader_hue}>
                 { throughput(&plots, interval.as_ref(), has_commits) }
                 if has_commits { { latency(&plots, interval.as_ref()) } }
                 if has_elections { { elections(&plots, interval.as_ref(), at) } }
@@ -128,16 +130,16 @@ fn when(interval: Option<&Interval>, is_pointed: bool) -> Html {
     let Some(Interval { from, to, .. }) = interval else {
         return html! { <>{ "There's no data for this time range yet." }</> };
     };
-    let what = if is_pointed { "Selected" } else { "Showing" };
-    let hint = if is_pointed {
+    let hint = if is_touch_likely() {
+        "Tap to jump."
+    } else if is_pointed {
         "Click to jump to this time."
     } else {
         "Hover over an interval to see its values."
     };
     html! {
         <>
-            { what }
-            { " " }
+            { "Values for " }
             <b>{ format!("{} to {}", clock_text(*from), clock_text(*to)) }</b>
             { ". " }
             <span class="quiet">{ hint }</span>

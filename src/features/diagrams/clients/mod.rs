@@ -25,6 +25,7 @@ use web_sys::Document;
 use yew::{Callback, Html, component, html, use_state_eq};
 
 use crate::browser::page;
+use crate::cluster::is_touch_likely;
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::display;
@@ -145,8 +146,12 @@ fn words(handles: &Handles, operations: &Operations, pointed: Option<u64>) -> St
         Some((history, place))
     });
     let Some((history, place)) = found else {
-        return "Hover over a bar for details, or click it to jump to the start of the operation."
-            .to_string();
+        let hint = if is_touch_likely() {
+            "Tap a bar to jump to the start of its operation."
+        } else {
+            "Hover over a bar for details, or click it to jump to the start of the operation."
+        };
+        return hint.to_string();
     };
     let bar = &history.bars[place];
     format!(
