@@ -2,16 +2,17 @@
 //!
 //! The column's width depends only on the window, so the cards stay put however long a step's text
 //! is. The panel takes the height that it needs, and the table makes do with the rest. The
-//! stylesheet (`lesson-layout.css`) reverses that priority during a step about the logs.
+//! stylesheet (`lesson-layout.css`) reverses that priority during a step about the logs, and makes
+//! the panel denser if its text would otherwise have to scroll.
 
 use kvorum_render::geometry::log_panel::{LogPanel, is_too_small_for_frame};
-use yew::{Html, Properties, component, html, use_node_ref, use_state_eq};
+use yew::{Html, Properties, component, html, use_effect_with, use_node_ref, use_state_eq};
 
 use crate::app::App;
 use crate::app::views::cluster::{LogTablePanel, has_table_below_guide};
-use crate::browser::deferred;
+use crate::browser::{deferred, page};
 use crate::cluster::area;
-use crate::features::course::guide::{self, TableNeeds};
+use crate::features::course::guide::{self, GuideContent, TableNeeds};
 use crate::model::AppState;
 use crate::model::class::participant::Connection;
 use crate::model::layout::main_view::ViewMode;
@@ -51,11 +52,16 @@ impl App {
     fn guide_logs(&self, state: &AppState) -> Html {
         let needs = self.guide.table_needs();
         let subject = guide::subject(self.guide.shown());
+        let step = match self.guide.shown() {
+            Some(GuideContent::Lesson(caption, _)) => caption.number,
+            _ => 0,
+        };
 
         html! {
             <GuideLogs
                 area={self.cluster_area_props(state)}
                 {needs}
+                {step}
                 is_collapsed={state.appearance.hides_log_table}
                 is_discussed={needs.is_hands_on || subject.progress || !subject.entries.is_empty()}
             />
@@ -67,6 +73,8 @@ impl App {
 struct Props {
     area: area::Props,
     needs: TableNeeds,
+    /// The number of the lesson's step, or 0 for any other guide.
+    step: usize,
     is_collapsed: bool,
     /// Whether the guide's current text is about the logs.
     is_discussed: bool,
@@ -87,6 +95,18 @@ fn GuideLogs(props: &Props) -> Html {
     let has_priority = has_table && props.is_discussed && !props.is_collapsed;
     let is_frameless = is_too_small_for_frame(height, rows) && !props.is_collapsed;
 
+    // The guide stays dense until the next step, because it no longer overflows once it's dense.
+    let crowded_step = use_state_eq(|| None);
+    use_effect_with((props.step, *size), {
+        let crowded_step = crowded_step.setter();
+        move |&(step, _)| {
+            if page::find(".guide").is_some_and(|it| it.scroll_height() > it.client_height()) {
+                crowded_step.set(Some(step));
+            }
+        }
+    });
+    let is_crowded = has_priority && *crowded_step == Some(props.step);
+
     html! {
         <div
             class="guide-logs"
@@ -94,6 +114,7 @@ fn GuideLogs(props: &Props) -> Html {
             style={format!("--extra-height:{extra_height}px")}
             data-logs="right"
             data-frameless={is_frameless.then_some("")}
+            data-crowded={is_crowded.then_some("")}
             data-priority={has_priority.then_some("")}
         >
             if let Some(panel) = panel {

@@ -4,6 +4,8 @@ use web_sys::MouseEvent;
 use yew::{Callback, Html, html};
 
 use crate::model::guide::request::GuideRequest;
+use crate::ui::widgets::popup::popover_head;
+use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::glossary_term::GLOSSARY_ID;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
@@ -77,7 +79,7 @@ pub(super) fn notes_button(notes: &[String]) -> Html {
                 role="note"
                 aria-label={TITLE}
             >
-                <h2>{ TITLE }</h2>
+                { popover_head(TITLE, NOTES_ID) }
                 { paragraphs(notes) }
             </div>
         </div>
@@ -85,18 +87,15 @@ pub(super) fn notes_button(notes: &[String]) -> Html {
 }
 
 pub(super) fn paragraphs(texts: &[String]) -> Html {
-    texts.iter().map(|text| html! { <p dir="auto">{ text_with_marks(text) }</p> }).collect()
+    let texts = texts.iter().map(|text| with_section_signs(text));
+    texts.map(|text| html! { <p dir="auto">{ text_with_marks(&text) }</p> }).collect()
 }
 
-/// Renders a button that leads on from a finished lesson or challenge. `kind` is the small line
-/// above its label.
+/// Renders a button that leads on from a finished lesson or challenge.
 pub(super) fn onward_button(
     class: &'static str,
-    kind: &str,
     label: &str,
     onclick: Callback<MouseEvent>,
 ) -> Html {
-    html! {
-        <button type="button" {class} {onclick}><small>{ kind }{ " " }</small>{ label }</button>
-    }
+    html! { <button type="button" {class} {onclick}>{ label }</button> }
 }

@@ -11,13 +11,14 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with, use_stat
 
 use crate::browser::{focus, page};
 use crate::features::course::buttons::{
-    button, exit_button, glossary_button, notes_button, popover_button,
+    button, exit_button, glossary_button, notes_button, onward_button, popover_button,
 };
 use crate::features::course::guide::NextLinks;
 use crate::features::course::homework::{is_locked, terms_of};
 use crate::features::course::summary::{SECONDARY, onward_buttons, takeaways};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
+use crate::ui::widgets::popup::popover_head;
 use crate::ui::widgets::text::glossary_term::text_with_words;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
@@ -93,18 +94,21 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
     }
 }
 
-/// Renders the task with its goals, and the hints that the student has taken.
+/// Renders the task with its goals, and the hints that the student has taken. All but the latest
+/// are folded, so that it stays in view with the goals.
 fn task(view: &ChallengeView) -> Html {
     let ChallengeView { challenge, grade, hints, .. } = view;
     let goals = challenge.goals.iter().zip(&grade.goals);
-    let hints = challenge.hints.iter().take(*hints).map(|hint| {
+    let earlier_hints = &challenge.hints[..hints.saturating_sub(1)];
+    let latest_hint = challenge.hints[..*hints].last();
+    let hint = |hint: &String| {
         html! {
             <p key={hint.clone()} class="message-box">
                 <b>{ "Hint: " }</b>
                 { text_with_marks(hint) }
             </p>
         }
-    });
+    };
 
     html! {
         <>
@@ -114,7 +118,11 @@ fn task(view: &ChallengeView) -> Html {
             <ul class="goals" role="list" aria-label="Goals">
                 { for goals.map(|(wanted, is_met)| goal(wanted, *is_met)) }
             </ul>
-            <div class="hints" role="status">{ for hints }</div>
+            <details class="earlier-hints" hidden={earlier_hints.is_empty()}>
+                <summary>{ "Earlier hints" }</summary>
+                { for earlier_hints.iter().map(hint) }
+            </details>
+            <div class="hints" role="status">{ latest_hint.map(hint) }</div>
             <p class="guide-trouble problem" role="alert">{ limit_warning(view) }</p>
             if view.was_shown { { takeaways(&challenge.heading.after, &[]) } }
         </>
@@ -219,9 +227,9 @@ fn allowed_actions(challenge: &Challenge) -> Option<Html> {
                 role="group"
                 aria-label={title}
             >
-                <h2>{ title }</h2>
+                { popover_head(title, COMMANDS_ID) }
                 <p>
-                    { "Click a card, a link, or “You” to choose an action, then press Play. To \
+                    { "Select a card, a link, or “You” to choose an action, then press Play. To \
                        type a command instead, press “:”." }
                 </p>
                 <ul role="list" class="lined-list">{ for names.iter().map(row) }</ul>
@@ -324,7 +332,6 @@ fn result(view: &ChallengeView, solved: SolutionPoint, best: Option<BestResult>)
 
 fn buttons_when_solved(Props { view, links, session, .. }: &Props) -> Html {
     let onclick = session.on_click(GuideRequest::SubmitHomework);
-    let hand_in =
-        html! { <button type="button" class={SECONDARY} {onclick}>{ "Hand in…" }</button> };
+    let hand_in = onward_button(SECONDARY, "Hand in…", onclick);
     onward_buttons(Some(hand_in), view.challenge.id(), *links, session)
 }

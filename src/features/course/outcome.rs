@@ -7,6 +7,7 @@ use yew::{Html, html};
 
 use crate::features::course::lesson::unexplained_terms;
 use crate::ui::session::Session;
+use crate::ui::widgets::popup::popover_head;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 use crate::ui::widgets::time_buttons::moment;
@@ -121,8 +122,9 @@ pub(super) fn events_popover(caption: &Caption, has_feedback: bool, session: &Se
             role="group"
             aria-label="What happened since the question"
         >
+            { popover_head("What happened", EVENTS_ID) }
             <p dir="auto" hidden={explanation.is_none()}>{ explanation.map(text_with_marks) }</p>
-            <h2 hidden={events.is_empty()}>{ "Since the question" }</h2>
+            <h3 hidden={events.is_empty()}>{ "Since the question" }</h3>
             <ul role="list" class="guide-events">{ for events.iter().map(event_row) }</ul>
         </div>
     }

@@ -39,5 +39,6 @@ pub(super) fn plans(on_ask: &Callback<GuideRequest>) -> Html {
 
 pub(super) fn next_part_button(next: PlanPosition, session: &Session) -> Html {
     let start = next.get().map_or("Lecture".to_string(), |part| format!("Minute {}", part.minute));
-    onward_button(PRIMARY, &start, next.title(), session.on_click(GuideRequest::BeginPart(next)))
+    let label = format!("{start}: {}", next.title());
+    onward_button(PRIMARY, &label, session.on_click(GuideRequest::BeginPart(next)))
 }

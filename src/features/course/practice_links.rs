@@ -28,5 +28,5 @@ pub(super) fn menu_button(session: &Session) -> Html {
 pub(super) fn lesson_button(lesson_id: &str, session: &Session) -> Option<Html> {
     let lesson = Lesson::from_id(lesson_id)?;
     let onclick = session.on_click(PracticeEvent::Open(Link::Lesson(lesson)));
-    Some(onward_button(SECONDARY, "Practice", "Solve problems", onclick))
+    Some(onward_button(SECONDARY, "Solve problems", onclick))
 }

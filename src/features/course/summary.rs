@@ -98,7 +98,7 @@ fn score_line(score: QuizScore, session: &Session) -> Html {
 fn side_by_side_button(id: &str, session: &Session) -> Option<Html> {
     let index = COUNTEREXAMPLES.iter().position(|run| run.rule.about().name == id)?;
     let onclick = session.on_click(Shortcut::Counterexample(index));
-    Some(onward_button(SECONDARY, "With the rule", "Side by side", onclick))
+    Some(onward_button(SECONDARY, "Compare with the rule on", onclick))
 }
 
 /// In an incident's story, the link to its report.
@@ -106,8 +106,7 @@ fn report_link(id: &str) -> Option<Html> {
     let incident = INCIDENTS.iter().find(|incident| incident.id == id)?;
     Some(html! {
         <a class={SECONDARY} href={incident.source()} target="_blank" rel="noopener noreferrer">
-            <small>{ "Source " }</small>
-            { "The report\u{a0}↗" }
+            { "Read the report\u{a0}↗" }
         </a>
     })
 }
@@ -116,7 +115,7 @@ fn report_link(id: &str) -> Option<Html> {
 fn failure_button(id: &str, session: &Session) -> Option<Html> {
     let weakness = Protocol::named(id)?.weakness.as_ref()?;
     let onclick = session.on_click(GuideRequest::FindCounterexample(weakness));
-    Some(onward_button(SECONDARY, "In the code", &format!("Find {}", weakness.words), onclick))
+    Some(onward_button(SECONDARY, &format!("Find {}", weakness.words), onclick))
 }
 
 /// Renders the buttons that lead on from the lesson or challenge `id`, starting with
@@ -133,17 +132,19 @@ pub(super) fn onward_buttons(
     }
 
     let is_assigned = terms_of(id).is_assigned;
+    let primary = primary_button(id, links, session);
+    let challenge_class = if primary.is_some() { SECONDARY } else { PRIMARY };
     let on_play_freely = session.on_click(GuideRequest::PlayFreely);
 
     html! {
         <div class="guide-buttons guide-onward">
             { related_button }
-            { onward_button("button onward play-freely", "This cluster", "Play freely", on_play_freely) }
+            { onward_button("button onward play-freely", "Play freely", on_play_freely) }
             if is_assigned {
                 <NextPart after={id.clone()} session={session.clone()} on_ask={session.sender()} />
             } else {
-                { links.challenge.map(|entry| begin_button(SECONDARY, "Challenge", entry, session)) }
-                { primary_button(id, links, session) }
+                { links.challenge.map(|entry| begin_button(challenge_class, "Challenge", entry, session)) }
+                { primary }
             }
         </div>
     }
@@ -151,24 +152,25 @@ pub(super) fn onward_buttons(
 
 /// Renders the button for what naturally comes next, if anything does.
 fn primary_button(id: &Slug, links: NextLinks, session: &Session) -> Option<Html> {
-    let button = |kind, label, onclick| Some(onward_button(PRIMARY, kind, label, onclick));
+    let button = |label, onclick| Some(onward_button(PRIMARY, label, onclick));
 
     if id.as_str() == kvorum_board::TALK_ID {
-        button("These logs", "The blackboard", session.on_click(BoardEvent::Open))
+        button("Open the blackboard", session.on_click(BoardEvent::Open))
     } else if is_story(id) {
         match remedy_of(id.as_str()) {
             Some(fix) => {
-                button("Replay", "With the fix", session.on_click(GuideRequest::Begin(fix.id)))
+                button("Replay with the fix", session.on_click(GuideRequest::Begin(fix.id)))
             }
-            None => button("Explore", "Another story", session.on_click(Shortcut::Explore)),
+            None => button("Explore another story", session.on_click(Shortcut::Explore)),
         }
     } else if links.compares {
-        button("Protocols", "Compare", session.on_click(GuideRequest::CompareProtocols))
+        button("Compare protocols", session.on_click(GuideRequest::CompareProtocols))
     } else {
         links.lesson.map(|entry| begin_button(PRIMARY, "Next lesson", entry, session))
     }
 }
 
 fn begin_button(class: &'static str, kind: &str, entry: &Entry, session: &Session) -> Html {
-    onward_button(class, kind, entry.title(), session.on_click(GuideRequest::Begin(entry.id)))
+    let label = format!("{kind}: {}", entry.title());
+    onward_button(class, &label, session.on_click(GuideRequest::Begin(entry.id)))
 }

@@ -60,13 +60,16 @@ fn continue_buttons(round: &Round, feedback: &Feedback, session: &Session) -> Ht
     let is_last = round.session.number() == round.session.total();
     let next_label = if is_last { "See results" } else { "Next problem" };
 
-    html! {
-        <>
-            { continue_button(next_label, PracticeEvent::Next, !suggests_similar) }
-            if offers_similar {
-                { continue_button("Try a similar problem", PracticeEvent::TrySimilar, suggests_similar) }
-            }
-        </>
+    let next = continue_button(next_label, PracticeEvent::Next, !suggests_similar);
+    let similar = offers_similar.then(|| {
+        continue_button("Try a similar problem", PracticeEvent::TrySimilar, suggests_similar)
+    });
+
+    // The primary button comes first.
+    if suggests_similar {
+        html! { <>{ similar }{ next }</> }
+    } else {
+        html! { <>{ next }{ similar }</> }
     }
 }
 

@@ -11,9 +11,16 @@ use crate::ui::session::Session;
 const MIXED_DESCRIPTION: &str = "Work through a set that draws on all six kinds.";
 
 pub(super) fn menu(round: Option<&Round>, progress: &Progress, session: &Session) -> Html {
-    let kind_item =
-        |kind: Kind| item(kind.into(), kind.description(), progress.summary(kind), session);
     let unfinished = round.filter(|round| round.attempt.is_some());
+    let kind_item = |kind: Kind| {
+        let is_open = unfinished.is_some_and(|round| round.source.kinds() == kind.into());
+        let summary = if is_open && progress.tally(kind).attempted == 0 {
+            "In progress".to_string()
+        } else {
+            progress.summary(kind)
+        };
+        item(kind.into(), kind.description(), summary, session)
+    };
 
     html! {
         <div class="practice-card panel stack">

@@ -18,7 +18,7 @@ pub(crate) fn figures(on_choose: &Callback<Shortcut>) -> Html {
         .map(|(place, figure)| button(figure.name, figure.about, Some(place)));
     html! {
         <div class="row board-links" role="group" aria-label="Blackboard">
-            <b>{ "Blackboard" }</b>
+            <span class="quiet">{ "Blackboard:" }</span>
             { button("Enter your own logs…", about_typing, None) }
             { for figure_buttons }
         </div>

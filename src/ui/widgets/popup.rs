@@ -77,6 +77,16 @@ pub(crate) fn popup_head(title: &str, on_close: &Callback<()>) -> Html {
     html! { <div class="panel-head"><h3>{ title }</h3>{ close_button(on_close) }</div> }
 }
 
+/// The title and the *Close* button of the native popover with this `id`.
+pub(crate) fn popover_head(title: &'static str, id: &'static str) -> Html {
+    html! {
+        <div class="panel-head">
+            <h2>{ title }</h2>
+            <button type="button" class="button text" popovertarget={id}>{ "Close" }</button>
+        </div>
+    }
+}
+
 /// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys
 /// move from button to button.
 pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {

@@ -107,6 +107,7 @@ async fn a_solved_challenge_states_its_result_once() -> Outcome {
 
         page.shows("region", "Challenge", "Solved in 1 action, without hints.").await?;
         assert!(!page.text("region", "Challenge").await?.contains("Your best"));
+        page.shows("region", "Challenge", "§5.2").await?;
         Ok(())
     };
     Window::LAPTOP.open("?challenge=quiet-election&speed=2000&mode=watch", story).await
@@ -122,4 +123,18 @@ async fn the_question_about_the_solution_takes_and_returns_the_focus() -> Outcom
         Ok(page.wait_for_focus("button", "Show the solution").await?)
     };
     Window::LAPTOP.open("?challenge=quiet-election&mode=watch", story).await
+}
+
+#[tokio::test]
+async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome {
+    let story = async |page: &Page| {
+        page.click("button", "Glossary").await?;
+        let glossary = page.area("region", "Glossary").await?;
+        let guide = page.area("region", "Guide").await?;
+        assert!(glossary.x + glossary.width <= guide.x, "{glossary:?}, {guide:?}");
+
+        page.click("button", "Close").await?;
+        Ok(page.wait_until_gone("region", "Glossary").await?)
+    };
+    SMALL_LAPTOP.open(QUESTION, story).await
 }

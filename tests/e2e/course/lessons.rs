@@ -127,7 +127,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             }
             assert_eq!(answered, 3);
             page.shows("region", "Guide", "What to remember").await?;
-            page.tab_to("button", "Next lesson Who leads?").await?;
+            page.tab_to("button", "Next lesson: Who leads?").await?;
             page.press(Key::Enter + "").await?;
             page.shows("region", "Guide", "Who leads?").await?;
 

@@ -173,7 +173,7 @@ async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Out
         page.click("button", "Check answer").await?;
         page.sees(&prompt).await?;
         page.click("button", "Practice menu").await?;
-        shows_progress(page, Kind::Vote, "Not started").await?;
+        shows_progress(page, Kind::Vote, "In progress").await?;
         page.click("button", "Continue").await?;
 
         answer(page, problem, &Response::Vote(wrong)).await?;
@@ -327,7 +327,7 @@ async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outco
     let story = async |page: &Page| {
         page.shows("region", "Guide", "The cluster is yours now.").await?;
         page.click("button", "Next").await?;
-        page.click("button", "Practice Solve problems").await?;
+        page.click("button", "Solve problems").await?;
         page.click("button", "Get a link…").await?;
         page.find("button", "Copy link").await?;
         let statement = "return document.querySelector('#practice-form').innerText";

@@ -46,7 +46,7 @@ async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
                 page.shows("region", "Guide", "The cluster is yours now.").await?;
                 page.wait_for_focus("button", "Next").await?;
                 page.press(Key::Enter + "").await?;
-                page.tab_to("button", &format!("In the code Find {}", weakness.words)).await?;
+                page.tab_to("button", &format!("Find {}", weakness.words)).await?;
                 page.press(Key::Enter + "").await?;
                 page.has_program(&Example::program(weakness.example).ok_or("no example")?).await?;
                 page.reports(&format!("{}: ", weakness.property)).await?;

@@ -97,7 +97,7 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
             }
             page.press(Key::Enter + "").await?;
             page.reports("Passed all 200 tests").await?;
-            page.find("button", &format!("Next part {}", EXERCISES[1].heading())).await?;
+            page.find("button", &format!("Next part: {}", EXERCISES[1].heading())).await?;
             let own = page.script("return document.querySelector('code-editor').value").await?;
             let own = own.as_str().unwrap_or_default();
 

@@ -116,7 +116,7 @@ async fn a_set_fills_the_window_after_a_challenge_and_both_are_handed_in_togethe
     let story = async |page: &Page| {
         page.fill("Your name", ADA).await?;
         solve_challenge(page).await?;
-        page.click("button", &format!("Next part {SET_TITLE}")).await?;
+        page.click("button", &format!("Next part: {SET_TITLE}")).await?;
         assert_eq!(field_value(page, "Your name").await?, ADA);
 
         open_set(page, "Start").await?;
@@ -195,7 +195,7 @@ async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
     let story = async |page: &Page| {
         page.fill("Your name", ADA).await?;
         solve_challenge(page).await?;
-        page.click("button", &format!("Next part {SET_TITLE}")).await?;
+        page.click("button", &format!("Next part: {SET_TITLE}")).await?;
 
         page.fill("Your name", "Ben Li").await?;
         page.sees("This browser also has work by “Ada Okafor”").await?;
@@ -297,7 +297,7 @@ async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
     let story = async |page: &Page| {
         solve_challenge(page).await?;
 
-        let button = page.area("button", &format!("Next part {SET_TITLE}")).await?;
+        let button = page.area("button", &format!("Next part: {SET_TITLE}")).await?;
         let guide = page.area("region", "Challenge").await?;
         assert!(button.y + button.height <= guide.y + guide.height, "{button:?} in {guide:?}");
         Ok(())

@@ -230,7 +230,7 @@ async fn an_assignment_leads_on_to_its_next_part_and_takes_an_attempt() -> Outco
                 at_step(page, step, "Takeover").await?;
                 click_through(page, Key::PageDown).await?;
             }
-            page.click("button", "Next part A quiet election").await?;
+            page.click("button", "Next part: A quiet election").await?;
             page.shows("region", "Challenge", "0 of 4 actions").await?;
             page.command("cut n4 -> n5").await?;
             page.click("button", "Hand in attempt…").await?;

@@ -77,16 +77,22 @@ impl ExerciseState {
     /// The task: the problem, the test, links to the gaps, and the hints taken so far.
     pub(in crate::features::code) fn task(&self, text: &str, on_line: &Callback<u32>) -> Html {
         let Exercise { missing, storms, difficulty, minutes, hints, .. } = self.exercise;
-        let gaps = gaps(text).map(|line| html! { <>{ " " }{ line_button(line, on_line) }</> });
+        let gaps = gaps(text).enumerate().map(|(index, line)| {
+            html! { <>{ if index == 0 { " " } else { ", " } }{ line_button(line, on_line) }</> }
+        });
         let gaps: Vec<Html> = gaps.collect();
-        let hint = |hint: &&str| html! { <p><b>{ "Hint: " }</b>{ text_with_marks(hint) }</p> };
+        let hint = |hint: &&str| {
+            html! { <p class="message-box"><b>{ "Hint: " }</b>{ text_with_marks(hint) }</p> }
+        };
+
         html! {
             <div class="workbench-task" tabindex="0" role="group" aria-label="Task">
-                <p><b>{ task_heading(missing, self.is_passed()) }</b></p>
-                <p>{ "Test scenario: " }{ *storms }</p>
+                <h2>{ self.exercise.heading() }</h2>
+                <p class="workbench-goal">{ task_heading(missing, self.is_passed()) }</p>
+                <p class="quiet">{ "Test scenario: " }{ *storms }</p>
                 <p>
                     <span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span>
-                    <span hidden={gaps.is_empty()}>
+                    <span hidden={gaps.is_empty() || self.is_passed()}>
                         { " · Write your code at" }
                         { for gaps.iter().cloned() }
                     </span>
@@ -111,10 +117,7 @@ impl ExerciseState {
                 role="group"
                 aria-label="Show the solution?"
             >
-                <span>{ question }</span>
-                <button type="button" class="button compact" onclick={on_show}>
-                    { "Show it" }
-                </button>
+                <p>{ question }</p>
                 <button
                     type="button"
                     class="button compact"
@@ -122,6 +125,9 @@ impl ExerciseState {
                     onclick={on_cancel}
                 >
                     { "No, keep trying" }
+                </button>
+                <button type="button" class="button compact primary end" onclick={on_show}>
+                    { "Show it" }
                 </button>
             </div>
         }

@@ -100,8 +100,8 @@ impl Guide {
             Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)) => {
                 self.subjects.borrow().needs
             }
-            Some(_) => TableNeeds { is_hands_on: true, ..TableNeeds::default() },
-            None => TableNeeds::default(),
+            // This includes a class, whose panel has no content here.
+            _ => TableNeeds { is_hands_on: true, ..TableNeeds::default() },
         }
     }
 

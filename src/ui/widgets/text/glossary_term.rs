@@ -11,6 +11,8 @@ use web_sys::{Element, MouseEvent};
 use yew::{Callback, Html, TargetCast, component, html};
 
 use crate::browser::page;
+use crate::ui::widgets::popup::popover_head;
+use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 /// Renders `text` as a button that opens the definition of `word`, which must be spelled as in the
@@ -72,6 +74,7 @@ pub(crate) fn text_with_words(text: &str) -> Html {
 /// linked are in `known`, and stay plain text.
 #[inline(never)]
 pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
+    let text = &with_section_signs(text);
     let (mut shown, mut done) = (Vec::new(), 0);
     for (range, entry) in words_in(text) {
         // Terms inside backticks are code, and are not linked.
@@ -141,7 +144,7 @@ pub(crate) fn GlossaryPopovers() -> Html {
                 aria-label="Glossary"
                 tabindex="0"
             >
-                <h2>{ "Glossary" }</h2>
+                { popover_head("Glossary", GLOSSARY_ID) }
                 <dl class="glossary lined-list">{ for all_entries().map(row) }</dl>
             </div>
         </div>

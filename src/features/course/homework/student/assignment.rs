@@ -201,8 +201,7 @@ pub(crate) fn NextPart(props: &NextProps) -> Html {
     };
     html! {
         <button type="button" class="button onward primary" {onclick}>
-            <small>{ caption }</small>
-            { title }
+            { format!("{caption}: {title}") }
         </button>
     }
 }
@@ -228,7 +227,7 @@ fn next_step(finished: &Slug, session: &Session) -> Option<NextStep> {
     let mut others = rows[index + 1..].iter().chain(&rows[..index]);
     if let Some(row) = others.find(|row| !row.is_done()) {
         return Some(NextStep {
-            caption: "Next part ",
+            caption: "Next part",
             title: row.title.clone(),
             action: row.action.clone(),
         });
@@ -238,7 +237,7 @@ fn next_step(finished: &Slug, session: &Session) -> Option<NextStep> {
         return None;
     }
     Some(NextStep {
-        caption: "All parts are done ",
+        caption: "All parts are done",
         title: "Hand them in".to_string(),
         action: PartAction::Guide(GuideRequest::SubmitHomework),
     })
