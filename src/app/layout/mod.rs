@@ -69,6 +69,7 @@ impl App {
         let follows_host = state.is_mirror();
         let needs_consent = state.asks_for_consent();
         let notice = self.current_notice(state);
+        let has_error = notice.as_ref().is_some_and(is_simple_error);
         let menu = Menu::of(state);
         let RenderedPanels { controls, side, dialogs } = self.panels_or_placeholders(state);
 
@@ -82,7 +83,7 @@ impl App {
             <div
                 class="page"
                 data-request={(state.panels.sheet == Some(Sheet::Request)).then_some("")}
-                data-sheet={side::sheet_attribute(state, notice.is_some())}
+                data-sheet={side::sheet_attribute(state, has_error)}
                 data-only={screen.only_drawer()}
                 data-projector={screen.projector.then_some("")}
                 data-mode={screen.css_mode()}
@@ -375,7 +376,11 @@ impl App {
 /// The value of the `data-notice` attribute. The stylesheet shows a simple error in place of the
 /// caption, so that the cards don't move when it appears.
 fn notice_attribute(notice: &Notice) -> &'static str {
-    if notice.is_problem && notice.offers.is_empty() { "error" } else { "news" }
+    if is_simple_error(notice) { "error" } else { "news" }
+}
+
+fn is_simple_error(notice: &Notice) -> bool {
+    notice.is_problem && notice.offers.is_empty()
 }
 
 /// The value of the `data-practice` attribute, or `None` outside of practice mode.

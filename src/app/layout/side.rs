@@ -94,7 +94,7 @@ fn available_tabs(state: &AppState) -> Vec<Tab> {
 
 /// The value of the `data-sheet` attribute, or `None` if a narrow screen would show no sheet. A
 /// "tall" sheet also takes the place of the caption and the request bar.
-pub(crate) fn sheet_attribute(state: &AppState, has_notice: bool) -> Option<&'static str> {
+pub(crate) fn sheet_attribute(state: &AppState, has_error: bool) -> Option<&'static str> {
     let screen = &state.appearance.screen;
     let sheet = state.panels.sheet?;
     let is_shown = match sheet {
@@ -109,7 +109,7 @@ pub(crate) fn sheet_attribute(state: &AppState, has_notice: bool) -> Option<&'st
     // The events say everything that the caption would, but anything else below the sheet has to
     // stay visible.
     let has_text_below =
-        state.appearance.has_lesson() || has_notice || !state.main_view.note.text.is_empty();
+        state.appearance.has_lesson() || has_error || !state.main_view.note.text.is_empty();
     let has_buttons_below = Menu::of(state).is_manual_mode || state.practice.is_watching();
     let needs_request_bar =
         state.panels.tab == Tab::Requests || state.main_view.view_mode == ViewMode::Data;

@@ -42,7 +42,7 @@ fn describe_position(now: Time, start: LinkStart) -> String {
             format!("You're viewing a shared run at {time}, just before its last action.")
         }
         LinkStart::Shared | LinkStart::Beginning => {
-            format!("You're viewing a run at {time}, the point where it was shared.")
+            format!("You're viewing a run at {time}, as it was shared.")
         }
     }
 }
@@ -63,7 +63,7 @@ pub(in crate::model) fn for_linked_recording(recording: &Observation) -> Notice 
     let notice = match recording.contradictions().first() {
         Some(violation) => violation_notice("This shared recording", violation),
         None => Notice::info(format!(
-            "You're viewing a recording at {}, the point where it was shared.",
+            "You're viewing a recording at {}, as it was shared.",
             clock_text(recording.now())
         )),
     };
