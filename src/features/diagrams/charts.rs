@@ -130,6 +130,7 @@ fn when(interval: Option<&Interval>, is_pointed: bool) -> Html {
     let Some(Interval { from, to, .. }) = interval else {
         return html! { <>{ "There's no data for this time range yet." }</> };
     };
+    let what = if is_pointed { "Selected" } else { "Values for" };
     let hint = if is_touch_likely() {
         "Tap to jump."
     } else if is_pointed {
@@ -139,7 +140,8 @@ fn when(interval: Option<&Interval>, is_pointed: bool) -> Html {
     };
     html! {
         <>
-            { "Values for " }
+            { what }
+            { " " }
             <b>{ format!("{} to {}", clock_text(*from), clock_text(*to)) }</b>
             { ". " }
             <span class="quiet">{ hint }</span>
