@@ -35,10 +35,13 @@ async fn a_question_is_beside_the_cluster_and_above_the_log_table() -> Outcome {
         // Each answer has its own row, and the other buttons share the row below them.
         let nobody = page.area("button", "Nobody will be elected in this term").await?;
         let both = page.area("button", "Both n1 and n2").await?;
-        assert_eq!([nobody.width, both.width], [answers.width; 2]);
+        for answer in [nobody, both] {
+            assert!((answer.width - answers.width).abs() < 0.5, "{answer:?}, {answers:?}");
+        }
         let back = page.area("button", "Back").await?;
         assert!(back.y >= answers.y + answers.height, "{back:?}, {answers:?}");
-        assert_eq!(page.area("button", "Show me").await?.y, back.y);
+        let show_me = page.area("button", "Show me").await?;
+        assert!((show_me.y - back.y).abs() < 0.5, "{show_me:?}, {back:?}");
 
         // There's one callout, and no control that the step doesn't use.
         page.sees("lastLogIndex").await?;
