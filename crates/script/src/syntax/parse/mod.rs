@@ -227,7 +227,7 @@ pub(crate) fn at(input: Input<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let action_start = input.checkpoint();
     // A nested `at` is never an action. Reject it without recursing, however deep the nesting.
-    if !input.starts_with("at ")
+    if input.split_whitespace().next() != Some("at")
         && let Command::Act { action, background: false } = command(input)?
     {
         input.state.aliases = outer_aliases;

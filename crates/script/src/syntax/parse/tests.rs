@@ -443,3 +443,12 @@ fn inexact_or_malformed_times_are_rejected() {
     assert_eq!(read_duration("99999999999999999999s"), None);
     assert_eq!(read_duration("2m"), Some(Duration::from_secs(120)));
 }
+
+#[test]
+fn a_deeply_nested_at_is_rejected_whatever_space_follows_it() {
+    for space in [' ', '\t', '\u{a0}'] {
+        let line = format!("at{space}1s ").repeat(100_000) + "kill n1";
+
+        assert!(parse_command(&line).is_err(), "{space:?}");
+    }
+}
