@@ -165,7 +165,9 @@ pub fn escaped(text: &str) -> String {
             '>' => escaped += "&gt;",
             '"' => escaped += "&quot;",
             '\u{fffe}' | '\u{ffff}' => {}
-            c if c.is_control() && !c.is_whitespace() => {}
+            // These are the control characters that XML counts as spaces or line breaks.
+            '\t' | '\n' | '\r' | '\u{85}' => escaped.push(c),
+            c if c.is_control() => {}
             c => escaped.push(c),
         }
     }
@@ -180,4 +182,16 @@ pub(super) fn truncate(text: &str, style: TextStyle, max_width: f64) -> String {
         return text.to_string();
     }
     text.chars().take(max_chars - 1).chain(['…']).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::escaped;
+
+    #[test]
+    fn escaping_drops_the_control_characters_that_xml_forbids() {
+        let controls: String = ('\0'..' ').collect();
+
+        assert_eq!(escaped(&controls), "\t\n\r");
+    }
 }
