@@ -18,6 +18,10 @@ use super::log_marks::{MarkSources, is_discussed};
 /// Once a log outgrows the table, this many narrow columns stay visible as context.
 const MIN_NARROW_COLUMNS: usize = 2;
 
+/// Reserving narrow columns for more discussed entries than this could leave no room for a wide
+/// one.
+const MAX_RESERVED_COLUMNS: usize = 3;
+
 /// A few columns beyond the left edge make the table scrollable.
 const OVERSCAN_COLUMNS: usize = 3;
 
@@ -164,6 +168,12 @@ impl TableLayout<'_> {
         // These entries stay in view even if a gap has to replace the ones after them.
         let discussed = newest_first().filter(|index| self.is_discussed(*index));
         let latest_write = newest_first().find(|index| self.has_write(*index));
+        // A few of them all get a narrow column first, so that a wide one can't crowd them out.
+        if discussed.clone().count() <= MAX_RESERVED_COLUMNS {
+            for index in discussed.clone() {
+                visible.show(index);
+            }
+        }
         for index in discussed.chain(latest_write) {
             if visible.show(index) {
                 self.widen(&mut visible, index);

@@ -130,6 +130,21 @@ fn an_entry_under_discussion_is_wide_and_visible_without_scrolling() {
 }
 
 #[test]
+fn a_few_entries_under_discussion_are_all_visible() {
+    let nodes = [&node(1, 1..=4)];
+    let entries = vec![EntryRange { first: 2, last: 4, node: None, term: None }];
+    let subject = Subject { entries, ..Subject::default() };
+
+    for width in 120..600 {
+        let space = TableSpace { width, ..SPACE };
+        let columns = TableLayout { space, ..layout(&nodes, &subject) }.columns(false);
+
+        let first = columns.iter().position(|it| matches!(it.kind, Narrow(2) | Wide(2))).unwrap();
+        assert!(total_width(&columns[first..]) <= width, "{width} px: {columns:?}");
+    }
+}
+
+#[test]
 fn a_node_that_is_far_behind_adds_only_its_own_columns() {
     let nodes = [&node(1, 9_937..=10_000), &node(2, 1..=2)];
     let scrolled = kinds(&nodes, true);
