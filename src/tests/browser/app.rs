@@ -243,7 +243,7 @@ async fn cards_that_take_turns_are_all_up_to_date_at_a_pause() {
     let is_busy = || cards().iter().all(|card| !card.contains(&format!("#{empty}")));
     app.until("values on all cards", || is_busy().then_some(())).await;
     app.click("Pause").await;
-    app.shows(".play-word", "Play").await;
+    app.shows("button.play", "Play").await;
     let paused = cards();
     // Cards that were behind would catch up in this time.
     TimeoutFuture::new(900).await;

@@ -43,7 +43,7 @@ async fn a_script_that_is_pasted_runs_line_by_line() {
     app.shows(OUTPUT, "the script has finished").await;
     let end = ["done: restart n1", "expect n1 follows", "as expected", "the script has finished"];
     assert_eq!(app.output_since("restart all"), end);
-    app.shows(".play-word", "Play").await;
+    app.shows("button.play", "Play").await;
 
     // A mistake in any line is found before the first is done.
     paste("kill n2\nkil n3");
@@ -77,7 +77,7 @@ async fn a_line_that_waits_plays_on_until_its_event() {
     let app = MountedApp::with(PAUSED).await;
     app.enter_line("wait leader").await;
     app.shows(OUTPUT, "for a leader").await;
-    app.shows(".play-word", "Play").await;
+    app.shows("button.play", "Play").await;
     app.leader(None).await;
     app.answers("wait 20ms", &["waited 20ms"]).await;
     let late = "timed out after waiting 50ms of cluster time for the expected state: there is no \

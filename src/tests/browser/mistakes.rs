@@ -8,6 +8,7 @@ use super::mounted::{MountedApp, text};
 
 /// The whole cluster in words, and the places of its cards, without any request of the user.
 async fn everything(app: &MountedApp) -> String {
+    app.click("Requests").await;
     app.sees("Set a key and watch the request travel through the cluster.").await;
     let clock = app.find("#clock").await;
     app.until("the clock", || (!text(&clock).is_empty()).then_some(())).await;
