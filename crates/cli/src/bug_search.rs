@@ -36,7 +36,7 @@ pub(super) struct Plan {
 }
 
 /// How many threads a search uses, which is one per core.
-pub(super) fn threads() -> usize {
+pub(super) fn thread_count() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
 }
 

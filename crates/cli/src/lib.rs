@@ -61,9 +61,9 @@ pub use self::system::binary_name::BinaryName;
 pub fn main(name: BinaryName, embedded_app: &'static [u8]) -> ExitCode {
     install(&WatchedEngine(JavaScript));
     let status = platform::run_main(|| match name {
-        BinaryName::Kvorum => command_line::parse().carry_out(embedded_app),
-        BinaryName::Headless => Headless::parse().carry_out(embedded_app),
-        BinaryName::Hub => hub::Arguments::parse().carry_out(embedded_app),
+        BinaryName::Kvorum => command_line::parse().run(embedded_app),
+        BinaryName::Headless => Headless::parse().run(embedded_app),
+        BinaryName::Hub => hub::Arguments::parse().run(embedded_app),
     });
     exit_code(output::finish().map(|()| status))
 }

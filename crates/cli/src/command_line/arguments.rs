@@ -313,17 +313,22 @@ run. With --gradescope, the status is 0 whenever there are results.")]
 impl Kvorum {
     /// Runs the command, or starts the local server if there's no command. `app` is the embedded
     /// browser app as a zip archive, which is empty if the binary doesn't include it.
-    pub(crate) fn carry_out(self, app: &'static [u8]) -> ExitCode {
+    pub(crate) fn run(self, embedded_app: &'static [u8]) -> ExitCode {
         match self.command {
-            None => self.page.options.run(serve::own(&self.page, &self.data, &self.listen, app)),
+            None => self.page.options.run(serve::simulated_cluster(
+                &self.page,
+                &self.data,
+                &self.listen,
+                embedded_app,
+            )),
             Some(Command::Test(args)) => test::test(&args),
             Some(Command::Open { run, program, page }) => {
                 // A saved run can contain a JavaScript program, so open it in a worker process.
-                let serve_run = serve::saved_run(&run, program.as_deref(), &page, app);
+                let serve_run = serve::open_run(&run, program.as_deref(), &page, embedded_app);
                 let javascript_threads = 1;
                 exit_code(isolate(javascript_threads, || page.options.run(serve_run)))
             }
-            Some(Command::Class(args)) => args.options.run(serve::class(&args, app)),
+            Some(Command::Class(args)) => args.options.run(serve::class(&args, embedded_app)),
             Some(Command::Dump { source, salvage: true, output, .. }) => {
                 exit_code(store::salvage(&source, &output))
             }
@@ -337,12 +342,12 @@ impl Kvorum {
             Some(Command::Practice { args, output }) => {
                 exit_code(output.redirect(|| practice::practice(&args)))
             }
-            Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, app)),
-            Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, app)),
+            Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, embedded_app)),
+            Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, embedded_app)),
             Some(Command::Completions { shell, output }) => {
                 exit_code(output.redirect(|| Ok(print_completions(shell))))
             }
-            Some(Command::Headless(command)) => command.carry_out(BinaryName::Kvorum, app),
+            Some(Command::Headless(command)) => command.run(BinaryName::Kvorum, embedded_app),
         }
     }
 }
@@ -356,8 +361,8 @@ fn print_completions(shell: Shell) -> ExitCode {
 }
 
 impl Headless {
-    pub(crate) fn carry_out(self, app: &[u8]) -> ExitCode {
-        self.command.carry_out(BinaryName::Headless, app)
+    pub(crate) fn run(self, embedded_app: &[u8]) -> ExitCode {
+        self.command.run(BinaryName::Headless, embedded_app)
     }
 }
 
@@ -382,7 +387,7 @@ impl HeadlessCommand {
         match self {
             // Any script, link, or saved run can contain a program.
             Self::Run(_) | Self::Replay { .. } | Self::Export(_) | Self::Trace { .. } => Some(1),
-            Self::Swarm { args, .. } if args.program.is_some() => Some(bug_search::threads()),
+            Self::Swarm { args, .. } if args.program.is_some() => Some(bug_search::thread_count()),
             // `grade` isolates each program itself.
             Self::Grade { .. } => None,
             Self::Swarm { .. } | Self::Import(_) | Self::Bench { .. } => None,
@@ -391,7 +396,7 @@ impl HeadlessCommand {
 
     /// Runs the command. If it may run JavaScript, it runs in a worker process with limits, so that
     /// a runaway program results in an error message.
-    fn carry_out(self, name: BinaryName, app: &[u8]) -> ExitCode {
+    fn run(self, name: BinaryName, embedded_app: &[u8]) -> ExitCode {
         // This has to precede `isolate`, so that both the worker and its parent survive Ctrl-C.
         if matches!(self, Self::Run(_) | Self::Swarm { .. })
             && let Err(error) = interrupt::catch()
@@ -400,13 +405,13 @@ impl HeadlessCommand {
         }
 
         exit_code(match self.javascript_threads() {
-            Some(threads) => isolate(threads, || exit_code(self.dispatch(name, app))),
-            None => self.dispatch(name, app),
+            Some(threads) => isolate(threads, || exit_code(self.dispatch(name, embedded_app))),
+            None => self.dispatch(name, embedded_app),
         })
     }
 
     /// Runs the command in the current process.
-    fn dispatch(self, name: BinaryName, app: &[u8]) -> CommandResult {
+    fn dispatch(self, name: BinaryName, embedded_app: &[u8]) -> CommandResult {
         if self.starts_processes() {
             platform::check_processes()?;
         }
@@ -415,7 +420,7 @@ impl HeadlessCommand {
             Self::Replay { run, program, end, json } => {
                 replay::replay(&run, program.as_deref(), end, json)
             }
-            Self::Export(args) => args.output.redirect(|| export::export(&args, app)),
+            Self::Export(args) => args.output.redirect(|| export::export(&args, embedded_app)),
             Self::Import(args) => import::import(&args),
             Self::Grade { args, output } => output.redirect(|| grade::grade(&args, output.file())),
             Self::Trace { file, output } => output.redirect(|| run::trace(&file)),

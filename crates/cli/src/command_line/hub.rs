@@ -14,6 +14,7 @@ use crate::commands::serve;
 use crate::output::inform;
 use crate::real_cluster::{SaveTarget, etcd};
 use crate::system::ports::{PortFlag, listen};
+use crate::system::runtime::run_with_parent;
 
 #[derive(Parser)]
 #[command(
@@ -69,15 +70,17 @@ struct HubEtcdArgs {
 
 impl Arguments {
     /// Runs the command. `app` is the embedded browser app, as a zip archive.
-    pub(crate) fn carry_out(self, app: &[u8]) -> ExitCode {
+    pub(crate) fn run(self, embedded_app: &[u8]) -> ExitCode {
         match &self.etcd {
-            Some(program) => serve::run_with_parent(self.with_parent, self.run_etcd(program, app)),
-            None => serve::run_with_parent(self.with_parent, self.serve_simulation(app)),
+            Some(program) => {
+                run_with_parent(self.with_parent, self.run_etcd(program, embedded_app))
+            }
+            None => run_with_parent(self.with_parent, self.serve_simulation(embedded_app)),
         }
     }
 
     /// Runs the `--run` scripts on etcd. If there aren't any, starts a cluster and serves the app.
-    async fn run_etcd(&self, program: &Path, app: &[u8]) -> Result<ExitCode> {
+    async fn run_etcd(&self, program: &Path, embedded_app: &[u8]) -> Result<ExitCode> {
         platform::check_processes()?;
 
         let args = &self.etcd_args;
@@ -97,21 +100,21 @@ impl Arguments {
         }
 
         let listener = self.bind().await?;
-        let site = serve::site(args.page.as_deref(), app)?;
-        let cluster = etcd::started(&config, &listener).await?;
+        let site = serve::find_app(args.page.as_deref(), embedded_app)?;
+        let cluster = etcd::start_for_app(&config, &listener).await?;
         kvorum_server::serve_live(listener.into(), site, cluster).await?;
         Ok(ExitCode::SUCCESS)
     }
 
     /// Serves a simulated cluster to a class if `--class` was given, or else to HTTP clients.
-    async fn serve_simulation(&self, app: &[u8]) -> Result<ExitCode> {
+    async fn serve_simulation(&self, embedded_app: &[u8]) -> Result<ExitCode> {
         let listener = self.bind().await?;
 
         if let Some(app_folder) = &self.class {
-            let site = serve::site(app_folder.as_deref(), app)?;
+            let site = serve::find_app(app_folder.as_deref(), embedded_app)?;
             let data_folder = self.data.open()?;
-            let token = serve::token(data_folder.as_ref())?;
-            let class = serve::announced(listener.local_addr()?, site, token);
+            let token = serve::host_token(data_folder.as_ref())?;
+            let class = serve::announce_class(listener.local_addr()?, site, token);
             kvorum_server::serve(listener.into(), Audience::Class(class), data_folder).await?;
         } else {
             let data_folder = self.data.open()?;

@@ -13,7 +13,7 @@ use kvorum_trace::import::{
 use kvorum_trace::{Dialect, Observation, format, import};
 
 use crate::files;
-use crate::files::hints::{FileKind, imported_folder, wrong_files};
+use crate::files::hints::{FileKind, import_folder_error, wrong_command_hint};
 use crate::files::output::OutputOption;
 use crate::output::exit::CommandResult;
 use crate::output::{print, quoted, say};
@@ -81,7 +81,7 @@ pub(crate) fn import(args: &ImportArgs) -> CommandResult {
     } else {
         print(format_args!("{summary}{saved_message}\n\n{report}"))
     }
-    Ok(exit_status(!report.is_sound(), false))
+    Ok(exit_status(!report.has_no_violation(), false))
 }
 
 /// Reads and merges the logs. Returns the result, along with a summary of what was understood.
@@ -139,7 +139,7 @@ fn read_logs(paths: &[PathBuf]) -> Result<Vec<(String, String)>> {
     for file in paths {
         let name = file.display().to_string();
         if file.is_dir() {
-            bail!(imported_folder(file, paths));
+            bail!(import_folder_error(file, paths));
         }
         if name == "-" && !file.exists() {
             bail!(
@@ -214,7 +214,7 @@ fn explain_unrecognized_logs(
 
     // The files may be meant for another command.
     let may_be_log = |file: &PathBuf| matches!(FileKind::of(file), None | Some(FileKind::Log));
-    if let Some(advice) = wrong_files(&args.files, FileKind::Log)
+    if let Some(advice) = wrong_command_hint(&args.files, FileKind::Log)
         && !args.files.iter().any(may_be_log)
     {
         return advice;

@@ -7,23 +7,23 @@ use kvorum_sim::check::{Property, WrongStep};
 use serde_json::{Value, json};
 
 use crate::files::program_override;
-use crate::files::saved_run::{OpenedRun, difference, open};
+use crate::files::saved_run::{OpenedRun, divergence_warning, open};
 use crate::output::exit::CommandResult;
 use crate::output::{print, say};
 use crate::report::checks;
-use crate::report::run::{Report, instant, is_sound, node_line, state};
-use crate::report::wrong_step::{ExplainedStep, lines_in_words, with_explanation};
+use crate::report::run::{Report, describe_position, has_no_violation, node_line, state_to_json};
+use crate::report::wrong_step::{ExplainedStep, format_source_lines, with_explanation};
 
 /// Replays a run or a trace and prints the result. Exits with status 1 if a property is violated.
 pub(crate) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) -> CommandResult {
     let opened = program_override::apply(open(run, end)?, program)?;
-    let (text, object, is_sound) = match opened {
+    let (text, object, has_no_violation) = match opened {
         OpenedRun::Run(playground) => {
-            (to_text(&playground), to_json(&playground), is_sound(&*playground))
+            (to_text(&playground), to_json(&playground), has_no_violation(&*playground))
         }
         OpenedRun::Trace(observation) => {
             let report = Report::new(*observation);
-            (report.to_string(), report.to_json(), report.is_sound())
+            (report.to_string(), report.to_json(), report.has_no_violation())
         }
     };
 
@@ -32,11 +32,11 @@ pub(crate) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) ->
     } else {
         print(format_args!("{text}"))
     }
-    Ok(checks::exit_status(!is_sound, false))
+    Ok(checks::exit_status(!has_no_violation, false))
 }
 
 fn to_json(playground: &Playground) -> Value {
-    let mut object = state(playground);
+    let mut object = state_to_json(playground);
     object["digest"] = json!(playground.digest().to_string());
     object["modified"] = json!(playground.view().summary.modified.to_string());
 
@@ -53,8 +53,8 @@ fn to_json(playground: &Playground) -> Value {
 
 fn to_text(playground: &Playground) -> String {
     let view = playground.view();
-    let mut text = format!("{}\ndigest {}\n", instant(playground), playground.digest());
-    if let Some(warning) = difference(playground) {
+    let mut text = format!("{}\ndigest {}\n", describe_position(playground), playground.digest());
+    if let Some(warning) = divergence_warning(playground) {
         text += &format!("{warning}\n");
     }
     if playground.is_paper() {
@@ -69,7 +69,7 @@ fn to_text(playground: &Playground) -> String {
 
     if let Some(stall) = diagnose_stall(playground) {
         text += "possible causes of the stall:\n";
-        text += &lines_in_words(Vec::new(), &stall, None);
+        text += &format_source_lines(Vec::new(), &stall, None);
     }
     if let Some(step) = playground.wrong_step().or_else(|| playground.forbidden_step()) {
         text += &explain_step(playground, &step).to_text();

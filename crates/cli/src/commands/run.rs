@@ -20,15 +20,15 @@ use kvorum_script::{Runner, Verbosity, has_program};
 use kvorum_sim::check::{Property, Violation};
 use serde_json::{Value, json};
 
-use super::serve::run_blocking;
 use crate::files::output::{OutputOption, inputs_of_command};
-use crate::files::{self, program};
+use crate::files::{self, read_program};
 use crate::output::exit::CommandResult;
 use crate::output::{bad, good, note, report_error, say};
 use crate::real_cluster::{SaveTarget, etcd, fault_injection, nodes};
 use crate::report::checks;
 use crate::report::scripts::{ScriptOutcome, ScriptTally};
 use crate::report::wrong_step::ExplainedStep;
+use crate::system::runtime::run_blocking;
 
 /// How often to check whether the scripts have finished.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -70,7 +70,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
     #[command(flatten)]
-    storm: fault_injection::StormArgs,
+    storm: fault_injection::FaultInjectionArgs,
 }
 
 /// Runs the scripts, or a fault-injection run, on the kind of cluster that the flags select.
@@ -179,7 +179,7 @@ fn run_scripts(
 ) -> Result<()> {
     let program = match engine {
         Some(engine) => Some(engine.source()),
-        None => args.program.as_deref().map(program).transpose()?,
+        None => args.program.as_deref().map(read_program).transpose()?,
     };
     let verbosity = if args.details { Verbosity::Details } else { Verbosity::Summary };
 
@@ -188,7 +188,7 @@ fn run_scripts(
             Some(program) => Runner::with_program(verbosity, program.clone()),
             None => Runner::new(verbosity),
         };
-        let text = files::script(file);
+        let text = files::read_script(file);
         if engine.is_some() && text.as_deref().is_ok_and(has_program) {
             let file = file.display();
             bail!(
@@ -390,7 +390,7 @@ fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
 /// Runs a script for `kvorum trace`, and prints every event.
 pub(crate) fn trace(file: &Path) -> CommandResult {
     let mut runner = Runner::new(Verbosity::Events);
-    let text = files::script(file).with_context(|| file.display().to_string())?;
+    let text = files::read_script(file).with_context(|| file.display().to_string())?;
     let result = runner.run_script(&text);
 
     for line in runner.take_story() {

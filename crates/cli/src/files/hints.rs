@@ -65,7 +65,10 @@ impl FileKind {
 }
 
 /// Suggests another command if the first argument is a file that isn't of the `expected` kind.
-pub(crate) fn wrong_files(arguments: &[impl AsRef<Path>], expected: FileKind) -> Option<String> {
+pub(crate) fn wrong_command_hint(
+    arguments: &[impl AsRef<Path>],
+    expected: FileKind,
+) -> Option<String> {
     let first_file = arguments.first()?.as_ref();
     let kind = FileKind::of(first_file).filter(|kind| *kind != expected)?;
     let files_of_kind =
@@ -75,7 +78,7 @@ pub(crate) fn wrong_files(arguments: &[impl AsRef<Path>], expected: FileKind) ->
 
 /// Builds the error for a `folder` among the `arguments` of `kvorum import`, which only accepts
 /// files. It suggests importing the folder's logs, testing its Go program, or both.
-pub(crate) fn imported_folder(folder: &Path, arguments: &[PathBuf]) -> String {
+pub(crate) fn import_folder_error(folder: &Path, arguments: &[PathBuf]) -> String {
     let name = folder.display();
     let has_logs = log_arguments(folder).is_some();
     let import = if has_logs { import_command(arguments) } else { None };
@@ -96,7 +99,7 @@ pub(crate) fn imported_folder(folder: &Path, arguments: &[PathBuf]) -> String {
 }
 
 /// Adds advice to an error from `kvorum test` if its targets are folders that don't contain a lab.
-pub(crate) fn tested_folders(targets: &[String], error: Error) -> Error {
+pub(crate) fn add_folder_hint(targets: &[String], error: Error) -> Error {
     let folders = Vec::from_iter(targets.iter().map(PathBuf::from));
     if !folders.iter().all(|folder| folder.is_dir() && Lab::find(folder).is_err()) {
         return error;

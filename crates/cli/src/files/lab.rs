@@ -23,7 +23,7 @@ pub(crate) struct LoadedLab {
 
 /// Returns the Go folder or `.wasm` module that a command's arguments name, or `None` if they're a
 /// program to start instead. A `.go` file stands for the lab that it's in.
-pub(crate) fn target(words: &[String]) -> Option<&Path> {
+pub(crate) fn lab_path(words: &[String]) -> Option<&Path> {
     let [word] = words else { return None };
     let path = Path::new(word);
     let has_extension = |wanted: &str| path.extension().is_some_and(|actual| actual == wanted);
@@ -41,12 +41,12 @@ pub(crate) fn target(words: &[String]) -> Option<&Path> {
 
 /// Rejects attempts to choose a part of a lab when `words` don't name a lab. That covers `--part`
 /// itself, and a part given without its flag, as in `kvorum test raft 3A`.
-pub(crate) fn refuse_part(words: &[String], part: Option<Part>) -> Result<()> {
+pub(crate) fn reject_stray_part(words: &[String], part: Option<Part>) -> Result<()> {
     match words {
         [folder] if part.is_some() && !Path::new(folder).exists() => {
             bail!("The folder {folder} doesn't exist.")
         }
-        [folder, part_name] if Path::new(folder).is_dir() && read_part(part_name).is_ok() => {
+        [folder, part_name] if Path::new(folder).is_dir() && parse_part(part_name).is_ok() => {
             bail!("To choose a part of the lab, use --part {part_name}")
         }
         _ if part.is_some() => bail!("--part only applies to a folder containing a Go lab."),
@@ -56,7 +56,7 @@ pub(crate) fn refuse_part(words: &[String], part: Option<Part>) -> Result<()> {
 
 /// Applies `--part` and `--node-count` to the surveyed program. Fails if either option doesn't make
 /// sense for that program.
-pub(crate) fn program_of(
+pub(crate) fn apply_options(
     survey: &Survey,
     part: Option<Part>,
     node_count: Option<u32>,
@@ -114,7 +114,7 @@ fn read_module(file: &Path) -> Result<Module> {
 }
 
 /// Parses the value of `--part`, which is a letter with an optional lab number, as in `A` or `3A`.
-pub(crate) fn read_part(text: &str) -> Result<Part> {
+pub(crate) fn parse_part(text: &str) -> Result<Part> {
     let letter = text.strip_prefix(['2', '3']).unwrap_or(text);
     let part = Part::OF_LAB.into_iter().find(|part| part.name().eq_ignore_ascii_case(letter));
     part.context(

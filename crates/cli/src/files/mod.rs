@@ -56,7 +56,7 @@ pub(super) fn read(file: &Path) -> Result<String> {
 
 /// Reads a script, a lesson, or a challenge, and rejects files that clearly aren't one. Syntax
 /// errors are left for the caller, which reports them with a line number when it runs the script.
-pub(super) fn script(file: &Path) -> Result<String> {
+pub(super) fn read_script(file: &Path) -> Result<String> {
     let text = read(file)?;
     if SavedRun::has_base(&text) {
         bail!(
@@ -125,7 +125,7 @@ pub(super) fn parse<T, E: Into<Box<dyn std::error::Error + Send + Sync>>>(
 }
 
 /// Reads and checks a custom program for the nodes to run instead of the built-in Raft.
-pub(super) fn program(file: &Path) -> Result<Source> {
+pub(super) fn read_program(file: &Path) -> Result<Source> {
     parse(file, |text| {
         ensure!(!text.trim().is_empty(), "this file is empty");
         let source = Source::new(text.to_string());
@@ -153,7 +153,7 @@ pub(super) fn is_recording(text: &str) -> bool {
 /// Chooses a file in the current folder to save the recording `text` in. It tries `STEM.EXTENSION`,
 /// `STEM-2.EXTENSION`, and so on, until a name is unused or its file already contains `text`.
 /// Other recordings are never overwritten, because the same seed may not fail again.
-pub(super) fn name_for(text: &str, stem: &str, extension: &str) -> PathBuf {
+pub(super) fn unused_recording_path(text: &str, stem: &str, extension: &str) -> PathBuf {
     let numbered_names = (2..).map(|number| format!("{stem}-{number}.{extension}"));
     let mut candidates =
         iter::once(format!("{stem}.{extension}")).chain(numbered_names).map(PathBuf::from);

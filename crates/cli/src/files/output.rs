@@ -42,7 +42,7 @@ impl OutputOption {
             return Err(self.rejection(file, "won't be overwritten because this command uses it"));
         }
 
-        let write_error = |error| self.failure(file, &error);
+        let write_error = |error| self.write_error(file, &error);
         let Some(target) = resolve_regular_file(file).map_err(write_error)? else { return Ok(()) };
 
         // Checking the contents won't protect an empty lock or a journal that doesn't exist yet.
@@ -69,7 +69,7 @@ impl OutputOption {
         file: &Path,
         inspect: impl FnOnce(&str) -> Result<()>,
     ) -> Result<()> {
-        let write_error = |error| self.failure(file, &error);
+        let write_error = |error| self.write_error(file, &error);
         let Some(target) = resolve_regular_file(file).map_err(write_error)? else { return Ok(()) };
         if !target.exists() {
             return Ok(());
@@ -86,7 +86,7 @@ impl OutputOption {
 
     /// Checks that `file` isn't the same as `other_file`, which another option is going to write.
     /// This works even if neither file exists yet.
-    pub(crate) fn check_apart(self, file: &Path, other_file: &Path) -> Result<()> {
+    pub(crate) fn check_distinct(self, file: &Path, other_file: &Path) -> Result<()> {
         if let Some(path) = canonical_path(file)
             && Some(path) == canonical_path(other_file)
         {
@@ -107,10 +107,10 @@ impl OutputOption {
             pieces.into_iter().try_for_each(|piece| output.write_all(piece.as_ref()))?;
             output.flush()
         };
-        replace_file(file, write_to).map_err(|error| self.failure(file, &error))
+        replace_file(file, write_to).map_err(|error| self.write_error(file, &error))
     }
 
-    pub(crate) fn failure(self, file: &Path, error: &io::Error) -> Error {
+    pub(crate) fn write_error(self, file: &Path, error: &io::Error) -> Error {
         self.rejection(file, &format!("can't be written: {error}"))
     }
 

@@ -23,9 +23,9 @@ pub(crate) fn apply(run: OpenedRun, target: Option<&str>) -> Result<OpenedRun> {
         .program()
         .context("--program only works with runs that use a custom program.")?;
 
-    let source = match (lab::target(&[target.to_owned()]), old_program.source.module()) {
+    let source = match (lab::lab_path(&[target.to_owned()]), old_program.source.module()) {
         (Some(folder), Some(old_module)) => rebuild_lab(folder, old_module)?,
-        (None, None) => files::program(Path::new(target))?,
+        (None, None) => files::read_program(Path::new(target))?,
         (None, Some(_)) => {
             bail!("This run uses Go, but {target} isn't a folder containing Go code.");
         }

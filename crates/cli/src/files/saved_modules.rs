@@ -25,6 +25,6 @@ pub(crate) fn load(run: &Archive) -> Result<()> {
 }
 
 /// Returns a cached module as a `.wasm` file, for the server to send to the app.
-pub(crate) fn file(digest: Digest) -> Option<Vec<u8>> {
+pub(crate) fn module_bytes(digest: Digest) -> Option<Vec<u8>> {
     kvorum_lab::find_module(digest).map(|module| module.to_file(module.program()))
 }

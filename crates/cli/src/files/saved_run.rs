@@ -63,7 +63,7 @@ fn open_file(file: &str, to_end: bool) -> Result<OpenedRun> {
 
 fn open_run(run: SavedRun, to_end: bool) -> Result<OpenedRun> {
     saved_modules::load(&run.archive)?;
-    Ok(OpenedRun::Run(Box::new(play(run, to_end)?)))
+    Ok(OpenedRun::Run(Box::new(replay(run, to_end)?)))
 }
 
 fn open_trace_link(link: &str, to_end: bool) -> Result<OpenedRun> {
@@ -105,7 +105,7 @@ fn parse_archive(file: &str, text: &str) -> Result<Archive> {
 
 /// Replays a run up to its saved position, or all the way if `to_end` is set. If the replay
 /// diverges from the recording, the actions are performed at their recorded times.
-pub(crate) fn play(run: SavedRun, to_end: bool) -> Result<Playground> {
+pub(crate) fn replay(run: SavedRun, to_end: bool) -> Result<Playground> {
     let mut playground = Playground::new(1, 0);
     playground.open_at_once(run)?;
     if to_end {
@@ -115,7 +115,7 @@ pub(crate) fn play(run: SavedRun, to_end: bool) -> Result<Playground> {
 }
 
 /// Returns a warning if the replay has diverged from the recording.
-pub(crate) fn difference(playground: &Playground) -> Option<String> {
+pub(crate) fn divergence_warning(playground: &Playground) -> Option<String> {
     let event = grouped(playground.differs_from()?);
     Some(format!(
         "this version of Kvorum replays the run differently starting at event {event}, so each \

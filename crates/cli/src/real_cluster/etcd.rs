@@ -74,7 +74,10 @@ pub(crate) struct EndpointArgs {
 impl EtcdArgs {
     /// Adds a default latency if a `--fast` cluster, which normally has none, is about to have
     /// faults injected. A fault can only hold back a message that's still in flight.
-    pub(crate) fn for_storm(mut self, storm: &fault_injection::StormArgs) -> Self {
+    pub(crate) fn with_fault_injection_latency(
+        mut self,
+        storm: &fault_injection::FaultInjectionArgs,
+    ) -> Self {
         if self.fast && self.latency.is_none() {
             self.latency = storm.default_latency_ms();
         }
@@ -87,7 +90,7 @@ impl EtcdConfig {
     pub(crate) fn new(setup: &ProcessArgs, data: PathBuf) -> Result<Self> {
         let settings = EtcdArgs { fast: true, latency: setup.latency, new: true };
         let members = setup.count().unwrap_or(DEFAULT_MEMBERS);
-        Ok(Self { program: program()?, data, members, settings })
+        Ok(Self { program: find_executable()?, data, members, settings })
     }
 
     /// Converts the flags to the options for [`Cluster::start`], filling in the defaults.
@@ -107,7 +110,10 @@ impl EtcdConfig {
 }
 
 /// Starts a cluster to show in the app, and prints the app's address and where the data is stored.
-pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
+pub(crate) async fn start_for_app(
+    config: &EtcdConfig,
+    listener: &TcpListener,
+) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(config.options().await?).await?;
 
     inform!("a real etcd cluster, at http://{}", listener.local_addr()?);
@@ -153,7 +159,7 @@ pub(crate) async fn run(
 }
 
 /// Finds the etcd executable, using `$ETCD` if it's set and searching the `PATH` otherwise.
-pub(crate) fn program() -> Result<PathBuf> {
+pub(crate) fn find_executable() -> Result<PathBuf> {
     if let Some(etcd) = env::var_os("ETCD") {
         return Ok(etcd.into());
     }
@@ -164,7 +170,7 @@ pub(crate) fn program() -> Result<PathBuf> {
 }
 
 /// Returns the default data folder for `kvorum etcd`, which is kept so that the cluster can resume.
-pub(crate) fn usual_data() -> Result<PathBuf> {
+pub(crate) fn default_data_folder() -> Result<PathBuf> {
     let data_home = match env::var_os("XDG_DATA_HOME") {
         Some(folder) => PathBuf::from(folder),
         None => env::home_dir()

@@ -49,7 +49,7 @@ pub(super) async fn run_scripts<L: Live>(
 ) -> Result<ExitCode> {
     let mut tally = ScriptTally::default();
     for file in files {
-        let text = match files::script(file) {
+        let text = match files::read_script(file) {
             Ok(text) => text,
             Err(why) => {
                 report_error(format_args!("{}: {why:#}", file.display()));

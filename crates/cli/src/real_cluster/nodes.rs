@@ -123,7 +123,7 @@ pub(crate) fn dialect(mapping: Option<&Path>) -> Result<Dialect> {
 }
 
 /// Starts a cluster to show in the app, and prints its nodes' problems in the background.
-pub(crate) async fn started(
+pub(crate) async fn start_for_app(
     program: &NodeCommand,
     setup: &ProcessArgs,
     data: &Path,

@@ -15,7 +15,7 @@ use kvorum_sim::check::{Judgments, Property};
 use kvorum_trace::Observation;
 use serde_json::{Value, json};
 
-use crate::files::saved_run::play;
+use crate::files::saved_run::replay;
 use crate::report::{checks, leader_changes};
 
 /// A report on a trace at its current position. It covers the state of each node, the checkers'
@@ -35,8 +35,8 @@ impl Report {
     }
 
     /// Whether no property has been violated.
-    pub(crate) fn is_sound(&self) -> bool {
-        is_sound(&self.trace)
+    pub(crate) fn has_no_violation(&self) -> bool {
+        has_no_violation(&self.trace)
     }
 
     pub(crate) fn judgments(&self) -> Judgments {
@@ -47,9 +47,10 @@ impl Report {
         &self.contradictions
     }
 
-    /// Formats the report as JSON, by adding the details of a trace to the fields from [`state`].
+    /// Formats the report as JSON, by adding the details of a trace to the fields from
+    /// [`state_to_json`].
     pub(crate) fn to_json(&self) -> Value {
-        let mut object = state(&self.trace);
+        let mut object = state_to_json(&self.trace);
         object["engine"] = json!(self.trace.engine());
 
         // A store that the trace doesn't reveal shouldn't look like an empty one.
@@ -123,7 +124,7 @@ impl fmt::Display for Report {
         self.trace.notes().iter().try_for_each(|note| writeln!(f, "{note}"))?;
         f.write_str(&leader_changes::to_text(&self.trace))?;
 
-        writeln!(f, "trace of {}, {}", self.trace.engine(), instant(&self.trace))?;
+        writeln!(f, "trace of {}, {}", self.trace.engine(), describe_position(&self.trace))?;
         for node in &self.trace.view().nodes {
             let with_store = is_store_known(node) && !f.alternate();
             f.write_str(&node_line(node, with_store))?;
@@ -160,12 +161,12 @@ fn is_store_known(node: &NodeView) -> bool {
 }
 
 /// Whether a run or a trace hasn't violated any property so far.
-pub(crate) fn is_sound(source: &dyn ViewSource) -> bool {
+pub(crate) fn has_no_violation(source: &dyn ViewSource) -> bool {
     source.verdicts().iter().all(|verdict| verdict.broken.is_none())
 }
 
 /// Formats the current time, the nodes, and the checkers' results of a run or a trace as JSON.
-pub(crate) fn state(source: &dyn ViewSource) -> Value {
+pub(crate) fn state_to_json(source: &dyn ViewSource) -> Value {
     let view = source.view();
     json!({
         "at_us": source.now().as_micros(),
@@ -198,7 +199,7 @@ fn verdict_entry(verdict: &Verdict) -> (String, Value) {
 }
 
 /// Describes the current position in a run or a trace, as in `at 1.500000 s, after 12 events`.
-pub(crate) fn instant(source: &dyn ViewSource) -> String {
+pub(crate) fn describe_position(source: &dyn ViewSource) -> String {
     let events = counted(source.view().clock.events, "event", "events");
     format!("at {}, after {events}", seconds(source.now()))
 }
@@ -241,9 +242,12 @@ fn store_to_text(node: &NodeView) -> String {
 
 /// Replays a run to its saved position, where it violates `property`, and returns the facts that
 /// contradict each other.
-pub(crate) fn explain(archive: Archive, property: Property) -> Result<Vec<Contradiction>> {
+pub(crate) fn find_contradictions(
+    archive: Archive,
+    property: Property,
+) -> Result<Vec<Contradiction>> {
     let to_end = false;
-    let mut playground = play(archive.into(), to_end)?;
+    let mut playground = replay(archive.into(), to_end)?;
 
     let question = Input::Why(Question::Broken(property.name()));
     playground.apply_and_finish(question)?;

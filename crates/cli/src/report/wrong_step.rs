@@ -115,7 +115,7 @@ pub(crate) fn to_text(
     program: Option<&Source>,
 ) -> String {
     let mut text = format!("first wrong step, at {}: {step}\n", step.at);
-    text += &lines_in_words(explanation.shown_stack(step), explanation, program);
+    text += &format_source_lines(explanation.shown_stack(step), explanation, program);
     text += &format!("  it handled {}\n", step.handled);
 
     for (index, (field, value)) in step.knew.iter().enumerate() {
@@ -127,7 +127,7 @@ pub(crate) fn to_text(
 
 /// Formats a call stack and the explanation's causes as a table of source lines, followed by the
 /// explanation's background. `stack` holds line numbers and source text, innermost call first.
-pub(crate) fn lines_in_words(
+pub(crate) fn format_source_lines(
     stack: Vec<&(u32, String)>,
     explanation: &Explanation,
     program: Option<&Source>,

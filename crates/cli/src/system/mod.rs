@@ -1,7 +1,8 @@
 //! Deals with the operating system: the name that the binary was started under, worker processes,
-//! ports, and requests to stop.
+//! ports, the async runtime, and requests to stop.
 
 pub(crate) mod binary_name;
 pub(crate) mod isolation;
 pub(crate) mod ports;
+pub(crate) mod runtime;
 pub(crate) mod shutdown;

@@ -16,7 +16,7 @@ use kvorum_render::drawing::storyboard::storyboard;
 
 use crate::files::output::OutputOption;
 use crate::files::output_flag::OutputArgs;
-use crate::files::saved_run::{OpenedRun, difference, open};
+use crate::files::saved_run::{OpenedRun, divergence_warning, open};
 use crate::output::exit::CommandResult;
 use crate::output::{note, print};
 
@@ -109,7 +109,7 @@ pub(crate) fn export(args: &ExportArgs, embedded_app: &[u8]) -> CommandResult {
                 source.context("Specify the run to export, as either a link or a file.")?;
             match open(source, args.end)? {
                 OpenedRun::Run(playground) => {
-                    if let Some(warning) = difference(&playground) {
+                    if let Some(warning) = divergence_warning(&playground) {
                         note!("{warning}");
                     }
                     render(format, &*playground)?
@@ -150,7 +150,7 @@ fn save_in_folder(args: &ExportArgs, text: &str, folder: &Path) -> Result<()> {
         ExportFormat::Run(RunFormat::Storyboard) => (single_file("storyboard"), "html"),
         ExportFormat::Run(RunFormat::Picture(picture)) => (single_file(picture.name()), "svg"),
     };
-    fs::create_dir_all(folder).map_err(|error| OutputOption::Into.failure(folder, &error))?;
+    fs::create_dir_all(folder).map_err(|error| OutputOption::Into.write_error(folder, &error))?;
 
     // The names can depend on the run, so they couldn't be checked any earlier. Check them all
     // before writing anything, so that a rejected name doesn't leave a partial export.

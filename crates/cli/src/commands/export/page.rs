@@ -29,7 +29,7 @@ pub(super) fn standalone_html(
         Some(source) => load_content(source, end)?,
         None => Content::default(),
     };
-    let site = serve::site(app_folder, embedded_app)?;
+    let site = serve::find_app(app_folder, embedded_app)?;
     pack(|name| site.file(name), &content)
 }
 

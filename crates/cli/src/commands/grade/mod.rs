@@ -130,7 +130,7 @@ fn grade_class(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
         warn("--decimal-comma doesn't apply to --sheet, which keeps the platform's own style.");
     }
 
-    let mut graded = job.run(bug_search::threads())?;
+    let mut graded = job.run(bug_search::thread_count())?;
     let columns = &job.submissions.columns;
     args.adjustments.accept_in_class(&mut graded, columns)?;
     let gradebook = job.summarize(&graded);

@@ -14,10 +14,10 @@ use kvorum_process::system::platform;
 use kvorum_server::{MAX_MODULE_NODES, ServedLab, Site};
 use kvorum_sim::program::module::{ModuleRef, Part};
 
-use crate::files::lab::{LoadedLab, program_of};
+use crate::files::lab::{LoadedLab, apply_options};
 use crate::files::saved_modules;
 use crate::output::{inform, note, report_error};
-use crate::real_cluster::fault_injection::StormArgs;
+use crate::real_cluster::fault_injection::FaultInjectionArgs;
 use crate::real_cluster::nodes::ProcessArgs;
 
 /// How often the lab's files are checked for changes.
@@ -33,7 +33,11 @@ struct ModuleFile {
 }
 
 /// Rejects the flags of `kvorum nodes` that don't apply to a Go lab.
-pub(crate) fn check_flags(setup: &ProcessArgs, has_data: bool, storm: &StormArgs) -> Result<()> {
+pub(crate) fn check_flags(
+    setup: &ProcessArgs,
+    has_data: bool,
+    storm: &FaultInjectionArgs,
+) -> Result<()> {
     let flags = [
         ("--latency", setup.latency.is_some()),
         ("--patience", setup.patience.is_some()),
@@ -80,7 +84,7 @@ impl WatchedLab {
         let sources = lab.map(|lab| (lab.package().to_owned(), Ok(lab.texts())));
 
         let LoadedLab { module, survey, .. } = LoadedLab::open(target)?;
-        let program = program_of(&survey, chosen_part, setup.node_count)?;
+        let program = apply_options(&survey, chosen_part, setup.node_count)?;
         if chosen_part.is_none()
             && let Some((next_part, why)) = survey.missing
         {
@@ -148,7 +152,8 @@ impl WatchedLab {
         inform!("Rebuilt your code.");
 
         kvorum_lab::load(&module)?;
-        let program = program_of(&Survey::of(&module)?, self.chosen_part, self.program.node_count)?;
+        let program =
+            apply_options(&Survey::of(&module)?, self.chosen_part, self.program.node_count)?;
         if program.part != self.program.part {
             inform!("Kvorum is now running {}.", program.part);
         }
@@ -181,5 +186,5 @@ fn find_module_file(last_build: &Mutex<ModuleFile>, digest: Digest) -> Option<Ve
     }
 
     drop(last_build);
-    saved_modules::file(digest)
+    saved_modules::module_bytes(digest)
 }

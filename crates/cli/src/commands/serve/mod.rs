@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use kvorum_playground::{Chain, Input, ViewSource};
@@ -23,21 +23,20 @@ use kvorum_server::{Audience, ClassOptions, DataFolder, Listeners, Site, Token};
 use kvorum_sim::program::module::Part;
 use kvorum_trace::Observation;
 use kvorum_trace::format::System;
-use tokio::runtime::Runtime;
 
 use self::lab_watcher::WatchedLab;
 use super::store::ListenArgs;
 use crate::files::saved_run::OpenedRun;
 use crate::files::{lab, program_override, saved_modules, saved_run};
-use crate::output::exit::exit_code;
 use crate::output::{inform, note};
 use crate::real_cluster::{etcd, fault_injection, nodes};
 use crate::system::ports::{PortFlag, listen};
+use crate::system::runtime::run_with_parent;
 use crate::system::shutdown;
 
 /// The options that all serving commands share.
 #[derive(Args)]
-pub(crate) struct Options {
+pub(crate) struct ServeOptions {
     /// Don't open a browser
     #[arg(long)]
     no_open: bool,
@@ -49,7 +48,7 @@ pub(crate) struct Options {
     with_parent: bool,
 }
 
-impl Options {
+impl ServeOptions {
     /// Runs a serving command until it finishes or, with `--with-parent`, until the parent exits.
     pub(crate) fn run(&self, work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
         run_with_parent(self.with_parent, work)
@@ -111,7 +110,7 @@ pub(crate) struct PageArgs {
     #[arg(long, default_value_t = 8080)]
     port: u16,
     #[command(flatten)]
-    pub(crate) options: Options,
+    pub(crate) options: ServeOptions,
 }
 
 #[derive(Args)]
@@ -123,7 +122,7 @@ pub(crate) struct ClassCommand {
     #[arg(long)]
     port: Option<u16>,
     #[command(flatten)]
-    pub(crate) options: Options,
+    pub(crate) options: ServeOptions,
     #[command(flatten)]
     data: DataArgs,
 }
@@ -146,7 +145,7 @@ pub(crate) struct EtcdCommand {
     #[command(flatten)]
     listen: ListenArgs,
     #[command(flatten)]
-    storm: fault_injection::StormArgs,
+    storm: fault_injection::FaultInjectionArgs,
     #[command(flatten)]
     existing: etcd::EndpointArgs,
 }
@@ -159,7 +158,7 @@ pub(crate) struct NodesCommand {
     /// Run this part of a Go lab (A, B, C, or D)
     ///
     /// By default, Kvorum runs the last part that you've started to implement.
-    #[arg(long, value_parser = lab::read_part)]
+    #[arg(long, value_parser = lab::parse_part)]
     part: Option<Part>,
     #[command(flatten)]
     setup: nodes::ProcessArgs,
@@ -171,35 +170,12 @@ pub(crate) struct NodesCommand {
     #[command(flatten)]
     pub(crate) page: PageArgs,
     #[command(flatten)]
-    storm: fault_injection::StormArgs,
-}
-
-pub(crate) fn runtime() -> Result<Runtime> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.context("Couldn't start the server")
-}
-
-/// Runs `work` on a new runtime, and prints its error, if any.
-pub(crate) fn run_blocking(work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
-    exit_code(runtime().and_then(|runtime| runtime.block_on(work)))
-}
-
-/// Like [`run_blocking`], but if `with_parent` is set, stops early when the parent process exits.
-pub(crate) fn run_with_parent(
-    with_parent: bool,
-    work: impl Future<Output = Result<ExitCode>>,
-) -> ExitCode {
-    run_blocking(async {
-        tokio::select! {
-            done = work => done,
-            () = platform::parent_ended(), if with_parent => Ok(ExitCode::SUCCESS),
-        }
-    })
+    storm: fault_injection::FaultInjectionArgs,
 }
 
 /// Finds the app to serve. In order of preference, it comes from the folder given by `--page`, the
 /// copy embedded in the binary, the `page` folder next to the binary, or `dist`.
-pub(crate) fn site(app_folder: Option<&Path>, embedded_app: &[u8]) -> Result<Site> {
+pub(crate) fn find_app(app_folder: Option<&Path>, embedded_app: &[u8]) -> Result<Site> {
     if let Some(folder) = app_folder {
         return Site::of_folder(folder)
             .map_err(|why| anyhow!("{why:#}. Choose another folder, or leave out --page."));
@@ -225,7 +201,7 @@ fn app_folder_next_to_binary() -> Option<PathBuf> {
 }
 
 /// Opens an address in the user's browser, unless they passed `--no-open`.
-fn open_browser(address: &str, options: &Options) {
+fn open_browser(address: &str, options: &ServeOptions) {
     if options.no_open {
         return;
     }
@@ -239,7 +215,7 @@ fn open_browser(address: &str, options: &Options) {
 }
 
 /// Serves the app with a simulated cluster. This is what `kvorum` does without a subcommand.
-pub(crate) async fn own(
+pub(crate) async fn simulated_cluster(
     args: &PageArgs,
     data: &DataArgs,
     listen: &ListenArgs,
@@ -259,7 +235,7 @@ pub(crate) async fn own(
 pub(crate) async fn class(args: &ClassCommand, embedded_app: &[u8]) -> Result<ExitCode> {
     let ClassCommand { options, data, .. } = args;
     let folder = data.open()?;
-    let site = site(options.page.as_deref(), embedded_app)?;
+    let site = find_app(options.page.as_deref(), embedded_app)?;
     let listener = match args.port {
         Some(port) => listen((args.listen.ip(), port).into(), PortFlag::Port).await?,
         None => listen(args.listen, PortFlag::Listen).await?,
@@ -267,11 +243,11 @@ pub(crate) async fn class(args: &ClassCommand, embedded_app: &[u8]) -> Result<Ex
 
     let local_address = listener.local_addr()?;
     let listeners = Listeners { stop: Box::pin(shutdown::requested()?), ..listener.into() };
-    let token = token(folder.as_ref())?;
+    let token = host_token(folder.as_ref())?;
 
     data.announce(folder.as_ref());
     let host_address = addresses::of_host(local_address, token.secret());
-    let class = announced(local_address, site, token);
+    let class = announce_class(local_address, site, token);
     open_browser(&host_address, options);
 
     kvorum_server::serve(listeners, Audience::Class(class), folder).await?;
@@ -279,12 +255,12 @@ pub(crate) async fn class(args: &ClassCommand, embedded_app: &[u8]) -> Result<Ex
 }
 
 /// Returns the host's token from the data folder, or generates one if none is stored.
-pub(crate) fn token(folder: Option<&DataFolder>) -> Result<Token> {
+pub(crate) fn host_token(folder: Option<&DataFolder>) -> Result<Token> {
     folder.and_then(DataFolder::token).map_or_else(Token::generate, Ok)
 }
 
 /// Prints the addresses for the host and for the participants, and returns the class's options.
-pub(crate) fn announced(local_address: SocketAddr, site: Site, token: Token) -> ClassOptions {
+pub(crate) fn announce_class(local_address: SocketAddr, site: Site, token: Token) -> ClassOptions {
     let addresses = addresses::of_network(local_address);
     inform!("\nOpen this address to lead the class (don't share it):");
     inform!("  {}", addresses::of_host(local_address, token.secret()));
@@ -321,7 +297,7 @@ struct PageServer<'a> {
     site: Site,
     listeners: Listeners,
     address: String,
-    options: &'a Options,
+    options: &'a ServeOptions,
 }
 
 impl<'a> PageServer<'a> {
@@ -337,15 +313,15 @@ impl<'a> PageServer<'a> {
         embedded_app: &[u8],
     ) -> Result<Self> {
         let store = listen.bind().await?;
-        let port = listen.page_port(args.port);
+        let port = listen.app_port(args.port);
         let mut server = Self::bind_port(port, &args.options, embedded_app).await?;
         server.listeners.store = store;
         server.listeners.stop = Box::pin(shutdown::requested()?);
         Ok(server)
     }
 
-    async fn bind_port(port: u16, options: &'a Options, embedded_app: &[u8]) -> Result<Self> {
-        let site = site(options.page.as_deref(), embedded_app)?;
+    async fn bind_port(port: u16, options: &'a ServeOptions, embedded_app: &[u8]) -> Result<Self> {
+        let site = find_app(options.page.as_deref(), embedded_app)?;
         let listener = listen((Ipv4Addr::LOCALHOST, port).into(), PortFlag::Port).await?;
         let address = format!("http://localhost:{}", listener.local_addr()?.port());
         Ok(Self { site, listeners: listener.into(), address, options })
@@ -385,7 +361,7 @@ impl<'a> PageServer<'a> {
 const RUN_PATH: &str = "/open";
 
 /// Runs `kvorum open`, which shows a saved run or a trace in the app.
-pub(crate) async fn saved_run(
+pub(crate) async fn open_run(
     run: &str,
     program: Option<&str>,
     args: &PageArgs,
@@ -411,7 +387,7 @@ pub(crate) async fn saved_run(
     }
     inform!("Press Ctrl-C to stop.");
 
-    server.site = server.site.with_modules(saved_modules::file);
+    server.site = server.site.with_modules(saved_modules::module_bytes);
     server.serve_simulated_cluster(None).await
 }
 
@@ -431,17 +407,17 @@ pub(crate) async fn etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<Exit
     }
 
     platform::check_processes()?;
-    let data = args.data.clone().map_or_else(etcd::usual_data, Ok)?;
+    let data = args.data.clone().map_or_else(etcd::default_data_folder, Ok)?;
     let members = args.members;
-    let settings = args.settings.for_storm(&args.storm);
-    let config = etcd::EtcdConfig { program: etcd::program()?, data, members, settings };
+    let settings = args.settings.with_fault_injection_latency(&args.storm);
+    let config = etcd::EtcdConfig { program: etcd::find_executable()?, data, members, settings };
     let plan = args.storm.plan(System::Etcd, !settings.new)?;
 
     let server = PageServer::bind_store(&args.page, &args.listen, embedded_app).await?;
-    let cluster = etcd::started(&config, &server.listeners.page).await?;
+    let cluster = etcd::start_for_app(&config, &server.listeners.page).await?;
 
     let serving = server.serve_real_cluster(cluster.clone());
-    fault_injection::run_beside_page(serving, plan, cluster.into()).await
+    fault_injection::run_with_server(serving, plan, cluster.into()).await
 }
 
 /// Runs `kvorum etcd --endpoints`, which shows a cluster that's already running.
@@ -466,11 +442,11 @@ async fn existing_etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<ExitCo
 /// Runs `kvorum nodes`, which starts a cluster of processes from the user's program. Without
 /// `--data`, their folders are temporary. A Go lab runs in simulated time instead.
 pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<ExitCode> {
-    if let Some(target) = lab::target(&args.command) {
+    if let Some(target) = lab::lab_path(&args.command) {
         return serve_lab(target, args, embedded_app).await;
     }
 
-    lab::refuse_part(&args.command, args.part)?;
+    lab::reject_stray_part(&args.command, args.part)?;
     platform::check_processes()?;
     let program = NodeCommand::new(&args.command)?;
     let plan = args.storm.plan(System::Program, args.data.is_some())?;
@@ -478,7 +454,7 @@ pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<Ex
     let mut server = PageServer::bind(&args.page, embedded_app).await?;
     let scratch = Scratch::new()?;
     let data = args.data.as_deref().unwrap_or(scratch.path());
-    let cluster = nodes::started(&program, &args.setup, data).await?;
+    let cluster = nodes::start_for_app(&program, &args.setup, data).await?;
     server.listeners.stop = Box::pin(shutdown::requested()?);
 
     inform!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, server.address);
@@ -489,7 +465,7 @@ pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<Ex
     );
 
     let serving = server.serve_real_cluster(cluster.clone());
-    fault_injection::run_beside_page(serving, plan, cluster.into()).await
+    fault_injection::run_with_server(serving, plan, cluster.into()).await
 }
 
 /// Runs `kvorum nodes FOLDER`, which serves a Go lab or a saved module in simulated time.

@@ -68,7 +68,7 @@ fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
     }
 
     let playground = replay_to_end(source)?;
-    if let Some(warning) = saved_run::difference(&playground) {
+    if let Some(warning) = saved_run::divergence_warning(&playground) {
         note!("{warning}");
     }
 

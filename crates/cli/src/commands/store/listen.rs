@@ -46,7 +46,7 @@ impl ListenArgs {
 
     /// Returns the port to serve the app on, which is `wanted_port` unless `--listen` would
     /// occupy that port on the app's address, 127.0.0.1.
-    pub(crate) fn page_port(&self, wanted_port: u16) -> u16 {
+    pub(crate) fn app_port(&self, wanted_port: u16) -> u16 {
         let Some(address) = self.listen else { return wanted_port };
 
         let covers_localhost = address.ip().is_unspecified() || address.ip() == Ipv4Addr::LOCALHOST;
@@ -87,7 +87,7 @@ mod tests {
         ] {
             let listen = Some(parse_address(text).unwrap());
             let args = ListenArgs { listen, token: TokenArgs { token_file: None } };
-            assert_eq!(args.page_port(8080), port, "{text}");
+            assert_eq!(args.app_port(8080), port, "{text}");
         }
         assert!(parse_address("8080").is_err() && parse_address("10.0.0.1").is_err());
     }

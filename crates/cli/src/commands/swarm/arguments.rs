@@ -122,7 +122,7 @@ impl SearchArgs {
         let (faults, background) =
             choose_faults(&choice, Search::usual_faults(&switched), self.on.is_some())?;
 
-        let program = self.program.as_deref().map(files::program).transpose()?;
+        let program = self.program.as_deref().map(files::read_program).transpose()?;
         let engine = match &self.on {
             Some(command) => Some(run::process_engine(command, self.mapping.as_deref())?),
             None => None,

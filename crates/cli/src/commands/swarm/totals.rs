@@ -11,7 +11,7 @@ use kvorum_process::lock;
 use kvorum_process::system::interrupt;
 use kvorum_search::{Report, SearchJudgments, play_trial};
 
-use crate::bug_search::{Plan, threads};
+use crate::bug_search::{Plan, thread_count};
 use crate::output::Progress;
 
 #[derive(Default)]
@@ -40,7 +40,7 @@ pub(super) fn run_seeds(plan: &Plan, seeds: &Range<u64>, stops_at_first_finding:
     let next_seed = AtomicU64::new(seeds.start);
     let totals = Mutex::new(Totals::default());
 
-    plan.in_parallel(threads(), |_, plan| {
+    plan.in_parallel(thread_count(), |_, plan| {
         let first_actions = plan.first_actions();
         loop {
             let seed = next_seed.fetch_add(1, Ordering::Relaxed);

@@ -15,7 +15,7 @@ use kvorum_sim::program::module::Part;
 
 use super::maelstrom::MaelstromArgs;
 use crate::commands::swarm::parse_property;
-use crate::files::lab::{self, read_part};
+use crate::files::lab::{self, parse_part};
 use crate::files::output::inputs_of_command;
 use crate::real_cluster::fault_injection::WorkloadParser;
 use crate::real_cluster::nodes::ProcessArgs;
@@ -58,7 +58,7 @@ pub(crate) struct TestArgs {
     faults: Vec<FaultChoice>,
     /// Test a Go lab up to and including this part (A, B, C, or D) in a single search. By default,
     /// Kvorum runs a separate search for each part you've started
-    #[arg(long, value_name = "LETTER", value_parser = read_part)]
+    #[arg(long, value_name = "LETTER", value_parser = parse_part)]
     pub(super) part: Option<Part>,
     /// Search only for violations of this property. Requires simulated time
     #[arg(long, value_name = "NAME", value_parser = parse_property)]
@@ -118,7 +118,7 @@ impl TestArgs {
         if self.maelstrom.bin.is_some() {
             return None;
         }
-        lab::target(&self.target)
+        lab::lab_path(&self.target)
     }
 
     /// Returns the target if it's a JavaScript file for Kvorum's own engine. A file that starts
@@ -144,7 +144,7 @@ impl TestArgs {
         let [first, word, ..] = &self.target[..] else { return None };
         let is_go = |path: &Path| path.is_file() || Lab::find(path).is_ok();
         let is_lab =
-            self.maelstrom.bin.is_none() && lab::target(&self.target[..1]).is_some_and(is_go);
+            self.maelstrom.bin.is_none() && lab::lab_path(&self.target[..1]).is_some_and(is_go);
         if !word.starts_with('-') {
             return None;
         }

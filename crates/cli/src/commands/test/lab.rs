@@ -17,7 +17,7 @@ use super::TestArgs;
 use super::report::{LabFinding, TestReport};
 use super::simulated::{self, Budget};
 use crate::bug_search::Plan;
-use crate::files::lab::{LoadedLab, program_of};
+use crate::files::lab::{LoadedLab, apply_options};
 use crate::output::note;
 
 /// A part needs this many runs to pass, because even a lab that never holds an election survives
@@ -41,7 +41,7 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
 
     let lab = LoadedLab::open(target)?;
     interrupt::catch()?;
-    let mut program = program_of(&lab.survey, args.part, args.setup.node_count)?;
+    let mut program = apply_options(&lab.survey, args.part, args.setup.node_count)?;
     let last_part = program.part;
     let parts: Vec<Part> = if args.part.is_some() || last_part == Part::LinKv {
         vec![last_part]

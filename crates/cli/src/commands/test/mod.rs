@@ -29,11 +29,11 @@ use kvorum_process::simulated_time::{self, ProcessEngine, TickSupport};
 use kvorum_process::system::{interrupt, platform};
 
 use self::report::TestReport;
-use crate::files::hints::{FileKind, tested_folders, wrong_files};
+use crate::files::hints::{FileKind, add_folder_hint, wrong_command_hint};
 use crate::files::output::OutputOption;
 use crate::output::exit::{CommandResult, EXIT_ERROR};
 use crate::output::{Progress, note, print, report_error, say};
-use crate::real_cluster::fault_injection::StormTarget;
+use crate::real_cluster::fault_injection::ClusterKind;
 use crate::real_cluster::nodes;
 use crate::system::isolation::isolate;
 use crate::{bug_search, files};
@@ -61,7 +61,7 @@ fn prepare_junit_file(args: &TestArgs, inputs: &[PathBuf]) -> Result<()> {
 
     OutputOption::Junit.check(file, inputs.iter().chain(&args.save))?;
     if let Some(saved_run) = &args.save {
-        OutputOption::Junit.check_apart(file, saved_run)?;
+        OutputOption::Junit.check_distinct(file, saved_run)?;
     }
     junit::write_error(args, "The test didn't finish.")
 }
@@ -73,16 +73,16 @@ fn test_target(args: &TestArgs, inputs: &[PathBuf]) -> CommandResult {
         OutputOption::Save.check(file, inputs)?;
     }
 
-    let add_folder_hint = |why| tested_folders(&args.words(), why);
+    let with_folder_hint = |why| add_folder_hint(&args.words(), why);
     if let Some(folder) = args.lab() {
-        return Ok(conclude(args, lab::test(args, folder).map_err(add_folder_hint)));
+        return Ok(conclude(args, lab::test(args, folder).map_err(with_folder_hint)));
     }
 
     let prefer_usage_error = |why| usage_error(args).unwrap_or(why);
-    files::lab::refuse_part(&args.words(), args.part).map_err(prefer_usage_error)?;
+    files::lab::reject_stray_part(&args.words(), args.part).map_err(prefer_usage_error)?;
     if let Some(file) = args.javascript_file() {
         interrupt::catch()?;
-        return isolate(bug_search::threads(), || {
+        return isolate(bug_search::thread_count(), || {
             conclude(args, test_javascript(args, file).map_err(prefer_usage_error))
         });
     }
@@ -90,7 +90,7 @@ fn test_target(args: &TestArgs, inputs: &[PathBuf]) -> CommandResult {
     let mut result = test_command(args).map_err(prefer_usage_error);
     // A single word is a command here, even if a folder has the same name.
     if args.words().len() > 1 {
-        result = result.map_err(add_folder_hint);
+        result = result.map_err(with_folder_hint);
     }
     Ok(conclude(args, result))
 }
@@ -98,7 +98,8 @@ fn test_target(args: &TestArgs, inputs: &[PathBuf]) -> CommandResult {
 /// Looks for a mistake on the command line that would explain why the test couldn't run: a
 /// misspelled flag, or a file that isn't a program.
 fn usage_error(args: &TestArgs) -> Option<Error> {
-    args.misspelled_flag().or_else(|| wrong_files(&args.words(), FileKind::Program).map(Error::msg))
+    args.misspelled_flag()
+        .or_else(|| wrong_command_hint(&args.words(), FileKind::Program).map(Error::msg))
 }
 
 /// Tests a JavaScript file inside the simulator. The file could also be a Node.js program, so the
@@ -122,7 +123,7 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
         );
     }
 
-    let program = files::program(file)
+    let program = files::read_program(file)
         .map_err(|why| if file.is_file() { anyhow!("{why:#}\n{}", node_js_hint()) } else { why })?;
     Ok(TestReport { is_javascript: true, ..simulated::test(args, program, None)? })
 }
@@ -132,13 +133,13 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
 fn test_command(args: &TestArgs) -> Result<TestReport> {
     platform::check_processes()?;
     let target = match args.words().as_slice() {
-        [word] if word == "etcd" && args.maelstrom.bin.is_none() => StormTarget::Etcd,
-        words => StormTarget::Program(NodeCommand::new(words)?),
+        [word] if word == "etcd" && args.maelstrom.bin.is_none() => ClusterKind::Etcd,
+        words => ClusterKind::Program(NodeCommand::new(words)?),
     };
 
     let why_real_time = match (&target, args.real_time_flag()) {
         (_, Some(flag)) => format!("{flag} requires real time"),
-        (StormTarget::Program(program), None) => match probe_tick_support(program)? {
+        (ClusterKind::Program(program), None) => match probe_tick_support(program)? {
             TickSupport::Requested => {
                 let dialect = nodes::dialect(args.setup.mapping.as_deref())?;
                 let engine = ProcessEngine::new(program.clone(), dialect);
@@ -150,7 +151,7 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
                 to start, run the test without this flag to see its error output"
                 .into(),
         },
-        (StormTarget::Etcd, None) => NO_TICKS.into(),
+        (ClusterKind::Etcd, None) => NO_TICKS.into(),
     };
 
     if let Some(flag) = args.simulated_time_flag() {

@@ -17,12 +17,12 @@ use tokio::time::Instant;
 
 use super::report::{Clock, Extent, Failure, KeyEvent, TestReport};
 use super::{TestArgs, announce};
-use crate::commands::serve::runtime;
 use crate::output::suggestion::command_with;
 use crate::output::{Progress, note};
 use crate::real_cluster::fault_injection::{
-    StormTarget, all_judgments, judge_recording, requests_to_json, seed_or_new,
+    ClusterKind, all_judgments, check_recording, requests_to_json, seed_or_random,
 };
+use crate::system::runtime::runtime;
 
 /// The fault commands that a report lists. Faults on individual messages are too numerous to list.
 const LISTED_FAULTS: [&str; 8] =
@@ -30,14 +30,14 @@ const LISTED_FAULTS: [&str; 8] =
 
 /// Runs the test up to `--test-count` times with consecutive seeds. Reports the first run that
 /// doesn't pass, or else the last one.
-pub(super) fn test(args: &TestArgs, target: &StormTarget) -> Result<TestReport> {
-    let seed = seed_or_new(args.seed)?;
+pub(super) fn test(args: &TestArgs, target: &ClusterKind) -> Result<TestReport> {
+    let seed = seed_or_random(args.seed)?;
     let defaults = Plan::new(args.duration(), seed, args.workload);
     let plan = Plan { faults: args.faults(), kills_without_data: false, ..defaults };
     let mut plan = args.maelstrom.plan(plan, target.nodes(&args.setup));
     plan.check(target.system())?;
     ensure!(
-        matches!(target, StormTarget::Program(_))
+        matches!(target, ClusterKind::Program(_))
             || args.maelstrom.message_log() == MessageLog::default(),
         "--log-net-send and --log-net-recv print Maelstrom messages, which etcd doesn't send. To \
          see etcd's messages, save the run with --save FILE and open it in the app."
@@ -62,7 +62,7 @@ pub(super) fn test(args: &TestArgs, target: &StormTarget) -> Result<TestReport> 
 /// Checks a finished run and builds its report. The run is saved if it failed or the user asked.
 fn build_report(args: &TestArgs, plan: &Plan, run: fault_injection::Report) -> Result<TestReport> {
     let seed = plan.seed;
-    let observed = judge_recording(plan, &run)?;
+    let observed = check_recording(plan, &run)?;
     let mut judgments = all_judgments(observed.as_ref(), &run);
 
     let failure = first_violation(&judgments).map(|violation| {
@@ -127,7 +127,7 @@ fn describe_failure(
 /// Starts a cluster, injects faults until the plan ends or the user presses Ctrl-C, and stops it.
 async fn run_once(
     args: &TestArgs,
-    target: &StormTarget,
+    target: &ClusterKind,
     plan: &Plan,
 ) -> Result<fault_injection::Report> {
     let scratch = Scratch::new()?;

@@ -156,7 +156,8 @@ impl TestReport {
     /// Saves the run to `chosen`, the file for `--save`, or else to a new file with this stem and
     /// extension. The result is worth printing even if that fails, so an error becomes a note.
     pub(super) fn save(&mut self, text: &str, chosen: Option<&Path>, stem: &str, extension: &str) {
-        let file = chosen.map_or_else(|| files::name_for(text, stem, extension), Path::to_path_buf);
+        let file = chosen
+            .map_or_else(|| files::unused_recording_path(text, stem, extension), Path::to_path_buf);
         match OutputOption::Save.write(&file, [text]) {
             Ok(()) => self.recording = Some(file),
             Err(why) => self.notes.push(format!("{why:#}")),

@@ -383,7 +383,9 @@ impl RecordedRun {
     /// Returns the facts that contradict each other, or nothing if the run can't be analyzed.
     fn contradictions(&self, property: Property) -> Vec<Contradiction> {
         match self {
-            Self::Actions(end) => run::explain(Bookmark::clone(end).into(), property).ok(),
+            Self::Actions(end) => {
+                run::find_contradictions(Bookmark::clone(end).into(), property).ok()
+            }
             Self::Trace(text) => Observation::of_file(text)
                 .ok()
                 .map(|observation| observation.at_end().contradictions()),

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::TestArgs;
 use super::simulated::Budget;
-use crate::bug_search::{Plan, threads};
+use crate::bug_search::{Plan, thread_count};
 use crate::output::Progress;
 
 /// The combined result of the searches on all threads.
@@ -61,7 +61,7 @@ pub(super) fn search(args: &TestArgs, plan: &Plan, budget: Budget) -> Result<Sea
     };
 
     // With a fixed number of runs, the result must not depend on the number of cores.
-    let thread_count = if budget.runs.is_some() { 1 } else { threads() };
+    let thread_count = if budget.runs.is_some() { 1 } else { thread_count() };
     let results = plan.in_parallel(thread_count, |thread, plan| {
         let seed = args.first_seed().wrapping_add(thread as u64);
         let program = plan.program.clone().expect("a test has a program");

@@ -8,7 +8,7 @@ use super::narration::{RepeatedMessage, STALL_WINDOW, Stall};
 use super::report::{Clock, Failure, KeyEvent, TestReport};
 use crate::bug_search::format_size;
 use crate::output::{bad, good};
-use crate::report::wrong_step::{ExplainedStep, SourceLine, lines_in_words};
+use crate::report::wrong_step::{ExplainedStep, SourceLine, format_source_lines};
 
 /// How many unreached lines are quoted. The others get only their numbers.
 const MAX_QUOTED_LINES: usize = 8;
@@ -184,7 +184,7 @@ fn describe_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -
     for RepeatedMessage { times, from, to, text: message } in repeated {
         text += &format!("{times:>6} times  {from} -> {to} {message}\n");
     }
-    text + &lines_in_words(Vec::new(), explanation, None)
+    text + &format_source_lines(Vec::new(), explanation, None)
 }
 
 /// Lists the unchecked properties, with one line per reason. Advice that several reasons share

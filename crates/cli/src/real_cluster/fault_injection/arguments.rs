@@ -17,7 +17,7 @@ const RANDOM_SEED_LIMIT: u64 = 1_000_000;
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "storm-flags")]
 #[command(next_help_heading = "Real-time fault injection")]
-pub(crate) struct StormArgs {
+pub(crate) struct FaultInjectionArgs {
     /// Send requests and inject random faults for this long, such as 60s or 2m, and check that the
     /// responses are correct
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
@@ -36,7 +36,7 @@ pub(crate) struct StormArgs {
     faults: Vec<FaultChoice>,
 }
 
-impl StormArgs {
+impl FaultInjectionArgs {
     /// Whether `--storm` was given.
     pub(crate) fn is_given(&self) -> bool {
         self.storm.is_some()
@@ -52,7 +52,7 @@ impl StormArgs {
     pub(crate) fn plan(&self, system: System, has_old_data: bool) -> Result<Option<Plan>> {
         let Some(duration) = self.storm else { return Ok(None) };
 
-        let seed = seed_or_new(self.seed)?;
+        let seed = seed_or_random(self.seed)?;
         let faults = self.faults.iter().cloned().collect();
         let plan = Plan { faults, has_old_data, ..Plan::new(duration, seed, self.workload) };
         plan.check(system)?;
@@ -97,7 +97,7 @@ impl TypedValueParser for WorkloadParser {
 }
 
 /// Returns the seed that the user chose with `--seed`, or else a random one.
-pub(crate) fn seed_or_new(chosen: Option<u64>) -> Result<u64> {
+pub(crate) fn seed_or_random(chosen: Option<u64>) -> Result<u64> {
     if let Some(seed) = chosen {
         return Ok(seed);
     }

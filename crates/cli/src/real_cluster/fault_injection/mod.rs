@@ -34,15 +34,15 @@ use crate::output::{bad, good, inform, print, report_error, say};
 use crate::report::checks;
 use crate::report::run::Report;
 
-pub(crate) use self::arguments::{StormArgs, WorkloadParser, seed_or_new};
+pub(crate) use self::arguments::{FaultInjectionArgs, WorkloadParser, seed_or_random};
 
 /// The kind of cluster to start and inject faults into.
-pub(crate) enum StormTarget {
+pub(crate) enum ClusterKind {
     Etcd,
     Program(NodeCommand),
 }
 
-impl StormTarget {
+impl ClusterKind {
     pub(crate) fn system(&self) -> System {
         match self {
             Self::Etcd => System::Etcd,
@@ -82,7 +82,7 @@ impl StormTarget {
 pub(crate) async fn run(
     engine: Option<&str>,
     setup: &ProcessArgs,
-    args: &StormArgs,
+    args: &FaultInjectionArgs,
     save: Option<&Path>,
     json: bool,
 ) -> Result<ExitCode> {
@@ -91,9 +91,9 @@ pub(crate) async fn run(
          \"python3 raft.py\". To inject faults in simulated time, use `kvorum swarm`.",
     )?;
     let target = if engine == "etcd" {
-        StormTarget::Etcd
+        ClusterKind::Etcd
     } else {
-        StormTarget::Program(NodeCommand::parse(engine)?)
+        ClusterKind::Program(NodeCommand::parse(engine)?)
     };
     let has_old_data = false;
     let plan = args
@@ -117,7 +117,7 @@ pub(crate) async fn run(
 /// Runs `server`, which shows the cluster in the app, and injects faults at the same time if
 /// there's a plan. The cluster keeps running until the server stops. If that happens before the
 /// plan is finished, the result so far is printed.
-pub(crate) async fn run_beside_page(
+pub(crate) async fn run_with_server(
     server: impl Future<Output = Result<ExitCode>>,
     plan: Option<Plan>,
     target: Target,
@@ -176,7 +176,7 @@ fn print_result(
     report: &fault_injection::Report,
     save: Option<&Path>,
 ) -> Result<ExitCode> {
-    if let Some(trace_report) = judge_recording(plan, report)? {
+    if let Some(trace_report) = check_recording(plan, report)? {
         let without_stores = format!("{trace_report:#}");
         print(format_args!("{}", report.names.rename(&without_stores)));
     }
@@ -203,7 +203,7 @@ fn print_json(
     report: &fault_injection::Report,
     save: Option<&Path>,
 ) -> Result<ExitCode> {
-    let trace_report = judge_recording(plan, report)?;
+    let trace_report = check_recording(plan, report)?;
     let judgments = all_judgments(trace_report.as_ref(), report);
     let recording_file = save_recording(plan, report, save)?;
 
@@ -233,7 +233,7 @@ fn save_recording(
         Some(file) => file.to_path_buf(),
         None if report.is_broken() => {
             let stem = format!("storm-{}", plan.seed);
-            files::name_for(&report.recording, &stem, "trace")
+            files::unused_recording_path(&report.recording, &stem, "trace")
         }
         None => return Ok(None),
     };
@@ -244,7 +244,7 @@ fn save_recording(
 
 /// Runs the trace checkers on the recording. They're meant for the lin-kv workload, so for any
 /// other workload this returns `None` unless they found a violation during the run.
-pub(crate) fn judge_recording(
+pub(crate) fn check_recording(
     plan: &Plan,
     report: &fault_injection::Report,
 ) -> Result<Option<Report>> {
