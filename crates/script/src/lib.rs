@@ -28,7 +28,9 @@ mod syntax;
 pub mod text;
 
 pub use checks::claim::Claim;
-pub use checks::expect::{UnmetExpectation, check_answer, check_decided, join, same, unmet};
+pub use checks::expect::{
+    UnmetExpectation, check_answer, check_decided, check_equal, join_or_none, unmet,
+};
 pub use checks::wait::{PendingWait, WaitTarget, WaitTimeout};
 pub use http::{
     Curl, CurlAnswer, Listing, Route, action_of, http_answer, parameter_text, parse_form,
@@ -37,7 +39,7 @@ pub use http::{
 pub use run::answers::Answers;
 pub use run::interpreter::{Interpreter, Step};
 pub use run::runner::{Failure, PerformedAction, Runner, Verbosity, spin};
-pub use spelling::nearest;
+pub use spelling::closest_spelling;
 pub use syntax::aliases::{AliasError, UnresolvedCommand};
 pub use syntax::complete::complete;
 pub use syntax::error::{Mistake, explain_mistake};

@@ -51,12 +51,12 @@ fn detect_and_decode(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
 fn decode_utf8_or_windows(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (Cow::Borrowed(text), Encoding::Utf8),
-        Err(_) => (bytes.iter().copied().map(windows).collect(), Encoding::Windows),
+        Err(_) => (bytes.iter().copied().map(decode_windows_1252).collect(), Encoding::Windows),
     }
 }
 
 /// Decodes one byte of Windows-1252. Outside 0x80 to 0x9f, a byte is its own Unicode code point.
-pub(crate) fn windows(byte: u8) -> char {
+pub(crate) fn decode_windows_1252(byte: u8) -> char {
     let special =
         byte.checked_sub(0x80).and_then(|index| WINDOWS_1252_SPECIAL_CHARS.get(usize::from(index)));
     special.copied().unwrap_or(char::from(byte))

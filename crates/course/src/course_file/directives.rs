@@ -6,7 +6,7 @@
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Permission;
-use kvorum_script::{Claim, Command, GRAMMAR, Mistake, Wait, nearest, parse_command};
+use kvorum_script::{Claim, Command, GRAMMAR, Mistake, Wait, closest_spelling, parse_command};
 
 use crate::course_file::challenge::{Goal, GoalTiming};
 use crate::course_file::lesson::{Choice, Slug};
@@ -126,7 +126,7 @@ pub(crate) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
     let text = rest[name.len()..].trim();
     let Some((_, read)) = DIRECTIVES.iter().find(|(known, _)| *known == name) else {
         let names: Vec<&'static str> = DIRECTIVES.iter().map(|(known, _)| *known).collect();
-        let meant = nearest(name, &names).map(|near| format!("#{near}"));
+        let meant = closest_spelling(name, &names).map(|near| format!("#{near}"));
         let all =
             if meant.is_none() { format!(": #:, #{}", names.join(", #")) } else { String::new() };
         let what = format!("a lesson directive{all} (a comment needs a space after `#`)");
@@ -230,7 +230,7 @@ fn commands(text: &str) -> Result<Vec<String>, Mistake> {
         if names.contains(&word) {
             Ok(word.to_string())
         } else {
-            let meant = nearest(word, &names).map(str::to_string);
+            let meant = closest_spelling(word, &names).map(str::to_string);
             Err(shift_column(Mistake { meant, ..expected(what, word) }, text, word))
         }
     };

@@ -8,7 +8,7 @@
 
 use kvorum_playground::view::{EntryRange, MessageFilter, Subject};
 use kvorum_raft::{MessageKind, NodeId};
-use kvorum_script::{Mistake, nearest};
+use kvorum_script::{Mistake, closest_spelling};
 
 use crate::course_file::directives::{expected, shift_column};
 use crate::course_file::lesson::{Lesson, LessonStep};
@@ -176,7 +176,10 @@ impl<'a> Parser<'a> {
             `lease`, `members`, `progress`, or `history`";
         let known: Vec<&'static str> =
             KEYWORDS.into_iter().chain(MessageKind::ALL.map(MessageKind::name)).collect();
-        Mistake { meant: nearest(self.peek(), &known).map(str::to_string), ..self.mistake(what) }
+        Mistake {
+            meant: closest_spelling(self.peek(), &known).map(str::to_string),
+            ..self.mistake(what)
+        }
     }
 }
 

@@ -123,7 +123,7 @@ impl Console {
     /// When the script's current wait ends or times out, if it's waiting.
     pub(crate) fn script_deadline(&self) -> Option<Time> {
         let wait = self.script.as_ref()?.wait.as_ref()?;
-        Some(wait.ends())
+        Some(wait.deadline())
     }
 
     /// Ends the script's wait if the latest event satisfied it, and returns whether it did.
@@ -133,7 +133,7 @@ impl Console {
 
         let last_answer = self.answers.of_last_asker();
         let satisfied =
-            script.wait.take_if(|wait| wait.has_come(run, finished_requests, last_answer));
+            script.wait.take_if(|wait| wait.is_over(run, finished_requests, last_answer));
         let Some(wait) = satisfied else { return false };
 
         self.print_finished_wait(&wait, run.cluster().now());

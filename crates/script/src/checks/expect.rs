@@ -185,10 +185,18 @@ impl Expect {
             }
             Self::Log { terms, on } => check_log(cluster, terms, *on),
             Self::Members { voters, on } => check_each_config(cluster, *on, |config, whose| {
-                same(&format!("the members{whose}"), join(voters), describe_voters(config))
+                check_equal(
+                    &format!("the members{whose}"),
+                    join_or_none(voters),
+                    describe_voters(config),
+                )
             }),
             Self::Learners { learners, on } => check_each_config(cluster, *on, |config, whose| {
-                same(&format!("the learners{whose}"), join(learners), join(config.learners()))
+                check_equal(
+                    &format!("the learners{whose}"),
+                    join_or_none(learners),
+                    join_or_none(config.learners()),
+                )
             }),
             Self::Lease { on, held } => check_lease(cluster, *on, *held),
             Self::Snapshot { index, on } => check_each_node(cluster, *on, |server| {
@@ -214,19 +222,19 @@ fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> CheckResult {
     let Some(on) = on else {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
         let highest = running.map(|server| RaftState::of(server).term).max().unwrap_or_default();
-        return same("the highest term", term.0, highest.0);
+        return check_equal("the highest term", term.0, highest.0);
     };
 
     check_each_node(cluster, on, |server| {
         let actual = RaftState::of(server).term;
-        same(&format!("{}'s term", server.id()), term.0, actual.0)
+        check_equal(&format!("{}'s term", server.id()), term.0, actual.0)
     })
 }
 
 fn check_vote(server: &Server, candidate: NodeId) -> CheckResult {
     let voted_for = RaftState::of(server).voted_for;
     let actual = voted_for.map_or("unset".to_string(), |node| node.to_string());
-    same(&format!("{}'s vote", server.id()), candidate.to_string(), actual)
+    check_equal(&format!("{}'s vote", server.id()), candidate.to_string(), actual)
 }
 
 /// Checks a key's value in the node's own store. If `expected` is `None`, the key must not exist.
@@ -236,13 +244,13 @@ fn check_value(server: &Server, key: &Key, expected: Option<&Value>) -> CheckRes
         None => "unset".to_string(),
     };
     let actual = server.store().and_then(|store| store.get(key));
-    same(&format!("{key} on {}", server.id()), describe(expected), describe(actual))
+    check_equal(&format!("{key} on {}", server.id()), describe(expected), describe(actual))
 }
 
 fn check_lease(cluster: &Cluster, node: NodeId, should_hold_lease: bool) -> CheckResult {
     let holds_lease = live_server(cluster, node)?.lease_end() > Some(cluster.now());
     let describe = |is_active: bool| if is_active { "active" } else { "inactive" };
-    same(&format!("{node}'s lease"), describe(should_hold_lease), describe(holds_lease))
+    check_equal(&format!("{node}'s lease"), describe(should_hold_lease), describe(holds_lease))
 }
 
 /// Checks the last index in the node's snapshot, which counts as 0 if there's no snapshot.
@@ -250,7 +258,7 @@ fn check_snapshot(server: &Server, expected_last_index: u64) -> CheckResult {
     let snapshot = server.node().and_then(Node::snapshot);
     let last_index = snapshot.map(|snapshot| snapshot.about.last.index);
     let subject = format!("the last index in {}'s snapshot", server.id());
-    same(&subject, expected_last_index, count(last_index))
+    check_equal(&subject, expected_last_index, count(last_index))
 }
 
 /// Checks the terms of the entries in a node's log. If the node is down and uses the built-in Raft,
@@ -263,7 +271,7 @@ fn check_log(cluster: &Cluster, terms: &[Term], node: NodeId) -> CheckResult {
         _ => RaftState::of(live_server(cluster, node)?).log,
     };
     let actual: Vec<Term> = entries.iter().map(|entry| entry.term).collect();
-    same(&format!("the terms in {node}'s log"), join(terms), join(&actual))
+    check_equal(&format!("the terms in {node}'s log"), join_or_none(terms), join_or_none(&actual))
 }
 
 /// Checks a field in a program's memory. The value is compared as the app displays it: a string
@@ -276,7 +284,7 @@ fn check_memory(server: &Server, field: &str, expected: &str) -> CheckResult {
 
     let value = memory.get(field).unwrap_or(&ProgramValue::Null);
     let actual = value.as_str().map_or_else(|| value.to_string(), str::to_string);
-    same(&format!("{field} on {node}"), format!("`{expected}`"), format!("`{actual}`"))
+    check_equal(&format!("{field} on {node}"), format!("`{expected}`"), format!("`{actual}`"))
 }
 
 /// Compares the commit index of every node in the scope with `index`.
@@ -369,9 +377,13 @@ fn check_each_config(
 /// plain list in `expect members`.
 fn describe_voters(config: &Config) -> String {
     if config.is_joint() {
-        format!("{} (changing from {})", join(config.voters()), join(config.outgoing()))
+        format!(
+            "{} (changing from {})",
+            join_or_none(config.voters()),
+            join_or_none(config.outgoing())
+        )
     } else {
-        join(config.voters())
+        join_or_none(config.voters())
     }
 }
 
@@ -393,7 +405,8 @@ fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> CheckResult {
         return Ok(());
     }
 
-    let mut groups: Vec<String> = nodes_by_digest.values().map(|nodes| join(nodes)).collect();
+    let mut groups: Vec<String> =
+        nodes_by_digest.values().map(|nodes| join_or_none(nodes)).collect();
     groups.sort_unstable();
     unmet(format!("the nodes have {} different stores: {}", groups.len(), groups.join(" | ")))
 }
@@ -425,7 +438,11 @@ fn live_server(cluster: &Cluster, node: NodeId) -> Result<&Server, UnmetExpectat
 }
 
 /// Checks that `actual` equals `expected`. The error starts with `subject`, such as `n1's term`.
-pub fn same<T: PartialEq + fmt::Display>(subject: &str, expected: T, actual: T) -> CheckResult {
+pub fn check_equal<T: PartialEq + fmt::Display>(
+    subject: &str,
+    expected: T,
+    actual: T,
+) -> CheckResult {
     if expected == actual {
         Ok(())
     } else {
@@ -435,7 +452,7 @@ pub fn same<T: PartialEq + fmt::Display>(subject: &str, expected: T, actual: T) 
 
 fn check_bound(subject: &str, bound: Bound, expected: u64, actual: u64) -> CheckResult {
     match bound {
-        Bound::Exactly => same(subject, expected, actual),
+        Bound::Exactly => check_equal(subject, expected, actual),
         Bound::AtLeast if actual < expected => {
             unmet(format!("{subject} should be at least {expected}, but it's {actual}"))
         }
@@ -447,7 +464,7 @@ fn check_bound(subject: &str, bound: Bound, expected: u64, actual: u64) -> Check
 }
 
 /// Joins the items with spaces, or returns `none` if there are no items.
-pub fn join<T: fmt::Display>(items: &[T]) -> String {
+pub fn join_or_none<T: fmt::Display>(items: &[T]) -> String {
     if items.is_empty() {
         return "none".to_string();
     }

@@ -140,8 +140,8 @@ impl PendingWait {
 
     /// Whether the wait is over. `finished` holds the requests that the latest event finished, and
     /// `answer` is the response that `expect answer` refers to. For a fixed duration, this is
-    /// always false, so the caller must also watch for [`Self::ends`].
-    pub fn has_come(
+    /// always false, so the caller must also watch for [`Self::deadline`].
+    pub fn is_over(
         &self,
         run: &mut Run,
         finished: &[RequestTrace],
@@ -155,7 +155,7 @@ impl PendingWait {
     }
 
     /// The time at which the wait times out, or at which a fixed duration ends.
-    pub fn ends(&self) -> Time {
+    pub fn deadline(&self) -> Time {
         self.since + self.timeout()
     }
 

@@ -7,7 +7,7 @@
 use percent_encoding::percent_decode;
 
 use super::CurlAnswer;
-use crate::text::windows;
+use crate::text::decode_windows_1252;
 
 /// Parses a query string or a URL-encoded form into names and values.
 pub fn parse_form(form: &[u8]) -> Result<Vec<(String, String)>, CurlAnswer> {
@@ -100,7 +100,7 @@ fn decode(bytes: &[u8]) -> Result<String, TextError> {
     }
 
     // Bytes that Windows-1252 leaves unassigned are decoded as control characters.
-    let text: String = bytes.iter().copied().map(windows).collect();
+    let text: String = bytes.iter().copied().map(decode_windows_1252).collect();
     if text.contains(is_control) {
         return Err(TextError::Binary);
     }
@@ -112,7 +112,8 @@ fn decode(bytes: &[u8]) -> Result<String, TextError> {
 fn is_utf8_by_chance(character: char) -> bool {
     const TRAILING_MARKS: &str = "‘’“”«»…–—®\u{a0}";
 
-    let as_windows_1252: Vec<char> = character.to_string().bytes().map(windows).collect();
+    let as_windows_1252: Vec<char> =
+        character.to_string().bytes().map(decode_windows_1252).collect();
     match as_windows_1252[..] {
         ['ß' | 'É' | 'Ó', mark] | ['é' | 'à', '\u{a0}' | '…', mark] => {
             TRAILING_MARKS.contains(mark)

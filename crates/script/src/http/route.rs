@@ -5,7 +5,7 @@ use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 
 use super::{CurlAnswer, Listing};
-use crate::spelling::nearest;
+use crate::spelling::closest_spelling;
 
 /// An error response repeats at most this much of an unknown parameter's name.
 const MAX_ECHOED_NAME_CHARS: usize = 40;
@@ -128,7 +128,8 @@ fn parse_keys(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
     const NAMES: &[&str] = &["prefix", "after", "offset", "limit"];
 
     // Programs may rely on `/keys` ignoring other parameters, so reject only typos and duplicates.
-    let resembles_valid_name = |name: &str| NAMES.contains(&name) || nearest(name, NAMES).is_some();
+    let resembles_valid_name =
+        |name: &str| NAMES.contains(&name) || closest_spelling(name, NAMES).is_some();
     let relevant: Vec<(String, String)> =
         parameters.0.iter().filter(|(name, _)| resembles_valid_name(name)).cloned().collect();
     check_names(&relevant, NAMES)?;
@@ -210,7 +211,7 @@ fn check_names(
 
 /// Builds an error response that suggests a similar name, or else lists the valid ones.
 fn unknown_parameter_error(name: &str, valid_names: &[&'static str]) -> CurlAnswer {
-    let hint = match nearest(name, valid_names) {
+    let hint = match closest_spelling(name, valid_names) {
         Some(suggestion) => format!("did you mean `{suggestion}`?"),
         None if valid_names.is_empty() => "this path doesn't take any".to_string(),
         None => format!("the valid ones are {}", valid_names.join(", ")),

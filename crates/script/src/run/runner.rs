@@ -330,8 +330,8 @@ impl Runner {
     /// Processes events until the wait's condition is met or its deadline passes. Reaching the
     /// deadline is a failure unless the script was waiting for a fixed duration.
     fn wait(&mut self, line: usize, wait: &PendingWait) -> Result<(), Failure> {
-        let deadline = wait.ends();
-        while !wait.has_come(&mut self.run, &[], self.answers.of_last_asker()) {
+        let deadline = wait.deadline();
+        while !wait.is_over(&mut self.run, &[], self.answers.of_last_asker()) {
             if !has_event_by(&mut self.run, deadline) {
                 let timeout = wait.timeout_error(&mut self.run, self.answers.of_last_asker());
                 rest(&mut self.run, deadline);

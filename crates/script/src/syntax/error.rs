@@ -11,7 +11,7 @@ use winnow::error::{ContextError, StrContext, StrContextValue};
 use super::parse::is_valid_statement;
 use super::parse::logs::{self, REACHABLE_LOGS};
 use super::parse::requests::WITHOUT_ONCE;
-use crate::spelling::nearest;
+use crate::spelling::closest_spelling;
 
 /// An error message shortens any word that is longer than this.
 const MAX_WORD_CHARS: usize = 40;
@@ -136,7 +136,7 @@ fn suggest_correction(
     let line_with = |word: &str| format!("{before}{word}{after}").trim().to_string();
 
     // The word may be misspelled, capitalized, or a node's number without the `n`.
-    let similar_word = nearest(found, allowed_words);
+    let similar_word = closest_spelling(found, allowed_words);
     let mut candidates = Vec::new();
     candidates.extend(similar_word.map(line_with));
     candidates.push(line_with(&found.to_lowercase()));

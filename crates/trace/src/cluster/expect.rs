@@ -2,8 +2,8 @@
 
 use kvorum_raft::NodeId;
 use kvorum_script::{
-    Condition, Expect, NodeCondition, Scope, UnmetExpectation, check_answer, check_decided, join,
-    same, unmet,
+    Condition, Expect, NodeCondition, Scope, UnmetExpectation, check_answer, check_decided,
+    check_equal, join_or_none, unmet,
 };
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Answer, Status};
@@ -55,11 +55,13 @@ impl Cluster {
                     value.map_or("unset".to_string(), |value| format!("`{value}`"))
                 };
                 let expected = words(value.as_ref().map(|value| value.as_str()));
-                same(&format!("{key} on {node}"), expected, words(held))
+                check_equal(&format!("{key} on {node}"), expected, words(held))
             }),
-            Expect::Members { voters, .. } => same("the members", join(voters), join(&self.voters)),
+            Expect::Members { voters, .. } => {
+                check_equal("the members", join_or_none(voters), join_or_none(&self.voters))
+            }
             Expect::Learners { learners, .. } => {
-                same("the learners", join(learners), join(&self.learners))
+                check_equal("the learners", join_or_none(learners), join_or_none(&self.learners))
             }
             Expect::Agree(nodes) => self.agree(nodes),
             Expect::Answer(expected) => check_answer(expected, answer),

@@ -201,7 +201,7 @@ impl Playground {
             Step::Wait(wait) => {
                 let wait = PendingWait::new(wait, now);
                 let last_answer = self.console.last_answer();
-                if wait.has_come(&mut self.context.run.playback.run, &[], last_answer) {
+                if wait.is_over(&mut self.context.run.playback.run, &[], last_answer) {
                     self.console.print_finished_wait(&wait, self.now());
                 } else {
                     script.wait = Some(wait);
@@ -351,7 +351,7 @@ impl Playground {
         let Some(wait) = &self.context.lesson_wait else { return };
 
         let last_answer = self.console.last_answer();
-        if wait.has_come(&mut self.context.run.playback.run, finished_requests, last_answer) {
+        if wait.is_over(&mut self.context.run.playback.run, finished_requests, last_answer) {
             self.end_lesson_wait_and_pause();
         }
     }
@@ -361,13 +361,13 @@ impl Playground {
     pub(crate) fn end_timed_wait(&mut self, until: Time) -> bool {
         let Some(wait) = &self.context.lesson_wait else { return false };
         let is_fixed_duration = matches!(wait.what, WaitTarget::End);
-        if !is_fixed_duration || wait.ends() > until {
+        if !is_fixed_duration || wait.deadline() > until {
             return false;
         }
 
         // Only events count here. An action that's recorded at the deadline belongs to the lesson's
         // next step.
-        let deadline = wait.ends();
+        let deadline = wait.deadline();
         let (history, playback) = self.context.run.history_and_playback();
         if has_event_by(&mut playback.run, deadline) {
             return false;
