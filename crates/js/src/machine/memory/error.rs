@@ -45,7 +45,7 @@ impl ValueError {
         }
     }
 
-    /// ```this.log[3].check` is a function``, with what to write instead. `root` is the name of the
+    /// “`this.log[3].check` is a function”, with what to write instead. `root` is the name of the
     /// whole.
     pub(crate) fn sentence(&self, root: &str) -> String {
         let mut path: String =

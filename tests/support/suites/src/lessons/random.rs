@@ -3,7 +3,7 @@
 //! the recording, and whatever can be stored or shared opens to the same state.
 //!
 //! Each seed is one user who gives some dozens of inputs. `KVORUM_SEEDS=0..1000` sets the range of
-//! seeds; a seed that fails is printed, and should be added to [`REGRESSION_SEEDS`].
+//! seeds; a seed that fails is printed, and should be added to `REGRESSION_SEEDS`.
 
 use kvorum_course::{COUNTEREXAMPLES, Entry, Lesson, Player, StepProblem};
 use kvorum_determinism::rng::Rng;
