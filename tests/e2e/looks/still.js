@@ -22,6 +22,6 @@
 
     const button = start => [...document.querySelectorAll('button')].find(it => it.textContent.startsWith(start));
     const isOver = find('.guide[data-kind=after]') ?? button('No more hints') ?? button('Start a lesson');
-    if (!isOver) (find('.answer, #guide-next, .next-step') ?? button('Hint ('))?.click();
+    if (!isOver) (find('button.answer, #guide-next, .next-step') ?? button('Hint ('))?.click();
     return { isOver: Boolean(isOver), wrong: [...seen.wrong] };
 }
