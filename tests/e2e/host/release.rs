@@ -137,6 +137,7 @@ async fn the_help_says_which_release_it_is_and_what_it_is_made_of() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.press("?").await?;
             page.find("dialog", "Legend and keyboard shortcuts").await?;
+            page.click("tab", "About").await?;
             page.sees(&format!("Kvorum {VERSION}")).await?;
             let link = page.find("link", "Licenses").await?;
             let address = link.prop("href").await?.expect("a link leads somewhere");
