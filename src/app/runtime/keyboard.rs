@@ -14,6 +14,7 @@ use crate::model::keys::{Focus, Shortcut};
 use crate::model::{AppState, Event};
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
+use crate::ui::widgets::popup::is_guide_popover_open;
 
 /// Matches the guide bar when the keyboard can advance or leave it. Challenges and recordings are
 /// excluded, so that a stray key can't end one.
@@ -50,7 +51,7 @@ fn listen_for_keys(
 /// Browsers click the focused button when the space bar is released. This prevents that click if
 /// the space bar has already acted as a shortcut.
 fn on_keyup(event: &KeyboardEvent, handles: &Handles) {
-    if event.key() != " " || is_dialog_open() || page::has(".practice") {
+    if event.key() != " " || is_page_covered() || page::has(".practice") {
         return;
     }
 
@@ -64,7 +65,7 @@ fn on_keyup(event: &KeyboardEvent, handles: &Handles) {
 /// Handles a key press. In order of priority, the key can answer a lesson's question, trigger a
 /// shortcut, move through a lesson, or close something.
 fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
-    if event.default_prevented() || is_composing(event) || is_dialog_open() {
+    if event.default_prevented() || is_composing(event) || is_page_covered() {
         return;
     }
     let is_escape = event.key() == "Escape";
@@ -161,8 +162,9 @@ fn is_late_answer(key: &str, shortcut: Shortcut) -> bool {
     is_digit && page::has(".page[data-guided=lesson]")
 }
 
-fn is_dialog_open() -> bool {
-    page::has("dialog[open]")
+/// Whether a dialog or one of the guide's popovers is open. Keys must not act on what's behind it.
+fn is_page_covered() -> bool {
+    page::has("dialog[open]") || is_guide_popover_open()
 }
 
 /// Classifies the element that received a key press. This determines which keys the element needs

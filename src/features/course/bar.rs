@@ -11,9 +11,11 @@ use crate::features::course::challenge::ChallengeBar;
 use crate::features::course::guide::GuideContent;
 use crate::features::course::walkthrough::recording::recording_bar;
 use crate::features::course::{lesson, summary};
+use crate::model::guide::is_lesson_disturbed;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::{Parts, bar};
+use crate::ui::widgets::popup::is_guide_popover_open;
 use crate::ui::widgets::question;
 use crate::ui::widgets::text::glossary_term::text_with_words;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -85,6 +87,7 @@ fn panel_state(shown: Option<&GuideContent>) -> &'static str {
         Some(GuideContent::Lesson(step, _)) if step.is_waiting && step.trouble.is_none() => {
             "waiting"
         }
+        Some(GuideContent::Lesson(step, _)) if step.asks() && is_lesson_disturbed(step) => "ready",
         Some(GuideContent::Lesson(step, _)) if step.asks() => "asking",
         Some(GuideContent::Lesson(step, _)) if step.question.is_some() => "answered",
         Some(GuideContent::Tour(tour)) if !tour.is_done() => "waiting",
@@ -96,6 +99,10 @@ fn panel_state(shown: Option<&GuideContent>) -> &'static str {
 fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
     let on_request = on_request.clone();
     Callback::from(move |event: KeyboardEvent| {
+        if is_guide_popover_open() {
+            return;
+        }
+
         let request = match event.key().as_str() {
             "ArrowRight" | "PageDown" => GuideRequest::Next,
             "ArrowLeft" | "PageUp" => GuideRequest::Back,

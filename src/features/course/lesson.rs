@@ -10,8 +10,8 @@ use crate::features::course::buttons::{
     paragraphs,
 };
 use crate::features::course::outcome::{events_popover, outcome};
-use crate::model::guide::is_lesson_finished;
 use crate::model::guide::request::GuideRequest;
+use crate::model::guide::{is_lesson_disturbed, is_lesson_finished};
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::Parts;
 use crate::ui::widgets::question::answer_buttons;
@@ -32,7 +32,8 @@ pub(super) fn step(caption: &Caption, feedback: Option<&str>, session: &Session)
         let prediction = question.prediction.as_ref()?;
         Some(outcome(question, prediction, feedback, session))
     });
-    let answers = caption.question.as_ref().filter(|_| caption.asks()).map(|question| {
+    let can_answer = caption.asks() && !is_lesson_disturbed(caption);
+    let answers = caption.question.as_ref().filter(|_| can_answer).map(|question| {
         let on_answer = on_request.reform(|index| GuideRequest::Answer(Some(index)));
         answer_buttons(&question.choices, &|_| None, &on_answer)
     });
@@ -77,7 +78,7 @@ pub(super) fn unexplained_terms(session: &Session) -> Vec<&'static str> {
 /// Says which step this is, and why time isn't passing or the step isn't over. During a retry, it
 /// counts only the retried questions.
 fn position(caption: &Caption, retry_position: Option<(usize, usize)>) -> String {
-    let state = if caption.asks() {
+    let state = if caption.asks() && !is_lesson_disturbed(caption) {
         ": time is paused"
     } else if matches!(caption.trouble, Some(StepProblem::Broken(_))) {
         ": property violated"
@@ -95,7 +96,7 @@ fn position(caption: &Caption, retry_position: Option<(usize, usize)>) -> String
 
 /// Renders the buttons at the bottom of the panel, with the one that leads on at the right.
 fn button_row(caption: &Caption, is_retry: bool, on_request: &Callback<GuideRequest>) -> Html {
-    if caption.trouble == Some(StepProblem::Disturbed) && !caption.asks() {
+    if is_lesson_disturbed(caption) {
         let on_leave = on_click(on_request, GuideRequest::Leave);
         let on_resume = on_click(on_request, GuideRequest::Resume);
         let resume_title = "Return to the start of this step";

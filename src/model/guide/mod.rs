@@ -10,7 +10,7 @@ mod walkthrough;
 use std::rc::Rc;
 
 use kvorum_course::{
-    Caption, Challenge, CourseFile, Entry, LESSONS, Lesson, Player, Preparation, Tour,
+    Caption, Challenge, CourseFile, Entry, LESSONS, Lesson, Player, Preparation, StepProblem, Tour,
 };
 use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::view::Status;
@@ -36,6 +36,12 @@ const TOUR_NODES: u32 = 5;
 /// Whether a lesson has played its last step and has no question left to answer.
 pub(crate) fn is_lesson_finished(caption: &Caption) -> bool {
     caption.is_last() && !caption.is_waiting && !caption.asks()
+}
+
+/// Whether the user has changed a lesson's run. The lesson then takes no answer and doesn't go on
+/// until it's resumed.
+pub(crate) fn is_lesson_disturbed(caption: &Caption) -> bool {
+    matches!(caption.trouble, Some(StepProblem::Disturbed))
 }
 
 impl AppState {
@@ -168,7 +174,10 @@ impl AppState {
         match *request {
             GuideRequest::IsAssigned => lesson.is_assigned = true,
             GuideRequest::AutoAdvance(auto_advance) => lesson.player.go_on_by_itself(auto_advance),
-            GuideRequest::Resume => lesson.player.resume(playground),
+            GuideRequest::Resume => {
+                lesson.player.resume(playground);
+                self.focus("#guide-next, .answers");
+            }
             GuideRequest::Answer(choice) => {
                 lesson.player.answer(choice, playground);
                 self.focus("#guide-next");

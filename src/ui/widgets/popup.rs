@@ -1,11 +1,16 @@
 //! Popups on the stage: their placement, their heading, and their keys.
 
+use std::cell::Cell;
+use std::rc::Rc;
+
+use gloo_events::{EventListener, EventListenerOptions, EventListenerPhase};
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
-use web_sys::{HtmlInputElement, KeyboardEvent};
+use wasm_bindgen::JsCast;
+use web_sys::{Element, Event, HtmlInputElement, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, TargetCast, html};
 
-use crate::browser::focus;
+use crate::browser::{focus, page};
 use crate::ui::widgets::dialog::close_button;
 
 // Sizes in pixels.
@@ -16,6 +21,10 @@ const GAP: f64 = 6.0;
 const MARGIN: f64 = 16.0;
 const PHONE_MARGIN: f64 = 8.0;
 const MAX_PHONE_WIDTH: f64 = 599.0;
+/// In a window narrower than this, `guide.css` dims the page behind the guide's popovers.
+const MIN_UNDIMMED_WIDTH: f64 = 900.0;
+
+const OPEN_GUIDE_POPOVER: &str = ".guide-popover:popover-open";
 
 /// Places a popup below `target` if there's room, or else above or beside it. If the popup fits
 /// nowhere, it scrolls on the side with the most room, and it covers `target` only if no side has
@@ -85,6 +94,52 @@ pub(crate) fn popover_head(title: &'static str, id: &'static str) -> Html {
             <button type="button" class="button text" popovertarget={id}>{ "Close" }</button>
         </div>
     }
+}
+
+/// Whether the glossary or another of the guide's popovers is open.
+pub(crate) fn is_guide_popover_open() -> bool {
+    page::has(OPEN_GUIDE_POPOVER)
+}
+
+/// Makes a tap on the dimmed page close the guide's popover and do nothing else, until the returned
+/// listeners are dropped. Unlike a dialog's backdrop, a popover's lets every tap through.
+pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
+    let document = page::document()?;
+    let options = EventListenerOptions { phase: EventListenerPhase::Capture, passive: false };
+
+    // The browser closes the popover before the click, so the press has to be judged earlier.
+    let was_dimmed = Rc::new(Cell::new(false));
+    let on_press = EventListener::new_with_options(&document, "pointerdown", options, {
+        let was_dimmed = Rc::clone(&was_dimmed);
+        move |event| {
+            was_dimmed.set(is_on_dimmed_page(event));
+            if was_dimmed.get() {
+                event.prevent_default();
+                event.stop_propagation();
+            }
+        }
+    });
+
+    let on_click = EventListener::new_with_options(&document, "click", options, move |event| {
+        let is_from_pointer = event.dyn_ref::<MouseEvent>().is_some_and(|click| click.detail() > 0);
+        if !was_dimmed.take() || !is_from_pointer {
+            return;
+        }
+        event.prevent_default();
+        event.stop_propagation();
+
+        // The browser leaves the popover open if the tap was on the button that opens it.
+        if let Some(popover) = page::find(OPEN_GUIDE_POPOVER) {
+            page::close_popover(&popover.id());
+        }
+    });
+    Some([on_press, on_click])
+}
+
+fn is_on_dimmed_page(event: &Event) -> bool {
+    let Some(target) = event.target_dyn_into::<Element>() else { return false };
+    let is_in_popover = matches!(target.closest(":popover-open"), Ok(Some(_)));
+    is_guide_popover_open() && !is_in_popover && page::width() < MIN_UNDIMMED_WIDTH
 }
 
 /// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys

@@ -141,3 +141,52 @@ async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome 
     };
     SMALL_LAPTOP.open(QUESTION, story).await
 }
+
+#[tokio::test]
+async fn keys_leave_the_lesson_alone_while_the_glossary_is_open() -> Outcome {
+    let story = async |page: &Page| {
+        page.find("group", "Answers").await?;
+        page.click("button", "Glossary").await?;
+        page.find("region", "Glossary").await?;
+        page.press("1").await?;
+        page.press(Key::Escape + "").await?;
+        page.wait_until_gone("region", "Glossary").await?;
+        page.find("group", "Answers").await?;
+
+        // The panel and the page each listen for these keys, so try them with the focus in both.
+        page.click("button", "Back").await?;
+        page.shows("region", "Guide", "Step 2 of").await?;
+        page.click("button", "Glossary").await?;
+        page.press(Key::PageDown + "").await?;
+        page.find("region", "Glossary").await?.focus().await?;
+        page.press(Key::PageDown + "").await?;
+        page.click("button", "Close").await?;
+        page.wait_until_gone("region", "Glossary").await?;
+        page.shows("region", "Guide", "Step 2 of").await?;
+
+        page.press(Key::PageDown + "").await?;
+        page.find("group", "Answers").await?;
+        page.press("1").await?;
+        Ok(page.wait_until_gone("group", "Answers").await?)
+    };
+    SMALL_LAPTOP.open(QUESTION, story).await
+}
+
+#[tokio::test]
+async fn a_tap_on_the_dimmed_page_only_closes_the_glossary() -> Outcome {
+    let story = async |page: &Page| {
+        let show_me = page.area("button", "Show me").await?;
+        let place = (show_me.x + show_me.width / 2.0, show_me.y + show_me.height / 2.0);
+        page.tap("button", "Glossary").await?;
+        page.find("region", "Glossary").await?;
+
+        page.touch("touchStart", Some(place)).await?;
+        page.touch("touchEnd", None).await?;
+        page.wait_until_gone("region", "Glossary").await?;
+        page.find("group", "Answers").await?;
+
+        page.tap("button", "Show me").await?;
+        Ok(page.wait_until_gone("group", "Answers").await?)
+    };
+    SHORT_PHONE.open(QUESTION, story).await
+}

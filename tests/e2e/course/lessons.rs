@@ -87,6 +87,24 @@ async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
         .await
 }
 
+#[tokio::test]
+async fn a_lesson_that_is_disturbed_at_a_question_can_be_resumed() -> Outcome {
+    let story = async |page: &Page| {
+        page.find("group", "Answers").await?;
+        page.press_on(2, "Kill").await?;
+        page.shows("region", "Guide", "You changed this run").await?;
+        page.wait_until_gone("group", "Answers").await?;
+        page.wait_until_gone("button", "Show me").await?;
+
+        page.click("button", "Resume lesson").await?;
+        page.wait_for_focus("group", "Answers").await?;
+        page.shows("group", "n2", "Follower").await?;
+        page.click("button", "None, since no log has everything").await?;
+        Ok(page.fast_forward(page.shows("region", "Guide", "Not quite.")).await?)
+    };
+    Window::LAPTOP.open("?lesson=log-repair&step=5&speed=2000&mode=watch", story).await
+}
+
 /// By keyboard alone, from the button to what to remember; one answer is wrong and one is right.
 #[tokio::test]
 async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {

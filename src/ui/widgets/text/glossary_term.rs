@@ -8,10 +8,10 @@ use std::ops::Range;
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::glossary::{Entry, all_entries, words_in};
 use web_sys::{Element, MouseEvent};
-use yew::{Callback, Html, TargetCast, component, html};
+use yew::{Callback, Html, TargetCast, component, html, use_memo};
 
 use crate::browser::page;
-use crate::ui::widgets::popup::popover_head;
+use crate::ui::widgets::popup::{guard_dimmed_page, popover_head};
 use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
@@ -121,6 +121,8 @@ pub(crate) const GLOSSARY_ID: &str = "glossary";
 /// The popovers of all definitions and of the whole glossary, closed. The page renders them once.
 #[component]
 pub(crate) fn GlossaryPopovers() -> Html {
+    let _listeners = use_memo((), |()| guard_dimmed_page());
+
     let line = |entry: &Entry| {
         html! {
             <p key={entry.word} id={id(entry.word)} class="popup word-line" popover="auto">
