@@ -92,8 +92,9 @@ impl ExerciseState {
                 <p class="quiet">{ "Test scenario: " }{ *storms }</p>
                 <p>
                     <span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span>
-                    <span hidden={gaps.is_empty() || self.is_passed()}>
-                        { " · Write your code at" }
+                    <span class="workbench-gaps" hidden={gaps.is_empty() || self.is_passed()}>
+                        <span>{ " · " }</span>
+                        { "Write your code at" }
                         { for gaps.iter().cloned() }
                     </span>
                 </p>
