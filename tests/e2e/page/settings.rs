@@ -133,14 +133,15 @@ async fn heartbeats_and_a_new_leader_can_be_heard() -> Outcome {
             page.click("switch", "Sounds for heartbeats and new leaders").await?;
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Settings").await?;
-            page.until("ticks, and the tone of another leader", async || {
-                page.press("R").await?;
-                let heard = page
-                    .script("return [660, 1200].every(pitch => window.heard.has(pitch))")
-                    .await?;
-                Ok((heard == true).then_some(()))
-            })
-            .await?;
+
+            // Wait for a tick first, because a leader that's killed sends no heartbeats.
+            let is_heard = "pitch => window.heard.has(pitch)";
+            page.awaits("a heartbeat's tick", is_heard, &[json!(1200)]).await?;
+
+            // Turning the sounds on has already played a new leader's tone once.
+            page.script("window.heard.clear()").await?;
+            page.press("R").await?;
+            page.awaits("the tone of another leader", is_heard, &[json!(660)]).await?;
             Ok(())
         })
         .await
