@@ -146,7 +146,6 @@ fn play_button(session: &Session, is_playing: bool) -> Html {
             type="button"
             class="button play"
             onclick={session.on_click(input)}
-            aria-label={label}
             title={format!("{label} (Space)")}
         >
             { icon(path) }
