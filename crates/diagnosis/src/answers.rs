@@ -1,5 +1,9 @@
-//! Compares a wrong answer with the node's own log, to find the entry that its state machine has
-//! applied wrongly.
+//! Explains a wrong response by comparing it with the node's own log.
+//!
+//! We apply the committed writes as a correct state machine would, and look for one that would
+//! produce the wrong value if it were mishandled. For example, if the log sets `x` to 1 and then to
+//! 2, but a read returns 1, it's as if the second write never took effect. We then blame the step
+//! that applied that entry, or the snapshot that should have contained it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,15 +14,14 @@ use kvorum_sim::program::{ClientOp, EffectKind, Evaluation, Event, ProgramValue}
 
 use super::history::History;
 use super::past_step::PastStep;
-use super::relevance::{Focus, MAIN, SIDE, Topics, name_of};
+use super::relevance::{Focus, PRIMARY, SECONDARY, Topics, name_of};
 use super::slice::Slice;
 use super::{Cause, Explanation, snapshots};
 
-/// The most lines that are named of the step that has applied an entry, beside the one that writes
-/// to the store.
-const MAX_APPLYING: usize = 2;
+/// How many lines to blame in the step that applied an entry, besides the write to the store.
+const MAX_APPLY_CAUSES: usize = 2;
 
-/// A write in the log, as a correct state machine applies it.
+/// A write in the log, with the key's correct value before and after it.
 struct Write<'h> {
     index: u64,
     command: &'h Command,
@@ -28,7 +31,7 @@ struct Write<'h> {
 }
 
 impl<'h> Write<'h> {
-    /// The value that the command writes, if it writes at all.
+    /// The value that the command tries to write, or `None` for a delete.
     fn written(&self) -> Option<&'h Value> {
         match self.command {
             Command::Set { value, .. } | Command::Cas { new: value, .. } => Some(value),
@@ -36,37 +39,41 @@ impl<'h> Write<'h> {
         }
     }
 
-    /// Whether the key would have this value if the write had taken effect where it must not, or
-    /// the other way round.
+    /// Whether mishandling this write would leave the key with `value`, either by applying a write
+    /// that should change nothing or by skipping one that should take effect.
     fn explains(&self, value: Option<&Value>) -> bool {
-        value == if self.before == self.after { self.written() } else { self.before }
+        let mishandled = if self.before == self.after { self.written() } else { self.before };
+        value == mishandled
     }
 }
 
-/// `None` if the answer agrees with the node's log, or the log can't be read.
-pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explanation> {
-    let step = &history.wrong().step;
-    let answer = step.effects.iter().rev().find_map(|effect| match &effect.does {
+/// Explains a response that contradicts the node's own log. Returns `None` if they agree, or if the
+/// log can't be read.
+pub(super) fn explain_misapplied_entry(history: &History, request: u64) -> Option<Explanation> {
+    let step = &history.last_step().step;
+    let response = step.effects.iter().rev().find_map(|effect| match &effect.does {
         EffectKind::Reply { id, before } if *id == request => Some(before.as_ref()),
         _ => None,
     })?;
     let writes = writes_before(history, request)?;
-    let right = writes.last().and_then(|write| write.after);
-    if answer == right {
+    let expected = writes.last().and_then(|write| write.after);
+    if response == expected {
         return None;
     }
-    let word = |value: Option<&Value>| {
+
+    let describe = |value: Option<&Value>| {
         value.map_or("null".to_owned(), |value| format!("{:?}", value.as_str()))
     };
     let mut background = format!(
         "{} responded with {}, but according to its own log, the value is {}",
         step.node(),
-        word(answer),
-        word(right)
+        describe(response),
+        describe(expected)
     );
-    let Some(write) = writes.iter().rfind(|write| write.explains(answer)) else {
+    let Some(write) = writes.iter().rfind(|write| write.explains(response)) else {
         return Some(Explanation::new(Some(background), []));
     };
+
     let fault = match (write.is_repeated, write.before == write.after) {
         (true, _) => "which repeats an earlier request, had taken effect again",
         (_, true) => "which should have changed nothing, had taken effect",
@@ -75,41 +82,59 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     let comma = if write.before == write.after { "," } else { "" };
     background +=
         &format!(". It's as if entry {} (`{}`){comma} {fault}", write.index, write.command);
-    // Of a repeated request, the snapshot must remember the first execution.
+
+    // For a repeated request, the snapshot has to remember the first execution.
     let first = writes.iter().find(|other| std::ptr::eq(other.command, write.command))?;
-    // The store has the key, and the table of executed requests has not.
+    // Guess that a collection that contains the key is the store, and that any other is the table
+    // of executed requests. A repeated write points to the table.
     let key = write.command.key().to_string();
     let is_suspect = |data: &ProgramValue| data.to_string().contains(&key) != write.is_repeated;
-    if let Some(restored) = snapshots::restored_snapshot(history, first.index, is_suspect) {
-        return restored.prefaced(&background);
+    if let Some(restored) = snapshots::explain_restored_snapshot(history, first.index, is_suspect) {
+        return restored.with_preface(&background);
     }
+
     let is_committed = |past: &&PastStep| count(past.step.after.commit_index) >= write.index;
-    let applying = history.own().take_while(is_committed).last()?;
-    let topics = Topics::new(&applying.step);
-    let topics = match write.command {
-        _ if write.is_repeated => topics.with("has", MAIN).with("includes", MAIN),
-        Command::Set { .. } => topics.with_text("set").with("value", SIDE),
-        Command::Cas { .. } => topics.with_text("cas").with("from", SIDE).with("value", SIDE),
-        Command::Delete { .. } => topics.with_text("delete").with("delete", SIDE),
-    };
-    let causes = applying.causes(None, &topics.with("key", SIDE).focus(Focus::Topical));
-    // A step can apply several entries, so the value of an evaluation may be that of another one.
-    let part = format!("this ran when entry {} was committed", write.index);
-    let evaluations = applying.evaluations();
-    let store = write_to_store(&evaluations, causes.first());
-    let repetition = store.filter(|_| write.is_repeated);
-    let tests = repetition.map(|store| tests_for_repetition(applying, &evaluations, store));
-    let causes = (tests.into_iter().flatten().map(|test| Cause::of(&applying.step.source, test)))
-        .chain(causes)
-        .take(MAX_APPLYING)
-        .chain(store.map(|store| Cause::of(&applying.step.source, store)))
-        .map(|cause| applying.dated(Cause { part: part.clone(), ..cause }));
-    Some(Explanation::new(Some(background), causes))
+    let applying = history.last_node_steps().take_while(is_committed).last()?;
+    Some(Explanation::new(Some(background), apply_causes(applying, write)))
 }
 
-/// The condition that looks into a collection before a command is executed, and the call before
-/// which it belongs.
-fn tests_for_repetition<'e>(
+/// Blames the lines of `applying` that decided how to handle `write`, and then the line that
+/// changed the store.
+fn apply_causes(applying: &PastStep, write: &Write<'_>) -> Vec<Cause> {
+    let topics = Topics::new(&applying.step);
+    let topics = match write.command {
+        _ if write.is_repeated => topics.with_name("has", PRIMARY).with_name("includes", PRIMARY),
+        Command::Set { .. } => topics.with_text("set").with_name("value", SECONDARY),
+        Command::Cas { .. } => {
+            topics.with_text("cas").with_name("from", SECONDARY).with_name("value", SECONDARY)
+        }
+        Command::Delete { .. } => topics.with_text("delete").with_name("delete", SECONDARY),
+    };
+    let ranked =
+        applying.causes(None, &topics.with_name("key", SECONDARY).with_focus(Focus::TopicsOnly));
+
+    let evaluations = applying.evaluations();
+    let store = write_to_store(&evaluations, ranked.first());
+    let checks = match store {
+        Some(store) if write.is_repeated => duplicate_checks(applying, &evaluations, store),
+        _ => Vec::new(),
+    };
+
+    // Don't quote values, because a step can apply several entries and they may be another's.
+    let part = format!("this ran when entry {} was committed", write.index);
+    checks
+        .into_iter()
+        .map(|check| Cause::new(&applying.step.source, check))
+        .chain(ranked)
+        .take(MAX_APPLY_CAUSES)
+        .chain(store.map(|store| Cause::new(&applying.step.source, store)))
+        .map(|cause| applying.with_node_and_time(Cause { part: part.clone(), ..cause }))
+        .collect()
+}
+
+/// Finds where a duplicate request should have been caught before `write`: the first guard that
+/// looks in a collection, and the call that a missing check would precede.
+fn duplicate_checks<'e>(
     applying: &PastStep,
     evaluations: &'e [Evaluation],
     write: &Evaluation,
@@ -119,72 +144,82 @@ fn tests_for_repetition<'e>(
             .site
             .fields
             .iter()
-            .any(|name| snapshots::collection(&applying.memory, name).is_some())
+            .any(|name| snapshots::find_collection(&applying.memory, name).is_some())
     };
     let guards = Slice::new(evaluations, Some(write.site.first_line)).guards();
     let call = write.parent.and_then(|parent| evaluations.get(parent));
     guards.into_iter().find(looks_up).into_iter().chain(call).collect()
 }
 
-/// An earlier answer to a write by a node whose log does not have it. A node does that if it awaits
-/// an index, and not the request.
-pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
+/// Looks for the first response to a request whose entry had been overwritten in the node's log.
+/// This happens when a node waits for an index to commit without checking which request is there.
+pub(super) fn explain_overwritten_request(history: &History) -> Option<Explanation> {
+    // Returns the step that appended the request's entry, if that entry is gone by `past`.
     let arrival = |past: &PastStep, request| {
-        let arrival = history.arrival(past, request)?;
-        let has_it = |past: &PastStep| {
+        let arrival = history.request_arrival(past, request)?;
+        let has_entry = |past: &PastStep| {
             let mut entries = past.step.after.log_items().iter().rev();
             entries.any(|entry| past.step.layout().memory.request_of(entry) == Some(request))
         };
         let has_grown = arrival.step.after.log.len() > arrival.step.before.log.len();
-        (has_grown && has_it(arrival) && !has_it(past)).then_some(arrival)
+        (has_grown && has_entry(arrival) && !has_entry(past)).then_some(arrival)
     };
-    let answers = history
-        .backwards()
+    let effects = history
+        .newest_first()
         .flat_map(|past| past.step.effects.iter().map(move |effect| (past, effect)));
-    let unearned = answers.filter_map(|(past, effect)| match effect.does {
+    let overwritten = effects.filter_map(|(past, effect)| match effect.does {
         EffectKind::Reply { id, .. } => Some((past, effect.line, id, arrival(past, id)?)),
         _ => None,
     });
-    let (past, line, request, arrival) = unearned.last()?;
+    let (past, line, request, arrival) = overwritten.last()?;
+
     let background = format!(
         "{} responded to request {request} at {}, even though the request's entry had been \
          overwritten",
         past.step.node(),
         past.at
     );
-    let answer = past.decision_for(line).map(|cause| past.dated(cause));
+    let response = past.decision_for(line).map(|cause| past.with_node_and_time(cause));
     let evaluations = arrival.evaluations();
-    let waits = snapshots::changed_collections(past, arrival, &evaluations).last();
-    // The node could have given up the request when it stepped down.
+    let registration = snapshots::changed_collections(past, arrival, &evaluations).last();
+
+    // The node could have dropped the pending request when it stepped down.
     let steps_down =
         |past: &&PastStep| past.step.before.is_leader() && !past.step.after.is_leader();
-    let own = history.of_node(past.step.node(), past);
-    let demotion = own.take_while(|earlier| !std::ptr::eq(*earlier, arrival)).find(steps_down);
+    let node_steps = history.node_steps_back_from(past.step.node(), past);
     let demotion =
-        demotion.and_then(|past| past.end_of_change(&name_of(&past.step, StateField::Role)?));
-    let causes = [answer, waits.map(|change| arrival.cause(change)), demotion];
+        node_steps.take_while(|earlier| !std::ptr::eq(*earlier, arrival)).find(steps_down);
+    let demotion = demotion
+        .and_then(|past| past.last_change_in_function_of(&name_of(&past.step, StateField::Role)?));
+    let causes = [response, registration.map(|change| arrival.dated_cause(change)), demotion];
     Some(Explanation::new(Some(background), causes.into_iter().flatten()))
 }
 
-/// The last evaluation that has changed something by a command's key. Without one, the first that
-/// has used the value of `decision`.
-fn write_to_store<'e>(all: &'e [Evaluation], decision: Option<&Cause>) -> Option<&'e Evaluation> {
-    let writes = |evaluation: &&Evaluation| {
+/// Guesses which evaluation wrote to the store: the last change that mentions `key`, or failing
+/// that, the first evaluation that used a variable that `decision` assigned.
+fn write_to_store<'e>(
+    evaluations: &'e [Evaluation],
+    decision: Option<&Cause>,
+) -> Option<&'e Evaluation> {
+    let changes_by_key = |evaluation: &&Evaluation| {
         let mut names = evaluation.site.fields.iter().chain(&evaluation.site.variables);
         !evaluation.site.mutates.is_empty() && names.any(|name| name == "key")
     };
-    all.iter().rfind(writes).or_else(|| {
-        let place = all.iter().rposition(|evaluation| {
+    evaluations.iter().rfind(changes_by_key).or_else(|| {
+        let index = evaluations.iter().rposition(|evaluation| {
             Some(evaluation.site.first_line) == decision.map(|cause| cause.line)
         })?;
-        let uses = |name: &String| all[place].site.assigns.contains(name);
-        all[place + 1..].iter().find(|evaluation| evaluation.site.variables.iter().any(uses))
+        let is_assigned = |name: &String| evaluations[index].site.assigns.contains(name);
+        evaluations[index + 1..]
+            .iter()
+            .find(|evaluation| evaluation.site.variables.iter().any(is_assigned))
     })
 }
 
-/// The committed writes to a request's key, up to the request's own entry if it has one.
+/// Lists the committed writes to a request's key, as a correct state machine would apply them. The
+/// list stops before the request's own entry, if it has one.
 fn writes_before(history: &History, request: u64) -> Option<Vec<Write<'_>>> {
-    let requests = history.backwards().filter_map(|past| match &past.step.event {
+    let requests = history.newest_first().filter_map(|past| match &past.step.event {
         Event::Request { id, wanted } => Some((*id, wanted)),
         _ => None,
     });
@@ -193,13 +228,17 @@ fn writes_before(history: &History, request: u64) -> Option<Vec<Write<'_>>> {
         ClientOp::Read(key) => key,
         ClientOp::Write(command) => command.key(),
     };
-    let step = &history.wrong().step;
+
+    let step = &history.last_step().step;
     let ids = step.after.log_items().iter().map(|entry| step.layout().memory.request_of(entry));
-    // Without any id, the entries can't be told apart.
+    // Give up if no entry has a request ID, because we can't tell what the entries are.
     ids.clone().flatten().next()?;
     let ids =
         (1..=count(step.after.commit_index)).zip(ids).take_while(|(_, id)| *id != Some(request));
-    let (mut writes, mut applied, mut value) = (Vec::new(), BTreeSet::new(), None);
+
+    let mut writes = Vec::new();
+    let mut applied = BTreeSet::new();
+    let mut value = None;
     for (index, id) in ids {
         let Some(ClientOp::Write(command)) = id.and_then(|id| requests.get(&id)) else { continue };
         if command.key() != key {
@@ -207,8 +246,8 @@ fn writes_before(history: &History, request: u64) -> Option<Vec<Write<'_>>> {
         }
         let is_repeated = !applied.insert(id);
         let mut write = Write { index, command, is_repeated, before: value, after: value };
-        let is_refused = matches!(command, Command::Cas { old, .. } if value != Some(old));
-        if !is_repeated && !is_refused {
+        let is_failed_cas = matches!(command, Command::Cas { old, .. } if value != Some(old));
+        if !is_repeated && !is_failed_cas {
             value = write.written();
             write.after = value;
         }

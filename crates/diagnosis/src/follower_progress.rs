@@ -1,5 +1,10 @@
-//! Traces a false number that a leader keeps for a follower, such as the one by which it has
-//! counted a follower that lacks an entry.
+//! Traces a leader's false belief about a follower back to the step that introduced it.
+//!
+//! Suppose that a leader commits entry 5 because `matchIndex.n2` is 5, although n2 has only four
+//! entries. The commit rule is fine, and the mistake lies wherever that number was set. We don't
+//! know what the program calls such numbers, so we collect every number that it keeps for a peer,
+//! and pick one that the peer's real log contradicts. Then we go back to the step where it got its
+//! value, which is either an update while the node was the leader or the election itself.
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_raft::{Index, NodeId, count};
@@ -10,10 +15,10 @@ use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 use super::Explanation;
 use super::history::History;
 use super::past_step::PastStep;
-use super::relevance::{MAIN, Topics, name_of, sets};
+use super::relevance::{PRIMARY, Topics, name_of, sets};
 use super::slice::Slice;
 
-/// A number that a memory keeps for a peer, such as `matchIndex.n2`.
+/// A number that a node keeps for one of its peers, such as `matchIndex.n2`.
 #[derive(Clone, Debug, PartialEq)]
 struct PeerNumber {
     peer: NodeId,
@@ -22,113 +27,136 @@ struct PeerNumber {
 }
 
 impl PeerNumber {
-    /// The last name in its path that is neither that of a node nor a position.
+    /// The last segment of the path that isn't a node ID or a list index, such as `matchIndex`.
     fn name(&self) -> &str {
         let is_name = |part: &&String| part.trim_start_matches('n').parse::<u32>().is_err();
         self.path.iter().rfind(is_name).map_or("", String::as_str)
     }
 
-    /// Whether another number is kept in the same way under another name, and is greater by one.
+    /// Whether `other` is greater by one and its path differs in exactly one segment, as with
+    /// `matchIndex.n2` and `nextIndex.n2`.
     fn precedes(&self, other: &Self) -> bool {
-        let differences = self.path.iter().zip(&other.path).filter(|(own, other)| own != other);
-        (self.path.len(), differences.count()) == (other.path.len(), 1)
+        let differences = self.path.iter().zip(&other.path).filter(|(left, right)| left != right);
+        self.path.len() == other.path.len()
+            && differences.count() == 1
             && (other.value - self.value - 1.0).abs() < 0.5
     }
 
+    /// Whether `memory` holds this number with the same value.
     fn is_in(&self, step: &ProgramStep, memory: Option<&ProgramValue>) -> bool {
         memory.is_some_and(|memory| numbers_of_peers(step, memory).contains(self))
     }
 }
 
-/// `None` if the numbers are true that the leader's step reads for this line. Then its calculation
-/// is wrong.
-pub(super) fn overcounted(
+/// Explains why the leader counted a follower that lacks entry `index`. Returns `None` if the
+/// numbers that `line` depends on are true, in which case the calculation itself is wrong.
+pub(super) fn explain_overcount(
     history: &History,
     counting: &PastStep,
     line: Option<u32>,
     index: Index,
 ) -> Option<Explanation> {
-    let number = false_number(history, counting, line, index)?;
-    trace(history, counting, &number, &lack_of(number.peer, index.get()))
+    let number = find_false_number(history, counting, line, index)?;
+    trace_to_origin(history, counting, &number, &describe_missing_entry(number.peer, index.get()))
 }
 
-/// `None` unless a leader believes that this peer has more than `has` of its entries.
-pub(super) fn overestimated(
+/// Explains why the leader believes that `peer` has more than `matching_entries` of its entries.
+/// Returns `None` if it doesn't believe that.
+pub(super) fn explain_overestimate(
     history: &History,
     leader: &PastStep,
     peer: NodeId,
-    has: usize,
+    matching_entries: usize,
 ) -> Option<Explanation> {
     let mut numbers = numbers_of_peers(&leader.step, &leader.memory);
     numbers.retain(|number| {
         number.peer == peer && number.value <= leader.step.after.log.len() as f64 + 1.0
     });
-    // A confirmed index and the next one differ from other numbers, such as those of heartbeats, by
-    // being neighbors.
+
+    // Recognize the match index by the next index that's one greater. That rules out other numbers,
+    // such as heartbeat counters.
     let has_next = |number: &&PeerNumber| numbers.iter().any(|next| number.precedes(next));
-    let number = numbers.iter().filter(has_next).find(|number| number.value > has as f64)?;
-    trace(history, leader, number, &lack_of(peer, has as u64 + 1))
+    let number =
+        numbers.iter().filter(has_next).find(|number| number.value > matching_entries as f64)?;
+    trace_to_origin(
+        history,
+        leader,
+        number,
+        &describe_missing_entry(peer, matching_entries as u64 + 1),
+    )
 }
 
-/// `None` unless a leader's failing line computes from a number that lies beyond the next index of
-/// its own log.
-pub(super) fn beyond_log(history: &History, harm: Option<u32>) -> Option<Explanation> {
-    let failing = history.wrong();
-    // A failed step leaves no memory, so a number that it has set itself is found in the message.
-    let leader = history.own().nth(1)?;
-    let (evaluations, entries) = (failing.evaluations(), leader.step.after.log.len());
-    let read = Slice::new(&evaluations, harm).names(&Topics::new(&failing.step));
-    let is_next = |name: &str| read.contains(name) && name.to_lowercase().contains("next");
-    let is_beyond = |value: f64| value > entries as f64 + 1.0;
-    let contradiction = format!("its log has only {}", counted(entries as u64, "entry", "entries"));
+/// Explains an error that was caused by a next index that points beyond the node's own log.
+pub(super) fn explain_index_beyond_log(
+    history: &History,
+    wrong_line: Option<u32>,
+) -> Option<Explanation> {
+    let failing = history.last_step();
+    // A failed step leaves no memory, so take the numbers from the step before it.
+    let leader = history.last_node_steps().nth(1)?;
+    let log_length = leader.step.after.log.len();
+    let is_beyond = |value: f64| value > log_length as f64 + 1.0;
+    let contradiction =
+        format!("its log has only {}", counted(log_length as u64, "entry", "entries"));
+
+    let evaluations = failing.evaluations();
+    let names_read = Slice::new(&evaluations, wrong_line).fields_read(&Topics::new(&failing.step));
+    let is_next_index =
+        |name: &str| names_read.contains(name) && name.to_lowercase().contains("next");
     let numbers = numbers_of_peers(&leader.step, &leader.memory);
-    let mut numbers = numbers.into_iter().filter(|number| is_next(number.name()));
+    let mut next_indexes = numbers.into_iter().filter(|number| is_next_index(number.name()));
+
     let Event::Receive { from, .. } = failing.step.event else {
-        return trace(
-            history,
-            leader,
-            &numbers.find(|number| is_beyond(number.value))?,
-            &contradiction,
-        );
+        let number = next_indexes.find(|number| is_beyond(number.value))?;
+        return trace_to_origin(history, leader, &number, &contradiction);
     };
-    let own = numbers.clone().find(|number| number.peer == from);
-    let set = own.and_then(|own| {
-        let value = last_setter(&evaluations, own.name())?.value.as_ref()?.parse().ok()?;
-        is_beyond(value).then_some(PeerNumber { value, ..own })
+
+    // The failing step may have set the sender's next index itself.
+    let for_sender = next_indexes.clone().find(|number| number.peer == from);
+    let just_set = for_sender.and_then(|number| {
+        let value = last_setter(&evaluations, number.name())?.value.as_ref()?.parse().ok()?;
+        is_beyond(value).then_some(PeerNumber { value, ..number })
     });
-    if let Some(number) = set {
-        return Some(raised(history, failing, &number, &contradiction));
+    if let Some(number) = just_set {
+        return Some(explain_update(history, failing, &number, &contradiction));
     }
-    let number = numbers.find(|number| is_beyond(number.value))?;
+
+    let number = next_indexes.find(|number| is_beyond(number.value))?;
     if leader.step.after.is_leader() {
-        trace(history, leader, &number, &contradiction)
+        trace_to_origin(history, leader, &number, &contradiction)
     } else {
-        Some(kept_at_election(failing, &number))
+        Some(explain_value_at_election(failing, &number))
     }
 }
 
-/// `None` unless a leader's line depends on a number that is left from an earlier term.
-pub(super) fn inherited(history: &History, harm: Option<u32>) -> Option<Explanation> {
-    let past = history.wrong();
-    let election = history.own().find(|past| !past.step.before.is_leader())?;
+/// Looks for a peer's number that `wrong_line` depends on, and that the leader kept from an earlier
+/// term instead of resetting it when it was elected.
+pub(super) fn explain_leftover_number(
+    history: &History,
+    wrong_line: Option<u32>,
+) -> Option<Explanation> {
+    let past = history.last_step();
+    let election = history.last_node_steps().find(|past| !past.step.before.is_leader())?;
     let evaluations = past.evaluations();
-    let read = Slice::new(&evaluations, harm).names(&Topics::new(&past.step));
-    let is_left = |number: &PeerNumber| {
+    let names_read = Slice::new(&evaluations, wrong_line).fields_read(&Topics::new(&past.step));
+
+    let is_leftover = |number: &PeerNumber| {
         number.value > 1.0
-            && read.contains(number.name())
+            && names_read.contains(number.name())
             && number.is_in(&election.step, election.step.memory.as_ref())
             && last_setter(&election.evaluations(), number.name()).is_none()
     };
-    let number = numbers_of_peers(&past.step, &past.memory).into_iter().find(is_left)?;
-    Some(kept_at_election(election, &number))
+    let number = numbers_of_peers(&past.step, &past.memory).into_iter().find(is_leftover)?;
+    Some(explain_value_at_election(election, &number))
 }
 
-fn lack_of(peer: NodeId, index: u64) -> String {
+fn describe_missing_entry(peer: NodeId, index: u64) -> String {
     format!("{peer} doesn't have the leader's entry {index}")
 }
 
-/// Finds the step in which a leader has got a number that this fact contradicts.
-fn trace(
+/// Goes back from `counting` to the step in which the leader got a false number, and explains that
+/// step. `contradiction` describes the fact that makes the number false.
+fn trace_to_origin(
     history: &History,
     counting: &PastStep,
     number: &PeerNumber,
@@ -137,47 +165,52 @@ fn trace(
     let is_origin = |past: &&PastStep| {
         !past.step.before.is_leader() || !number.is_in(&past.step, past.step.memory.as_ref())
     };
-    let origin = history.of_node(counting.step.node(), counting).find(is_origin)?;
+    let origin = history.node_steps_back_from(counting.step.node(), counting).find(is_origin)?;
     Some(if origin.step.before.is_leader() {
-        raised(history, origin, number, contradiction)
+        explain_update(history, origin, number, contradiction)
     } else {
-        kept_at_election(origin, number)
+        explain_value_at_election(origin, number)
     })
 }
 
-fn false_number(
+/// Finds a number that `line` depends on, and which claims that a peer has entry `index` although
+/// the peer's real log doesn't.
+fn find_false_number(
     history: &History,
     counting: &PastStep,
     line: Option<u32>,
     index: Index,
 ) -> Option<PeerNumber> {
     let PastStep { step, memory, .. } = counting;
-    let place = usize::try_from(index.get() - 1).ok()?;
-    let entry = step.after.log.get(place)?;
-    // The program may count from another number than the paper.
+    let offset = usize::try_from(index.get() - 1).ok()?;
+    let entry = step.after.log.get(offset)?;
+
+    // The program may not count from 1, so use its commit index to convert to its numbering.
     let ProgramValue::Number(commit) = *step.layout().memory.get(StateField::Commit, memory)?
     else {
         return None;
     };
-    let own_index = commit + index.get() as f64 - count(step.after.commit_index) as f64;
+    let program_index = commit + index.get() as f64 - count(step.after.commit_index) as f64;
+
     let evaluations = counting.evaluations();
-    let counted = Slice::new(&evaluations, line).names(&Topics::new(step));
+    let names_read = Slice::new(&evaluations, line).fields_read(&Topics::new(step));
     let mut numbers = numbers_of_peers(step, memory);
-    numbers.retain(|number| counted.contains(number.name()));
-    let lacks = |peer: &&NodeId| {
-        let latest = history.of_node(**peer, counting).next();
-        latest.is_some_and(|past| past.step.after.log.get(place) != Some(entry))
+    numbers.retain(|number| names_read.contains(number.name()));
+    let lacks_entry = |peer: &&NodeId| {
+        let latest = history.node_steps_back_from(**peer, counting).next();
+        latest.is_some_and(|past| past.step.after.log.get(offset) != Some(entry))
     };
-    step.context.peers.iter().filter(lacks).find_map(|peer| {
-        // The next index to send lies beyond the confirmed one.
-        let own = numbers.iter().filter(|number| number.peer == *peer);
-        let lowest = own.min_by(|one, other| one.value.total_cmp(&other.value))?;
-        (lowest.value >= own_index).then(|| lowest.clone())
+    step.context.peers.iter().filter(lacks_entry).find_map(|peer| {
+        // Take the lowest number, because the match index is below the next index.
+        let for_peer = numbers.iter().filter(|number| number.peer == *peer);
+        let lowest = for_peer.min_by(|one, other| one.value.total_cmp(&other.value))?;
+        (lowest.value >= program_index).then(|| lowest.clone())
     })
 }
 
-/// The line that has raised the number, after those that have put it into the follower's response.
-fn raised(
+/// Explains a step that set a false number. If the value came from a message, the sender's lines
+/// that computed it are blamed before the leader's own.
+fn explain_update(
     history: &History,
     origin: &PastStep,
     number: &PeerNumber,
@@ -190,35 +223,38 @@ fn raised(
         number.path.join("."),
         origin.at
     );
+
     let evaluations = origin.evaluations();
     let Some(setter) = last_setter(&evaluations, number.name()) else {
         return Explanation::new(Some(background), []);
     };
+
+    // Look for a message field that the setter copied, give or take one.
     let line = Some(setter.site.first_line);
-    let read = Slice::new(&evaluations, line).sources();
-    let said = match &origin.step.event {
+    let names_read = Slice::new(&evaluations, line).input_names();
+    let message_field = match &origin.step.event {
         Event::Receive { message, .. } => message.nested_fields().find(|(name, field)| {
-            read.contains(name)
+            names_read.contains(name)
                 && matches!(field, ProgramValue::Number(number) if (number - value).abs() <= 1.0)
         }),
         _ => None,
     };
-    let response = said.zip(history.sender_of(origin)).map(|((name, _), sender)| {
+    let sender_causes = message_field.zip(history.sender_of(origin)).map(|((name, _), sender)| {
         let evaluations = sender.evaluations();
-        let topics = Topics::new(&sender.step).field(StateField::Log, MAIN);
+        let topics = Topics::new(&sender.step).with_field(StateField::Log, PRIMARY);
         last_setter(&evaluations, name)
-            .map_or_else(Vec::new, |setter| sender.with_source(setter, &topics))
+            .map_or_else(Vec::new, |setter| sender.causes_with_best_input(setter, &topics))
     });
-    let own = origin.with_source(setter, &Topics::new(&origin.step).with(number.name(), MAIN));
-    // The leader may have believed a true number that means something else.
-    let (first, rest) = own.split_at(1);
-    let causes = [&response.unwrap_or_default(), first, rest].concat();
+
+    // Blame the leader too, because it may have misread a number that was true.
+    let topics = Topics::new(&origin.step).with_name(number.name(), PRIMARY);
+    let mut causes = sender_causes.unwrap_or_default();
+    causes.extend(origin.causes_with_best_input(setter, &topics));
     Explanation::new(Some(background), causes)
 }
 
-/// The best line resets the number, or has skipped that. Without one, a line that resets another
-/// number of that peer shows where it belongs.
-fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
+/// Explains a number that was already false when the node became the leader.
+fn explain_value_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
     let PastStep { step, memory, at, .. } = election;
     let origin = if number.is_in(step, step.memory.as_ref()) {
         "left over from an earlier term"
@@ -228,7 +264,11 @@ fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
     let (node, path, value) = (step.node(), number.path.join("."), number.value);
     let background =
         format!("{node} became the leader at {at} with `{path}` set to {value}, {origin}");
-    let (evaluations, others) = (election.evaluations(), numbers_of_peers(step, memory));
+
+    // Blame the line that set the number, or a condition that skipped it. Otherwise, show where the
+    // reset belongs: next to that of another number, or to the change of role.
+    let evaluations = election.evaluations();
+    let others = numbers_of_peers(step, memory);
     let skips = |evaluation: &&Evaluation| {
         evaluation.value.as_deref() == Some("false") && evaluation.site.controls == [number.name()]
     };
@@ -237,51 +277,68 @@ fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
     let setter =
         setter.or_else(|| others.iter().find_map(|other| last_setter(&evaluations, other.name())));
     let setter = setter.or_else(|| last_setter(&evaluations, &name_of(step, StateField::Role)?));
-    Explanation::new(Some(background), setter.map(|setter| election.cause(setter)))
+    Explanation::new(Some(background), setter.map(|setter| election.dated_cause(setter)))
 }
 
+/// The last evaluation, other than a condition, that sets the field `name`.
 fn last_setter<'e>(evaluations: &'e [Evaluation], name: &str) -> Option<&'e Evaluation> {
     evaluations.iter().rfind(|evaluation| {
         evaluation.site.kind != SiteKind::Condition && sets(&evaluation.site, name)
     })
 }
 
-/// The numbers below a peer's name, or in a list with an item for each node.
+/// Collects every number in `memory` that belongs to a node, because it's stored under a peer's ID
+/// or in a list with one item per node. The log is skipped.
 fn numbers_of_peers(step: &ProgramStep, memory: &ProgramValue) -> Vec<PeerNumber> {
     let log = name_of(step, StateField::Log);
-    let (mut numbers, mut open) = (Vec::new(), vec![(Vec::new(), memory, None)]);
-    while let Some((path, value, peer)) = open.pop() {
-        let named = |name: &str, part| {
+    let mut numbers = Vec::new();
+
+    // Each item holds a path, the value there, and the node that it belongs to, if that's known.
+    let mut pending = vec![(Vec::new(), memory, None)];
+    while let Some((path, value, peer)) = pending.pop() {
+        let named_child = |name: &str, part| {
             let peer = step.context.peers.iter().find(|peer| peer.to_string() == name);
             (name.to_owned(), part, peer.copied())
         };
-        let parts: Vec<_> = match value {
+        let children: Vec<_> = match value {
             ProgramValue::Number(value) => {
                 numbers.extend(peer.map(|peer| PeerNumber { peer, path, value: *value }));
                 continue;
             }
             ProgramValue::Record(fields) => {
-                fields.iter().map(|(name, part)| named(name, part)).collect()
+                fields.iter().map(|(name, part)| named_child(name, part)).collect()
             }
-            ProgramValue::Map(entries) => {
-                entries.iter().filter_map(|(key, part)| Some(named(key.as_str()?, part))).collect()
-            }
-            ProgramValue::List(items) => (items.iter().zip(owners(step, items.len())).enumerate())
-                .map(|(place, (item, peer))| (place.to_string(), item, peer))
+            ProgramValue::Map(entries) => entries
+                .iter()
+                .filter_map(|(key, part)| Some(named_child(key.as_str()?, part)))
                 .collect(),
+            ProgramValue::List(items) => {
+                let owners = list_owners(step, items.len());
+                items
+                    .iter()
+                    .zip(owners)
+                    .enumerate()
+                    .map(|(offset, (item, peer))| (offset.to_string(), item, peer))
+                    .collect()
+            }
             _ => continue,
         };
-        for (name, part, own) in parts.into_iter().filter(|part| Some(&part.0) != log.as_ref()) {
-            open.push(([&path[..], &[name]].concat(), part, peer.or(own)));
+        for (name, part, child_peer) in
+            children.into_iter().filter(|part| Some(&part.0) != log.as_ref())
+        {
+            pending.push(([&path[..], &[name]].concat(), part, peer.or(child_peer)));
         }
     }
     numbers
 }
 
-/// The nodes of the items of a list: the peers, all nodes, or all nodes after an unused item.
-fn owners(step: &ProgramStep, length: usize) -> Vec<Option<NodeId>> {
+/// Guesses which node each item of a list belongs to, from the list's length. It may cover the
+/// peers, all nodes, or all nodes after an unused item 0. For any other length, the result is
+/// empty.
+fn list_owners(step: &ProgramStep, length: usize) -> Vec<Option<NodeId>> {
     let mut nodes: Vec<_> = step.context.peers.iter().copied().map(Some).collect();
     if length > nodes.len() {
+        // Sorting puts `None`, the unused item, first.
         nodes.extend([Some(step.node()), None].into_iter().take(length - nodes.len()));
         nodes.sort_unstable();
     }

@@ -1,20 +1,17 @@
-//! Finds the lines that have caused a program's wrong step.
+//! Guesses which lines of a user's program led to a failure.
 //!
-//! The line of a wrong step does the harm, but the mistake is usually in a condition or a
-//! calculation before it.
+//! The checker reports the line that did something forbidden, which we call the *wrong line*. The
+//! mistake is usually elsewhere. For example, the line that grants a second vote is fine, but the
+//! condition above it forgot to check `votedFor`.
 //!
-//! # Design
+//! [`explain`] replays the run to collect its steps (`history.rs`). The program's engine lists the
+//! expressions that each step evaluated, and `slice.rs` follows them back from the wrong line,
+//! favoring those that mention the fields of the broken rule (`relevance.rs`).
 //!
-//! The run is played again, to get all steps up to the wrong one (`history.rs`). The engine lists
-//! the expressions that a step evaluates, and `slice.rs` follows them back from the harm: to the
-//! conditions that let it happen, and to the values that they read. Of these, it prefers
-//! comparisons that mention the fields of the broken rule (`relevance.rs`). Some causes lie in an
-//! earlier step. Kvorum knows what all nodes had at that time, so it can tell a false belief from a
-//! wrong calculation, and follows the belief to its origin: a number that a leader keeps for a
-//! follower (`follower_progress.rs`), an election or a lost vote (`earlier_steps.rs`), an applied
-//! entry (`answers.rs`), a snapshot (`snapshots.rs`), or a read that was put aside (`reads.rs`).
-//! Without a forbidden step, a run ends in an error (`errors.rs`), a broken property
-//! (`violations.rs`), or a stall (`stalls.rs`).
+//! Some causes lie in an earlier step. The simulator knows every node's true state, so we can tell
+//! a false belief from a wrong calculation and trace the belief to its origin. `earlier_steps.rs`
+//! chooses a heuristic for each kind of mistake, and `stalls.rs` handles runs that make no
+//! progress. A heuristic returns `None` if its pattern doesn't fit the run.
 
 mod answers;
 mod earlier_steps;
@@ -38,21 +35,20 @@ use kvorum_sim::program::{Evaluation, SiteKind, Source};
 use self::history::History;
 use self::relevance::Topics;
 
-/// The most causes of an explanation.
 const MAX_CAUSES: usize = 3;
 
-/// The most lines that are quoted of one expression.
+/// A cause quotes at most this many lines of a long expression.
 const MAX_QUOTED_LINES: u32 = 4;
 
 /// Why a step went wrong.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
-    /// The number and the text of the line that has made a harmful message or answer, if general
-    /// code has sent it.
+    /// The number and text of the line that built the offending message or response, if shared code
+    /// such as an outbox sent it.
     pub origin: Option<(u32, String)>,
-    /// The effect of an earlier step on this one, as a sentence without a full stop.
+    /// How an earlier step led to this one, as a sentence without a final period.
     pub background: Option<String>,
-    /// The most telling comes first.
+    /// The likely causes, best first.
     pub causes: Vec<Cause>,
 }
 
@@ -61,21 +57,22 @@ impl Explanation {
         Self { origin: None, background, causes: causes.into_iter().collect() }
     }
 
-    /// Puts a sentence before the background; `None` if there is no background.
-    fn prefaced(self, preface: &str) -> Option<Self> {
+    /// Puts `preface` before the background. Returns `None` if there's no background.
+    fn with_preface(self, preface: &str) -> Option<Self> {
         Some(Self::new(Some(format!("{preface}; {}", self.background?)), self.causes))
     }
 
-    /// Keeps the first causes that have different lines.
-    fn shortened(mut self) -> Self {
+    /// Keeps only the best few causes, with at most one for each line.
+    fn keep_top_causes(mut self) -> Self {
         let mut lines = BTreeSet::new();
         self.causes.retain(|cause| lines.insert(cause.line));
         self.causes.truncate(MAX_CAUSES);
         self
     }
 
-    /// The lines of a step's call stack that a report shows before the causes: the harm, and as
-    /// many callers as the causes leave room for.
+    /// Returns the lines of the call stack that a report shows above the causes, innermost first.
+    /// The more causes there are, the fewer callers fit. If there's an origin, it replaces the
+    /// stack.
     pub fn shown_stack<'s>(&'s self, step: &'s WrongStep) -> Vec<&'s (u32, String)> {
         if let Some(origin) = &self.origin {
             return vec![origin];
@@ -86,19 +83,20 @@ impl Explanation {
     }
 }
 
-/// An expression that had a part in a wrong step.
+/// An expression that contributed to a wrong step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cause {
     pub line: u32,
     pub last_line: u32,
     /// The source of these lines, joined by spaces.
     pub text: String,
-    /// Its part, in a few words: `this condition was true`.
+    /// What the expression did, such as `this condition was true`.
     pub part: String,
 }
 
 impl Cause {
-    fn of(source: &Source, evaluation: &Evaluation) -> Self {
+    /// Quotes an evaluation's source lines and describes what it did.
+    fn new(source: &Source, evaluation: &Evaluation) -> Self {
         let site = &evaluation.site;
         let part = match (site.kind, &evaluation.value, site.mutates.first()) {
             (SiteKind::Condition, Some(value), _) => format!("this condition was {value}"),
@@ -111,49 +109,60 @@ impl Cause {
             (SiteKind::Value, ..) => "this produced the value".to_owned(),
             _ => "this ran".to_owned(),
         };
+
         let line = site.first_line;
         let last_line = site.last_line.min(line + MAX_QUOTED_LINES - 1);
         let lines = (1..)
             .zip(source.text().lines())
-            .filter(|numbered| (line..=last_line).contains(&numbered.0));
+            .filter(|(number, _)| (line..=last_line).contains(number));
         let text = lines.map(|(_, text)| text.trim()).collect::<Vec<_>>().join(" ");
         Self { line, last_line, text, part }
     }
 }
 
-/// Explains the wrong step of a recorded run that has this many events. The explanation is empty if
-/// the program's engine can't list evaluations, or the run does not repeat.
+/// Explains a wrong step by replaying the first `events` events of its recording. The explanation
+/// is empty if the program's engine can't list evaluations, or if the replay doesn't reproduce the
+/// step.
 pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explanation {
     let Some((history, misstep)) = History::up_to(recording, events, wrong) else {
         return Explanation::default();
     };
-    let sending = wrong.lines.first().map(|(line, _)| *line);
-    let origin =
-        sending.and_then(|line| history.wrong().origin(line)).map(|cause| (cause.line, cause.text));
-    let harm = origin.as_ref().map(|(line, _)| *line).or(sending);
-    let Explanation { background, causes: earlier, .. } =
-        earlier_steps::explain(&history, &misstep, harm).unwrap_or_default();
-    // If an answer contradicts the node's own log, it does not matter how that log was committed.
-    let is_misapplied = background.is_some()
+    let last = history.last_step();
+
+    // If shared code sent the offending message, investigate the line that built it instead.
+    let reported_line = wrong.lines.first().map(|(line, _)| *line);
+    let origin = reported_line
+        .and_then(|line| last.output_origin(line))
+        .map(|cause| (cause.line, cause.text));
+    let wrong_line = origin.as_ref().map(|(line, _)| *line).or(reported_line);
+
+    let Explanation { background, causes: earlier_causes, .. } =
+        earlier_steps::explain(&history, &misstep, wrong_line).unwrap_or_default();
+
+    // Once a wrong response has been traced, it doesn't matter how the log was committed.
+    let is_traced_response = background.is_some()
         && matches!(misstep, Misstep::Broke(Violation { evidence: Evidence::NoOrder { .. }, .. }));
-    let topics = if is_misapplied {
-        Topics::new(&history.wrong().step)
+    let topics = if is_traced_response {
+        Topics::new(&last.step)
     } else {
-        relevance::of(&history.wrong().step, &misstep)
+        relevance::topics_for(&last.step, &misstep)
     };
-    let call = harm.and_then(|line| history.wrong().call_of_helper(line));
-    let own = history.wrong().causes(call.as_ref().map(|call| call.line).or(harm), &topics);
-    let causes = earlier.into_iter().chain(call).chain(own);
-    let causes = causes.filter(|cause| ![harm, sending].contains(&Some(cause.line)));
-    Explanation { origin, ..Explanation::new(background, causes).shortened() }
+    let call = wrong_line.and_then(|line| last.helper_call(line));
+    let slice_causes = last.causes(call.as_ref().map(|call| call.line).or(wrong_line), &topics);
+
+    // The report already shows the wrong line, so don't repeat it as a cause.
+    let causes = earlier_causes.into_iter().chain(call).chain(slice_causes);
+    let causes = causes.filter(|cause| ![wrong_line, reported_line].contains(&Some(cause.line)));
+    Explanation { origin, ..Explanation::new(background, causes).keep_top_causes() }
 }
 
-/// Explains why a recorded run without a wrong step makes no progress after this many events. It
-/// may be empty, like [`explain`].
+/// Explains why a recorded run is making no progress after `events` events. The explanation is
+/// empty if the run has a wrong step, can't be inspected, or fits no known pattern.
 pub fn explain_stall(recording: &Recording, events: u64) -> Explanation {
-    let history = History::replay(recording, events).filter(|(_, run)| !run.has_wrong_step());
-    history
-        .and_then(|(history, run)| stalls::of_majority(history, run.cluster()))
-        .unwrap_or_default()
-        .shortened()
+    match History::replay(recording, events) {
+        Some((history, run)) if !run.has_wrong_step() => {
+            stalls::explain_majority(history, run.cluster()).unwrap_or_default().keep_top_causes()
+        }
+        _ => Explanation::default(),
+    }
 }

@@ -1,5 +1,12 @@
-//! The names that a program uses for the fields of a broken rule. An expression that mentions them
-//! is a likely cause.
+//! Decides how relevant an expression is to a broken rule, judging by the names that it mentions.
+//!
+//! If a node votes twice, a condition that reads `votedFor` is a better suspect than one that reads
+//! `commitIndex`. Programs choose their own names, so we look them up in the program's layout.
+//! [`topics_for`] gives each kind of mistake a set of weighted names ([`Topics`]), and sometimes a
+//! [`Focus`] that favors one shape of code. `slice.rs` combines these weights with distances.
+//!
+//! Some conditions run before almost every mistake, such as those that check a message's kind or
+//! term. They're penalized or excluded, unless the rule is about them.
 
 use std::collections::BTreeSet;
 
@@ -8,134 +15,172 @@ use kvorum_sim::cluster::ProgramStep;
 use kvorum_sim::program::layout::{MessageField, StateField};
 use kvorum_sim::program::{Evaluation, Event, ProgramValue, Site, SiteKind};
 
-/// The worth of a name that the rule is about, and of one that often appears with it.
-pub(super) const MAIN: i32 = 24;
-pub(super) const SIDE: i32 = 10;
+/// The weight of a name that the broken rule is about.
+pub(super) const PRIMARY: i32 = 24;
+/// The weight of a name that often appears alongside a primary one.
+pub(super) const SECONDARY: i32 = 10;
 
-/// Further names add nothing beyond this.
-const MAX_WORTH: i32 = 48;
+/// The cap on what one site can earn by mentioning names.
+const MAX_WEIGHT: i32 = 48;
 
-/// The further worth of an evaluation in the focus, and of one that is next to a missing statement.
-const IN_FOCUS: i32 = 30;
-const AT_GAP: i32 = 70;
+/// The bonus for an evaluation that has the shape that the [`Focus`] is looking for.
+const FOCUS_BONUS: i32 = 30;
+/// The bonus for an evaluation that marks where code is missing. Missing code can't be ranked, so
+/// its neighbor stands in for it.
+const GAP_BONUS: i32 = 70;
 
-/// The further worth of a condition that nearly every message passes.
-const ROUTINE: i32 = -25;
+/// The penalty for a condition that nearly every message passes.
+const ROUTINE_PENALTY: i32 = -25;
 
 /// A comparison of two terms reads at most this many fields, as in `msg.term < this.disk.term`.
 const MAX_TERM_FIELDS: usize = 3;
 
-/// The field by which a program computes a majority.
+/// The field that programs use to compute a majority.
 pub(super) const PEERS: &str = "peers";
 
-/// The `type`s of the writes that a program gets.
+/// The values of `type` in the write commands that a program receives.
 const COMMANDS: [&str; 3] = ["set", "cas", "delete"];
 
+/// What to look for when ranking the evaluations of one step.
 pub(super) struct Topics<'s> {
     step: &'s ProgramStep,
+    /// Variable and field names, with their weights.
     names: Vec<(String, i32)>,
-    /// The names of the fields that tell the kind of the step's message.
+    /// The fields that identify the kind of the step's message, such as `type`.
     tags: Vec<String>,
-    /// The string literals that are worth as much as a main name.
+    /// String literals that weigh as much as a primary name.
     texts: Vec<&'static str>,
-    /// The field whose changes belong to the harm.
-    changed: Option<String>,
+    /// The state field that the step changed wrongly, or failed to change or save.
+    wrong_field: Option<String>,
     focus: Option<Focus>,
 }
 
-/// The kind of evaluation that is worth more than its names say.
+/// A shape of code that's more suspicious than its names alone suggest.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Focus {
-    /// A save is missing: the change that it should follow, the saves that there are, and
-    /// conditions that may have skipped one.
+    /// A save is missing. Favors the change that needed saving, the existing saves, and conditions
+    /// that may have skipped one.
     MissingSave,
-    /// A change is missing: the conditions that should have led to it.
+    /// A change is missing. Favors the false conditions that would have led to it.
     MissingChange,
-    /// A comparison of terms alone. It may no longer guard anything.
+    /// Favors comparisons of terms, even if they no longer guard anything.
     Terms,
-    /// The statements that count a response.
+    /// Favors the statements that count a response.
     Tally,
-    /// The conditions that let a refusal be counted.
-    Refusal,
-    /// The statements that merge entries into the log. The consistency check before them was right.
+    /// Favors the conditions that let a denied vote be counted.
+    DeniedVote,
+    /// Entries were merged into the log wrongly. Penalizes the consistency check, which was right.
     Merge,
-    /// Only evaluations that mention a topic.
-    Topical,
+    /// Penalizes every evaluation that mentions no topic.
+    TopicsOnly,
 }
 
-/// The topics of a wrong step.
-pub(super) fn of<'s>(step: &'s ProgramStep, misstep: &Misstep) -> Topics<'s> {
+/// Chooses the names and the focus that are most likely to reveal the cause of `misstep`.
+pub(super) fn topics_for<'s>(step: &'s ProgramStep, misstep: &Misstep) -> Topics<'s> {
     use StateField::{Commit, Log, Role, Vote};
-    let new = Topics::new(step);
+    let topics = Topics::new(step);
     match misstep {
         Misstep::Failed(_)
         | Misstep::Reported(_)
         | Misstep::Unrestored(_)
-        | Misstep::SavedLeadership(_) => new,
-        Misstep::Forgot(_) | Misstep::UnrestoredVote { .. } => new.with("saved", MAIN),
-        Misstep::NoTimer | Misstep::Impatient(_) => new.with("setTimer", MAIN).field(Role, SIDE),
+        | Misstep::SavedLeadership(_) => topics,
+        Misstep::Forgot(_) | Misstep::UnrestoredVote { .. } => topics.with_name("saved", PRIMARY),
+        Misstep::NoTimer | Misstep::Impatient(_) => {
+            topics.with_name("setTimer", PRIMARY).with_field(Role, SECONDARY)
+        }
         Misstep::TermWentBack(_)
         | Misstep::SameTerm(_)
         | Misstep::IgnoredTerm(_)
-        | Misstep::Outdated(_) => new.terms(MAIN).focus(Focus::Terms),
-        Misstep::StayedInCharge(_) => new.terms(SIDE).field(Role, MAIN).changing(Role),
-        Misstep::OutdatedResponse { .. } => new.terms(MAIN).field(Role, MAIN).focus(Focus::Terms),
+        | Misstep::Outdated(_) => topics.with_terms(PRIMARY).with_focus(Focus::Terms),
+        Misstep::StayedInCharge(_) => {
+            topics.with_terms(SECONDARY).with_field(Role, PRIMARY).with_wrong_field(Role)
+        }
+        Misstep::OutdatedResponse { .. } => {
+            topics.with_terms(PRIMARY).with_field(Role, PRIMARY).with_focus(Focus::Terms)
+        }
         Misstep::SecondVote { .. } | Misstep::DroppedVote { .. } => {
-            new.field(Vote, MAIN).terms(SIDE).changing(Vote)
+            topics.with_field(Vote, PRIMARY).with_terms(SECONDARY).with_wrong_field(Vote)
         }
         Misstep::UnnotedVote { .. } => {
-            new.focus(Focus::MissingChange).changing(Vote).field(Vote, MAIN)
+            topics.with_focus(Focus::MissingChange).with_wrong_field(Vote).with_field(Vote, PRIMARY)
         }
-        Misstep::UnsavedVote { .. } => new.focus(Focus::MissingSave).changing(Vote),
-        Misstep::UnsavedEntry(_) => new.focus(Focus::MissingSave).changing(Log),
-        Misstep::OlderLog(_) | Misstep::Mismatch(_) => new.numbers(MAIN).field(Log, SIDE),
+        Misstep::UnsavedVote { .. } => topics.with_focus(Focus::MissingSave).with_wrong_field(Vote),
+        Misstep::UnsavedEntry(_) => topics.with_focus(Focus::MissingSave).with_wrong_field(Log),
+        Misstep::OlderLog(_) | Misstep::Mismatch(_) => {
+            topics.with_numbers(PRIMARY).with_field(Log, SECONDARY)
+        }
         Misstep::NoMajority { miscounted, .. } => {
-            let majority = if miscounted.is_some() { SIDE } else { MAIN };
-            let new = new.with(PEERS, majority).flags(MAIN).field(Role, SIDE).changing(Role);
+            let majority = if miscounted.is_some() { SECONDARY } else { PRIMARY };
+            let topics = topics
+                .with_name(PEERS, majority)
+                .with_flags(PRIMARY)
+                .with_field(Role, SECONDARY)
+                .with_wrong_field(Role);
             match miscounted {
-                Some(MiscountedVote::Outdated(..)) => new.terms(MAIN).focus(Focus::Terms),
-                Some(MiscountedVote::Refused(_)) => new.focus(Focus::Refusal),
-                _ => new.focus(Focus::Tally),
+                Some(MiscountedVote::Outdated(..)) => {
+                    topics.with_terms(PRIMARY).with_focus(Focus::Terms)
+                }
+                Some(MiscountedVote::Refused(_)) => topics.with_focus(Focus::DeniedVote),
+                _ => topics.with_focus(Focus::Tally),
             }
         }
         Misstep::NotTaken(_)
         | Misstep::Removed(_)
         | Misstep::KeptAfterConflict(_)
-        | Misstep::Rewrote(_) => new.entries().focus(Focus::Merge),
-        Misstep::UncommittedSnapshot(_) => new.snapshot(MAIN).field(Commit, MAIN).changing(Log),
-        Misstep::DroppedAfterSnapshot { .. } => new.numbers(MAIN).snapshot(SIDE),
-        Misstep::SnapshotTerm { .. } => new.snapshot(MAIN),
-        Misstep::EarlyAnswer => new.field(Commit, MAIN).changing(Commit),
-        Misstep::AppendedUnelected(_) => new.field(Role, MAIN),
-        Misstep::OlderTermCommit(_) => new.terms(MAIN).field(Log, SIDE).changing(Commit),
-        Misstep::UnsafeCommit { .. } => {
-            new.with(PEERS, MAIN).flags(SIDE).changing(Commit).focus(Focus::Tally)
+        | Misstep::Rewrote(_) => topics.with_entries().with_focus(Focus::Merge),
+        Misstep::UncommittedSnapshot(_) => {
+            topics.with_snapshot_index(PRIMARY).with_field(Commit, PRIMARY).with_wrong_field(Log)
         }
+        Misstep::DroppedAfterSnapshot { .. } => {
+            topics.with_numbers(PRIMARY).with_snapshot_index(SECONDARY)
+        }
+        Misstep::SnapshotTerm { .. } => topics.with_snapshot_index(PRIMARY),
+        Misstep::EarlyAnswer => topics.with_field(Commit, PRIMARY).with_wrong_field(Commit),
+        Misstep::AppendedUnelected(_) => topics.with_field(Role, PRIMARY),
+        Misstep::OlderTermCommit(_) => {
+            topics.with_terms(PRIMARY).with_field(Log, SECONDARY).with_wrong_field(Commit)
+        }
+        Misstep::UnsafeCommit { .. } => topics
+            .with_name(PEERS, PRIMARY)
+            .with_flags(SECONDARY)
+            .with_wrong_field(Commit)
+            .with_focus(Focus::Tally),
         Misstep::UnknownCommit(_) | Misstep::CommitWentBack => {
-            new.field(Commit, MAIN).numbers(SIDE).changing(Commit)
+            topics.with_field(Commit, PRIMARY).with_numbers(SECONDARY).with_wrong_field(Commit)
         }
         Misstep::FalseEntries { .. }
         | Misstep::FalseLastEntry(_)
-        | Misstep::Overconfirmed { .. } => new.field(Log, MAIN),
-        Misstep::FalseCommit { .. } => new.field(Commit, MAIN).field(Log, SIDE),
+        | Misstep::Overconfirmed { .. } => topics.with_field(Log, PRIMARY),
+        Misstep::FalseCommit { .. } => {
+            topics.with_field(Commit, PRIMARY).with_field(Log, SECONDARY)
+        }
         Misstep::Broke(violation) => match violation.evidence {
-            Evidence::Mismatch { .. } | Evidence::Overwritten { .. } => new.entries().numbers(SIDE),
-            Evidence::TwoLeaders { .. } | Evidence::Missing { .. } => {
-                new.with(PEERS, MAIN).flags(MAIN).terms(SIDE).changing(Role)
+            Evidence::Mismatch { .. } | Evidence::Overwritten { .. } => {
+                topics.with_entries().with_numbers(SECONDARY)
             }
-            Evidence::TwoVotes { .. } => new.field(Vote, MAIN).changing(Vote),
-            Evidence::NoOrder { .. } => new.with(PEERS, SIDE).field(Commit, MAIN).field(Role, SIDE),
-            _ => new.field(Commit, MAIN).numbers(SIDE).changing(Commit),
+            Evidence::TwoLeaders { .. } | Evidence::Missing { .. } => topics
+                .with_name(PEERS, PRIMARY)
+                .with_flags(PRIMARY)
+                .with_terms(SECONDARY)
+                .with_wrong_field(Role),
+            Evidence::TwoVotes { .. } => topics.with_field(Vote, PRIMARY).with_wrong_field(Vote),
+            Evidence::NoOrder { .. } => topics
+                .with_name(PEERS, SECONDARY)
+                .with_field(Commit, PRIMARY)
+                .with_field(Role, SECONDARY),
+            _ => {
+                topics.with_field(Commit, PRIMARY).with_numbers(SECONDARY).with_wrong_field(Commit)
+            }
         },
     }
 }
 
-/// The name of a field of Raft's state, without those of the objects around it.
+/// The program's name for a Raft state field, without its path: `log` for `disk.log`.
 pub(super) fn name_of(step: &ProgramStep, field: StateField) -> Option<String> {
-    step.layout().name_of(field).map(|name| last_part(&name))
+    step.layout().name_of(field).map(|name| last_segment(&name))
 }
 
-/// Whether a site changes a field, or makes a new value for it.
+/// Whether a site changes `field`, or builds an object that has such a field.
 pub(super) fn sets(site: &Site, field: &str) -> bool {
     site.mutates.iter().chain(&site.keys).any(|name| name == field)
 }
@@ -144,36 +189,39 @@ pub(super) fn saves(site: &Site) -> bool {
     site.fields.iter().any(|name| name == "save")
 }
 
-fn names_command(site: &Site) -> bool {
+fn mentions_command(site: &Site) -> bool {
     site.texts.iter().any(|text| COMMANDS.contains(&text.as_str()))
 }
 
-/// Whether a site reads more than two variables besides constants: more than the node and the
-/// message.
-fn reads_result(site: &Site) -> bool {
+/// Whether a site reads more variables than just the node and the message, which suggests that it
+/// uses a computed result. Names without lowercase letters are assumed to be constants.
+fn reads_local_result(site: &Site) -> bool {
     let variables = site.variables.iter().filter(|name| name.contains(char::is_lowercase));
     variables.collect::<BTreeSet<_>>().len() > 2
 }
 
-pub(super) fn last_part(name: &str) -> String {
+/// The last segment of a dotted path.
+pub(super) fn last_segment(name: &str) -> String {
     name.rsplit('.').next().unwrap_or_default().to_owned()
 }
 
 impl<'s> Topics<'s> {
+    /// Starts with no topics, so that evaluations are ranked only by their shape and distance.
     pub(super) fn new(step: &'s ProgramStep) -> Self {
         let tags = step.received().map(|(.., message)| step.layout().messages.tags(message));
-        let tags = tags.iter().flatten().map(|name| last_part(name)).collect();
-        Self { step, tags, names: Vec::new(), texts: Vec::new(), changed: None, focus: None }
+        let tags = tags.iter().flatten().map(|name| last_segment(name)).collect();
+        Self { step, tags, names: Vec::new(), texts: Vec::new(), wrong_field: None, focus: None }
     }
 
-    pub(super) fn with(mut self, name: &str, worth: i32) -> Self {
+    /// Adds a name to look for. If the name was already added, it keeps its first weight.
+    pub(super) fn with_name(mut self, name: &str, weight: i32) -> Self {
         if self.names.iter().all(|(known, _)| known != name) {
-            self.names.push((name.to_owned(), worth));
+            self.names.push((name.to_owned(), weight));
         }
         self
     }
 
-    pub(super) fn focus(self, focus: Focus) -> Self {
+    pub(super) fn with_focus(self, focus: Focus) -> Self {
         Self { focus: Some(focus), ..self }
     }
 
@@ -182,52 +230,53 @@ impl<'s> Topics<'s> {
         self
     }
 
-    fn with_all(self, names: impl IntoIterator<Item = String>, worth: i32) -> Self {
-        names.into_iter().fold(self, |topics, name| topics.with(&name, worth))
+    fn with_names(self, names: impl IntoIterator<Item = String>, weight: i32) -> Self {
+        names.into_iter().fold(self, |topics, name| topics.with_name(&name, weight))
     }
 
-    pub(super) fn field(self, field: StateField, worth: i32) -> Self {
+    /// Adds the program's name for a Raft state field, if the layout knows it.
+    pub(super) fn with_field(self, field: StateField, weight: i32) -> Self {
         let name = name_of(self.step, field);
-        self.with_all(name, worth)
+        self.with_names(name, weight)
     }
 
-    fn changing(self, field: StateField) -> Self {
-        Self { changed: name_of(self.step, field), ..self }
+    fn with_wrong_field(self, field: StateField) -> Self {
+        Self { wrong_field: name_of(self.step, field), ..self }
     }
 
-    /// The index of the snapshot's last entry.
-    fn snapshot(self, worth: i32) -> Self {
+    /// Adds the field that holds the index of the snapshot's last entry.
+    fn with_snapshot_index(self, weight: i32) -> Self {
         let name = self.step.layout().memory.name_of_snapshot_index();
-        self.with_all(name.as_deref().map(last_part), worth)
+        self.with_names(name.as_deref().map(last_segment), weight)
     }
 
-    /// The terms of the node and of the message.
-    fn terms(self, worth: i32) -> Self {
+    /// Adds the fields that hold the node's term and the message's term.
+    fn with_terms(self, weight: i32) -> Self {
         let name = self.term_of_message();
-        self.field(StateField::Term, worth).with_all(name, worth)
+        self.with_field(StateField::Term, weight).with_names(name, weight)
     }
 
-    /// The message's indexes and the terms of its entries.
-    pub(super) fn numbers(self, worth: i32) -> Self {
+    /// Adds the message's numeric fields, such as indexes, except for its own term and its tags.
+    pub(super) fn with_numbers(self, weight: i32) -> Self {
         let mut names = self.names_in_message(|value| matches!(value, ProgramValue::Number(_)));
         let term = self.term_of_message().unwrap_or_else(|| "term".to_owned());
         names.retain(|name| *name != term && !self.tags.contains(name));
-        self.with_all(names, worth)
+        self.with_names(names, weight)
     }
 
-    /// The fields by which a response says yes.
-    pub(super) fn flags(self, worth: i32) -> Self {
+    /// Adds the message's Boolean fields, such as `success` or `voteGranted`.
+    pub(super) fn with_flags(self, weight: i32) -> Self {
         let names = self.names_in_message(|value| matches!(value, ProgramValue::Bool(_)));
-        self.with_all(names, worth)
+        self.with_names(names, weight)
     }
 
-    /// The entries of the log and of the message.
-    fn entries(self) -> Self {
+    /// Adds the topics for a wrongly changed log: the log, the message's lists, and the terms.
+    fn with_entries(self) -> Self {
         let names = self.names_in_message(|value| value.as_list().is_some());
-        self.field(StateField::Log, MAIN)
-            .with_all(names, MAIN)
-            .terms(SIDE)
-            .changing(StateField::Log)
+        self.with_field(StateField::Log, PRIMARY)
+            .with_names(names, PRIMARY)
+            .with_terms(SECONDARY)
+            .with_wrong_field(StateField::Log)
     }
 
     fn term_of_message(&self) -> Option<String> {
@@ -236,9 +285,11 @@ impl<'s> Topics<'s> {
 
     fn name_in_message(&self, field: MessageField) -> Option<String> {
         let (.., message) = self.step.received()?;
-        self.step.layout().messages.name_of(message, field).map(|name| last_part(&name))
+        self.step.layout().messages.name_of(message, field).map(|name| last_segment(&name))
     }
 
+    /// The fields of the received message, including those one level down. There are none if the
+    /// step handled another kind of event.
     fn message_fields(&self) -> impl Iterator<Item = (&'s str, &'s ProgramValue)> {
         let message = match &self.step.event {
             Event::Receive { message, .. } => Some(message),
@@ -247,159 +298,209 @@ impl<'s> Topics<'s> {
         message.into_iter().flat_map(ProgramValue::nested_fields)
     }
 
-    fn names_in_message(&self, fits: fn(&ProgramValue) -> bool) -> Vec<String> {
+    fn names_in_message(&self, predicate: fn(&ProgramValue) -> bool) -> Vec<String> {
         self.message_fields()
-            .filter(|(_, value)| fits(value))
+            .filter(|(_, value)| predicate(value))
             .map(|(name, _)| name.to_owned())
             .collect()
     }
 
-    /// The worth of the names that a site mentions. Any command counts a little beside the one that
-    /// is meant.
-    pub(super) fn worth(&self, site: &Site) -> i32 {
-        let lists = [&site.variables, &site.fields, &site.keys];
-        let names =
-            self.names.iter().filter(|(name, _)| lists.iter().any(|list| list.contains(name)));
-        let texts = self.texts.iter().filter(|text| site.texts.iter().any(|own| own == *text));
-        let command = (names_command(site) && !self.texts.is_empty()).then_some(SIDE);
-        let worths = names.map(|(_, worth)| *worth).chain(texts.map(|_| MAIN)).chain(command);
-        worths.sum::<i32>().min(MAX_WORTH)
+    /// Adds up the weights of the names and string literals that a site mentions, up to a cap.
+    pub(super) fn weight(&self, site: &Site) -> i32 {
+        let mentioned = [&site.variables, &site.fields, &site.keys];
+        let mut total: i32 = 0;
+        for (name, weight) in &self.names {
+            if mentioned.iter().any(|names| names.contains(name)) {
+                total += *weight;
+            }
+        }
+        for text in &self.texts {
+            if site.texts.iter().any(|literal| literal.as_str() == *text) {
+                total += PRIMARY;
+            }
+        }
+
+        // When we're looking for one command, code that tests for any command counts a little.
+        if mentions_command(site) && !self.texts.is_empty() {
+            total += SECONDARY;
+        }
+        total.min(MAX_WEIGHT)
     }
 
-    /// The further worth of an evaluation for the focus. `is_near` says whether it is in the slice.
+    /// Returns the bonus or penalty for an evaluation's shape, given the focus. `is_near` says
+    /// whether it's in the slice, and `is_after_change` whether an earlier evaluation affected the
+    /// wrong field.
     pub(super) fn bonus(
         &self,
         Evaluation { site, value, .. }: &Evaluation,
         is_near: bool,
         is_after_change: bool,
     ) -> i32 {
-        let (is_condition, changes) = (site.kind == SiteKind::Condition, self.is_changed_by(site));
+        let is_condition = site.kind == SiteKind::Condition;
+        let affects_field = self.affects_wrong_field(site);
         let is_true = is_condition && value.as_deref() == Some("true");
-        let is_topical = self.worth(site) > 0;
-        let reads = [&site.variables, &site.fields].iter().any(|names| !names.is_empty());
+        let is_topical = self.weight(site) > 0;
+        let is_constant =
+            site.variables.is_empty() && site.fields.is_empty() && site.texts.is_empty();
         match self.focus {
-            // The condition is a constant instead of a rule, as in a gap that is not filled yet.
-            _ if is_condition && !reads && site.texts.is_empty() => AT_GAP,
-            _ if is_condition && self.is_routine(site) => ROUTINE,
-            Some(Focus::MissingSave) if !is_condition && (changes || saves(site)) => AT_GAP,
+            // A constant condition is probably a gap in an exercise that hasn't been filled in.
+            _ if is_condition && is_constant => GAP_BONUS,
+            _ if is_condition && self.is_routine(site) => ROUTINE_PENALTY,
+            Some(Focus::MissingSave) if !is_condition && (affects_field || saves(site)) => {
+                GAP_BONUS
+            }
             // A branch that only saves changes no field, and decides nothing that follows.
             Some(Focus::MissingSave)
                 if is_condition && is_after_change && !is_near && site.controls.is_empty() =>
             {
-                AT_GAP
+                GAP_BONUS
             }
-            Some(Focus::MissingChange) if is_condition && changes && !is_true => AT_GAP,
+            Some(Focus::MissingChange) if is_condition && affects_field && !is_true => GAP_BONUS,
             Some(Focus::Terms)
                 if site.compares && is_topical && site.fields.len() <= MAX_TERM_FIELDS =>
             {
-                IN_FOCUS
+                FOCUS_BONUS
             }
-            Some(Focus::Tally) if is_near && !site.mutates.is_empty() && !changes => IN_FOCUS,
-            Some(Focus::Refusal) if is_true && !site.controls.is_empty() && !changes => AT_GAP,
-            Some(Focus::Merge) if is_condition && !is_true && self.tests_fit(site) => ROUTINE,
-            Some(Focus::Topical) if !is_topical => -AT_GAP,
+            Some(Focus::Tally) if is_near && !site.mutates.is_empty() && !affects_field => {
+                FOCUS_BONUS
+            }
+            Some(Focus::DeniedVote) if is_true && !site.controls.is_empty() && !affects_field => {
+                GAP_BONUS
+            }
+            Some(Focus::Merge) if is_condition && !is_true && self.is_consistency_check(site) => {
+                ROUTINE_PENALTY
+            }
+            Some(Focus::TopicsOnly) if !is_topical => -GAP_BONUS,
             _ => 0,
         }
     }
 
-    /// Whether a condition only refuses entries by the index before them.
-    fn tests_fit(&self, site: &Site) -> bool {
-        let before = self.name_in_message(MessageField::PrevLogIndex);
-        before.is_some_and(|before| site.fields.contains(&before))
-            && !site.fields.iter().any(|field| self.names.contains(&(field.clone(), MAIN)))
-            && !self.is_changed_by(site)
+    /// Whether a condition looks like the AppendEntries consistency check: it reads `prevLogIndex`,
+    /// but no primary field, and it doesn't control a change to the wrong field.
+    fn is_consistency_check(&self, site: &Site) -> bool {
+        let prev_log_index = self.name_in_message(MessageField::PrevLogIndex);
+        prev_log_index.is_some_and(|prev_log_index| site.fields.contains(&prev_log_index))
+            && !site.fields.iter().any(|field| self.names.contains(&(field.clone(), PRIMARY)))
+            && !self.affects_wrong_field(site)
     }
 
-    /// Whether a condition begins with the kind of message, or compares terms although the rule is
-    /// not about them.
+    /// Whether a condition starts by testing the message's kind, or compares terms when they aren't
+    /// a topic. This only applies without a focus, or with `Focus::Merge`.
     fn is_routine(&self, site: &Site) -> bool {
         let term = name_of(self.step, StateField::Term);
         let compares_terms = term.is_some_and(|term| site.fields.contains(&term))
             && site.fields.len() <= MAX_TERM_FIELDS
-            && self.worth(site) == 0;
+            && self.weight(site) == 0;
         let tests_kind = site.fields.first().is_some_and(|first| self.tags.contains(first))
-            && !names_command(site);
+            && !mentions_command(site);
         matches!(self.focus, None | Some(Focus::Merge)) && (compares_terms || tests_kind)
     }
 
-    /// Whether a site changes the harmed field, makes a new value for it, or decides on such a
-    /// change.
-    pub(super) fn is_changed_by(&self, site: &Site) -> bool {
+    /// Whether a site changes the wrong field, builds a new value for it, or controls such a
+    /// change. Saving the field doesn't count.
+    pub(super) fn affects_wrong_field(&self, site: &Site) -> bool {
         let lists = [&site.mutates, &site.keys, &site.controls];
-        self.changed.as_ref().is_some_and(|name| lists.iter().any(|list| list.contains(name)))
+        self.wrong_field.as_ref().is_some_and(|name| lists.iter().any(|list| list.contains(name)))
             && !saves(site)
     }
 
-    /// Whether a condition only tests terms and the role, although the message is not outdated and
-    /// the rule is about neither.
-    pub(super) fn is_settled(&self, site: &Site) -> bool {
-        let [term, role] =
-            [StateField::Term, StateField::Role].map(|field| name_of(self.step, field));
-        let terms = [term, self.term_of_message(), Some("term".to_owned())];
-        let is_term = |name: &str| terms.iter().flatten().any(|term| term == name);
-        let own = self.step.before.current_term.map(|term| term.0);
-        let is_outdated = self.message_fields().any(|(name, value)| {
-            is_term(name) && value.as_whole().is_some_and(|term| Some(term) < own)
-        });
-        let is_role = |name: &String| Some(name) == role.as_ref();
+    /// Whether a site is a condition that only checks terms or the role, and can't be to blame
+    /// because the message is current and the broken rule is about something else.
+    pub(super) fn is_irrelevant_term_check(&self, site: &Site) -> bool {
+        let term_field = name_of(self.step, StateField::Term);
+        let role_field = name_of(self.step, StateField::Role);
+        let term_names = [term_field, self.term_of_message(), Some("term".to_owned())];
+        let is_term = |name: &str| term_names.iter().flatten().any(|term| term == name);
+        let is_role = |name: &String| Some(name) == role_field.as_ref();
+
+        // The condition may also read tags, and objects on the way to a field, like `disk`.
         let is_container = |name: &str| {
             let memory = self.step.memory.iter().flat_map(ProgramValue::nested_fields);
-            let mut all = memory.chain(self.message_fields());
-            all.any(|(own, value)| own == name && matches!(value, ProgramValue::Record(_)))
+            let mut fields = memory.chain(self.message_fields());
+            fields.any(|(field, value)| field == name && matches!(value, ProgramValue::Record(_)))
         };
-        let is_general = |name: &String| {
+        let is_expected = |name: &String| {
             is_term(name) || is_role(name) || is_container(name) || self.is_tag(name)
         };
-        let is_subject = matches!(self.focus, Some(Focus::Terms | Focus::Refusal))
-            || self.names.iter().any(|(name, worth)| is_role(name) && *worth == MAIN);
-        site.kind == SiteKind::Condition
+        let only_checks_term_or_role = site.kind == SiteKind::Condition
             && site.fields.iter().any(|name| is_term(name) || is_role(name))
-            && site.fields.iter().all(is_general)
-            && !(is_outdated || is_subject || self.is_changed_by(site) || reads_result(site))
+            && site.fields.iter().all(is_expected);
+        if !only_checks_term_or_role {
+            return false;
+        }
+
+        let current_term = self.step.before.current_term.map(|term| term.0);
+        let is_outdated = self.message_fields().any(|(name, value)| {
+            is_term(name) && value.as_whole().is_some_and(|term| Some(term) < current_term)
+        });
+        let is_rule_subject = matches!(self.focus, Some(Focus::Terms | Focus::DeniedVote))
+            || self.names.iter().any(|(name, weight)| is_role(name) && *weight == PRIMARY);
+        !(is_outdated
+            || is_rule_subject
+            || self.affects_wrong_field(site)
+            || reads_local_result(site))
     }
 
-    /// Whether the step's message has a text in this field.
+    /// Whether the message has a string in the field `name`, which might then identify its kind.
     fn is_tag(&self, name: &str) -> bool {
         self.message_fields().any(|(own, value)| own == name && value.as_str().is_some())
     }
 
-    /// Whether a helper is the place of the rule itself: that of a majority if every vote or copy
-    /// was counted right, or else one that answers yes or no.
-    pub(super) fn is_about(&self, Evaluation { site, value, .. }: &Evaluation) -> bool {
-        let decides =
-            site.kind == SiteKind::Return && matches!(value.as_deref(), Some("true" | "false"));
+    /// Whether an evaluation in a helper may implement the broken rule, and so escapes the penalty
+    /// for helpers. One that reads `peers` does if the majority is the main suspect. Any other does
+    /// if it returns a Boolean.
+    pub(super) fn helper_implements_rule(
+        &self,
+        Evaluation { site, value, .. }: &Evaluation,
+    ) -> bool {
         if site.fields.iter().any(|name| name == PEERS) {
-            self.names.contains(&(PEERS.to_owned(), MAIN))
-        } else {
-            decides
+            return self.names.contains(&(PEERS.to_owned(), PRIMARY));
         }
+        site.kind == SiteKind::Return && matches!(value.as_deref(), Some("true" | "false"))
     }
 
-    /// Whether a site only chooses the code for the kind of message or timer.
+    /// Whether a site only selects the code for a kind of message or timer.
     pub(super) fn is_dispatch(&self, site: &Site) -> bool {
-        let is_tag = |name: &String| self.is_tag(name);
-        let tests_tag = site.fields.last().is_some_and(is_tag) && site.fields.iter().all(is_tag);
-        let names_tag =
+        // Commands have a `type` too, but testing it is part of the state machine.
+        if mentions_command(site) {
+            return false;
+        }
+
+        let reads_only_tags =
+            !site.fields.is_empty() && site.fields.iter().all(|name| self.is_tag(name));
+        let mentions_tag =
             site.fields.iter().chain(&site.variables).any(|name| self.tags.contains(name));
-        // A command has a `type` too.
-        let tests_command = names_command(site);
-        // The rest of `m.type === "Vote" && m.ok` does not matter for another kind of message.
-        let tag = self
+        let can_dispatch = match site.kind {
+            SiteKind::Condition => true,
+            // As in `const isFromLeader = m.kind === "append" || …`.
+            SiteKind::Value => reads_only_tags && site.compares,
+            // As in `this["on" + msg.type](…)`.
+            SiteKind::Action => {
+                let written = [&site.mutates, &site.assigns, &site.keys];
+                mentions_tag && written.iter().all(|names| names.is_empty())
+            }
+            SiteKind::Return => false,
+        };
+
+        let tests_single_tag = mentions_tag && site.fields.len() <= 1 && self.weight(site) == 0;
+        let tests_timer_name = matches!(self.step.event, Event::Timer { .. })
+            && site.fields.is_empty()
+            && !site.texts.is_empty()
+            && site.variables.len() == site.texts.len();
+        can_dispatch
+            && (reads_only_tags
+                || tests_single_tag
+                || tests_timer_name
+                || self.is_for_other_kind(site))
+    }
+
+    /// Whether a site starts by testing for another kind of message than the one received. In that
+    /// case, the rest of a condition like `m.type === "Vote" && m.ok` doesn't matter.
+    fn is_for_other_kind(&self, site: &Site) -> bool {
+        let first_field = self
             .message_fields()
             .find(|(name, _)| site.fields.first().is_some_and(|first| first == name));
-        let tag = tag.and_then(|(_, value)| value.as_str()).filter(|_| !site.texts.is_empty());
-        let is_for_other = tag.is_some_and(|tag| site.texts.iter().all(|text| text != tag));
-        let tests_timer = matches!(self.step.event, Event::Timer { .. })
-            && (site.fields.len(), site.variables.len()) == (0, site.texts.len())
-            && !site.texts.is_empty();
-        let tests_only_tag = names_tag && site.fields.len() <= 1 && self.worth(site) == 0;
-        // As in `this["on" + msg.type](…)`.
-        let calls_handler = site.kind == SiteKind::Action
-            && [&site.mutates, &site.assigns, &site.keys].iter().all(|names| names.is_empty());
-        // As in `const isFromLeader = m.kind === "append" || …`.
-        let sorts_kinds = site.kind == SiteKind::Value && tests_tag && site.compares;
-        (site.kind == SiteKind::Condition || sorts_kinds || calls_handler && names_tag)
-            && !tests_command
-            && (tests_tag || tests_only_tag || is_for_other || tests_timer)
+        let Some(kind) = first_field.and_then(|(_, value)| value.as_str()) else { return false };
+        !site.texts.is_empty() && site.texts.iter().all(|text| text != kind)
     }
 }

@@ -1,8 +1,20 @@
-//! Follows a step's evaluations back from the harm, and ranks them.
+//! Ranks the evaluations of one step by how likely they are to have caused what a line did.
 //!
-//! This is a dynamic slice (Korel and Laski, 1988) by names: a variable or a field comes from the
-//! last evaluation that has changed one of this name, or from a condition that has skipped such a
-//! change.
+//! ```js
+//! const quorum = this.peers.length / 2;    // the mistake
+//! if (this.votes.size >= quorum)
+//!   this.role = "leader";                  // the target
+//! ```
+//!
+//! We follow dependencies backward from the *target*, here to the condition that guards it and then
+//! to `quorum`. This is a dynamic slice (Korel and Laski, 1988), except that it goes by names: a
+//! value comes from the last evaluation that changed something of the same name, or from a
+//! condition that could have skipped such a change.
+//!
+//! Each dependency has a length, so every evaluation has a *distance* from the target. It also has
+//! a *weight*, for its operators and for the names that it mentions (`relevance.rs`). Its score is
+//! its weight minus its distance. The numbers are heuristic, and they have no unit.
+//! `cargo xtask mutations` shows the effect of changing them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +23,8 @@ use kvorum_sim::program::{Evaluation, Site, SiteKind};
 
 use super::relevance::Topics;
 
-/// The distances in the slice. An evaluation that only passes a value on adds a third of them.
+// The length of each kind of dependency. `inputs` returns them, and its callers also use the
+// lengths to tell the kinds apart, so the first three must differ.
 const TO_VARIABLE: i32 = 9;
 const TO_RESULT: i32 = 6;
 const TO_FIELD: i32 = 15;
@@ -19,296 +32,356 @@ const TO_GUARD: i32 = 9;
 const TO_OUTER_GUARD: i32 = 3;
 const TO_CALLER: i32 = 9;
 
-/// The distance of all that is further away or not in the slice. A missing line or operand has cut
-/// it off, perhaps.
-const FAR: i32 = 40;
+/// The distance of everything that's farther away or outside the slice. Such evaluations remain
+/// candidates, because a missing line or operand may be what disconnected them.
+const MAX_DISTANCE: i32 = 40;
 
-/// The worth of an evaluation for its operators, beside that of its topics.
-const COMPARES: i32 = 25;
-const COMPUTES: i32 = 15;
-const CHANGES: i32 = 15;
-const TESTS: i32 = 5;
+// What an evaluation's operators add to its weight.
+const COMPARISON_WEIGHT: i32 = 25;
+const CALCULATION_WEIGHT: i32 = 15;
+const MUTATION_WEIGHT: i32 = 15;
+const CONDITION_WEIGHT: i32 = 5;
 
-/// A helper with several callers is seldom wrong in a way that only one rule shows.
-const IN_HELPER: i32 = -30;
+/// A bug in a shared helper would rarely break only one rule, so helpers rank lower.
+const HELPER_PENALTY: i32 = -30;
 
-/// An evaluation whose worth exceeds its distance by less than this tells nothing.
+/// An evaluation that scores less than this isn't worth reporting.
 const MIN_SCORE: i32 = -10;
 
 pub(super) struct Slice<'e> {
-    /// The evaluations up to the end of the harm.
-    all: &'e [Evaluation],
-    harm: Option<usize>,
+    /// The step's evaluations, up to the end of the target.
+    evaluations: &'e [Evaluation],
+    /// The index of the evaluation that we're trying to explain.
+    target: Option<usize>,
 }
 
 impl<'e> Slice<'e> {
-    /// The slice of the last statement that has run in a line. Without one, all evaluations are
-    /// equally far.
-    pub(super) fn new(all: &'e [Evaluation], line: Option<u32>) -> Self {
-        let is_in_line = |index: &usize| {
-            let site = &all[*index].site;
+    /// Targets the last evaluation on `line`, preferring statements to conditions. If there's none,
+    /// the slice has no target and covers the whole step.
+    pub(super) fn new(evaluations: &'e [Evaluation], line: Option<u32>) -> Self {
+        let is_on_line = |index: &usize| {
+            let site = &evaluations[*index].site;
             line.is_some_and(|line| (site.first_line..=site.last_line).contains(&line))
         };
-        let rank = |index: &usize| (all[*index].site.kind != SiteKind::Condition, *index);
-        let mut slice = Self { all, harm: None };
-        slice.harm =
-            (0..all.len()).filter(is_in_line).max_by_key(rank).map(|index| slice.outermost(index));
-        if let Some(harm) = slice.harm {
-            let is_inside =
-                |evaluation: &&Evaluation| evaluation.parent.is_some_and(|parent| parent >= harm);
-            slice.all = &all[..=harm + all[harm + 1..].iter().take_while(is_inside).count()];
-        }
-        slice
+        let rank = |index: &usize| (evaluations[*index].site.kind != SiteKind::Condition, *index);
+        let whole_step = Self { evaluations, target: None };
+        let Some(best) = (0..evaluations.len()).filter(is_on_line).max_by_key(rank) else {
+            return whole_step;
+        };
+        let target = whole_step.outermost(best);
+
+        // Nothing that ran after the target can have caused it, but the calls inside it can.
+        let is_nested =
+            |evaluation: &&Evaluation| evaluation.parent.is_some_and(|parent| parent >= target);
+        let nested_count = evaluations[target + 1..].iter().take_while(is_nested).count();
+        Self { evaluations: &evaluations[..=target + nested_count], target: Some(target) }
     }
 
-    /// One evaluation for each line that tells something, the most telling first.
+    /// Returns the likely causes, best first, with at most one for each line.
     pub(super) fn ranked(&self, topics: &Topics) -> Vec<&'e Evaluation> {
         let distances = self.distances(topics);
-        let last: BTreeMap<usize, usize> = self
-            .all
-            .iter()
-            .enumerate()
-            .map(|(index, evaluation)| (evaluation.site.id, index))
-            .collect();
-        let candidates: BTreeSet<usize> = last.values().chain(distances.keys()).copied().collect();
-        let score = |index: usize| {
-            let distance = distances.get(&index).copied().unwrap_or(FAR);
-            (self.worth(index, topics, distance < FAR) - distance, index)
-        };
-        let candidates = candidates.into_iter().filter(|index| {
-            !topics.is_dispatch(self.site(*index)) && !topics.is_settled(self.site(*index))
-        });
-        let mut scores: Vec<_> = candidates.map(score).collect();
-        scores.retain(|(score, _)| *score >= MIN_SCORE);
-        scores.sort_by_key(|score| Reverse(*score));
-        let mut lines = BTreeSet::new();
-        let ranked = scores.into_iter().map(|(_, index)| &self.all[self.outermost(index)]);
-        ranked.filter(|evaluation| lines.insert(evaluation.site.first_line)).collect()
+
+        // Consider everything near the target, plus the last evaluation of every site.
+        let last_by_site: BTreeMap<usize, usize> =
+            (0..self.evaluations.len()).map(|index| (self.site(index).id, index)).collect();
+        let candidates: BTreeSet<usize> =
+            last_by_site.values().chain(distances.keys()).copied().collect();
+
+        let mut scores = Vec::new();
+        for index in candidates {
+            if topics.is_dispatch(self.site(index))
+                || topics.is_irrelevant_term_check(self.site(index))
+            {
+                continue;
+            }
+            let distance = distances.get(&index).copied().unwrap_or(MAX_DISTANCE);
+            let score = self.weight(index, topics, distance < MAX_DISTANCE) - distance;
+            if score >= MIN_SCORE {
+                scores.push((score, index));
+            }
+        }
+
+        // The later evaluation wins a tie.
+        scores.sort_by_key(|score_and_index| Reverse(*score_and_index));
+        let mut seen_lines = BTreeSet::new();
+        let ranked = scores.into_iter().map(|(_, index)| &self.evaluations[self.outermost(index)]);
+        ranked.filter(|evaluation| seen_lines.insert(evaluation.site.first_line)).collect()
     }
 
-    /// The names that the harm depends on.
-    pub(super) fn names(&self, topics: &Topics) -> BTreeSet<&'e str> {
-        let sites = self.distances(topics).into_keys().map(|index| &self.all[index].site);
+    /// The names of the fields that are read by the target or by any evaluation near it.
+    pub(super) fn fields_read(&self, topics: &Topics) -> BTreeSet<&'e str> {
+        let sites = self.distances(topics).into_keys().map(|index| &self.evaluations[index].site);
         sites.flat_map(|site| &site.fields).map(String::as_str).collect()
     }
 
-    /// The fields that the value of the harm is computed from.
-    pub(super) fn sources(&self) -> BTreeSet<&'e str> {
-        let direct: BTreeSet<usize> = self.harm.into_iter().chain(self.variables()).collect();
-        let results = direct
+    /// The fields and variables that the target's value is computed from, including those in the
+    /// results of calls. Unlike `fields_read`, this ignores the conditions that guard the target.
+    pub(super) fn input_names(&self) -> BTreeSet<&'e str> {
+        let direct: BTreeSet<usize> = self.target.into_iter().chain(self.variables()).collect();
+        let call_results = direct
             .iter()
             .flat_map(|index| self.inputs(*index))
-            .filter(|input| input.1 == TO_RESULT);
-        let sites = direct
-            .iter()
-            .copied()
-            .chain(results.map(|input| input.0))
-            .map(|index| self.site(index));
+            .filter(|(_, length)| *length == TO_RESULT)
+            .map(|(index, _)| index);
+
+        let sites = direct.iter().copied().chain(call_results).map(|index| self.site(index));
         sites
             .flat_map(|site| site.fields.iter().chain(&site.variables))
             .map(String::as_str)
             .collect()
     }
 
-    /// The most telling of the variables that the value of the harm is computed from, or else the
-    /// call that has passed it.
-    pub(super) fn source(&self, topics: &Topics) -> Option<&'e Evaluation> {
+    /// Picks the most relevant assignment that feeds the target, or failing that, the call that
+    /// passed in its arguments.
+    pub(super) fn best_input(&self, topics: &Topics) -> Option<&'e Evaluation> {
         // A variable that holds an object is only another name for it.
         let variables =
-            self.variables().into_iter().filter(|index| self.all[*index].value.is_some());
-        let best = variables.max_by_key(|index| self.worth(*index, topics, true));
-        // A call that reads no field but the function passes on nothing of its own.
-        let call = self.all[self.harm?].parent.filter(|call| self.site(*call).fields.len() > 1);
-        Some(&self.all[best.or(call)?])
+            self.variables().into_iter().filter(|index| self.evaluations[*index].value.is_some());
+        let best = variables.max_by_key(|index| self.weight(*index, topics, true));
+
+        // A call that reads no field except the method's name contributes no value of its own.
+        let call =
+            self.evaluations[self.target?].parent.filter(|call| self.site(*call).fields.len() > 1);
+        Some(&self.evaluations[best.or(call)?])
     }
 
-    /// The variables that the harm is computed from, the last first.
+    /// The assignments that feed the target, newest first.
     pub(super) fn calculation(&self) -> Vec<&'e Evaluation> {
-        self.variables().into_iter().rev().map(|index| &self.all[index]).collect()
+        self.variables().into_iter().rev().map(|index| &self.evaluations[index]).collect()
     }
 
-    /// The last comparison or calculation whose result the harm's nearest condition reads from a
-    /// variable.
-    pub(super) fn comparison(&self) -> Option<&'e Evaluation> {
-        let harm = self.harm?;
-        let guard = self.last_before(harm, |site| self.site(harm).guards.last() == Some(&site.id));
-        let mut variables = self.variables_of(guard).into_iter().map(|index| &self.all[index]);
+    /// Finds the last comparison or calculation that reaches the target's innermost guard through a
+    /// variable, such as `const isFresh = a >= b` before `if (isFresh)`.
+    pub(super) fn guard_input(&self) -> Option<&'e Evaluation> {
+        let target = self.target?;
+        let guard =
+            self.last_before(target, |site| self.site(target).guards.last() == Some(&site.id));
+        let mut variables =
+            self.variables_of(guard).into_iter().map(|index| &self.evaluations[index]);
         variables.rfind(|variable| variable.site.compares || variable.site.computes)
     }
 
+    /// The indexes of the assignments that feed the target.
     fn variables(&self) -> BTreeSet<usize> {
-        self.variables_of(self.harm)
+        self.variables_of(self.target)
     }
 
-    /// The evaluations that have given their values to the variables of one, directly or not.
+    /// The indexes of the assignments that feed evaluation `index`, directly or through other
+    /// variables.
     fn variables_of(&self, index: Option<usize>) -> BTreeSet<usize> {
-        let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(index));
-        while let Some(index) = open.pop() {
+        let mut found = BTreeSet::new();
+        let mut pending = Vec::from_iter(index);
+        while let Some(index) = pending.pop() {
             for (input, length) in self.inputs(index) {
                 let is_value = self.site(input).kind != SiteKind::Condition;
                 if length == TO_VARIABLE && is_value && found.insert(input) {
-                    open.push(input);
+                    pending.push(input);
                 }
             }
         }
         found
     }
 
-    /// The last condition on which the harm depends in its function, unless that only dispatches.
-    /// Else the harm itself.
+    /// Finds the last condition that let the target run, ignoring those that only dispatch on the
+    /// kind of event. Falls back to the target's own statement.
     pub(super) fn decision(&self, topics: &Topics) -> Option<&'e Evaluation> {
-        let mut harm = self.harm?;
-        // A field on a line of its own is a part of a statement.
-        while let Some(whole) = self.all[harm]
+        let mut target = self.target?;
+        // An object's field on its own line has its own site, so climb to the whole statement.
+        while let Some(whole) = self.evaluations[target]
             .parent
-            .filter(|parent| self.site(*parent).functions == self.site(harm).functions)
+            .filter(|parent| self.site(*parent).functions == self.site(target).functions)
         {
-            harm = whole;
+            target = whole;
         }
-        let guard = self.controls(harm, topics).into_iter().map(|(index, _)| index);
+
+        let guard = self.control_dependencies(target, topics).into_iter().map(|(index, _)| index);
         let guard = guard.filter(|index| self.site(*index).kind == SiteKind::Condition).max();
-        Some(&self.all[guard.unwrap_or(harm)])
+        Some(&self.evaluations[guard.unwrap_or(target)])
     }
 
-    /// The last addition to the collection over which the harm loops.
+    /// Finds the last `push` onto the collection that the target reads or loops over. If the target
+    /// drains an outbox, that's where its item was queued.
     pub(super) fn last_queued(&self) -> Option<&'e Evaluation> {
-        let harm = self.harm?;
-        let head = self.last_before(harm, |site| self.site(harm).guards.contains(&site.id));
-        let head = head.filter(|head| self.site(*head).kind == SiteKind::Value).unwrap_or(harm);
-        let Site { variables, fields, .. } = self.site(head);
-        let adds = |site: &Site| {
+        let target = self.target?;
+        let loop_head =
+            self.last_before(target, |site| self.site(target).guards.contains(&site.id));
+        let loop_head = loop_head
+            .filter(|loop_head| self.site(*loop_head).kind == SiteKind::Value)
+            .unwrap_or(target);
+
+        let Site { variables, fields, .. } = self.site(loop_head);
+        let pushes_to_collection = |site: &Site| {
             site.fields.iter().any(|name| name == "push")
                 && site.mutates.iter().any(|name| variables.contains(name) || fields.contains(name))
         };
-        Some(&self.all[self.last_before(head, adds)?])
+        Some(&self.evaluations[self.last_before(loop_head, pushes_to_collection)?])
     }
 
-    /// The first evaluation in the function of the harm.
-    pub(super) fn beginning(&self) -> Option<&'e Evaluation> {
-        let harm = &self.all[self.harm?];
-        let is_beside = |evaluation: &&Evaluation| {
-            (evaluation.parent, &evaluation.site.functions) == (harm.parent, &harm.site.functions)
+    /// The first evaluation in the function call that contains the target.
+    pub(super) fn function_start(&self) -> Option<&'e Evaluation> {
+        let target = &self.evaluations[self.target?];
+        let is_in_same_call = |evaluation: &&Evaluation| {
+            (evaluation.parent, &evaluation.site.functions)
+                == (target.parent, &target.site.functions)
         };
-        self.all.iter().find(is_beside)
+        self.evaluations.iter().find(is_in_same_call)
     }
 
-    /// The conditions of its function on which the harm depends, and then those of its call.
+    /// The conditions that guard the target, followed by those that guard the call to its function.
     pub(super) fn guards(&self) -> Vec<&'e Evaluation> {
-        let call = self.harm.and_then(|harm| self.all[harm].parent);
-        let of = |index: usize| {
+        let call = self.target.and_then(|target| self.evaluations[target].parent);
+        let guards_of = |index: usize| {
             let guards = self.site(index).guards.iter();
             guards.filter_map(move |id| self.last_before(index, |site| site.id == *id))
         };
-        self.harm.into_iter().chain(call).flat_map(of).map(|index| &self.all[index]).collect()
+        self.target
+            .into_iter()
+            .chain(call)
+            .flat_map(guards_of)
+            .map(|index| &self.evaluations[index])
+            .collect()
     }
 
-    /// The call of the helper that has done the harm. It has chosen the helper's arguments, and may
-    /// lack a condition.
-    pub(super) fn call_of_helper(&self) -> Option<&'e Evaluation> {
-        let mut index = self.harm.filter(|harm| self.site(*harm).is_in_helper)?;
+    /// If the target is inside a helper, finds the call from outside any helper that led to it.
+    /// That call is a suspect, because it chose the arguments and may be missing a condition.
+    pub(super) fn helper_call(&self) -> Option<&'e Evaluation> {
+        let mut index = self.target.filter(|target| self.site(*target).is_in_helper)?;
         while self.site(index).is_in_helper {
-            index = self.all[index].parent?;
+            index = self.evaluations[index].parent?;
         }
-        Some(&self.all[index])
+        Some(&self.evaluations[index])
     }
 
     fn site(&self, index: usize) -> &'e Site {
-        &self.all[index].site
+        &self.evaluations[index].site
     }
 
-    /// The statement that has a function in its line, for an evaluation in that function.
+    /// Climbs to the outermost evaluation that starts on the same line, such as from a one-line
+    /// callback to the statement that contains it.
     fn outermost(&self, index: usize) -> usize {
         let line = self.site(index).first_line;
-        let parent = self.all[index].parent.filter(|parent| self.site(*parent).first_line == line);
+        let parent =
+            self.evaluations[index].parent.filter(|parent| self.site(*parent).first_line == line);
         parent.map_or(index, |parent| self.outermost(parent))
     }
 
-    fn worth(&self, index: usize, topics: &Topics, is_near: bool) -> i32 {
+    /// Rates how suspicious an evaluation is, regardless of its exact distance. `is_near` says
+    /// whether it's closer to the target than `MAX_DISTANCE`.
+    fn weight(&self, index: usize, topics: &Topics, is_near: bool) -> i32 {
         let site = self.site(index);
-        let inherited =
-            self.inputs(index).into_iter().map(|(input, _)| topics.worth(self.site(input)));
-        let topic = topics.worth(site).max(inherited.max().unwrap_or(0) / 2);
-        let own = match (site.compares, site.computes, site.kind) {
-            (true, ..) => topic + COMPARES,
-            (_, true, _) => topic + COMPUTES,
-            (.., SiteKind::Condition) => topic + TESTS,
-            // As in `matches.sort()`, a change of a variable is a part of a calculation.
+
+        // An expression may reach a topic only through a variable, which counts for half.
+        let input_weights =
+            self.inputs(index).into_iter().map(|(input, _)| topics.weight(self.site(input)));
+        let topic_weight = topics.weight(site).max(input_weights.max().unwrap_or(0) / 2);
+
+        let base_weight = match site.kind {
+            _ if site.compares => topic_weight + COMPARISON_WEIGHT,
+            _ if site.computes => topic_weight + CALCULATION_WEIGHT,
+            SiteKind::Condition => topic_weight + CONDITION_WEIGHT,
+            // Changing a variable in place, as in `matches.sort()`, is part of a calculation.
             _ if is_near && site.mutates.iter().any(|name| site.variables.contains(name)) => {
-                topic + COMPARES
+                topic_weight + COMPARISON_WEIGHT
             }
-            _ if is_near && !site.mutates.is_empty() => topic / 2 + CHANGES,
-            _ if is_near && !site.assigns.is_empty() => topics.worth(site) / 2,
-            _ => topics.worth(site) / 2 + MIN_SCORE,
+            _ if is_near && !site.mutates.is_empty() => topic_weight / 2 + MUTATION_WEIGHT,
+            _ if is_near && !site.assigns.is_empty() => topics.weight(site) / 2,
+            _ => topics.weight(site) / 2 + MIN_SCORE,
         };
-        let shared =
-            if site.is_in_helper && !topics.is_about(&self.all[index]) { IN_HELPER } else { 0 };
-        let is_after_change = self.last_before(index, |site| topics.is_changed_by(site)).is_some();
-        own + shared + topics.bonus(&self.all[index], is_near, is_after_change)
+
+        let helper_penalty =
+            if site.is_in_helper && !topics.helper_implements_rule(&self.evaluations[index]) {
+                HELPER_PENALTY
+            } else {
+                0
+            };
+        let is_after_change =
+            self.last_before(index, |site| topics.affects_wrong_field(site)).is_some();
+        base_weight
+            + helper_penalty
+            + topics.bonus(&self.evaluations[index], is_near, is_after_change)
     }
 
-    /// The distance of each near evaluation from the harm, or from the last change of the harmed
-    /// field.
+    /// Runs Dijkstra's algorithm backward along dependencies, and returns the distance of each
+    /// evaluation that's closer than `MAX_DISTANCE`, by index.
     fn distances(&self, topics: &Topics) -> BTreeMap<usize, i32> {
-        let changes =
-            (0..self.all.len()).rev().filter(|index| topics.is_changed_by(self.site(*index)));
+        // Start from the target, and from the last evaluation of each site that affects the wrong
+        // field.
+        let changes = (0..self.evaluations.len())
+            .rev()
+            .filter(|index| topics.affects_wrong_field(self.site(*index)));
         let mut sites = BTreeSet::new();
         let changes = changes.filter(|index| sites.insert(self.site(*index).id));
-        let mut open: BTreeSet<(i32, usize)> = changes.map(|index| (TO_RESULT, index)).collect();
-        open.extend(self.harm.map(|harm| (0, harm)));
+        let mut pending: BTreeSet<(i32, usize)> = changes.map(|index| (TO_RESULT, index)).collect();
+        pending.extend(self.target.map(|target| (0, target)));
+
         let mut distances = BTreeMap::new();
-        while let Some((distance, index)) = open.pop_first().filter(|(distance, _)| *distance < FAR)
+        while let Some((distance, index)) =
+            pending.pop_first().filter(|(distance, _)| *distance < MAX_DISTANCE)
         {
             if distances.contains_key(&index) {
                 continue;
             }
             distances.insert(index, distance);
+
+            // An evaluation that only passes a value along keeps its dependencies close.
             let divisor = if self.site(index).computes { 1 } else { 3 };
-            let edges = self.inputs(index).into_iter().chain(self.controls(index, topics));
-            open.extend(edges.map(|(next, length)| (distance + length / divisor, next)));
+            let edges =
+                self.inputs(index).into_iter().chain(self.control_dependencies(index, topics));
+            pending.extend(edges.map(|(next, length)| (distance + length / divisor, next)));
         }
         distances
     }
 
-    /// The latest evaluation before `index` whose site fits.
-    fn last_before(&self, index: usize, fits: impl Fn(&Site) -> bool) -> Option<usize> {
-        self.all[..index].iter().rposition(|evaluation| fits(&evaluation.site))
+    /// The index of the latest evaluation before `index` whose site satisfies `predicate`.
+    fn last_before(&self, index: usize, predicate: impl Fn(&Site) -> bool) -> Option<usize> {
+        self.evaluations[..index].iter().rposition(|evaluation| predicate(&evaluation.site))
     }
 
-    /// The evaluations whose values one reads, with their distances.
+    /// The evaluations whose values evaluation `index` reads, as pairs of index and dependency
+    /// length.
     fn inputs(&self, index: usize) -> Vec<(usize, i32)> {
-        let (site, mut inputs) = (self.site(index), Vec::new());
-        let is_visible = |other: &Site| site.functions.starts_with(&other.functions);
+        let site = self.site(index);
+        let mut inputs = Vec::new();
+
+        // A variable comes from its last assignment, and from later conditions that control it.
+        let is_in_scope = |other: &Site| site.functions.starts_with(&other.functions);
         for name in &site.variables {
             let assigned =
-                self.last_before(index, |other| is_visible(other) && other.assigns.contains(name));
+                self.last_before(index, |other| is_in_scope(other) && other.assigns.contains(name));
             let Some(assigned) = assigned else { continue };
-            let skips = |between: &usize| {
-                is_visible(self.site(*between)) && self.site(*between).controls.contains(name)
+            let may_skip_assignment = |between: &usize| {
+                is_in_scope(self.site(*between)) && self.site(*between).controls.contains(name)
             };
-            let sources = (assigned + 1..index).filter(skips).chain([assigned]);
+            let sources = (assigned + 1..index).filter(may_skip_assignment).chain([assigned]);
             inputs.extend(sources.map(|source| (source, TO_VARIABLE)));
         }
+
+        // Fields and collections can be changed from any function.
         for name in site.fields.iter().chain(&site.variables) {
             let changed = self.last_before(index, |site| site.mutates.contains(name));
             let skipped = self.last_before(index, |site| site.controls.contains(name));
             inputs.extend(changed.into_iter().chain(skipped).map(|source| (source, TO_FIELD)));
         }
-        let inner =
-            (index + 1..self.all.len()).take_while(|later| self.all[*later].parent >= Some(index));
-        let results = inner.filter(|inner| {
+
+        // Add what its calls returned and its own nested parts, keeping the last for each site.
+        let nested = (index + 1..self.evaluations.len())
+            .take_while(|later| self.evaluations[*later].parent >= Some(index));
+        let results = nested.filter(|inner| {
             let Site { kind, functions, .. } = self.site(*inner);
-            self.all[*inner].parent == Some(index)
+            self.evaluations[*inner].parent == Some(index)
                 && (*kind == SiteKind::Return || *functions == site.functions)
         });
-        let results: BTreeMap<usize, usize> =
+        let last_by_site: BTreeMap<usize, usize> =
             results.map(|result| (self.site(result).id, result)).collect();
-        inputs.extend(results.into_values().map(|result| (result, TO_RESULT)));
+        inputs.extend(last_by_site.into_values().map(|result| (result, TO_RESULT)));
         inputs
     }
 
-    /// The evaluations that have decided that one happens, with their distances.
-    fn controls(&self, index: usize, topics: &Topics) -> Vec<(usize, i32)> {
-        let Evaluation { site, parent, .. } = &self.all[index];
+    /// The guards and the call that let evaluation `index` run, as pairs of index and dependency
+    /// length. Each guard is a little farther away than the one inside it.
+    fn control_dependencies(&self, index: usize, topics: &Topics) -> Vec<(usize, i32)> {
+        let Evaluation { site, parent, .. } = &self.evaluations[index];
+        // Ignore guards that were evaluated before the current call began.
         let first = parent.map_or(0, |parent| parent + 1);
         let guards = site.guards.iter().rev().filter_map(|guard| {
             self.last_before(index, |site| site.id == *guard).filter(|guard| *guard >= first)

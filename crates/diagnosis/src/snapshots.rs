@@ -1,4 +1,9 @@
-//! Traces a wrong answer or a wrong term to the lines that have made and restored a snapshot.
+//! Traces a wrong response or term to the lines that created or restored a snapshot.
+//!
+//! If a node got an entry through a snapshot, it never applied that entry itself. For example, a
+//! snapshot that omits the table of executed requests lets a retry take effect twice. We don't know
+//! which fields make up the state machine, so we look for collections that the restoring step
+//! changed and the wrong step read, and then for the line that put them in the snapshot.
 
 use kvorum_raft::MessageKind;
 use kvorum_sim::program::layout::StateField;
@@ -6,15 +11,16 @@ use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
-use super::relevance::{last_part, name_of};
+use super::relevance::{last_segment, name_of};
 use super::{Cause, Explanation};
 
-/// The most lines that are named of the step that has restored a snapshot.
-const MAX_RESTORING: usize = 2;
+/// How many lines to blame in the step that restored a snapshot.
+const MAX_RESTORE_CAUSES: usize = 2;
 
-/// The step in which the node has got entry `index` in a snapshot, from its disk or from a leader,
-/// with a sentence about it. The lines that restore a suspect collection come first.
-pub(super) fn restored_snapshot(
+/// Explains how the node got entry `index` through a snapshot, from its disk or from a leader.
+/// Returns `None` if it didn't. Lines that restore a collection that `is_suspect` accepts come
+/// first.
+pub(super) fn explain_restored_snapshot(
     history: &History,
     index: u64,
     is_suspect: impl Fn(&ProgramValue) -> bool,
@@ -25,54 +31,76 @@ pub(super) fn restored_snapshot(
         let is_append = past.receives(MessageKind::AppendEntries);
         is_start(past) || (after.compacted() > before.log.len() && !is_append)
     };
-    let past =
-        history.own().find(restores).filter(|past| past.step.after.compacted() as u64 >= index)?;
+    let past = history
+        .last_node_steps()
+        .find(restores)
+        .filter(|past| past.step.after.compacted() as u64 >= index)?;
+
     let how = if is_start(past) { "restarted with" } else { "installed" };
     let (node, at, last) = (past.step.node(), past.at, past.step.after.compacted());
     let background = format!("{node} {how} a snapshot up to entry {last} at {at}");
+
     let evaluations = past.evaluations();
-    // A response may have a number with the name of a collection.
-    let changes = changed_collections(history.wrong(), past, &evaluations);
+    let changes = restoring_changes(history, past, &evaluations, is_suspect);
+    let restored: Vec<_> = changes.iter().flat_map(|change| &change.site.mutates).collect();
+    let causes = changes.iter().take(MAX_RESTORE_CAUSES).map(|change| past.dated_cause(change));
+
+    // If the sender never took such a snapshot, its message must have misdescribed another one.
+    let origin =
+        snapshot_creation(history, past, &restored).or_else(|| history.message_builder_cause(past));
+    Some(Explanation::new(Some(background), causes.chain(origin)))
+}
+
+/// Picks the evaluations of `past` that restored the state machine, with suspect collections first.
+fn restoring_changes<'e>(
+    history: &History,
+    past: &'e PastStep,
+    evaluations: &'e [Evaluation],
+    is_suspect: impl Fn(&ProgramValue) -> bool,
+) -> Vec<&'e Evaluation> {
+    // Skip plain values, because a response may have a number with the same name as a collection.
+    let changes = changed_collections(history.last_step(), past, evaluations);
     let mut changes: Vec<_> = changes.filter(|change| change.value.is_none()).collect();
+
+    // Prefer changes that copy a collection out of the saved data or the message.
     let data = match &past.step.event {
         Event::Start { saved } => saved.as_ref(),
         Event::Receive { message, .. } => Some(message),
         _ => None,
     };
-    let copies = |change: &&Evaluation| {
+    let copies_collection = |change: &&Evaluation| {
         data.is_some_and(|data| {
-            change.site.fields.iter().any(|name| collection(data, name).is_some())
+            change.site.fields.iter().any(|name| find_collection(data, name).is_some())
         })
     };
-    if changes.iter().any(copies) {
-        changes.retain(copies);
+    if changes.iter().any(copies_collection) {
+        changes.retain(copies_collection);
     }
-    let memory = &history.wrong().memory;
+
+    let memory = &history.last_step().memory;
     let restores_suspect = |change: &Evaluation| {
-        change.site.mutates.iter().filter_map(|name| collection(memory, name)).any(&is_suspect)
+        change.site.mutates.iter().filter_map(|name| find_collection(memory, name)).any(&is_suspect)
     };
     changes.sort_by_key(|change| !restores_suspect(change));
-    // The lines that restore the state machine may be missing altogether.
+
+    // If nothing restored the state machine, point near the update of the commit index instead.
     if changes.is_empty() {
         let commit = name_of(&past.step, StateField::Commit);
-        let all = || evaluations.iter().filter(|evaluation| !evaluation.site.mutates.is_empty());
-        let anchor = all()
+        let all_changes =
+            || evaluations.iter().filter(|evaluation| !evaluation.site.mutates.is_empty());
+        let anchor = all_changes()
             .find(|change| change.site.mutates.iter().any(|name| Some(name) == commit.as_ref()));
         let is_beside =
             |change: &&Evaluation| anchor.is_none_or(|anchor| change.parent == anchor.parent);
-        changes.extend(all().rfind(is_beside).into_iter().chain(anchor));
+        changes.extend(all_changes().rfind(is_beside).into_iter().chain(anchor));
     }
-    let restored: Vec<_> = changes.iter().flat_map(|change| &change.site.mutates).collect();
-    let causes = changes.iter().take(MAX_RESTORING).map(|change| past.cause(change));
-    // If the sender never took such a snapshot, its message has misdescribed another one.
-    let origin = making(history, past, &restored).or_else(|| history.origin_of_message(past));
-    Some(Explanation::new(Some(background), causes.chain(origin)))
+    changes
 }
 
-/// The line that has noted a snapshot's last index, if none notes its term.
-pub(super) fn index_without_term(past: &PastStep) -> Option<Explanation> {
+/// Blames the line that recorded a snapshot's last index, if no line recorded its term.
+pub(super) fn explain_index_without_term(past: &PastStep) -> Option<Explanation> {
     let layout = &past.step.layout().memory;
-    let change = |name: Option<String>| past.last_change_of(&last_part(&name?));
+    let change = |name: Option<String>| past.last_change_of(&last_segment(&name?));
     if change(layout.name_of_snapshot_term()).is_some() {
         return None;
     }
@@ -80,51 +108,62 @@ pub(super) fn index_without_term(past: &PastStep) -> Option<Explanation> {
     Some(Explanation::new(None, [Cause { part, ..change(layout.name_of_snapshot_index())? }]))
 }
 
-/// The line that has made or installed the snapshot which a later step restores. It mentions one of
-/// the `restored` fields.
-fn making(history: &History, restoring: &PastStep, restored: &[&String]) -> Option<Cause> {
-    let last = restoring.step.after.compacted();
+/// Blames the line that created or installed the snapshot that `restoring` later restored. That
+/// line must read one of the `restored` fields, and preferably builds an object.
+fn snapshot_creation(
+    history: &History,
+    restoring: &PastStep,
+    restored: &[&String],
+) -> Option<Cause> {
+    let snapshot_index = restoring.step.after.compacted();
     let compacts = |past: &&PastStep| {
         let (before, after) = (&past.step.before, &past.step.after);
-        before.compacted() < last && after.compacted() == last && past.step.memory.is_some()
+        before.compacted() < snapshot_index
+            && after.compacted() == snapshot_index
+            && past.step.memory.is_some()
     };
     let owner = history.sender_of(restoring).unwrap_or(restoring).step.node();
-    let mut earlier = history.from(restoring).skip(1).filter(|past| past.step.node() == owner);
+    let mut earlier = history.back_from(restoring).skip(1).filter(|past| past.step.node() == owner);
     let past = earlier.find(compacts)?;
+
     let evaluations = past.evaluations();
     let copies = |Evaluation { site, .. }: &&Evaluation| {
-        let makes = !site.keys.is_empty() || !site.mutates.is_empty();
-        makes && !site.is_in_helper && site.fields.iter().any(|name| restored.contains(&name))
+        let builds_or_changes = !site.keys.is_empty() || !site.mutates.is_empty();
+        builds_or_changes
+            && !site.is_in_helper
+            && site.fields.iter().any(|name| restored.contains(&name))
     };
     let copies = evaluations.iter().filter(copies);
-    Some(past.cause(copies.max_by_key(|copy| !copy.site.keys.is_empty())?))
+    Some(past.dated_cause(copies.max_by_key(|copy| !copy.site.keys.is_empty())?))
 }
 
-/// The evaluations of an earlier step that change a collection which a later step reads, other than
-/// the log.
+/// The evaluations of `past` that change a collection, other than the log, that `later` reads.
 pub(super) fn changed_collections<'e>(
     later: &PastStep,
     past: &'e PastStep,
     evaluations: &'e [Evaluation],
 ) -> impl Iterator<Item = &'e Evaluation> {
-    let (later, log) = (later.evaluations(), past.step.layout().name_of(StateField::Log));
-    let is_meant = move |name: &String| {
+    let later_evaluations = later.evaluations();
+    let log = past.step.layout().name_of(StateField::Log);
+    let is_shared_collection = move |name: &String| {
         log.iter().flat_map(|path| path.split('.')).all(|part| part != name)
-            && collection(&past.memory, name).is_some()
-            && later.iter().any(|evaluation| evaluation.site.fields.contains(name))
+            && find_collection(&past.memory, name).is_some()
+            && later_evaluations.iter().any(|evaluation| evaluation.site.fields.contains(name))
     };
     evaluations.iter().filter(move |evaluation| {
-        evaluation.site.kind != SiteKind::Condition && evaluation.site.mutates.iter().any(&is_meant)
+        evaluation.site.kind != SiteKind::Condition
+            && evaluation.site.mutates.iter().any(&is_shared_collection)
     })
 }
 
-/// The outermost field of this name that holds more than a single value.
-pub(super) fn collection<'v>(data: &'v ProgramValue, name: &str) -> Option<&'v ProgramValue> {
+/// Searches `data` for a field called `name` that holds a list, map, object, or set. An object's
+/// own fields are tried before nested ones.
+pub(super) fn find_collection<'v>(data: &'v ProgramValue, name: &str) -> Option<&'v ProgramValue> {
     use ProgramValue::{List, Map, Record, Set};
     let fields = data.visible_fields();
     let own = fields.iter().find(|(own, value)| {
         **own == *name && matches!(value, List(_) | Map(_) | Record(_) | Set(_))
     });
     own.map(|(_, value)| value)
-        .or_else(|| fields.iter().find_map(|field| collection(&field.1, name)))
+        .or_else(|| fields.iter().find_map(|field| find_collection(&field.1, name)))
 }

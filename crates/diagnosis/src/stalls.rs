@@ -1,5 +1,9 @@
-//! Finds the lines that keep a cluster from answering, although no step is forbidden: those of the
-//! exchange that leads nowhere.
+//! Explains why a cluster makes no progress even though no step was forbidden.
+//!
+//! A stalled cluster repeats the same exchange, such as a leader that keeps sending entries that a
+//! follower keeps rejecting. So we look at the most recent steps, and find the first stage at which
+//! a write gets stuck: electing a leader, replicating, committing, or responding. Then we blame the
+//! lines that made the decisions in that exchange.
 
 use std::cmp::Reverse;
 
@@ -11,35 +15,36 @@ use kvorum_sim::program::{EffectKind, Evaluation, Event, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
-use super::relevance::{MAIN, PEERS, SIDE, Topics, name_of};
+use super::relevance::{PEERS, PRIMARY, SECONDARY, Topics, name_of};
 use super::slice::Slice;
 use super::{Cause, Explanation, follower_progress};
 
-/// How many of the last steps are looked at. They contain several heartbeats or elections.
-const LAST_STEPS: usize = 200;
+/// How many of the latest steps to examine, which is enough for several heartbeats or elections.
+const RECENT_STEPS: usize = 200;
 
-/// In a flood, those steps take less time than this.
-const FLOOD: Duration = Duration::from_millis(20);
+/// If the recent steps all happened within this time, the nodes are flooding each other.
+const MAX_FLOOD_DURATION: Duration = Duration::from_millis(20);
 
-/// Looks only at the nodes that reach a majority at the end. The others are right to make no
-/// progress.
-pub(super) fn of_majority(mut history: History, cluster: &Cluster) -> Option<Explanation> {
+/// Explains a stall using only the running nodes that can reach a majority. The other nodes aren't
+/// expected to make progress.
+pub(super) fn explain_majority(mut history: History, cluster: &Cluster) -> Option<Explanation> {
     let running =
         || cluster.servers().filter(|server| server.status() == Status::Running).map(Server::id);
-    let reaches = |from: &NodeId| {
+    let reaches_majority = |from: &NodeId| {
         let reached = running().filter(|to| !cluster.network().is_cut(*from, *to));
         reached.count() * 2 > cluster.servers().len()
     };
-    history.retain(&running().filter(reaches).collect::<Vec<_>>());
+    history.retain(&running().filter(reaches_majority).collect::<Vec<_>>());
     explain(&history)
 }
 
+/// Finds the first stage at which the cluster is stuck, from the election to the response.
 fn explain(history: &History) -> Option<Explanation> {
     let term = recent(history).map(|past| past.step.after.current_term).max()?;
-    let leads =
+    let is_current_leader =
         |past: &&PastStep| past.step.after.is_leader() && past.step.after.current_term == term;
-    let Some(leader) = recent(history).find(leads) else {
-        let causes = refused_vote(history).or_else(|| counted_vote(history));
+    let Some(leader) = recent(history).find(is_current_leader) else {
+        let causes = denied_vote(history).or_else(|| counted_vote(history));
         let causes = causes.or_else(|| idle_timer(history))?;
         return Some(Explanation::new(Some("no node wins an election".to_owned()), causes));
     };
@@ -48,44 +53,56 @@ fn explain(history: &History) -> Option<Explanation> {
         .or_else(|| waiting_request(history, leader))
 }
 
-/// The exchange of a program that fails in a flood of messages.
-pub(super) fn flood(history: &History) -> Option<Explanation> {
-    let earlier = history.backwards().nth(LAST_STEPS)?;
-    // Such a program fails in a line that has sent messages.
-    let (line, _) = history.wrong().step.failed.as_ref()?.place?;
+/// If a program failed during a flood of messages, explains the exchange that keeps repeating.
+pub(super) fn explain_flood(history: &History) -> Option<Explanation> {
+    let earlier = history.newest_first().nth(RECENT_STEPS)?;
+    // A flood makes the program fail on a line that has been sending messages.
+    let (line, _) = history.last_step().step.failed.as_ref()?.place?;
     let mut effects = recent(history).flat_map(|past| &past.step.effects);
     effects.find(|effect| effect.line == line && matches!(effect.does, EffectKind::Send { .. }))?;
-    if history.wrong().at.since(earlier.at) < FLOOD { explain(history) } else { None }
+    if history.last_step().at.since(earlier.at) < MAX_FLOOD_DURATION {
+        explain(history)
+    } else {
+        None
+    }
 }
 
 fn recent(history: &History) -> impl Iterator<Item = &PastStep> {
-    history.backwards().take(LAST_STEPS)
+    history.newest_first().take(RECENT_STEPS)
 }
 
 fn is_from(past: &PastStep, sender: NodeId) -> bool {
     matches!(past.step.event, Event::Receive { from, .. } if from == sender)
 }
 
-/// A follower that hears from the leader, and does not get its entries.
+/// Explains a follower that hears from the leader but doesn't catch up, or that's sent a snapshot
+/// that it doesn't need. Blames the leader's request, the response, and the leader's reaction.
 fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation> {
-    let (id, log) = (leader.step.node(), &leader.step.after.log);
-    let matching = |past: &PastStep| {
+    let id = leader.step.node();
+    let log = &leader.step.after.log;
+    let matching_entries = |past: &PastStep| {
         past.step.after.log.iter().zip(log.iter()).take_while(|(own, other)| own == other).count()
     };
-    let oldest = recent(history).filter(|past| past.step.node() == id).last()?.step.after.log.len();
+    // A follower is lagging if it lacks entries that the leader had when the recent steps began.
+    let earlier_log_length =
+        recent(history).filter(|past| past.step.node() == id).last()?.step.after.log.len();
     let is_snapshot = |past: &PastStep| past.receives(MessageKind::InstallSnapshot);
-    let lagging = recent(history)
-        .filter(|past| is_from(past, id) && (matching(past) < oldest || is_snapshot(past)));
-    // Entries and snapshots have more fields than a heartbeat of its own kind.
-    let size = |past: &&PastStep| match &past.step.event {
+    let lagging = recent(history).filter(|past| {
+        is_from(past, id) && (matching_entries(past) < earlier_log_length || is_snapshot(past))
+    });
+
+    // Pick the longest message, since entries and snapshots say more than a heartbeat does.
+    let message_size = |past: &&PastStep| match &past.step.event {
         Event::Receive { message, .. } => message.to_string().len(),
         _ => 0,
     };
-    let follower = lagging.min_by_key(|past| Reverse(size(past)))?;
-    let (peer, has) = (follower.step.node(), matching(follower));
-    let background = if has < oldest {
+    let follower = lagging.min_by_key(|past| Reverse(message_size(past)))?;
+    let peer = follower.step.node();
+    let matched = matching_entries(follower);
+
+    let background = if matched < earlier_log_length {
         format!(
-            "{peer} hears from leader {id} but is stuck at {has} of the leader's {} entries",
+            "{peer} hears from leader {id} but is stuck at {matched} of the leader's {} entries",
             log.len()
         )
     } else {
@@ -94,111 +111,132 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
              covers"
         )
     };
-    if let Some(belief) = follower_progress::overestimated(history, leader, peer, has) {
-        return belief.prefaced(&background);
+    if let Some(belief) = follower_progress::explain_overestimate(history, leader, peer, matched) {
+        return belief.with_preface(&background);
     }
+
+    // Find the leader's receipt of a response to a message of the same size.
     let is_response = |past: &&PastStep| {
         is_from(past, peer)
-            && history.sender_of(past).is_some_and(|sender| size(&sender) == size(&follower))
+            && history
+                .sender_of(past)
+                .is_some_and(|sender| message_size(&sender) == message_size(&follower))
     };
     let receipt = recent(history).filter(|past| past.step.node() == id).find(is_response);
-    let made = |receiver| {
-        let (sender, line) = history.making_of(receiver)?;
-        Some(sender.dated(sender.decision_for(line)?))
+    let blame_builder = |receiver| {
+        let (sender, line) = history.message_builder_line(receiver)?;
+        Some(sender.with_node_and_time(sender.decision_for(line)?))
     };
-    let answer = receipt.and_then(made).or_else(|| last_word(follower));
-    let causes = [made(follower), answer, receipt.and_then(last_word)];
+    let response = receipt.and_then(blame_builder).or_else(|| reaction_to_message(follower));
+    let causes = [blame_builder(follower), response, receipt.and_then(reaction_to_message)];
     Some(Explanation::new(Some(background), causes.into_iter().flatten()))
 }
 
-/// The last change that a step's handler makes with its message, or else the first condition on it.
-fn last_word(past: &PastStep) -> Option<Cause> {
-    let (evaluations, topics) =
-        (past.evaluations(), Topics::new(&past.step).numbers(MAIN).flags(MAIN));
-    let on_message = || {
-        let is_own = |evaluation: &&Evaluation| {
-            !evaluation.site.is_in_helper && !topics.is_dispatch(&evaluation.site)
-        };
-        evaluations.iter().filter(is_own).filter(|evaluation| topics.worth(&evaluation.site) > 0)
+/// Blames the last change that a handler made using the message's numbers or flags. If it made
+/// none, this blames the first condition that tested them.
+fn reaction_to_message(past: &PastStep) -> Option<Cause> {
+    let evaluations = past.evaluations();
+    let topics = Topics::new(&past.step).with_numbers(PRIMARY).with_flags(PRIMARY);
+    let uses_message = |evaluation: &&Evaluation| {
+        let site = &evaluation.site;
+        !site.is_in_helper && !topics.is_dispatch(site) && topics.weight(site) > 0
     };
-    let changes = || on_message().filter(|evaluation| !evaluation.site.mutates.is_empty());
+    let uses = || evaluations.iter().filter(uses_message);
+
+    // Assume that the handler is the function that makes the first change.
+    let changes = || uses().filter(|evaluation| !evaluation.site.mutates.is_empty());
     let handler = changes().next().map(|change| &change.site.functions);
-    let change = changes().rfind(|change| Some(&change.site.functions) == handler);
-    let word = change
-        .or_else(|| on_message().find(|evaluation| evaluation.site.kind == SiteKind::Condition));
-    Some(past.cause(word?))
+    let reaction = changes()
+        .rfind(|change| Some(&change.site.functions) == handler)
+        .or_else(|| uses().find(|evaluation| evaluation.site.kind == SiteKind::Condition))?;
+    Some(past.dated_cause(reaction))
 }
 
-/// A leader whose followers confirm its log, and which still does not commit it.
+/// Explains a leader that receives responses but doesn't commit its entries, by blaming a
+/// comparison that was false and the values that went into it.
 fn uncommitted_entry(history: &History, leader: &PastStep) -> Option<Explanation> {
-    let (id, committed) = (leader.step.node(), count(leader.step.after.commit_index));
-    let own = || recent(history).filter(|past| past.step.node() == id);
-    if committed >= own().last()?.step.after.log.len() as u64 {
+    let id = leader.step.node();
+    let committed = count(leader.step.after.commit_index);
+    let leader_steps = || recent(history).filter(|past| past.step.node() == id);
+    if committed >= leader_steps().last()?.step.after.log.len() as u64 {
         return None;
     }
+
     let is_response = |past: &&PastStep| past.receives(MessageKind::AppendEntriesResponse);
-    // A response that confirms nothing new may be ignored.
-    let news = history.backwards().filter(|past| past.step.node() == id).filter(is_response);
-    let past = news.take(LAST_STEPS).max_by_key(|past| {
-        (past.changes_memory(), past.step.after.log.len(), Reverse(past.place))
+    // Prefer a response that changed the leader's memory, since others may rightly be ignored.
+    let responses =
+        history.newest_first().filter(|past| past.step.node() == id).filter(is_response);
+    let past = responses.take(RECENT_STEPS).max_by_key(|past| {
+        (past.changes_memory(), past.step.after.log.len(), Reverse(past.index))
     })?;
-    let (evaluations, commit) = (past.evaluations(), name_of(&past.step, StateField::Commit)?);
+
+    let evaluations = past.evaluations();
+    let commit = name_of(&past.step, StateField::Commit)?;
     let inputs = |evaluation: &Evaluation| {
         Slice::new(&evaluations, Some(evaluation.site.first_line)).calculation()
     };
-    let refusals = evaluations.iter().filter(|evaluation| {
+    let failed_comparisons = evaluations.iter().filter(|evaluation| {
         evaluation.site.compares && evaluation.value.as_deref() == Some("false")
     });
-    // The condition that guards the commit, or else the one with the longest calculation.
-    let refusal = refusals
-        .max_by_key(|refusal| (refusal.site.controls.contains(&commit), inputs(refusal).len()))?;
+    // Prefer a comparison that guards the commit, and then the one with the most inputs.
+    let blocker = failed_comparisons
+        .max_by_key(|blocker| (blocker.site.controls.contains(&commit), inputs(blocker).len()))?;
     let causes =
-        [refusal].into_iter().chain(inputs(refusal)).map(|evaluation| past.cause(evaluation));
+        [blocker].into_iter().chain(inputs(blocker)).map(|evaluation| past.dated_cause(evaluation));
     let background =
         format!("leader {id} receives responses but does not commit entry {}", committed + 1);
     Some(Explanation::new(Some(background), causes))
 }
 
-/// A leader whose followers have its log, and which still leaves a request open.
+/// Explains a stall that replication and committing don't account for, by assuming that the leader
+/// never responded to its latest request.
 fn waiting_request(history: &History, leader: &PastStep) -> Option<Explanation> {
     let id = leader.step.node();
-    let own = || history.backwards().filter(|past| past.step.node() == id);
-    let arrival = own().find(|past| matches!(past.step.event, Event::Request { .. }))?;
+    let leader_steps = || history.newest_first().filter(|past| past.step.node() == id);
+    let arrival = leader_steps().find(|past| matches!(past.step.event, Event::Request { .. }))?;
     let background =
         format!("leader {id} received a request at {} but hasn't responded to it", arrival.at);
-    // The first response after it shows what the answer waits for.
-    let responses = own().take_while(|past| !std::ptr::eq(*past, arrival));
-    let response = responses.filter(|past| matches!(past.step.event, Event::Receive { .. })).last();
-    let waits = response.map_or_else(Vec::new, |past| {
-        let topics = Topics::new(&past.step).field(StateField::Commit, MAIN).with(PEERS, SIDE);
+
+    // The first message after the request shows what the response is waiting for.
+    let later_steps = leader_steps().take_while(|past| !std::ptr::eq(*past, arrival));
+    let first_message =
+        later_steps.filter(|past| matches!(past.step.event, Event::Receive { .. })).last();
+    let wait_causes = first_message.map_or_else(Vec::new, |past| {
+        let topics = Topics::new(&past.step)
+            .with_field(StateField::Commit, PRIMARY)
+            .with_name(PEERS, SECONDARY);
         past.dated_causes(None, &topics)
     });
+
+    // The last top-level condition decided how the request would be handled.
     let evaluations = arrival.evaluations();
     let is_choice = |evaluation: &&Evaluation| {
         evaluation.site.kind == SiteKind::Condition && evaluation.parent.is_none()
     };
-    let choice = evaluations.iter().rfind(is_choice).map(|choice| arrival.cause(choice));
-    Some(Explanation::new(Some(background), choice.into_iter().chain(waits)))
+    let choice = evaluations.iter().rfind(is_choice).map(|choice| arrival.dated_cause(choice));
+    Some(Explanation::new(Some(background), choice.into_iter().chain(wait_causes)))
 }
 
-/// The last refusal of a candidate whose log is good enough.
-fn refused_vote(history: &History) -> Option<Vec<Cause>> {
+/// Blames the latest denial of a vote by a node that hadn't voted, to a candidate whose log was up
+/// to date.
+fn denied_vote(history: &History) -> Option<Vec<Cause>> {
     let last_entry = |past: &PastStep| {
         let log = &past.step.after.log;
         (log.last().map(|entry| entry.term), log.len())
     };
-    let is_unfair = |past: &&PastStep| {
+    let is_wrongly_denied = |past: &&PastStep| {
         past.receives(MessageKind::RequestVote)
             && past.step.after.voted_for.is_none()
             && history.sender_of(past).is_some_and(|sender| last_entry(sender) >= last_entry(past))
     };
-    let past = recent(history).find(is_unfair)?;
-    let topics = Topics::new(&past.step).field(StateField::Vote, MAIN).numbers(MAIN);
+    let past = recent(history).find(is_wrongly_denied)?;
+    let topics =
+        Topics::new(&past.step).with_field(StateField::Vote, PRIMARY).with_numbers(PRIMARY);
     Some(past.dated_causes(None, &topics))
 }
 
-/// The last condition after a granted vote, the beginning of that tally, and the majority that it
-/// has missed.
+/// Explains why the latest granted vote didn't win the election. Blames the last condition that the
+/// candidate checked, the line that started its tally, and the lines that computed the majority.
 fn counted_vote(history: &History) -> Option<Vec<Cause>> {
     let is_granted = |past: &&PastStep| {
         past.step.received().is_some_and(|(kind, _, message)| {
@@ -208,22 +246,33 @@ fn counted_vote(history: &History) -> Option<Vec<Cause>> {
     };
     let past = recent(history).find(is_granted)?;
     let evaluations = past.evaluations();
-    let own = || evaluations.iter().filter(|evaluation| !evaluation.site.is_in_helper);
-    let decision = own().rfind(|evaluation| evaluation.site.kind == SiteKind::Condition)?;
+    let outside_helpers = || evaluations.iter().filter(|evaluation| !evaluation.site.is_in_helper);
+    let decision =
+        outside_helpers().rfind(|evaluation| evaluation.site.kind == SiteKind::Condition)?;
+
+    // Assume that the tally is the first thing that a vote changes.
     let is_campaign =
         |earlier: &&PastStep| earlier.step.votes().any(|(.., to)| to == past.step.node());
-    let mut earlier = history.of_node(past.step.node(), past);
-    let tally = own().find_map(|evaluation| evaluation.site.mutates.first());
-    let beginning = earlier
+    let mut earlier = history.node_steps_back_from(past.step.node(), past);
+    let tally = outside_helpers().find_map(|evaluation| evaluation.site.mutates.first());
+    let tally_start = earlier
         .find(is_campaign)
         .zip(tally)
         .and_then(|(campaign, name)| campaign.last_change_of(name));
-    let topics = Topics::new(&past.step).with(PEERS, MAIN);
-    let others = past.dated_causes(Some(decision.site.first_line), &topics);
-    Some([past.cause(decision)].into_iter().chain(beginning).chain(others).collect())
+
+    let topics = Topics::new(&past.step).with_name(PEERS, PRIMARY);
+    let majority_causes = past.dated_causes(Some(decision.site.first_line), &topics);
+    Some(
+        [past.dated_cause(decision)]
+            .into_iter()
+            .chain(tally_start)
+            .chain(majority_causes)
+            .collect(),
+    )
 }
 
-/// The conditions of the last timer that has started no election, the last first.
+/// Blames the top-level conditions, last first, of the latest timer that sent no Raft message and
+/// so started no election.
 fn idle_timer(history: &History) -> Option<Vec<Cause>> {
     let is_idle = |past: &&PastStep| {
         let ProgramStep { event, after, .. } = &past.step;
@@ -233,10 +282,7 @@ fn idle_timer(history: &History) -> Option<Vec<Cause>> {
     };
     let past = recent(history).find(is_idle)?;
     let evaluations = past.evaluations();
-    let own = evaluations.iter().rev().filter(|evaluation| evaluation.parent.is_none());
-    Some(
-        own.filter(|evaluation| evaluation.site.kind == SiteKind::Condition)
-            .map(|condition| past.cause(condition))
-            .collect(),
-    )
+    let top_level = evaluations.iter().rev().filter(|evaluation| evaluation.parent.is_none());
+    let conditions = top_level.filter(|evaluation| evaluation.site.kind == SiteKind::Condition);
+    Some(conditions.map(|condition| past.dated_cause(condition)).collect())
 }

@@ -1,5 +1,8 @@
-//! Finds why a property has broken although no step was forbidden. The step that breaks it is
-//! seldom the one that is wrong.
+//! Explains a safety property that was violated even though no single step was forbidden.
+//!
+//! The step that exposes a violation is rarely the one at fault. For example, a new leader may lack
+//! a committed entry because of a vote that was cast earlier. The checker's evidence names the
+//! entry, so we search the history for the step that first mishandled it.
 
 use kvorum_raft::{Index, NodeId, count};
 use kvorum_sim::check::Evidence;
@@ -8,44 +11,49 @@ use kvorum_sim::program::{EffectKind, Event};
 
 use super::history::History;
 use super::past_step::PastStep;
-use super::relevance::{MAIN, Topics, name_of};
+use super::relevance::{PRIMARY, Topics, name_of};
 use super::{Cause, Explanation, follower_progress};
 
+/// Tries the heuristics that fit the evidence, and falls back to blaming the last save.
 pub(super) fn explain(history: &History, evidence: Evidence) -> Option<Explanation> {
-    let own = match evidence {
-        Evidence::Mismatch { .. } => sender(history, StateField::Log),
+    let specific = match evidence {
+        Evidence::Mismatch { .. } => blame_sender(history, StateField::Log),
         Evidence::Missing { leader, index, .. } => {
             leaderless_commit(history, index).or_else(|| misled_voter(history, leader, index))
         }
         Evidence::Different { index, .. } => {
             misled_commit(history, index).or_else(|| leaderless_commit(history, index))
         }
-        Evidence::LostWrite { index, .. } => uncommitted_answer(history, index),
+        Evidence::LostWrite { index, .. } => premature_response(history, index),
         _ => None,
     };
-    own.or_else(|| last_save(history))
+    specific.or_else(|| last_save(history))
 }
 
-/// The lines that made the message by which a follower has broken a property without a forbidden
-/// step.
-fn sender(history: &History, field: StateField) -> Option<Explanation> {
-    let (past, line) = history.making_of(history.wrong())?;
-    let topics = Topics::new(&past.step).field(field, MAIN);
+/// Blames the best cause, with respect to `field`, in the step that built the message that exposed
+/// the violation.
+fn blame_sender(history: &History, field: StateField) -> Option<Explanation> {
+    let (past, line) = history.message_builder_line(history.last_step())?;
+    let topics = Topics::new(&past.step).with_field(field, PRIMARY);
     Some(Explanation::new(None, past.dated_causes(Some(line), &topics).into_iter().take(1)))
 }
 
-/// A leader that tells each follower how far to commit may have trusted a false number.
+/// Explains a follower's wrong commit by looking at the leader that told it how far to commit. That
+/// leader may have trusted a false number about the follower's progress.
 fn misled_commit(history: &History, index: Index) -> Option<Explanation> {
-    let (leader, line) = history.making_of(history.wrong())?;
-    follower_progress::overcounted(history, leader, Some(line), index)
-        .or_else(|| sender(history, StateField::Commit))
+    let (leader, line) = history.message_builder_line(history.last_step())?;
+    follower_progress::explain_overcount(history, leader, Some(line), index)
+        .or_else(|| blame_sender(history, StateField::Commit))
 }
 
-/// The first step that has taken an entry for committed, unless that is a leader's.
+/// Blames the first step that marked entry `index` as committed, unless a leader took it.
 fn leaderless_commit(history: &History, index: Index) -> Option<Explanation> {
     let commits = |past: &&PastStep| past.step.after.commit_index >= Some(index);
-    let past =
-        history.backwards().filter(commits).last().filter(|past| !past.step.after.is_leader())?;
+    let past = history
+        .newest_first()
+        .filter(commits)
+        .last()
+        .filter(|past| !past.step.after.is_leader())?;
     let (node, at) = (past.step.node(), past.at);
     let background =
         format!("{node} marked entry {index} as committed at {at}, before any leader did");
@@ -53,56 +61,66 @@ fn leaderless_commit(history: &History, index: Index) -> Option<Explanation> {
     Some(Explanation::new(Some(background), cause))
 }
 
-/// The vote of a node that has an entry which the candidate lacks: the line that has made the
-/// request, and the voter's reasons.
+/// Looks for a node that voted for `leader` even though it had entry `index` and `leader` didn't.
+/// Blames the line that built the request, followed by the voter's checks.
 fn misled_voter(history: &History, leader: NodeId, index: Index) -> Option<Explanation> {
-    let (place, own) = (usize::try_from(index.get() - 1).ok()?, &history.wrong().step.after);
-    let is_it = |past: &&PastStep| {
+    let offset = usize::try_from(index.get() - 1).ok()?;
+    let leader_state = &history.last_step().step.after;
+    let is_misled_vote = |past: &&PastStep| {
         let (before, after) = (&past.step.before, &past.step.after);
-        (after.current_term, after.voted_for) == (own.current_term, Some(leader))
+        (after.current_term, after.voted_for) == (leader_state.current_term, Some(leader))
             && (before.current_term, before.voted_for) != (after.current_term, after.voted_for)
-            && after.log.get(place).is_some_and(|entry| own.log.get(place) != Some(entry))
+            && after
+                .log
+                .get(offset)
+                .is_some_and(|entry| leader_state.log.get(offset) != Some(entry))
     };
-    let past = history.backwards().find(is_it)?;
+    let past = history.newest_first().find(is_misled_vote)?;
+
     let (voter, at) = (past.step.node(), past.at);
     let background = format!(
         "{voter} voted for {leader} at {at}, although {voter} has entry {index} and {leader} \
          doesn't"
     );
-    let request = history.origin_of_message(past);
-    let reasons = past.dated_causes(None, &Topics::new(&past.step).numbers(MAIN));
+    let request = history.message_builder_cause(past);
+    let reasons = past.dated_causes(None, &Topics::new(&past.step).with_numbers(PRIMARY));
     Some(Explanation::new(Some(background), request.into_iter().chain(reasons)))
 }
 
-/// The answer to the request in an entry that its node had not committed.
-fn uncommitted_answer(history: &History, index: Index) -> Option<Explanation> {
-    let place = usize::try_from(index.get() - 1).ok()?;
-    let (past, line) = history.backwards().find_map(|past| {
+/// Blames the decision to respond to the request in entry `index` before the node had committed it.
+fn premature_response(history: &History, index: Index) -> Option<Explanation> {
+    let offset = usize::try_from(index.get() - 1).ok()?;
+    let (past, line) = history.newest_first().find_map(|past| {
         let (step, items) = (&past.step, past.step.after.log_items());
         if count(step.after.commit_index) >= index.get() {
             return None;
         }
-        let request = step.layout().memory.request_of(items.get(place)?)?;
-        let answers =
+        let request = step.layout().memory.request_of(items.get(offset)?)?;
+        let is_response =
             |does: &EffectKind| matches!(does, EffectKind::Reply { id, .. } if *id == request);
-        Some((past, step.effects.iter().find(|effect| answers(&effect.does))?.line))
+        Some((past, step.effects.iter().find(|effect| is_response(&effect.does))?.line))
     })?;
+
     let (node, at) = (past.step.node(), past.at);
     let background = format!("{node} responded at {at}, when entry {index} was not committed");
-    let line = past.origin(line).map_or(line, |origin| origin.line);
-    Some(Explanation::new(Some(background), past.decision_for(line).map(|cause| past.dated(cause))))
+    let line = past.output_origin(line).map_or(line, |origin| origin.line);
+    Some(Explanation::new(
+        Some(background),
+        past.decision_for(line).map(|cause| past.with_node_and_time(cause)),
+    ))
 }
 
-/// The save that a node has restarted with, if the restart itself breaks the property.
+/// If a restart exposed the violation, blames the line that saved the data that the node restarted
+/// with.
 fn last_save(history: &History) -> Option<Explanation> {
-    let Event::Start { saved: Some(saved) } = &history.wrong().step.event else { return None };
+    let Event::Start { saved: Some(saved) } = &history.last_step().step.event else { return None };
     let save = EffectKind::Save(saved.clone());
-    let (past, line) = history.own().skip(1).find_map(|past| {
+    let (past, line) = history.last_node_steps().skip(1).find_map(|past| {
         Some((past, past.step.effects.iter().find(|effect| effect.does == save)?.line))
     })?;
     let background =
         format!("{} restarts with the data that it saved at {}", past.step.node(), past.at);
     let cause = past.statement_for(line)?;
-    let cause = past.dated(Cause { part: "this saved the data".to_owned(), ..cause });
+    let cause = past.with_node_and_time(Cause { part: "this saved the data".to_owned(), ..cause });
     Some(Explanation::new(Some(background), [cause]))
 }
