@@ -1,5 +1,7 @@
-//! Old versions of etcd, such as 3.1, take the sender of a response with a higher term for the
-//! leader of that term, and log that. The sender may never have led, so the name is left out.
+//! Works around a quirk in old versions of etcd, such as 3.1.
+//!
+//! When a node receives a response with a higher term, it logs the sender as that term's leader.
+//! The sender may never have been the leader, so we remove the claim.
 
 use std::collections::BTreeMap;
 
@@ -7,41 +9,48 @@ use crate::format::symptom::SymptomKind;
 use crate::import::statement::{Fact, Name, ParsedLogs};
 
 /// The last response with a higher term that a node has received.
-struct Response {
+struct HigherTermResponse {
     sender: Option<Name>,
     term: Option<u64>,
-    /// The line in which the node has since lost its leader. A leader in a later line is a real
-    /// one.
+    /// The line in which the node then lost its leader. A leader in a later line is real.
     lost_in_line: Option<usize>,
-    was_named: bool,
+    /// Whether the node's latest claim about its leader was the false one.
+    was_named_leader: bool,
 }
 
+/// Removes each false claim that a response's sender is the leader, as well as that name from later
+/// lines about losing the leader.
 pub(super) fn retract(logs: &mut ParsedLogs<'_>) {
     let mut responses = BTreeMap::new();
     for statement in logs.runs.iter_mut().flat_map(|run| &mut run.statements) {
-        let (node, line) = (statement.speaker, statement.place.line);
+        let node = statement.speaker;
+        let line = statement.place.line;
         match (&mut statement.fact, responses.get_mut(&node)) {
             (Fact::Symptom(symptom), _)
                 if symptom.kind == SymptomKind::HigherTerm
                     && symptom.words.contains("Resp message") =>
             {
-                let (sender, term) = (symptom.peer, symptom.peer_term);
-                responses
-                    .insert(node, Response { sender, term, lost_in_line: None, was_named: false });
+                let response = HigherTermResponse {
+                    sender: symptom.peer,
+                    term: symptom.peer_term,
+                    lost_in_line: None,
+                    was_named_leader: false,
+                };
+                responses.insert(node, response);
             }
             (Fact::Symptom(symptom), Some(response))
                 if matches!(symptom.kind, SymptomKind::LostLeader | SymptomKind::StepDown) =>
             {
                 response.lost_in_line.get_or_insert(line);
-                if response.was_named && symptom.peer == response.sender {
+                if response.was_named_leader && symptom.peer == response.sender {
                     symptom.peer = None;
                 }
             }
             (Fact::State(report), Some(response)) if report.leader.is_some() => {
-                response.was_named = (report.leader, report.term)
-                    == (response.sender, response.term)
-                    && response.lost_in_line.is_none_or(|lost| lost == line);
-                if response.was_named {
+                response.was_named_leader = report.leader == response.sender
+                    && report.term == response.term
+                    && response.lost_in_line.is_none_or(|lost_line| lost_line == line);
+                if response.was_named_leader {
                     report.leader = None;
                 }
             }

@@ -1,5 +1,9 @@
-//! Finds the Raft group that a line names. Programs that embed etcd's library may run many groups
-//! in one process, each with its own terms, and often with the same ids.
+//! Keeps the Raft groups in an etcd log apart.
+//!
+//! A program that embeds etcd's library may run many groups, each with its own terms and often with
+//! the same IDs. Reading them as one cluster would produce false violations, such as two leaders in
+//! a term. Ideally, each line names its group, as in `shard=7`. Otherwise, we look for signs that
+//! an ID is shared, but only for small IDs (below 256), which are the ones that groups reuse.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -7,11 +11,11 @@ use std::fmt;
 use crate::format::Role;
 use crate::format::symptom::SymptomKind;
 use crate::import::lines;
-use crate::import::statement::{Fact, ParsedLogs, SourceLine};
+use crate::import::statement::{Fact, Name, ParsedLogs, SourceLine, Statement};
 use crate::import::timestamp::SECOND;
 
-/// The keys that name a group, and whether its name must be a number: a `region` may also be that
-/// of a cloud.
+/// The keys that name a group, and whether the value must be a number. For example, a `region` that
+/// isn't a number may be a cloud region.
 const KEYS: [(&str, bool); 6] = [
     ("channel", false),
     ("group", false),
@@ -28,17 +32,19 @@ pub(super) struct Group<'a> {
 }
 
 impl<'a> Group<'a> {
-    /// The group in `channel=a`, `"shard_id": 7`, TiKV's `[region 7]` or CockroachDB's
-    /// `[n1,s1,r7/2:…]`.
-    pub(super) fn of(line: &'a str) -> Option<Self> {
-        let named = |(at, sign): (usize, &str)| match (&line[..at], sign, &line[at + 1..]) {
-            (_, "[", rest) => Self::in_brackets(rest),
-            (before, _, rest) => {
-                let key = before.trim_end_matches(['"', '\\']);
-                Self::new(key.rsplit(|c| !is_of_word(c)).next()?, rest)
+    /// Finds the first group that a line names, as in `channel=a`, `"shard_id": 7`, TiKV's
+    /// `[region 7]`, or CockroachDB's `[n1,s1,r7/2:…]`.
+    pub(super) fn find(line: &'a str) -> Option<Self> {
+        line.match_indices(['=', ':', '[']).find_map(|(at, delimiter)| {
+            let rest = &line[at + 1..];
+            if delimiter == "[" {
+                return Self::in_brackets(rest);
             }
-        };
-        line.match_indices(['=', ':', '[']).find_map(named)
+
+            let before = line[..at].trim_end_matches(['"', '\\']);
+            let key = before.rsplit(|c| !is_word_char(c)).next()?;
+            Self::from_field(key, rest)
+        })
     }
 
     /// Stands for the unnamed group of a container, a host or a file.
@@ -46,71 +52,87 @@ impl<'a> Group<'a> {
         Self { key: "", name }
     }
 
+    /// Parses the text after a `[`, which is either a key and its value or CockroachDB's list of
+    /// tags.
     fn in_brackets(text: &'a str) -> Option<Self> {
-        let (first, rest) = text.split_once(|c| !is_of_word(c))?;
+        let (first, rest) = text.split_once(|c| !is_word_char(c))?;
         if !text[first.len()..].starts_with(',') {
-            return Self::new(first, rest);
+            return Self::from_field(first, rest);
         }
-        let range = |tag: &'a str| Self::new("range", tag.strip_prefix('r')?.split_once('/')?.0);
+
+        // The tag `r7/2` means range 7.
+        let range =
+            |tag: &'a str| Self::from_field("range", tag.strip_prefix('r')?.split_once('/')?.0);
         rest.split([']', ' ']).next()?.split(',').find_map(range)
     }
 
-    /// `rest` begins with the value of the field `key`.
-    fn new(key: &str, rest: &'a str) -> Option<Self> {
-        let is_word = |word: &str| {
+    /// Returns the group if `key` spells one of the [`KEYS`], as `shard`, `shard_id`, and
+    /// `raftShardID` do. `rest` begins with the field's value.
+    fn from_field(key: &str, rest: &'a str) -> Option<Self> {
+        let is_spelling_of = |word: &str| {
             let letters = || key.bytes().filter(|byte| !b"_-".contains(byte));
             let forms = [("", ""), ("", "id"), ("raft", ""), ("raft", "id")];
-            forms.into_iter().any(|(before, after)| {
-                let form = before.bytes().chain(word.bytes()).chain(after.bytes());
+            forms.into_iter().any(|(prefix, suffix)| {
+                let form = prefix.bytes().chain(word.bytes()).chain(suffix.bytes());
                 letters().map(|byte| byte.to_ascii_lowercase()).eq(form)
             })
         };
-        let (key, needs_number) = KEYS.into_iter().find(|(word, _)| is_word(word))?;
+        let (key, needs_number) = KEYS.into_iter().find(|(word, _)| is_spelling_of(word))?;
+
         let value = rest.trim_start_matches([' ', '"', '\\']);
-        let name = value.split(|c| !is_of_word(c) && c != '.').next()?;
-        let fits = !needs_number || name.bytes().all(|byte| byte.is_ascii_digit());
-        (fits && !name.is_empty()).then_some(Self { key, name })
+        let name = value.split(|c| !is_word_char(c) && c != '.').next()?;
+        let is_valid = !needs_number || name.bytes().all(|byte| byte.is_ascii_digit());
+        (is_valid && !name.is_empty()).then_some(Self { key, name })
     }
 }
 
-/// The container or host of a line. A time or a level may be in the same column.
+/// Returns a line's container or host. A time or a level may be in the same column, so the name
+/// must contain a lowercase letter.
 pub(super) fn process(place: SourceLine<'_>) -> Option<&str> {
     lines::source(place.text).filter(|name| name.contains(char::is_lowercase))
 }
 
-/// Whether two processes write under one small id, as the members of different groups do. A node
-/// may have several files, so those count only if the term goes back between them.
+/// Whether two processes write under the same small ID, as members of different groups do.
 pub(super) fn has_shared_id(logs: &ParsedLogs<'_>) -> bool {
-    let mut latest = BTreeMap::new();
+    let mut last_terms = BTreeMap::new();
     for statement in logs.runs.iter().flat_map(|run| &run.statements) {
-        let (node, place) = (statement.speaker, statement.place);
-        if logs.names[node as usize].parse::<u8>().is_ok()
-            && let Some(term) = statement.fact.term()
-            && let Some((before, old_term)) = latest.insert(node, (place, term))
-            && (process(before).zip(process(place)).is_some_and(|(one, other)| one != other)
-                || before.file != place.file && term < old_term)
-        {
+        let Statement { speaker, place, .. } = *statement;
+        if !has_small_id(speaker, logs) {
+            continue;
+        }
+        let Some(term) = statement.fact.term() else { continue };
+        let Some((last_place, last_term)) = last_terms.insert(speaker, (place, term)) else {
+            continue;
+        };
+
+        let is_other_process =
+            process(last_place).zip(process(place)).is_some_and(|(last, this)| last != this);
+        // One node may have several files, so a new file counts only if the term goes back.
+        if is_other_process || (last_place.file != place.file && term < last_term) {
             return true;
         }
     }
     false
 }
 
-/// A leader logs that it steps down before it runs for election. If a small id skips that line, it
-/// belongs to several groups of one process, so its lines are only shown.
-pub(super) fn doubt_mixed_writers(logs: &mut ParsedLogs<'_>) {
-    let (mut latest, mut mixed) = (BTreeMap::new(), BTreeSet::new());
+/// Finds the small IDs that belong to several groups in one process, and marks their lines to be
+/// displayed but not checked. Such an ID goes from leader to candidate within a second, whereas a
+/// real leader would log that it stepped down first.
+pub(super) fn mark_mixed_writers(logs: &mut ParsedLogs<'_>) {
+    let mut last_roles = BTreeMap::new();
+    let mut mixed = BTreeSet::new();
     for statement in logs.runs.iter().flat_map(|run| &run.statements) {
         let (Fact::State(report), Some(at)) = (&statement.fact, statement.at) else { continue };
-        let (node, Some(role)) = (statement.speaker, report.role) else { continue };
-        if let Some((Role::Leader, since)) = latest.insert(node, (role, at))
+        let Some(role) = report.role else { continue };
+        if let Some((Role::Leader, since)) = last_roles.insert(statement.speaker, (role, at))
             && matches!(role, Role::Candidate | Role::PreCandidate)
             && (since..=since + SECOND).contains(&at)
-            && logs.names[node as usize].parse::<u8>().is_ok()
+            && has_small_id(statement.speaker, logs)
         {
-            mixed.insert(node);
+            mixed.insert(statement.speaker);
         }
     }
+
     let statements = logs.runs.iter_mut().flat_map(|run| &mut run.statements);
     for statement in statements.filter(|statement| mixed.contains(&statement.speaker)) {
         statement.fact = match &statement.fact {
@@ -121,8 +143,12 @@ pub(super) fn doubt_mixed_writers(logs: &mut ParsedLogs<'_>) {
     }
 }
 
-fn is_of_word(letter: char) -> bool {
-    letter.is_alphanumeric() || letter == '_' || letter == '-'
+fn has_small_id(node: Name, logs: &ParsedLogs<'_>) -> bool {
+    logs.names[node as usize].parse::<u8>().is_ok()
+}
+
+fn is_word_char(c: char) -> bool {
+    c.is_alphanumeric() || c == '_' || c == '-'
 }
 
 impl fmt::Display for Group<'_> {

@@ -1,347 +1,301 @@
-//! Finds out which node has written a line of hashicorp/raft, and which ids and addresses are the
+//! Works out which node wrote each hashicorp/raft line, and which IDs and addresses belong to the
 //! same node.
 //!
-//! In text, a node says its address when it changes its role. In JSON it doesn't, and Vault often
-//! says `0.0.0.0`: then the writer is the one member that its lines never name as another node. The
-//! same holds for a node whose own address is not the one by which the members are listed.
+//! In text logs, a node prints its address when it changes its role. In JSON it doesn't, Vault
+//! often prints `0.0.0.0`, and the printed address may differ from the one in the member list. So
+//! we also reason by elimination: if the members are A, B, and C, and a log reports failures to
+//! contact B and C, then A wrote it.
+//!
+//! Start at [`Identities::infer`], which lists the steps. A node is represented by the first
+//! address that was seen for it. If a name could refer to several nodes, we ignore it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_sim::cluster::MAX_NODES;
 
-use super::hashicorp::Record;
-use super::hashicorp_lines::Writer;
-use super::node_attribution::headings;
+use super::hashicorp_lines::WriterRole;
+use super::hashicorp_record::{Record, Server, servers};
+use super::identity_clues::{
+    Clues, PEER_ADDRESS_KEYS, SourceIndex, gather, is_wildcard, only, own_name,
+};
 use crate::format::Role;
 use crate::import::statement::MemberStatus;
-use crate::import::timestamp::SECOND;
 use crate::import::{LogFile, lines};
 
-/// The index of a source: the lines of a file with the same origin, up to a heading or a jump back
-/// in time.
-pub(super) type Source = usize;
-
-/// The keys that precede the address of another node, and those that may precede its id instead.
-const PEER_ADDRESSES: [&str; 8] = [
-    " last-leader=",
-    " last-leader-addr=",
-    " candidate=",
-    "leader: from=",
-    " timeout from ",
-    " vote from ",
-    " vote request from ",
-    " heartbeat to: peer=",
-];
-const PEERS: [&str; 8] = [
-    " peer=",
-    " to peer ",
-    " server-id=",
-    " address=",
-    " to contact ",
-    " RPC to ",
-    "Entries to ",
-    " heartbeat to ",
-];
-
-/// The keys that precede an address which may be the writer's own.
-const ADDRESSES: [&str; 5] =
+/// The keys that precede an address that may be the writer's own.
+const ADDRESS_KEYS: [&str; 5] =
     ["Node at ", " leader-address=", " leader=", "(Leader: ", " a leader: "];
-
-const SELF_VOTE: &str = "voting for self";
-
-/// A member, as a line describes it.
-pub(super) struct Server<'a> {
-    pub(super) id: &'a str,
-    address: &'a str,
-    pub(super) status: MemberStatus,
-}
-
-/// The members in a text: `{Suffrage:Voter ID:id Address:address}` in a configuration,
-/// `{Voter id address}` elsewhere.
-pub(super) fn servers(text: &str) -> impl Iterator<Item = Server<'_>> {
-    text.split('{').skip(1).filter_map(|rest| {
-        let mut words = rest.split_once('}')?.0.split(' ');
-        let (suffrage, id, address) = (words.next()?, words.next()?, words.next()?);
-        let status = match suffrage {
-            "Suffrage:Voter" => MemberStatus::Voter,
-            "Suffrage:Nonvoter" | "Suffrage:Staging" => MemberStatus::Learner,
-            "Voter" | "Nonvoter" | "Staging" => MemberStatus::Listed,
-            _ => return None,
-        };
-        let (id, address) = (id.trim_start_matches("ID:"), address.trim_start_matches("Address:"));
-        Some(Server { id, address, status })
-    })
-}
-
-/// The member whose id and address are two fields of a line, if its id would pass for the address
-/// of another node.
-fn paired_server<'a>(record: &'a Record<'_>) -> Option<Server<'a>> {
-    const KEYS: [(&str, &str); 4] = [
-        (" from=", " address="),
-        (" id=", " address="),
-        (" leader-id=", " leader-address="),
-        (" last-leader-id=", " last-leader-addr="),
-    ];
-    KEYS.into_iter().find_map(|(id, address)| {
-        let (address, id) = (record.after(address)?, record.after(id)?);
-        (id != address && id.contains(':')).then_some(Server {
-            id,
-            address,
-            status: MemberStatus::Listed,
-        })
-    })
-}
-
-/// The name that the writer of a line gives itself in it.
-fn own_name<'a>(record: &'a Record<'_>) -> Option<&'a str> {
-    let id = || record.after(" id=").filter(|_| record.text.contains(SELF_VOTE));
-    let name = record.after("Node at ").or_else(id).or_else(|| record.after(" local-address="));
-    name.filter(|name| !is_wildcard(name))
-}
-
-/// Whether every node may have this address.
-fn is_wildcard(address: &str) -> bool {
-    ["0.0.0.0:", "[::]:", ":"].iter().any(|any| address.starts_with(any))
-}
-
-/// The first part of an address, if that is a name.
-fn host(address: &str) -> Option<&str> {
-    address.split([':', '.']).next().filter(|host| host.starts_with(char::is_alphabetic))
-}
-
-fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
-    items.next().filter(|_| items.next().is_none())
-}
-
-/// An alias of several nodes is none, and gets an empty name.
-fn add_alias(aliases: &mut BTreeMap<String, String>, alias: &str, node: &str) {
-    let known = aliases.entry(alias.to_string()).or_insert_with(|| node.to_string());
-    if known != node {
-        known.clear();
-    }
-}
-
-#[derive(Default)]
-struct Clues {
-    /// The source's container or host, or else its file.
-    label: String,
-    own: BTreeSet<String>,
-    /// The part of `own` that comes from addresses, and not from ids.
-    own_addresses: BTreeSet<String>,
-    others: BTreeSet<String>,
-    /// The part of `others` that it has exchanged messages with, or has tried to.
-    contacts: BTreeSet<String>,
-    /// False if it has only announcements, which Consul's clients hear too.
-    is_node: bool,
-    lists_members: bool,
-    /// Whether it says that it is no member.
-    is_outsider: bool,
-    /// Whether a heading separates it from other lines of a file in which nodes name themselves.
-    is_section: bool,
-}
-
-impl Clues {
-    /// A node sends itself no messages, so a line about such a message is another node's.
-    fn writer(&self) -> Option<String> {
-        only(self.own.iter()).filter(|own| !self.contacts.contains(*own)).cloned()
-    }
-}
 
 #[derive(Default)]
 pub(super) struct Identities {
-    /// The first address of the node with this id or address.
+    /// Maps each member's IDs and addresses to its first address.
     addresses: BTreeMap<String, String>,
-    /// The addresses that only their place in a line tells from ids.
-    portless: BTreeSet<String>,
-    /// The writers that never name themselves, and may be several nodes or another writer.
-    unclear: BTreeSet<String>,
-    /// The address for an id that no configuration has: a line names both, or the id is the host or
-    /// pod of a writer.
+    /// Addresses without a port, which differ from IDs only by where they appear in a line.
+    portless_addresses: BTreeSet<String>,
+    /// Writers that never name themselves, and may be several nodes or a copy of another writer.
+    unclear_writers: BTreeSet<String>,
+    /// The address for each ID that isn't in a member list. Either a line names both, or the ID is
+    /// a writer's host or pod.
     aliases: BTreeMap<String, String>,
-    /// The writers, by the names that Consul announces when they lead.
+    /// Maps the names in Consul's leader announcements to writers.
     agents: BTreeMap<String, String>,
-    /// For each source, the other nodes that it names, until they are taken.
-    others: Vec<BTreeSet<String>>,
-    /// The writer of each source; `None` if several nodes write there.
+    /// For each source, the other nodes that it names.
+    peers: Vec<BTreeSet<String>>,
+    /// The writer of each source, or `None` if it has no single known writer.
     writers: Vec<Option<String>>,
-    /// Set if some writer's address is unknown. That writer could own any address that no node
-    /// claims and that it does not name as a peer, so only these are certain.
-    sure: Option<BTreeSet<String>>,
+    /// If some writer's address is unknown, the only addresses that we can use. That writer could
+    /// own any address that no node claims and that it doesn't name as a peer.
+    safe_addresses: Option<BTreeSet<String>>,
 }
 
 impl Identities {
-    /// Also returns the source of each record.
-    pub(super) fn find(
+    /// Identifies the nodes of one cluster, and also returns the source of each record. Adds a note
+    /// for each writer that can't be matched to a member.
+    pub(super) fn infer(
         records: &[Record<'_>],
         files: &[LogFile<'_>],
         notes: &mut Vec<String>,
-    ) -> (Self, Vec<Source>) {
-        let mut found = Self::default();
-        for server in
-            records.iter().flat_map(|record| servers(&record.text).chain(paired_server(record)))
-        {
-            let known =
-                [server.id, server.address].into_iter().find_map(|name| found.addresses.get(name));
-            let address = known.map_or(server.address, String::as_str).to_string();
-            for name in [server.id, server.address] {
-                found.addresses.entry(name.to_string()).or_insert_with(|| address.clone());
-            }
+    ) -> (Self, Vec<SourceIndex>) {
+        let mut identities = Self::default();
+        identities.link_ids_to_addresses(records);
+        identities.find_portless_addresses(records);
+
+        let (mut clues, mut sources) = gather(records, files, &identities);
+        let has_new_links = identities.link_unlisted_addresses(&clues);
+        if has_new_links {
+            // The clues contain resolved names, some of which have just changed.
+            (clues, sources) = gather(records, files, &identities);
         }
-        for record in records {
-            let names = ADDRESSES.iter().chain(&PEER_ADDRESSES).filter_map(|key| record.after(key));
-            let names =
-                names.filter(|name| *name != "Node" && !name.contains([':', '=', '[', '<', '{']));
-            found.portless.extend(names.map(str::to_string));
-        }
-        let (mut clues, mut sources) = found.clues(records, files);
-        if found.link_unlisted_addresses(&clues) {
-            (clues, sources) = found.clues(records, files);
-        }
-        found.writers = clues.iter().map(Clues::writer).collect();
-        found.eliminate(&clues);
-        found.name_other_writers(&clues, notes);
-        found.find_unclear(records, &clues, &sources);
-        found.find_aliases(records, &clues, &sources);
-        found.others = clues.into_iter().map(|clues| clues.others).collect();
-        (found, sources)
+
+        identities.writers = clues.iter().map(Clues::self_declared_writer).collect();
+        identities.name_writers_by_elimination(&clues);
+        identities.name_remaining_writers(&clues, notes);
+
+        identities.find_unclear_writers(records, &clues, &sources);
+        identities.add_host_aliases(&clues);
+        identities.add_logged_aliases(records, &sources);
+        identities.peers = clues.into_iter().map(|clues| clues.peers).collect();
+        (identities, sources)
     }
 
-    /// The address by which a source calls itself, if it is a member and the members have other
-    /// addresses: they may be listed by their hosts, or by the addresses that they had before a
-    /// restart.
+    /// Treats an ID and an address as the same node whenever a line pairs them.
+    fn link_ids_to_addresses(&mut self, records: &[Record<'_>]) {
+        for record in records {
+            for server in servers(&record.text).chain(server_in_fields(record)) {
+                let names = [server.id, server.address];
+                let known = names.into_iter().find_map(|name| self.addresses.get(name));
+                let address = known.map_or(server.address, String::as_str).to_string();
+                for name in names {
+                    self.addresses.entry(name.to_string()).or_insert_with(|| address.clone());
+                }
+            }
+        }
+    }
+
+    /// Collects the plain names that appear where the library prints an address.
+    fn find_portless_addresses(&mut self, records: &[Record<'_>]) {
+        for record in records {
+            let keys = ADDRESS_KEYS.iter().chain(&PEER_ADDRESS_KEYS);
+            for name in keys.filter_map(|key| record.after(key)) {
+                // `leader="Node at ..."` starts with a word that isn't an address.
+                if name != "Node" && !name.contains([':', '=', '[', '<', '{']) {
+                    self.portless_addresses.insert(name.to_string());
+                }
+            }
+        }
+    }
+
+    /// Returns a writer's own address if the writer is a member but that address isn't listed.
+    /// Members may be listed by host name, or by the addresses that they had before a restart.
     fn unlisted_address<'a>(&self, clues: &'a Clues) -> Option<&'a String> {
         let address = only(clues.own_addresses.iter())?;
-        let is_member = clues.lists_members && !clues.is_outsider || clues.own.len() > 1;
+        let is_member = (clues.lists_members && !clues.is_outsider) || clues.own_names.len() > 1;
         (is_member && !self.addresses.contains_key(address)).then_some(address)
     }
 
-    /// Ties each such address to its member, if the lines leave only one. Returns whether there was
-    /// any.
-    fn link_unlisted_addresses(&mut self, all: &[Clues]) -> bool {
+    /// Matches each unlisted address to a member, using the writer's vote for itself, its host or
+    /// pod name, or elimination. Returns whether it matched any.
+    fn link_unlisted_addresses(&mut self, all_clues: &[Clues]) -> bool {
         let members: BTreeSet<String> = self.addresses.values().cloned().collect();
-        let mut taken: BTreeSet<&String> = all.iter().flat_map(|clues| &clues.own).collect();
-        let known = self.addresses.len();
-        for clues in (0..members.len().min(MAX_NODES)).flat_map(|_| all) {
-            let Some(address) = self.unlisted_address(clues) else { continue };
-            let by_id = only(clues.own.intersection(&members));
-            let by_label =
-                || {
-                    let named = self.addresses.get(&clues.label);
+        let mut taken: BTreeSet<&String> =
+            all_clues.iter().flat_map(|clues| &clues.own_names).collect();
+        let count_before = self.addresses.len();
+
+        // Each match rules out a member for the other writers, so it takes several rounds.
+        for _ in 0..members.len().min(MAX_NODES) {
+            for clues in all_clues {
+                let Some(address) = self.unlisted_address(clues) else { continue };
+
+                let by_id = only(clues.own_names.intersection(&members));
+                let by_label = || {
+                    let labeled = self.addresses.get(&clues.label);
                     only(members.iter().filter(|member| {
-                        named == Some(*member) || host(member) == Some(&clues.label)
+                        labeled == Some(*member) || host_name(member) == Some(&clues.label)
                     }))
                 };
-            let free = members.difference(&clues.others).filter(|member| !taken.contains(member));
-            if let Some(member) = by_id.or_else(by_label).or_else(|| only(free)) {
-                self.addresses.insert(address.clone(), member.clone());
-                taken.insert(member);
+                let free =
+                    members.difference(&clues.peers).filter(|member| !taken.contains(member));
+                if let Some(member) = by_id.or_else(by_label).or_else(|| only(free)) {
+                    self.addresses.insert(address.clone(), member.clone());
+                    taken.insert(member);
+                }
             }
         }
-        self.addresses.len() > known
+        self.addresses.len() > count_before
     }
 
-    /// Names the writers without an address after their labels, and finds the addresses that can't
-    /// be theirs.
-    fn name_other_writers(&mut self, all: &[Clues], notes: &mut Vec<String>) {
-        let named = self.writers.iter().flatten().chain(all.iter().flat_map(|clues| &clues.own));
-        let mut sure: BTreeSet<String> = named.cloned().collect();
-        // The peers of each writer that may be any other node, by the note about it.
-        let mut unknown = BTreeMap::<String, BTreeSet<&String>>::new();
-        for (source, clues) in all.iter().enumerate().filter(|(_, clues)| clues.is_node) {
-            let note = match self.unlisted_address(clues) {
-                Some(address) => format!(
+    /// Identifies each writer that never names itself as the only member that it could be.
+    fn name_writers_by_elimination(&mut self, all_clues: &[Clues]) {
+        let members: BTreeSet<&String> = self.addresses.values().collect();
+        let labels: BTreeSet<&String> =
+            all_clues.iter().filter(|clues| clues.is_node).map(|clues| &clues.label).collect();
+        let has_member_list = all_clues.iter().any(|clues| clues.lists_members);
+        if !has_member_list || !(labels.len()..=MAX_NODES).contains(&members.len()) {
+            return;
+        }
+
+        // A node can have several files, so the first round rules out only a source's own peers.
+        // Later rounds also rule out the other sources' writers, and name one writer at a time.
+        for round in 0..=members.len() {
+            let excludes_writers = round > 0;
+            let mut taken = BTreeSet::<String>::new();
+            if excludes_writers {
+                taken = self.writers.iter().flatten().cloned().collect();
+            }
+
+            for (writer, clues) in self.writers.iter_mut().zip(all_clues) {
+                let needs_name = writer.is_none() && clues.is_node && clues.own_names.is_empty();
+                if !needs_name || (excludes_writers && clues.is_section) {
+                    continue;
+                }
+
+                let free = members
+                    .iter()
+                    .filter(|member| !clues.peers.contains(**member) && !taken.contains(**member));
+                let Some(member) = only(free) else { continue };
+                *writer = Some(member.to_string());
+                if excludes_writers {
+                    break;
+                }
+            }
+        }
+    }
+
+    /// Names the writers that still have no address after their host or file. To keep an unmatched
+    /// writer from appearing as two nodes, this also sets `safe_addresses` and adds a note.
+    fn name_remaining_writers(&mut self, all_clues: &[Clues], notes: &mut Vec<String>) {
+        let claimed = all_clues.iter().flat_map(|clues| &clues.own_names);
+        let mut safe: BTreeSet<String> =
+            self.writers.iter().flatten().chain(claimed).cloned().collect();
+
+        // Each unmatched writer has one note, even if it has several sources.
+        let mut peers_by_note = BTreeMap::<String, BTreeSet<&String>>::new();
+        for (source, clues) in all_clues.iter().enumerate().filter(|(_, clues)| clues.is_node) {
+            let is_nameless = self.writers[source].is_none() && clues.own_names.is_empty();
+            let note = if let Some(address) = self.unlisted_address(clues) {
+                format!(
                     "{address} isn't in the member list, so Kvorum left out any members that might \
                      be the same node under another address."
-                ),
-                None if self.writers[source].is_none()
-                    && clues.own.is_empty()
-                    && !clues.is_section =>
-                {
-                    let label = self.writers[source].insert(clues.label.clone());
-                    format!(
-                        "Kvorum couldn't determine the address of {label}, so it ignored what \
-                         other nodes logged about that node."
-                    )
-                }
-                None => continue,
-            };
-            unknown.entry(note).or_default().extend(&clues.others);
-        }
-        let peers = unknown.values().next().into_iter().flatten();
-        let peers = peers.filter(|peer| unknown.values().all(|peers| peers.contains(**peer)));
-        sure.extend(peers.map(|peer| peer.to_string()));
-        self.sure = (!unknown.is_empty()).then_some(sure);
-        notes.extend(unknown.into_keys());
-    }
-
-    /// Finds the nameless writers whose lines can't be those of one node of its own: the time jumps
-    /// back, a leader changes its role without stepping down, or another file has its win.
-    fn find_unclear(&mut self, records: &[Record<'_>], all: &[Clues], sources: &[Source]) {
-        let (mut roles, mut wins) = (BTreeMap::new(), BTreeMap::new());
-        for (record, &source) in records.iter().zip(sources) {
-            let Clues { label, own, .. } = &all[source];
-            let Some(writer) = self.writers[source].as_ref().filter(|_| own.is_empty()) else {
+                )
+            } else if is_nameless && !clues.is_section {
+                let label = self.writers[source].insert(clues.label.clone());
+                format!(
+                    "Kvorum couldn't determine the address of {label}, so it ignored what \
+                     other nodes logged about that node."
+                )
+            } else {
                 continue;
             };
-            let is_unclear = match (record.enters(), record.row) {
-                (Some(role), _) => {
-                    let is_file = writer == label && lines::source(record.place.text).is_none();
-                    let is_mixed =
-                        roles.insert(writer, (source, role)).is_some_and(|(before, was)| {
-                            if before == source {
-                                was == Role::Leader && role != Role::Follower
-                            } else {
-                                is_file
-                            }
-                        });
-                    is_mixed
-                        || role == Role::Leader
-                            && *wins.entry(record.place.text).or_insert(writer) != writer
-                }
-                (_, Some((_, Writer::Leader, ..))) => {
-                    roles.entry(writer).or_insert((source, Role::Leader));
-                    false
-                }
-                (_, Some((_, Writer::Follower, ..))) => {
-                    roles.get(writer) == Some(&(source, Role::Leader))
-                }
-                _ => false,
+            peers_by_note.entry(note).or_default().extend(&clues.peers);
+        }
+
+        // An address that all of these writers name as a peer can't belong to any of them.
+        let Some(first_peers) = peers_by_note.values().next() else { return };
+        for &peer in first_peers {
+            if peers_by_note.values().all(|peers| peers.contains(peer)) {
+                safe.insert(peer.clone());
+            }
+        }
+        self.safe_addresses = Some(safe);
+        notes.extend(peers_by_note.into_keys());
+    }
+
+    /// Finds the writers that never name themselves and whose lines don't fit one distinct node.
+    /// Checking those lines could report a violation that never happened.
+    fn find_unclear_writers(
+        &mut self,
+        records: &[Record<'_>],
+        all_clues: &[Clues],
+        sources: &[SourceIndex],
+    ) {
+        let mut last_roles = BTreeMap::new();
+        let mut winners_by_line = BTreeMap::new();
+        for (record, &source) in records.iter().zip(sources) {
+            let clues = &all_clues[source];
+            let Some(writer) = &self.writers[source] else { continue };
+            if !clues.own_names.is_empty() {
+                continue;
+            }
+
+            let is_unclear = if let Some(role) = record.entered_role() {
+                let is_mixed = match last_roles.insert(writer, (source, role)) {
+                    // A leader has to step down before it takes any other role.
+                    Some((last_source, last_role)) if last_source == source => {
+                        last_role == Role::Leader && role != Role::Follower
+                    }
+                    // The time jumped back, and only the file's name connects the two parts.
+                    Some(_) => *writer == clues.label && lines::source(record.place.text).is_none(),
+                    None => false,
+                };
+                // If another writer won with an identical line, one log repeats the other.
+                is_mixed
+                    || (role == Role::Leader
+                        && *winners_by_line.entry(record.place.text).or_insert(writer) != writer)
+            } else if record.is_written_by(WriterRole::Leader) {
+                last_roles.entry(writer).or_insert((source, Role::Leader));
+                false
+            } else {
+                record.is_written_by(WriterRole::Follower)
+                    && last_roles.get(writer) == Some(&(source, Role::Leader))
             };
             if is_unclear {
-                self.unclear.insert(writer.clone());
+                self.unclear_writers.insert(writer.clone());
             }
         }
     }
 
-    pub(super) fn is_unclear(&self, source: Source) -> bool {
-        self.writers[source].as_ref().is_some_and(|writer| self.unclear.contains(writer))
-    }
-
-    fn find_aliases(&mut self, records: &[Record<'_>], all: &[Clues], sources: &[Source]) {
-        for (writer, clues) in self.writers.iter().zip(all) {
+    /// Makes each writer's host name and label stand for it, since they may be used as its ID.
+    fn add_host_aliases(&mut self, all_clues: &[Clues]) {
+        for (writer, clues) in self.writers.iter().zip(all_clues) {
             let Some(writer) = writer.as_ref().filter(|writer| **writer != clues.label) else {
                 continue;
             };
-            for alias in host(writer).into_iter().chain([clues.label.as_str()]) {
+            for alias in host_name(writer).into_iter().chain([clues.label.as_str()]) {
                 add_alias(&mut self.aliases, alias, writer);
             }
         }
-        let mut elected = BTreeSet::new();
+    }
+
+    /// Learns leaders' IDs from heartbeat timeouts, and agent names from Consul's announcements.
+    fn add_logged_aliases(&mut self, records: &[Record<'_>], sources: &[SourceIndex]) {
+        let mut just_elected = BTreeSet::new();
         for (record, source) in records.iter().zip(sources) {
-            if record.starts("heartbeat timeout") {
-                let pair = record.after(" last-leader-id=").zip(record.after(" last-leader-addr="));
-                self.aliases
-                    .extend(pair.map(|(id, address)| (id.to_string(), address.to_string())));
+            if record.begins_with("heartbeat timeout")
+                && let Some(id) = record.after(" last-leader-id=")
+                && let Some(address) = record.after(" last-leader-addr=")
+            {
+                self.aliases.insert(id.to_string(), address.to_string());
             }
-            match (record.enters(), record.announced(), &self.writers[*source]) {
+
+            match (record.entered_role(), record.announced_leader(), &self.writers[*source]) {
                 (Some(Role::Leader), ..) => {
-                    elected.insert(source);
+                    just_elected.insert(source);
                 }
                 (Some(_), ..) => {
-                    elected.remove(source);
+                    just_elected.remove(source);
                 }
-                // A new leader is the first to hear its own announcement.
-                (_, Some(name), Some(writer)) if elected.remove(source) => {
+                // The first announcement that a new leader hears is its own.
+                (_, Some(name), Some(writer)) if just_elected.remove(source) => {
                     add_alias(&mut self.agents, name, writer)
                 }
                 _ => {}
@@ -349,116 +303,76 @@ impl Identities {
         }
     }
 
-    fn clues(&self, records: &[Record<'_>], files: &[LogFile<'_>]) -> (Vec<Clues>, Vec<Source>) {
-        let (mut all, mut sources) = (Vec::<Clues>::new(), Vec::new());
-        let (mut open, mut breaks) = (BTreeMap::new(), BTreeMap::new());
-        for record in
-            records.iter().filter(|record| record.enters().and(own_name(record)).is_some())
-        {
-            let file = record.place.file;
-            breaks.entry(file).or_insert_with(|| headings(files[file].text));
-        }
-        for record in records {
-            let (file, origin) = (record.place.file, lines::source(record.place.text));
-            let breaks = breaks.get(&file).filter(|_| origin.is_none());
-            let part = breaks.map(|lines| lines.partition_point(|line| *line < record.place.line));
-            let (source, last, last_part) =
-                open.entry((file, origin)).or_insert((all.len(), None, part));
-            let is_section = std::mem::replace(last_part, part) != part;
-            if is_section {
-                all[*source].is_section = true;
-            }
-            // The time jumps back where files were concatenated.
-            if is_section || record.at.zip(*last).is_some_and(|(at, last)| at + SECOND < last) {
-                *source = all.len();
-            }
-            *last = record.at.or(*last);
-            if *source == all.len() {
-                let label = origin.unwrap_or(files[file].title()).to_string();
-                all.push(Clues { label, is_section, ..Clues::default() });
-            }
-            let name = |name| self.node(name).map(str::to_string);
-            let listed =
-                servers(&record.text).filter(|server| server.status == MemberStatus::Listed);
-            let others = PEERS.iter().chain(&PEER_ADDRESSES).filter_map(|key| record.after(key));
-            let others = others.map(|name| name.trim_end_matches(':'));
-            let clues = &mut all[*source];
-            let own = own_name(record).and_then(name);
-            clues.own_addresses.extend(own.clone().filter(|_| !record.text.contains(SELF_VOTE)));
-            clues.own.extend(own);
-            clues.is_node |= record.announced().is_none();
-            // A leader may remove itself.
-            clues.lists_members |=
-                record.text.contains("{Suffrage:") && !record.text.contains("RemoveServer");
-            clues.is_outsider |= record.starts("not part of") || record.starts("removed ourself");
-            let others: Vec<_> =
-                others.chain(listed.map(|server| server.id)).filter_map(name).collect();
-            if matches!(record.row, Some((_, _, Some(_), _))) || record.starts("aborting pipeline")
-            {
-                clues.contacts.extend(others.iter().cloned());
-            }
-            clues.others.extend(others);
-            sources.push(*source);
-        }
-        (all, sources)
+    /// Whether a source's lines may come from several nodes, or repeat another writer's.
+    pub(super) fn is_unclear(&self, source: SourceIndex) -> bool {
+        self.writers[source].as_ref().is_some_and(|writer| self.unclear_writers.contains(writer))
     }
 
-    /// Gives each nameless writer the only member that remains for it.
-    fn eliminate(&mut self, clues: &[Clues]) {
-        let members: BTreeSet<&String> = self.addresses.values().collect();
-        let labels: BTreeSet<&String> =
-            clues.iter().filter(|clues| clues.is_node).map(|clues| &clues.label).collect();
-        let has_list = clues.iter().any(|source| source.lists_members);
-        if !has_list || !(labels.len()..=MAX_NODES).contains(&members.len()) {
-            return;
-        }
-        for round in 0..=members.len() {
-            // A node can have several files, so the writers of other files are ruled out last.
-            let taken = self.writers.iter().flatten().filter(|_| round > 0);
-            let taken: BTreeSet<String> = taken.cloned().collect();
-            for (writer, clues) in self.writers.iter_mut().zip(clues) {
-                if round > 0 && clues.is_section {
-                    continue;
-                }
-                let is_free = |member: &&&String| {
-                    !clues.others.contains(**member) && !taken.contains(**member)
-                };
-                let mut free = members.iter().filter(is_free);
-                if let (None, true, Some(only), None) =
-                    (&writer, clues.is_node && clues.own.is_empty(), free.next(), free.next())
-                {
-                    *writer = Some(only.to_string());
-                    if round > 0 {
-                        break;
-                    }
-                }
-            }
-        }
-    }
-
-    /// The node with this id or address. An id that no line ties to an address could be any node.
+    /// Returns the node with this ID or address, or `None` if it could be one of several nodes.
     pub(super) fn node<'a>(&'a self, name: &'a str) -> Option<&'a str> {
-        let is_address = name.contains(':') && !name.starts_with('{') && !is_wildcard(name)
-            || self.portless.contains(name);
-        let address = self.addresses.get(name).map(String::as_str).or(is_address.then_some(name));
-        let alias =
-            || self.aliases.get(name).map(|node| self.addresses.get(node).unwrap_or(node).as_str());
-        let address = address.or_else(alias).filter(|address| !address.is_empty());
-        address.filter(|address| self.sure.as_ref().is_none_or(|sure| sure.contains(*address)))
+        let has_port = name.contains(':') && !name.starts_with('{') && !is_wildcard(name);
+        let address = if let Some(address) = self.addresses.get(name) {
+            address.as_str()
+        } else if has_port || self.portless_addresses.contains(name) {
+            name
+        } else {
+            let node = self.aliases.get(name)?;
+            self.addresses.get(node).unwrap_or(node).as_str()
+        };
+
+        let is_ambiguous = address.is_empty();
+        let is_safe = self.safe_addresses.as_ref().is_none_or(|safe| safe.contains(address));
+        (is_safe && !is_ambiguous).then_some(address)
     }
 
-    /// The node whose agent has this name.
+    /// Returns the node whose Consul agent has this name.
     pub(super) fn agent<'a>(&'a self, name: &'a str) -> Option<&'a str> {
         let writer = self.agents.get(name).map(String::as_str).filter(|writer| !writer.is_empty());
         writer.or_else(|| self.node(name))
     }
 
-    /// The other nodes that a source names. Only the first call returns them.
-    pub(super) fn take_others(&mut self, source: Source) -> BTreeSet<String> {
-        std::mem::take(&mut self.others[source])
+    /// Returns the other nodes that a source names. Later calls return an empty set.
+    pub(super) fn take_peers(&mut self, source: SourceIndex) -> BTreeSet<String> {
+        std::mem::take(&mut self.peers[source])
     }
 
-    pub(super) fn writer<'a>(&'a self, record: &'a Record<'_>, source: Source) -> Option<&'a str> {
+    /// Returns the writer of the record's source, or else the writer that the record itself names.
+    pub(super) fn writer<'a>(
+        &'a self,
+        record: &'a Record<'_>,
+        source: SourceIndex,
+    ) -> Option<&'a str> {
         self.writers[source].as_deref().or_else(|| self.node(own_name(record)?))
+    }
+}
+
+/// Returns the member whose ID and address are separate fields of a line, but only if the ID
+/// contains a colon. Such an ID would otherwise be mistaken for another node's address.
+fn server_in_fields<'a>(record: &'a Record<'_>) -> Option<Server<'a>> {
+    const KEYS: [(&str, &str); 4] = [
+        (" from=", " address="),
+        (" id=", " address="),
+        (" leader-id=", " leader-address="),
+        (" last-leader-id=", " last-leader-addr="),
+    ];
+
+    KEYS.into_iter().find_map(|(id_key, address_key)| {
+        let address = record.after(address_key)?;
+        let id = record.after(id_key)?;
+        let server = Server { id, address, status: MemberStatus::Listed };
+        (id != address && id.contains(':')).then_some(server)
+    })
+}
+
+/// Returns `vault-0` for `vault-0.internal:8201`, or `None` for a numeric address.
+fn host_name(address: &str) -> Option<&str> {
+    address.split([':', '.']).next().filter(|host| host.starts_with(char::is_alphabetic))
+}
+
+/// Records that `alias` refers to `node`. An alias for several nodes maps to the empty string.
+fn add_alias(aliases: &mut BTreeMap<String, String>, alias: &str, node: &str) {
+    let known = aliases.entry(alias.to_string()).or_insert_with(|| node.to_string());
+    if known != node {
+        known.clear();
     }
 }

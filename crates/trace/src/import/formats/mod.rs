@@ -1,4 +1,8 @@
-//! The formats, and how each is recognized.
+//! Recognizes the format of a log, and reads its lines into statements.
+//!
+//! There are four readers: `simple` for the JSON trace that any program can print, `raft_trace` for
+//! traces from etcd's raft library, `hashicorp` for hashicorp/raft, and `by_table` for any log that
+//! a table of patterns describes. The other modules support them.
 
 mod by_table;
 mod crashes;
@@ -8,12 +12,15 @@ mod fields;
 mod groups;
 mod hashicorp;
 mod hashicorp_lines;
+mod hashicorp_record;
 mod identity;
+mod identity_clues;
 mod node_attribution;
 mod pattern;
 mod raft_trace;
 mod simple;
 mod table;
+mod table_facts;
 
 use self::pattern::Line;
 use super::statement::ParsedLogs;
@@ -22,9 +29,10 @@ use crate::format::System;
 
 pub use self::table::Patterns;
 
-/// The lines of etcd's server, and the usual ones of MIT's course.
-const ETCD: &str = include_str!("../../../../../content/programs/traces/etcd.patterns");
-const COURSE: &str = include_str!("../../../../../content/programs/traces/course.patterns");
+/// The built-in patterns for the etcd server and for the labs of MIT's 6.5840.
+const ETCD_PATTERNS: &str = include_str!("../../../../../content/programs/traces/etcd.patterns");
+const COURSE_PATTERNS: &str =
+    include_str!("../../../../../content/programs/traces/course.patterns");
 
 #[derive(Debug)]
 pub(super) enum Format {
@@ -38,21 +46,23 @@ pub(super) enum Format {
 }
 
 impl Format {
-    /// The format of the first line that has one. Any number of other lines may come before it.
+    /// Returns the format of the first recognizable line, skipping any unrelated lines before it.
     pub(super) fn of(text: &str) -> Option<Self> {
-        let (etcd, course) = (Patterns::parse(ETCD).ok()?, Patterns::parse(COURSE).ok()?);
+        let etcd = Patterns::parse(ETCD_PATTERNS).ok()?;
+        let course = Patterns::parse(COURSE_PATTERNS).ok()?;
+
         let mut line = Line::default();
         for place in lines::lines(0, text) {
             line.set(place.text);
-            if raft_trace::is_line(place.text) {
+            if raft_trace::recognizes(place.text) {
                 return Some(Self::RaftTrace);
-            } else if hashicorp::is_line(place) {
+            } else if hashicorp_record::recognizes(place) {
                 return Some(Self::Hashicorp);
-            } else if by_table::is_of_etcd(&etcd, &line) {
+            } else if by_table::is_etcd_line(&etcd, &line) {
                 return Some(Self::Etcd(etcd));
-            } else if by_table::is_of_course(&course, &line) {
+            } else if by_table::is_course_line(&course, &line) {
                 return Some(Self::Course(course));
-            } else if simple::is_line(place) {
+            } else if simple::recognizes(place) {
                 return Some(Self::Simple);
             }
         }
@@ -65,10 +75,13 @@ impl Format {
         if self.system() != System::Logs {
             return logs;
         }
+
         let newest_first = chronology::newest_first(&logs, self.is_server());
         if !newest_first.contains(&true) {
             return logs;
         }
+
+        // Free the first result now, so that both aren't in memory at once.
         drop(logs);
         let mut logs = self.read_in_order(files, newest_first.clone());
         for (file, _) in files.iter().zip(newest_first).filter(|(_, is_reversed)| *is_reversed) {
@@ -79,6 +92,7 @@ impl Format {
         logs
     }
 
+    /// Reads the files once. `newest_first` says, for each file, whether to read it backward.
     fn read_in_order<'a>(&self, files: &[LogFile<'a>], newest_first: Vec<bool>) -> ParsedLogs<'a> {
         let mut logs = ParsedLogs::new(newest_first);
         match self {
@@ -115,8 +129,8 @@ impl Format {
         }
     }
 
-    /// Whether these are the logs of servers in production. They come as excerpts from some of the
-    /// nodes, and may mix clusters; the output of a test has all nodes of one.
+    /// Whether these logs come from production servers. Such logs may be excerpts from only some of
+    /// the nodes, and may mix clusters. A test's output covers all nodes of one cluster.
     pub(super) const fn is_server(&self) -> bool {
         matches!(self, Self::Etcd(_) | Self::Hashicorp)
     }

@@ -1,17 +1,23 @@
-//! One pattern: words with `{placeholders}`, which are found anywhere in a line.
+//! Matches one pattern, such as `{node} wins term {term} with {*} votes`, anywhere in a line.
 //!
-//! Each part between two `{*}` matches at the first possible position, and placeholders are short,
-//! so matching takes linear time.
+//! A pattern is split into parts at each `{*}`, and each part is a sequence of literal text and
+//! placeholders. Each part matches at the first possible position after the previous part. Values
+//! are short and we never revisit an earlier part, so matching takes linear time.
+//!
+//! Every pattern is tried on every line, and nearly all attempts fail. To fail quickly, we record
+//! which pairs of adjacent bytes a line contains, and skip a pattern that needs any other pair.
 
 use std::cmp::Reverse;
 
 use crate::import::lines::tidy;
 
-/// The most characters that a placeholder takes.
+/// The longest value that a placeholder can match, in bytes.
 const MAX_VALUE_LEN: usize = 100;
 
-/// The size of the table of pairs of letters.
-const PAIRS: usize = 2_048;
+/// How many of the characters `:`, `=`, and space may come before a value.
+const MAX_SEPARATOR_LEN: usize = 3;
+
+const PAIR_TABLE_SIZE: usize = 2_048;
 
 /// A placeholder. The first four match names, the others numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +36,7 @@ pub(super) enum Placeholder {
     Count,
 }
 
+/// The name of each placeholder, in the same order as the enum's variants.
 const PLACEHOLDERS: [(&str, Placeholder); 12] = [
     ("node", Placeholder::Node),
     ("peer", Placeholder::Peer),
@@ -48,16 +55,15 @@ const PLACEHOLDERS: [(&str, Placeholder); 12] = [
 #[derive(Clone, Debug)]
 enum Piece {
     /// In lowercase.
-    Words(String),
-    Hole(Placeholder),
+    Literal(String),
+    Placeholder(Placeholder),
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Pattern {
     /// The pieces between the `{*}`.
     parts: Vec<Vec<Piece>>,
-    /// The pairs of letters in its literal text. Most lines lack one of the first, which allows a
-    /// quick rejection.
+    /// The hashed byte pairs of its literal text, starting with the longest literal.
     pairs: Vec<usize>,
 }
 
@@ -67,7 +73,7 @@ pub(super) struct Line {
     pub(super) text: String,
     /// `text` in lowercase.
     lower: String,
-    /// For each pair of letters, whether `lower` may contain it.
+    /// For each hash of a byte pair, whether `lower` contains a pair with that hash.
     pairs: Vec<bool>,
 }
 
@@ -75,7 +81,7 @@ pub(super) struct Line {
 #[derive(Debug, Default)]
 pub(super) struct PatternMatch<'a> {
     /// The line from the beginning of the pattern on.
-    pub(super) words: &'a str,
+    pub(super) text: &'a str,
     values: [Option<&'a str>; PLACEHOLDERS.len()],
 }
 
@@ -84,11 +90,12 @@ impl Placeholder {
         PLACEHOLDERS[self as usize].0
     }
 
-    fn takes(self, letter: u8) -> bool {
+    /// Whether this byte can be part of the placeholder's value.
+    fn accepts(self, byte: u8) -> bool {
         if self.is_name() {
-            letter.is_ascii_alphanumeric() || b"_.:-".contains(&letter) || letter > 127
+            byte.is_ascii_alphanumeric() || b"_.:-".contains(&byte) || !byte.is_ascii()
         } else {
-            letter.is_ascii_digit()
+            byte.is_ascii_digit()
         }
     }
 
@@ -97,79 +104,91 @@ impl Placeholder {
     }
 }
 
-/// The number of a pair of bytes. Different pairs may share one.
-const fn pair(first: u8, second: u8) -> usize {
-    (first as usize * 61 + second as usize) % PAIRS
+/// Returns the slot for two adjacent bytes. A collision only costs a slower rejection.
+const fn hash_pair(first: u8, second: u8) -> usize {
+    (first as usize * 61 + second as usize) % PAIR_TABLE_SIZE
 }
 
 impl Line {
+    /// Prepares `text` for matching, reusing the previous line's buffers.
     pub(super) fn set(&mut self, text: &str) {
         tidy(text, &mut self.text);
         self.lower.clone_from(&self.text);
         self.lower.make_ascii_lowercase();
         self.pairs.clear();
-        self.pairs.extend_from_slice(&[false; PAIRS]);
-        let (pairs, mut rest) = (self.pairs.as_mut_slice(), self.lower.as_bytes());
+        self.pairs.extend_from_slice(&[false; PAIR_TABLE_SIZE]);
+        let pairs = self.pairs.as_mut_slice();
+        let mut rest = self.lower.as_bytes();
         while let [first, tail @ ..] = rest
             && let [second, ..] = tail
         {
-            pairs[pair(*first, *second)] = true;
+            pairs[hash_pair(*first, *second)] = true;
             rest = tail;
         }
     }
 }
 
 impl<'a> PatternMatch<'a> {
-    pub(super) fn get(&self, hole: Placeholder) -> Option<&'a str> {
-        self.values[hole as usize]
+    pub(super) fn get(&self, placeholder: Placeholder) -> Option<&'a str> {
+        self.values[placeholder as usize]
     }
 
-    /// Numbers beyond 2^63 are no terms or indexes, and sums of them could overflow.
-    pub(super) fn number(&self, hole: Placeholder) -> Option<u64> {
-        self.get(hole)?.parse::<i64>().ok()?.try_into().ok()
+    /// Returns a placeholder's value as a number. Values of 2^63 or more are ignored, because they
+    /// aren't real terms or indexes and adding to them could overflow.
+    pub(super) fn number(&self, placeholder: Placeholder) -> Option<u64> {
+        self.get(placeholder)?.parse::<i64>().ok()?.try_into().ok()
     }
 }
 
 impl Pattern {
+    /// Parses a pattern. The error is a message for the pattern's author.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut line = Line::default();
         line.set(text);
         let parts = line.lower.split("{*}").map(str::trim).filter(|part| !part.is_empty());
-        let parts = parts.map(pieces).collect::<Result<Vec<_>, _>>()?;
-        let words = parts.iter().flatten().filter_map(|piece| match piece {
-            Piece::Words(words) => Some(words),
-            Piece::Hole(_) => None,
-        });
-        let mut words: Vec<_> = words.collect();
-        if words.is_empty() {
+        let parts = parts.map(parse_part).collect::<Result<Vec<_>, _>>()?;
+
+        let mut literals = Vec::new();
+        for piece in parts.iter().flatten() {
+            if let Piece::Literal(literal) = piece {
+                literals.push(literal);
+            }
+        }
+        if literals.is_empty() {
             return Err("the pattern is missing".to_string());
         }
-        words.sort_by_key(|words| Reverse(words.len()));
-        let pairs = words.iter().flat_map(|words| words.as_bytes().windows(2));
-        let pairs = pairs.map(|bytes| pair(bytes[0], bytes[1])).collect();
+
+        literals.sort_by_key(|literal| Reverse(literal.len()));
+        let pairs = literals.iter().flat_map(|literal| literal.as_bytes().windows(2));
+        let pairs = pairs.map(|bytes| hash_pair(bytes[0], bytes[1])).collect();
         Ok(Self { parts, pairs })
     }
 
-    pub(super) fn has(&self, hole: Placeholder) -> bool {
+    pub(super) fn has(&self, placeholder: Placeholder) -> bool {
         self.parts
             .iter()
             .flatten()
-            .any(|piece| matches!(piece, Piece::Hole(other) if *other == hole))
+            .any(|piece| matches!(piece, Piece::Placeholder(other) if *other == placeholder))
     }
 
+    /// Returns the first match in a line, with the values of the placeholders.
     pub(super) fn find<'a>(&self, line: &'a Line) -> Option<PatternMatch<'a>> {
-        let (present, mut wanted) = (line.pairs.as_slice(), self.pairs.as_slice());
+        // Most lines lack one of the pattern's byte pairs, which is cheap to check.
+        let present = line.pairs.as_slice();
+        let mut wanted = self.pairs.as_slice();
         while let [pair, rest @ ..] = wanted {
             if !present[*pair] {
                 return None;
             }
             wanted = rest;
         }
-        let (mut found, mut from) = (PatternMatch::default(), 0);
+
+        let mut found = PatternMatch::default();
+        let mut from = 0;
         for (number, part) in self.parts.iter().enumerate() {
             let (start, end) = find_part(part, line, from, &mut found)?;
             if number == 0 {
-                found.words = line.text.get(start..)?;
+                found.text = line.text.get(start..)?;
             }
             from = end;
         }
@@ -177,66 +196,82 @@ impl Pattern {
     }
 }
 
-fn pieces(part: &str) -> Result<Vec<Piece>, String> {
-    let (mut pieces, mut words, mut rest) = (Vec::new(), String::new(), part);
+/// Splits the text between two `{*}` into literals and placeholders. Each placeholder needs literal
+/// text to set it off, or we couldn't tell where its value begins or ends.
+fn parse_part(part: &str) -> Result<Vec<Piece>, String> {
+    let mut pieces = Vec::new();
+    let mut literal = String::new();
+    let mut rest = part;
     while let Some((before, after)) = rest.split_once('{') {
-        words += before;
+        literal += before;
         let is_word =
             |name: &str| name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_');
         let Some((name, after)) =
-            after.split_once('}').filter(|parts| is_word(parts.0) && !parts.0.is_empty())
+            after.split_once('}').filter(|(name, _)| is_word(name) && !name.is_empty())
         else {
             // Any other brace is literal text.
-            words.push('{');
+            literal.push('{');
             rest = after;
             continue;
         };
-        let Some((_, hole)) = PLACEHOLDERS.iter().find(|(known, _)| *known == name) else {
+
+        let Some((_, placeholder)) = PLACEHOLDERS.iter().find(|(known, _)| *known == name) else {
             let all = PLACEHOLDERS.map(|(name, _)| format!("{{{name}}}")).join(", ");
             return Err(format!(
                 "there is no placeholder {{{name}}}. The valid placeholders are {all}, and {{*}}"
             ));
         };
-        if words.is_empty() && !pieces.is_empty() {
+        if literal.is_empty() && !pieces.is_empty() {
             return Err(format!("{{{name}}} needs a word or a space before it"));
         }
-        if !words.is_empty() {
-            pieces.push(Piece::Words(std::mem::take(&mut words)));
+
+        if !literal.is_empty() {
+            pieces.push(Piece::Literal(std::mem::take(&mut literal)));
         }
-        pieces.push(Piece::Hole(*hole));
+        pieces.push(Piece::Placeholder(*placeholder));
         rest = after;
     }
-    words += rest;
-    if !words.is_empty() {
-        pieces.push(Piece::Words(words));
+
+    literal += rest;
+    if !literal.is_empty() {
+        pieces.push(Piece::Literal(literal));
     }
     match pieces[..] {
-        [Piece::Hole(hole)] => Err(format!("{{{}}} needs a word next to it", hole.name())),
+        [Piece::Placeholder(placeholder)] => {
+            Err(format!("{{{}}} needs a word next to it", placeholder.name()))
+        }
         _ => Ok(pieces),
     }
 }
 
-/// The start and end of the first match of `part` at or after `from`.
+/// Returns the start and end of the first match of `part` at or after `from`, and stores its values
+/// in `found`. It searches for the first literal, and extends the match in both directions.
 fn find_part<'a>(
     part: &[Piece],
     line: &'a Line,
     from: usize,
     found: &mut PatternMatch<'a>,
 ) -> Option<(usize, usize)> {
-    let (hole, words, rest) = match part {
-        [Piece::Hole(hole), Piece::Words(words), rest @ ..] => (Some(*hole), words, rest),
-        [Piece::Words(words), rest @ ..] => (None, words, rest),
+    let (placeholder, literal, rest) = match part {
+        [Piece::Placeholder(placeholder), Piece::Literal(literal), rest @ ..] => {
+            (Some(*placeholder), literal, rest)
+        }
+        [Piece::Literal(literal), rest @ ..] => (None, literal, rest),
         _ => return None,
     };
+
     let lower = line.lower.as_bytes();
-    line.lower.get(from..)?.match_indices(words.as_str()).find_map(|(at, _)| {
+    line.lower.get(from..)?.match_indices(literal.as_str()).find_map(|(at, _)| {
         let at = from + at;
-        let start = match hole {
-            Some(hole) => {
+        let start = match placeholder {
+            Some(placeholder) => {
                 let before = lower[from..at].iter().rev().take(MAX_VALUE_LEN);
-                let start = at - before.take_while(|byte| hole.takes(**byte)).count();
-                found.values[hole as usize] = Some(line.text.get(start..at)?);
-                Some(start).filter(|start| *start < at)?
+                let start = at - before.take_while(|byte| placeholder.accepts(**byte)).count();
+                found.values[placeholder as usize] = Some(line.text.get(start..at)?);
+                if start == at {
+                    return None;
+                }
+                start
             }
             // Don't match the end of a longer word.
             None if at > 0 && lower[at - 1..=at].iter().all(u8::is_ascii_alphanumeric) => {
@@ -244,12 +279,13 @@ fn find_part<'a>(
             }
             None => at,
         };
-        Some((start, follow(rest, line, at + words.len(), found)?))
+        Some((start, match_pieces(rest, line, at + literal.len(), found)?))
     })
 }
 
-/// Matches the pieces at `at`, and returns where they end.
-fn follow<'a>(
+/// Matches `pieces` starting exactly at `at`, stores their values in `found`, and returns their
+/// end.
+fn match_pieces<'a>(
     pieces: &[Piece],
     line: &'a Line,
     mut at: usize,
@@ -258,15 +294,17 @@ fn follow<'a>(
     let lower = line.lower.as_bytes();
     for (number, piece) in pieces.iter().enumerate() {
         let next = match pieces.get(number + 1) {
-            Some(Piece::Words(words)) => Some(words.as_bytes()),
+            Some(Piece::Literal(literal)) => Some(literal.as_bytes()),
             _ => None,
         };
         at = match piece {
-            Piece::Words(words) if lower[at..].starts_with(words.as_bytes()) => at + words.len(),
-            Piece::Words(_) => return None,
-            Piece::Hole(hole) => {
-                let (start, end) = value(*hole, lower, at, next)?;
-                found.values[*hole as usize] = Some(line.text.get(start..end)?);
+            Piece::Literal(literal) if lower[at..].starts_with(literal.as_bytes()) => {
+                at + literal.len()
+            }
+            Piece::Literal(_) => return None,
+            Piece::Placeholder(placeholder) => {
+                let (start, end) = match_value(*placeholder, lower, at, next)?;
+                found.values[*placeholder as usize] = Some(line.text.get(start..end)?);
                 end
             }
         };
@@ -274,18 +312,27 @@ fn follow<'a>(
     Some(at)
 }
 
-/// The start and end of the placeholder's value at `at`, which `next` must follow.
-fn value(hole: Placeholder, line: &[u8], at: usize, next: Option<&[u8]>) -> Option<(usize, usize)> {
-    // In `S{node}` the name is a number: otherwise every word with an S would be a node.
-    let is_glued = hole.is_name() && line[at - 1].is_ascii_alphabetic();
-    let signs = line[at..].iter().take(3).take_while(|byte| !is_glued && b":= ".contains(byte));
-    let start = at + signs.count();
-    let takes = |byte: &&u8| if is_glued { byte.is_ascii_digit() } else { hole.takes(**byte) };
-    let longest = line[start..].iter().take(MAX_VALUE_LEN).take_while(takes).count();
-    let fits = |end: &usize| match next {
-        Some(words) => line[*end..].starts_with(words),
+/// Returns the start and end of the longest value at `at` that is followed by `next_literal`.
+fn match_value(
+    placeholder: Placeholder,
+    line: &[u8],
+    at: usize,
+    next_literal: Option<&[u8]>,
+) -> Option<(usize, usize)> {
+    // In `S{node}`, the name must be a number. Otherwise, every word with an S would be a node.
+    let is_suffix = placeholder.is_name() && line[at - 1].is_ascii_alphabetic();
+    let is_separator = |byte: &&u8| !is_suffix && b":= ".contains(byte);
+    let accepts =
+        |byte: &&u8| if is_suffix { byte.is_ascii_digit() } else { placeholder.accepts(**byte) };
+
+    let start = at + line[at..].iter().take(MAX_SEPARATOR_LEN).take_while(is_separator).count();
+    let max_len = line[start..].iter().take(MAX_VALUE_LEN).take_while(accepts).count();
+
+    let can_end_at = |end: &usize| match next_literal {
+        Some(literal) => line[*end..].starts_with(literal),
         // Punctuation at the end of a name belongs to the sentence.
         None => !b".:-".contains(&line[*end - 1]),
     };
-    Some((start, (start + 1..=start + longest).rev().find(fits)?))
+    let end = (start + 1..=start + max_len).rev().find(can_end_at)?;
+    Some((start, end))
 }

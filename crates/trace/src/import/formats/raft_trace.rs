@@ -12,6 +12,7 @@ use crate::format::{Report, Role};
 use crate::import::statement::{Fact, MemberStatus, Name, ParsedLogs, message};
 use crate::import::{LogFile, lines, timestamp};
 
+/// The most entries that we reconstruct for one message.
 const MAX_ENTRIES: u64 = 1_000;
 
 /// How many earlier terms are searched for the term of an entry.
@@ -64,24 +65,25 @@ struct Message {
     reject_hint: u64,
 }
 
-/// Whether a line is meant as an event, also if it can't be read.
-pub(super) fn is_line(line: &str) -> bool {
+/// Whether a line looks like a trace event, even if its JSON is invalid.
+pub(super) fn recognizes(line: &str) -> bool {
     (line.starts_with('{') || lines::origin(line).is_some())
         && ["\"event\"", "\"nid\"", "\"role\""].iter().all(|name| line.contains(name))
 }
 
+/// Reads the files into `logs`. An invalid event is an error unless it's the last line of its file,
+/// which may have been cut off.
 pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
-    let mut reader = RaftTraceReader { logs, voters: BTreeMap::new(), terms: BTreeMap::new() };
-    for place in reader.logs.lines(files).filter(|place| is_line(place.text)) {
-        match serde_json::from_str(&place.text[place.text.find('{').unwrap_or_default()..]) {
+    let mut reader =
+        RaftTraceReader { logs, voters: BTreeMap::new(), last_entries: BTreeMap::new() };
+    for place in reader.logs.lines(files).filter(|place| recognizes(place.text)) {
+        let json = &place.text[place.text.find('{').unwrap_or_default()..];
+        match serde_json::from_str(json) {
             Ok(Line { ts, event: Some(event) }) => {
                 let node = reader.logs.name(&event.nid);
                 let facts = reader.facts(node, &event);
-                reader.logs.add_facts(
-                    (place, ts.as_ref().and_then(timestamp::of_json)),
-                    node,
-                    facts,
-                );
+                let at = ts.as_ref().and_then(timestamp::of_json);
+                reader.logs.add_facts((place, at), node, facts);
             }
             Err(error) if !lines::is_last(place, files) => {
                 return reader.logs.refuse(place, error.to_string());
@@ -95,12 +97,20 @@ struct RaftTraceReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     /// The voters in each node's last line.
     voters: BTreeMap<Name, Vec<Name>>,
-    /// The index and term of each candidate's last entry, by election term. The key without a name
-    /// holds the winner's.
-    terms: BTreeMap<(u64, Option<Name>), (u64, u64)>,
+    /// Each candidate's last entry, by election term. The key without a name holds the winner's.
+    last_entries: BTreeMap<(u64, Option<Name>), LastEntry>,
+}
+
+#[derive(Clone, Copy)]
+struct LastEntry {
+    index: u64,
+    /// 0 if the term is unknown.
+    term: u64,
 }
 
 impl RaftTraceReader<'_, '_> {
+    /// Returns the state that an event reports, along with any start, membership change, or
+    /// message.
     fn facts(&mut self, node: Name, event: &Event) -> Vec<Fact> {
         let State { term, vote, commit } = &event.state;
         let mut facts = Vec::new();
@@ -109,10 +119,18 @@ impl RaftTraceReader<'_, '_> {
             facts.push(Fact::Starts { is_empty: (*term, event.log) == (0, 0) });
         }
         if event.name == "BecomeLeader" {
-            let stood = self.terms.get(&(*term, Some(node))).filter(|known| known.0 == event.log);
-            self.terms.insert((*term, None), stood.copied().unwrap_or((event.log, 0)));
+            // The event lacks the last entry's term, but the node's vote requests included it.
+            let as_candidate = self
+                .last_entries
+                .get(&(*term, Some(node)))
+                .filter(|known| known.index == event.log);
+            self.last_entries.insert(
+                (*term, None),
+                as_candidate.copied().unwrap_or(LastEntry { index: event.log, term: 0 }),
+            );
         }
-        facts.extend(self.changes(node, event));
+        facts.extend(self.voter_changes(node, event));
+
         let role = match event.role.as_str() {
             "StateLeader" => Role::Leader,
             "StateCandidate" => Role::Candidate,
@@ -124,43 +142,46 @@ impl RaftTraceReader<'_, '_> {
             term: Some(*term),
             vote: (!matches!(vote.as_str(), "" | "0")).then(|| self.logs.name(vote)),
             commit_index: Some(*commit),
-            // Later, messages tell which entries it appends.
+            // After startup, the node's messages show which entries it appends.
             last_index: (event.name == "InitState").then_some(event.log),
             ..Report::default()
         }));
+
         // Skip the messages that a node sends to itself, for its own entries and its own vote.
-        let Some(mail) = event.msg.as_ref().filter(|mail| mail.from != mail.to) else {
+        let Some(traced) = event.msg.as_ref().filter(|traced| traced.from != traced.to) else {
             return facts;
         };
         if event.name.starts_with("Send") {
-            let message = self.message(node, mail);
+            let message = self.message(node, traced);
             // Put the message before the state, since it shows more: which entries were appended,
             // and why the node votes.
-            facts.insert(facts.len() - 1, Fact::sends(self.logs.name(&mail.to), message));
+            facts.insert(facts.len() - 1, Fact::sends(self.logs.name(&traced.to), message));
         } else {
-            let from = self.logs.name(&mail.from);
-            facts.push(Fact::receives(from, self.message(from, mail), false));
+            let from = self.logs.name(&traced.from);
+            facts.push(Fact::receives(from, self.message(from, traced), false));
         }
         facts
     }
 
-    /// The voters that have come and gone since the node's last line.
-    fn changes(&mut self, node: Name, event: &Event) -> Vec<Fact> {
-        let now: Vec<_> = event.conf.iter().flatten().map(|id| self.logs.name(id)).collect();
-        let before = self.voters.insert(node, now.clone()).unwrap_or_default();
-        let come = now
+    /// Returns the voters that were added or removed since the node's last event.
+    fn voter_changes(&mut self, node: Name, event: &Event) -> Vec<Fact> {
+        let current: Vec<_> = event.conf.iter().flatten().map(|id| self.logs.name(id)).collect();
+        let previous = self.voters.insert(node, current.clone()).unwrap_or_default();
+        let added = current
             .iter()
-            .filter(|member| !before.contains(member))
+            .filter(|member| !previous.contains(member))
             .map(|member| (*member, MemberStatus::Voter));
-        let gone = before
+        let removed = previous
             .iter()
-            .filter(|member| !now.contains(member))
+            .filter(|member| !current.contains(member))
             .map(|member| (*member, MemberStatus::Removed));
-        come.chain(gone).map(|(name, status)| Fact::Member(name, status)).collect()
+        added.chain(removed).map(|(name, status)| Fact::Member(name, status)).collect()
     }
 
-    fn message(&mut self, from: Name, mail: &Message) -> RaftMessage {
-        let kind = match mail.r#type.as_str() {
+    /// Converts a traced message. The trace only counts its entries, so we reconstruct them for as
+    /// long as their terms can be inferred.
+    fn message(&mut self, from: Name, traced: &Message) -> RaftMessage {
+        let kind = match traced.r#type.as_str() {
             "MsgApp" => Kind::App,
             "MsgAppResp" => Kind::AppResp,
             "MsgHeartbeat" => Kind::Heartbeat,
@@ -171,40 +192,45 @@ impl RaftTraceReader<'_, '_> {
             _ => Kind::Other,
         };
         if kind == Kind::Vote {
-            self.terms.insert((mail.term, Some(from)), (mail.index, mail.log_term));
+            self.last_entries.insert(
+                (traced.term, Some(from)),
+                LastEntry { index: traced.index, term: traced.log_term },
+            );
         }
+
         // For a snapshot, the field `entries` holds the index of its last entry.
         let (index, count) =
-            if kind == Kind::Snap { (mail.entries, 0) } else { (mail.index, mail.entries) };
-        let entry = |ahead| {
-            let index = index.checked_add(ahead)?;
-            Some(Entry::new(self.term_of(index, mail)?, index, "not in the trace".to_string()))
+            if kind == Kind::Snap { (traced.entries, 0) } else { (traced.index, traced.entries) };
+        let entry = |offset| {
+            let index = index.checked_add(offset)?;
+            Some(Entry::new(self.entry_term(index, traced)?, index, "not in the trace".to_string()))
         };
         RaftMessage {
-            log_term: mail.log_term,
+            log_term: traced.log_term,
             index,
             entries: (1..=count.min(MAX_ENTRIES)).map_while(entry).collect(),
-            commit: mail.commit,
-            reject: mail.reject,
-            reject_hint: mail.reject_hint,
-            ..message(kind, mail.term)
+            commit: traced.commit,
+            reject: traced.reject,
+            reject_hint: traced.reject_hint,
+            ..message(kind, traced.term)
         }
     }
 
-    /// The term of an entry that a leader sends. Entries after the log with which the leader was
-    /// elected have its term. Earlier ones are looked up in the log of the leader that created its
-    /// last entry.
-    fn term_of(&self, index: u64, mail: &Message) -> Option<u64> {
-        let mut term = mail.term;
+    /// Infers the term of an entry that a leader sends. Any entry beyond the log that the leader
+    /// was elected with has the leader's term. For an earlier entry, we repeat that reasoning with
+    /// the leader that created the last entry of that log.
+    fn entry_term(&self, index: u64, traced: &Message) -> Option<u64> {
+        let mut term = traced.term;
         for _ in 0..MAX_TERM_LOOKBACK {
-            if term == mail.log_term || term == 1 {
-                return Some(term).filter(|term| *term > 0);
+            if term == traced.log_term || term == 1 {
+                return (term > 0).then_some(term);
             }
-            let (last, last_term) = *self.terms.get(&(term, None))?;
-            if index >= last {
-                return Some(if index > last { term } else { last_term }).filter(|term| *term > 0);
+            let last = *self.last_entries.get(&(term, None))?;
+            if index >= last.index {
+                let term = if index > last.index { term } else { last.term };
+                return (term > 0).then_some(term);
             }
-            term = last_term;
+            term = last.term;
         }
         None
     }

@@ -1,5 +1,5 @@
-//! Reads the trace that is easiest to write: a JSON object for each state or message.
-//! `docs/test-your-system/logs.md` describes it.
+//! Reads the simple trace format, in which a program prints one JSON object for each state change,
+//! message, or client operation. `docs/test-your-system/logs.md` describes the fields.
 
 use std::collections::BTreeMap;
 
@@ -12,27 +12,32 @@ use crate::format::{Fate, Report, Role, TraceAnswer};
 use crate::import::statement::{Fact, Name, ParsedLogs, SourceLine};
 use crate::import::{LogFile, lines, timestamp};
 
+/// Numeric times below this are plain seconds. Larger ones are Unix times, in any unit.
+const MIN_UNIX_TIME: f64 = 1.4e9;
+
 type Object = Map<String, Value>;
 
 const FROM: &[&str] = &["from", "src"];
 const TO: &[&str] = &["to", "dest"];
 const STATE: &[&str] = &["state", "role"];
 
-/// A field by one of its names, which may be written like `commit_index`, `commitIndex` or
-/// `CommitIndex`.
+/// Returns the field with the first of `names` that is present. Case and underscores in keys are
+/// ignored, so `commitindex` finds `commit_index`, `commitIndex`, and `CommitIndex`.
 fn field<'a>(line: &'a Object, names: &[&str]) -> Option<&'a Value> {
-    let is = |key: &str, name: &str| {
+    let is_spelling_of = |key: &str, name: &str| {
         key.bytes()
             .filter(|byte| *byte != b'_')
             .map(|byte| byte.to_ascii_lowercase())
             .eq(name.bytes())
     };
-    let named = |name: &&str| line.iter().find(|(key, _)| is(key, name)).map(|(_, value)| value);
+    let named = |name: &&str| {
+        line.iter().find(|(key, _)| is_spelling_of(key, name)).map(|(_, value)| value)
+    };
     names.iter().find_map(named)
 }
 
-/// A name or a value of the store: a text, or a number.
-fn word(value: &Value) -> Option<String> {
+/// Returns a string or a number as text, since names and stored values can be either.
+fn scalar_text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(number) => Some(number.to_string()),
@@ -40,33 +45,41 @@ fn word(value: &Value) -> Option<String> {
     }
 }
 
-/// The JSON of a line that is meant for this reader, even if it can't be read.
-fn object(line: &str) -> Option<serde_json::Result<Object>> {
+/// Parses the JSON in a trace line, or returns `None` for a program's other output. Invalid JSON is
+/// an error only if it makes up the whole line.
+fn parse_object(line: &str) -> Option<serde_json::Result<Object>> {
     let json = &line[line.find('{')?..];
     let keys = ["\"node\"", "\"from\"", "\"src\"", "\"client\""];
-    let is_meant = keys.iter().any(|key| json.contains(key)) && !json.contains("\"@message\"");
-    let parsed = is_meant.then(|| serde_json::from_str(json))?;
+    let is_trace_line = keys.iter().any(|key| json.contains(key)) && !json.contains("\"@message\"");
+    let parsed = is_trace_line.then(|| serde_json::from_str(json))?;
     (parsed.is_ok() || json.len() == line.len()).then_some(parsed)
 }
 
-pub(super) fn is_line(place: SourceLine<'_>) -> bool {
-    // A run that has a program in it, and a script, begin their lines with words.
-    let is_alone = place.text.starts_with('{') || lines::origin(place.text).is_some();
-    let Some(Ok(line)) = object(place.text).filter(|_| is_alone) else { return false };
-    let has = |names: &[&str]| field(&line, names).and_then(word).is_some();
-    (has(FROM) && has(TO) && (line.contains_key("body") || has(&["type"])))
-        || (has(&["node"]) && (has(STATE) || has(&["term", "currentterm", "request"])))
+/// Whether this line is enough to identify its file as a simple trace.
+pub(super) fn recognizes(place: SourceLine<'_>) -> bool {
+    // Scripts and saved runs can contain similar JSON, but their lines begin with a word.
+    let has_no_other_prefix = place.text.starts_with('{') || lines::origin(place.text).is_some();
+    if !has_no_other_prefix {
+        return false;
+    }
+    let Some(Ok(line)) = parse_object(place.text) else { return false };
+
+    let has = |names: &[&str]| field(&line, names).and_then(scalar_text).is_some();
+    let is_message = has(FROM) && has(TO) && (line.contains_key("body") || has(&["type"]));
+    is_message || (has(&["node"]) && (has(STATE) || has(&["term", "currentterm", "request"])))
 }
 
+/// Reads the files into `logs`, stopping at the first invalid line.
 pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
-    let mut reader = SimpleReader { logs, clients: BTreeMap::new(), requests: 0 };
+    let mut reader = SimpleReader { logs, clients: BTreeMap::new(), request_count: 0 };
     for place in reader.logs.lines(files) {
-        let why = match object(place.text) {
+        let why = match parse_object(place.text) {
             None => continue,
-            Some(Ok(line)) => match reader.take(place, &line) {
+            Some(Ok(line)) => match reader.read_line(place, &line) {
                 Ok(()) => continue,
                 Err(why) => why,
             },
+            // The program may have been killed while it was printing its last line.
             Some(Err(error)) if error.is_eof() && lines::is_last(place, files) => continue,
             Some(Err(error)) => format!("invalid JSON at column {}", error.column()),
         };
@@ -77,36 +90,44 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
 struct SimpleReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     clients: BTreeMap<String, Client>,
-    requests: u64,
+    request_count: u64,
 }
 
 struct Client {
     number: usize,
-    /// The pending request: its number, the node that was asked, and the operation.
-    waits: Option<(u64, Name, Operation)>,
+    pending: Option<PendingRequest>,
+}
+
+struct PendingRequest {
+    id: u64,
+    node: Name,
+    operation: Operation,
 }
 
 impl<'a> SimpleReader<'a, '_> {
-    fn take(&mut self, place: SourceLine<'a>, line: &Object) -> Result<(), String> {
+    /// Adds the facts in a line, which describes a client operation, a message, or a node's state.
+    fn read_line(&mut self, place: SourceLine<'a>, line: &Object) -> Result<(), String> {
         let at = field(line, &["time", "ts"]).map(|time| match time.as_f64() {
-            Some(seconds) if seconds < 1.4e9 => timestamp::scaled(seconds, 1e6),
+            Some(seconds) if seconds < MIN_UNIX_TIME => timestamp::scaled(seconds, 1e6),
             _ => timestamp::of_json(time),
         });
         let at =
             at.map(|at| at.ok_or("`time` must be a number of seconds or a date")).transpose()?;
-        let name = |names: &[&str]| field(line, names).and_then(word);
+
+        let name = |names: &[&str]| field(line, names).and_then(scalar_text);
         let (speaker, facts) = match (name(&["client"]), name(&["node"]), name(FROM), name(TO)) {
-            (Some(client), _, None, _) => self.client(client, line)?,
+            (Some(client), _, None, _) => self.client_facts(client, line)?,
             (_, _, Some(from), Some(to)) if is_client(&from) || is_client(&to) => return Ok(()),
             (_, _, Some(from), Some(to)) => {
-                let (from, to) = (self.logs.name(&from), self.logs.name(&to));
-                let whole = || Value::Object(line.clone()).to_string();
-                let body = line.get("body").map_or_else(whole, Value::to_string);
+                let from = self.logs.name(&from);
+                let to = self.logs.name(&to);
+                let whole_line = || Value::Object(line.clone()).to_string();
+                let body = line.get("body").map_or_else(whole_line, Value::to_string);
                 let is_lost = line.get("lost") == Some(&Value::Bool(true));
                 let fate = if is_lost { Fate::Dropped } else { Fate::Arrived };
                 (from, vec![Fact::Writes { to, body, fate }])
             }
-            (_, Some(node), ..) => (self.logs.name(&node), self.state(line)?),
+            (_, Some(node), ..) => (self.logs.name(&node), self.state_facts(line)?),
             _ if line.contains_key("body") => return Err("a message needs `from` and `to`".into()),
             _ => return Ok(()),
         };
@@ -114,33 +135,26 @@ impl<'a> SimpleReader<'a, '_> {
         Ok(())
     }
 
-    fn state(&mut self, line: &Object) -> Result<Vec<Fact>, String> {
-        let number = |names: &[&str], shown: &str| match field(line, names) {
-            None | Some(Value::Null) => Ok(None),
-            // A log that counts from 0 has the index -1 while it is empty.
-            Some(value) => {
-                match word(value).and_then(|text| text.trim_end_matches(".0").parse::<i64>().ok()) {
-                    Some(number) => Ok(u64::try_from(number).ok()),
-                    None => Err(format!("`{shown}` must be a whole number")),
-                }
-            }
-        };
+    /// Returns the facts in a line about a node's state.
+    fn state_facts(&mut self, line: &Object) -> Result<Vec<Fact>, String> {
+        // An empty name or -1 means that there is no vote or no leader.
         let mut name = |names: &[&str]| {
-            let name = field(line, names).and_then(word);
+            let name = field(line, names).and_then(scalar_text);
             name.filter(|name| !name.is_empty() && name != "-1").map(|name| self.logs.name(&name))
         };
         let mut report = Report {
-            term: number(&["term", "currentterm"], "term")?,
+            term: whole_number(line, &["term", "currentterm"], "term")?,
             vote: name(&["vote", "votedfor"]),
             leader: name(&["leader", "leaderid"]),
-            commit_index: number(&["commit", "commitindex"], "commit")?,
-            last_applied: number(&["applied", "lastapplied"], "applied")?,
-            last_index: number(&["lastindex", "lastlogindex"], "last_index")?,
+            commit_index: whole_number(line, &["commit", "commitindex"], "commit")?,
+            last_applied: whole_number(line, &["applied", "lastapplied"], "applied")?,
+            last_index: whole_number(line, &["lastindex", "lastlogindex"], "last_index")?,
             ..Report::default()
         };
+
         let mut facts = Vec::new();
         let state = field(line, STATE).filter(|value| !value.is_null());
-        let state = state.map(|value| word(value).unwrap_or_default().trim().to_lowercase());
+        let state = state.map(|value| scalar_text(value).unwrap_or_default().trim().to_lowercase());
         match state.as_deref() {
             None => {}
             Some("follower") => report.role = Some(Role::Follower),
@@ -157,7 +171,8 @@ impl<'a> SimpleReader<'a, '_> {
         if report.term.is_none() && report.role == Some(Role::Leader) {
             return Err("a `leader` line must include `term`".to_string());
         }
-        let words = field(line, &["print", "msg"]).and_then(word);
+
+        let words = field(line, &["print", "msg"]).and_then(scalar_text);
         facts.extend(words.map(|words| Fact::Prints(lines::printable(&words))));
         if report != Report::default() {
             facts.push(Fact::state(report));
@@ -165,20 +180,21 @@ impl<'a> SimpleReader<'a, '_> {
         Ok(facts)
     }
 
-    /// A client's request, or the answer to its last one.
-    fn client(&mut self, name: String, line: &Object) -> Result<(Name, Vec<Fact>), String> {
+    /// Reads a client's request, or the response to its pending one. Returns the node that the
+    /// client asked, along with the facts.
+    fn client_facts(&mut self, name: String, line: &Object) -> Result<(Name, Vec<Fact>), String> {
         let number = self.clients.len() + 1;
-        let client = self.clients.entry(name).or_insert(Client { number, waits: None });
+        let client = self.clients.entry(name).or_insert(Client { number, pending: None });
         if let Some(answer) = line.get("answer") {
-            let waited = client
-                .waits
+            let request = client
+                .pending
                 .take()
                 .ok_or("this line has an `answer`, but the client has no pending request")?;
-            let (request, node, operation) = waited;
-            let answer = parse_answer(&operation, answer)?;
-            return Ok((node, vec![Fact::Answered { request, answer }]));
+            let answer = parse_answer(&request.operation, answer)?;
+            return Ok((request.node, vec![Fact::Answered { request: request.id, answer }]));
         }
-        let name = |key| line.get(key).and_then(word);
+
+        let name = |key| line.get(key).and_then(scalar_text);
         let (Some(request), Some(node)) = (name("request"), name("node")) else {
             return Err(
                 "a `client` line must include either `answer` or both `request` and `node`"
@@ -187,29 +203,44 @@ impl<'a> SimpleReader<'a, '_> {
         };
         let action = format!("as c{} {request}", client.number);
         let Some(Action::Request { operation, .. }) = action_of(&action) else {
-            return Err(NO_REQUEST.to_string());
+            return Err(INVALID_REQUEST.to_string());
         };
+
         let node = self.logs.name(&node);
-        self.requests += 1;
-        client.waits = Some((self.requests, node, operation));
-        Ok((node, vec![Fact::Asked { request: self.requests, action }]))
+        self.request_count += 1;
+        client.pending = Some(PendingRequest { id: self.request_count, node, operation });
+        Ok((node, vec![Fact::Asked { request: self.request_count, action }]))
     }
 }
 
-const NO_REQUEST: &str = "`request` must look like `get x`, `set x 1`, `cas x 1 2`, or `delete x`";
+/// Reads an optional term or index. A negative value counts as missing, because a log that counts
+/// from 0 has index -1 while it's empty.
+fn whole_number(line: &Object, names: &[&str], name_in_error: &str) -> Result<Option<u64>, String> {
+    let Some(value) = field(line, names).filter(|value| !value.is_null()) else { return Ok(None) };
+    match scalar_text(value).and_then(|text| text.trim_end_matches(".0").parse::<i64>().ok()) {
+        Some(number) => Ok(u64::try_from(number).ok()),
+        None => Err(format!("`{name_in_error}` must be a whole number")),
+    }
+}
 
+const INVALID_REQUEST: &str =
+    "`request` must look like `get x`, `set x 1`, `cas x 1 2`, or `delete x`";
+
+/// Interprets an `answer` field, whose meaning depends on the operation that it responds to.
 fn parse_answer(operation: &Operation, answer: &Value) -> Result<TraceAnswer, String> {
     let command = match operation {
         Operation::Write(command) => command,
-        Operation::Read { .. } if answer.is_null() || word(answer).is_some() => {
-            return Ok(TraceAnswer::Value(word(answer)));
+        Operation::Read { .. } if answer.is_null() || scalar_text(answer).is_some() => {
+            return Ok(TraceAnswer::Value(scalar_text(answer)));
         }
         Operation::Read { .. } => {
             return Err("the `answer` for a `get` must be a value or null".into());
         }
-        Operation::Change(_) => return Err(NO_REQUEST.to_string()),
+        Operation::Change(_) => return Err(INVALID_REQUEST.to_string()),
     };
-    Ok(match (command, answer.as_bool().ok_or("the `answer` for a write must be true or false")?) {
+
+    let succeeded = answer.as_bool().ok_or("the `answer` for a write must be true or false")?;
+    Ok(match (command, succeeded) {
         (Command::Set { .. } | Command::Cas { .. }, true) => TraceAnswer::Written,
         (Command::Set { .. }, false) => TraceAnswer::Failed("refused".to_string()),
         (Command::Cas { .. }, false) => TraceAnswer::Differed,

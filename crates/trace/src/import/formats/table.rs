@@ -6,7 +6,7 @@ use crate::format::Role;
 use crate::format::symptom::SymptomKind;
 use crate::import::{lines, timestamp};
 
-/// The meaning of a log line.
+/// What a matching line says. The manual describes each variant under its keyword.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
     Becomes(Role),
@@ -30,8 +30,8 @@ pub(super) enum Meaning {
     Failed,
 }
 
-/// The first word of a row, its meaning, and the placeholders that its pattern needs.
-const MEANINGS: [(&str, Meaning, &[Placeholder]); 21] = [
+/// Each keyword that can begin a row, its meaning, and the placeholders that its pattern needs.
+const KEYWORDS: [(&str, Meaning, &[Placeholder]); 21] = [
     ("follower", Meaning::Becomes(Role::Follower), &[]),
     ("pre-candidate", Meaning::Becomes(Role::PreCandidate), &[]),
     ("candidate", Meaning::Becomes(Role::Candidate), &[]),
@@ -55,9 +55,9 @@ const MEANINGS: [(&str, Meaning, &[Placeholder]); 21] = [
     ("failed", Meaning::Failed, &[]),
 ];
 
-/// All rows of `MEANINGS`, and one for each symptom. The end of a process has its row there, and
-/// `{leader}` names a new leader. Crashes are recognized without a table.
-fn meanings() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placeholder])> {
+/// Returns [`KEYWORDS`], followed by a keyword for each symptom that a pattern can mark. The other
+/// symptoms are derived, for example from `stop`, from `{leader}`, or from a fatal line.
+fn keywords() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placeholder])> {
     use SymptomKind::{
         AddedPeer, Candidacy, Crash, LostEntries, NewLeader, Stop, UnclearWriter, Vote,
     };
@@ -65,10 +65,10 @@ fn meanings() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placehol
         !matches!(kind, Stop | NewLeader | UnclearWriter | Vote | AddedPeer | Candidacy)
             && !matches!(kind, Crash | LostEntries)
     });
-    MEANINGS.into_iter().chain(symptoms.map(|kind| (kind.name(), Meaning::Symptom(kind), &[][..])))
+    KEYWORDS.into_iter().chain(symptoms.map(|kind| (kind.name(), Meaning::Symptom(kind), &[][..])))
 }
 
-/// The most rows of a table: each is tried on every line.
+/// Every row is tried on every line, so the size of a table is limited.
 const MAX_ROWS: usize = 200;
 
 /// A table of patterns for the lines of a log.
@@ -84,7 +84,7 @@ impl Patterns {
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut table = Self::default();
         for row in lines::lines(0, text) {
-            table.add(row.text).map_err(|why| format!("line {}: {why}", row.line))?;
+            table.add_row(row.text).map_err(|why| format!("line {}: {why}", row.line))?;
         }
         if table.rows.is_empty() {
             Err("this file contains no patterns".to_string())
@@ -93,26 +93,30 @@ impl Patterns {
         }
     }
 
-    fn add(&mut self, row: &str) -> Result<(), String> {
-        let (word, rest) = row.split_once(char::is_whitespace).unwrap_or((row, ""));
-        if word.eq_ignore_ascii_case("clock") {
-            let wrong = "`clock` needs a unit such as 1s, 1ms, 100us, or 1ns";
-            self.unit = Some(unit(rest.trim()).ok_or(wrong)?);
+    /// Parses one row, which is either a keyword and its pattern, or `clock` and its unit.
+    fn add_row(&mut self, row: &str) -> Result<(), String> {
+        let (keyword, rest) = row.split_once(char::is_whitespace).unwrap_or((row, ""));
+        if keyword.eq_ignore_ascii_case("clock") {
+            let error = "`clock` needs a unit such as 1s, 1ms, 100us, or 1ns";
+            self.unit = Some(parse_unit(rest.trim()).ok_or(error)?);
             return Ok(());
         }
-        let known = meanings().find(|(name, ..)| name.eq_ignore_ascii_case(word));
-        let Some((word, meaning, needed)) = known else {
-            let (word, all) = (
-                lines::printable(word),
-                meanings().map(|meaning| meaning.0).collect::<Vec<_>>().join(", "),
-            );
+
+        let known = keywords().find(|(name, ..)| name.eq_ignore_ascii_case(keyword));
+        let Some((keyword, meaning, required)) = known else {
+            let keyword = lines::printable(keyword);
+            let all = keywords().map(|(name, ..)| name).collect::<Vec<_>>().join(", ");
             return Err(format!(
-                "`{word}` is not a keyword. A row must begin with {all}, or clock"
+                "`{keyword}` is not a keyword. A row must begin with {all}, or clock"
             ));
         };
+
         let pattern = Pattern::parse(rest)?;
-        if let Some(hole) = needed.iter().find(|hole| !pattern.has(**hole)) {
-            return Err(format!("a pattern for `{word}` must include {{{}}}", hole.name()));
+        if let Some(placeholder) = required.iter().find(|placeholder| !pattern.has(**placeholder)) {
+            return Err(format!(
+                "a pattern for `{keyword}` must include {{{}}}",
+                placeholder.name()
+            ));
         }
         if self.rows.len() == MAX_ROWS {
             return Err(format!("a file can contain at most {MAX_ROWS} patterns"));
@@ -121,27 +125,29 @@ impl Patterns {
         Ok(())
     }
 
-    /// The first row that fits a line.
+    /// Returns the meaning and the match of the first row that matches a line.
     pub(super) fn find<'a>(&self, line: &'a Line) -> Option<(Meaning, PatternMatch<'a>)> {
         self.rows.iter().find_map(|(meaning, pattern)| Some((*meaning, pattern.find(line)?)))
     }
 
-    /// Whether lines name their node. Otherwise their file does.
+    /// Whether any pattern has `{node}`. If none does, a node is named after its host or file.
     pub(super) fn names_nodes(&self) -> bool {
         self.rows.iter().any(|(_, pattern)| pattern.has(Placeholder::Node))
     }
 
+    /// Returns a line's time in microseconds. This comes from the counter at the start of the line
+    /// if the table has a `clock` row, and otherwise from an ordinary timestamp.
     pub(super) fn time(&self, line: &Line) -> Option<u64> {
-        let counted = || {
+        let from_counter = || {
             let first = line.text.split(' ').next()?.trim_matches(['[', ']', ':']);
             timestamp::scaled(first.parse().ok()?, self.unit?)
         };
-        counted().or_else(|| timestamp::of_line(&line.text))
+        from_counter().or_else(|| timestamp::of_line(&line.text))
     }
 }
 
 /// Parses a unit such as `100us` to microseconds.
-fn unit(text: &str) -> Option<f64> {
+fn parse_unit(text: &str) -> Option<f64> {
     let (count, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
     let units = [("s", 1e6), ("ms", 1e3), ("us", 1.0), ("µs", 1.0), ("ns", 1e-3)];
     let (_, micros) = units.into_iter().find(|(name, _)| *name == unit.trim())?;

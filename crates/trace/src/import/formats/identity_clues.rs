@@ -1,0 +1,180 @@
+//! Divides hashicorp/raft records into sources, and gathers clues about who wrote each source.
+//!
+//! A source is a stretch of lines that probably has one writer. Its lines share a file and a host
+//! or container. It ends at a heading or a jump back in time, where another log may have been
+//! pasted. `identity.rs` draws the conclusions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::hashicorp_record::{Record, servers};
+use super::identity::Identities;
+use super::node_attribution::headings;
+use crate::import::statement::MemberStatus;
+use crate::import::timestamp::SECOND;
+use crate::import::{LogFile, lines};
+
+pub(super) type SourceIndex = usize;
+
+/// The keys that precede the address of another node.
+pub(super) const PEER_ADDRESS_KEYS: [&str; 8] = [
+    " last-leader=",
+    " last-leader-addr=",
+    " candidate=",
+    "leader: from=",
+    " timeout from ",
+    " vote from ",
+    " vote request from ",
+    " heartbeat to: peer=",
+];
+
+/// The keys that precede either the ID or the address of another node.
+const PEER_KEYS: [&str; 8] = [
+    " peer=",
+    " to peer ",
+    " server-id=",
+    " address=",
+    " to contact ",
+    " RPC to ",
+    "Entries to ",
+    " heartbeat to ",
+];
+
+const SELF_VOTE: &str = "voting for self";
+
+/// What the lines of one source reveal about their writer.
+#[derive(Default)]
+pub(super) struct Clues {
+    /// The source's container or host, or else its file.
+    pub(super) label: String,
+    /// The nodes that the writer claims to be.
+    pub(super) own_names: BTreeSet<String>,
+    /// The subset of `own_names` that came from addresses rather than IDs.
+    pub(super) own_addresses: BTreeSet<String>,
+    /// The nodes that the writer refers to as other nodes.
+    pub(super) peers: BTreeSet<String>,
+    /// The subset of `peers` that it has exchanged messages with, or has tried to.
+    contacts: BTreeSet<String>,
+    /// False if the source has only leader announcements, which Consul's clients log too.
+    pub(super) is_node: bool,
+    pub(super) lists_members: bool,
+    /// Whether the writer says that it isn't a member.
+    pub(super) is_outsider: bool,
+    /// Whether a heading separates it from other lines, in a file where nodes name themselves.
+    pub(super) is_section: bool,
+}
+
+impl Clues {
+    /// Returns the writer if the source claims to be exactly one node. A node doesn't send itself
+    /// messages, so if it's among the contacts, another node must have written some of the lines.
+    pub(super) fn self_declared_writer(&self) -> Option<String> {
+        only(self.own_names.iter()).filter(|name| !self.contacts.contains(*name)).cloned()
+    }
+
+    /// Adds the clues in one line, using `identities` to resolve the names in it.
+    fn add(&mut self, record: &Record<'_>, identities: &Identities) {
+        let resolve = |name: &str| identities.node(name).map(str::to_string);
+
+        if let Some(name) = own_name(record).and_then(resolve) {
+            if !record.text.contains(SELF_VOTE) {
+                self.own_addresses.insert(name.clone());
+            }
+            self.own_names.insert(name);
+        }
+
+        if record.announced_leader().is_none() {
+            self.is_node = true;
+        }
+        // A leader may remove itself, so the list in a removal doesn't have to include the writer.
+        if record.text.contains("{Suffrage:") && !record.text.contains("RemoveServer") {
+            self.lists_members = true;
+        }
+        if record.begins_with("not part of") || record.begins_with("removed ourself") {
+            self.is_outsider = true;
+        }
+
+        let keys = PEER_KEYS.iter().chain(&PEER_ADDRESS_KEYS);
+        let named = keys.filter_map(|key| record.after(key)).map(|name| name.trim_end_matches(':'));
+        let listed = servers(&record.text).filter(|server| server.status == MemberStatus::Listed);
+        let peers: Vec<_> =
+            named.chain(listed.map(|server| server.id)).filter_map(resolve).collect();
+        let is_symptom = record.known.is_some_and(|known| known.symptom.is_some());
+        if is_symptom || record.begins_with("aborting pipeline") {
+            self.contacts.extend(peers.iter().cloned());
+        }
+        self.peers.extend(peers);
+    }
+}
+
+/// The source that a file and host are currently adding lines to.
+struct OpenSource {
+    index: SourceIndex,
+    last_at: Option<u64>,
+    /// The number of headings above its last line, or `None` if headings don't apply.
+    section: Option<usize>,
+}
+
+/// Returns the clues for each source, and the source of each record.
+pub(super) fn gather(
+    records: &[Record<'_>],
+    files: &[LogFile<'_>],
+    identities: &Identities,
+) -> (Vec<Clues>, Vec<SourceIndex>) {
+    // Headings count only in files where a node names itself when it changes its role.
+    let mut headings_by_file = BTreeMap::new();
+    for record in records {
+        if record.entered_role().is_some() && own_name(record).is_some() {
+            let file = record.place.file;
+            headings_by_file.entry(file).or_insert_with(|| headings(files[file].text));
+        }
+    }
+
+    let mut all_clues = Vec::<Clues>::new();
+    let mut record_sources = Vec::new();
+    let mut open_sources = BTreeMap::new();
+    for record in records {
+        let file = record.place.file;
+        let host = lines::source(record.place.text);
+        let headings = if host.is_none() { headings_by_file.get(&file) } else { None };
+        let section = headings.map(|lines| lines.partition_point(|line| *line < record.place.line));
+
+        let next_index = all_clues.len();
+        let new_source = OpenSource { index: next_index, last_at: None, section };
+        let source = open_sources.entry((file, host)).or_insert(new_source);
+        let is_section = source.section != section;
+        if is_section {
+            all_clues[source.index].is_section = true;
+        }
+        let jumps_back = record.at.zip(source.last_at).is_some_and(|(at, last)| at + SECOND < last);
+        if is_section || jumps_back {
+            source.index = next_index;
+        }
+        source.section = section;
+        source.last_at = record.at.or(source.last_at);
+
+        if source.index == next_index {
+            let label = host.unwrap_or(files[file].title()).to_string();
+            all_clues.push(Clues { label, is_section, ..Clues::default() });
+        }
+        all_clues[source.index].add(record, identities);
+        record_sources.push(source.index);
+    }
+    (all_clues, record_sources)
+}
+
+/// Returns the address or ID by which a line's writer refers to itself.
+pub(super) fn own_name<'a>(record: &'a Record<'_>) -> Option<&'a str> {
+    let own_id = || if record.text.contains(SELF_VOTE) { record.after(" id=") } else { None };
+    let name = record.after("Node at ").or_else(own_id).or_else(|| record.after(" local-address="));
+    name.filter(|name| !is_wildcard(name))
+}
+
+/// Whether any node could be listening on this address, so that it identifies none of them.
+pub(super) fn is_wildcard(address: &str) -> bool {
+    ["0.0.0.0:", "[::]:", ":"].iter().any(|wildcard| address.starts_with(wildcard))
+}
+
+/// Returns the item if there is exactly one.
+pub(super) fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
+    let first = items.next()?;
+    items.next().is_none().then_some(first)
+}

@@ -1,0 +1,342 @@
+//! Turns a line that matched a pattern into facts about its writer.
+//!
+//! Lines often rely on earlier ones. For example, `S1 became leader` has no term, so it gets the
+//! term in which S1 was a candidate. [`FactBuilder`] remembers enough to fill in such gaps.
+
+use std::collections::BTreeMap;
+
+use super::pattern::{PatternMatch, Placeholder};
+use super::table::Meaning;
+use crate::format::message::{Entry, Kind, RaftMessage};
+use crate::format::symptom::SymptomKind;
+use crate::format::{Report, Role};
+use crate::import::lines::printable;
+use crate::import::statement::{Fact, MemberStatus, Name, ParsedLogs, SymptomLine, message};
+
+/// The most entries that we put in a message built from a log line.
+const MAX_ENTRIES: u64 = 16;
+
+/// How programs write that there is no leader or no vote.
+const NOBODY: [&str; 5] = ["-1", "none", "null", "nil", "nobody"];
+
+/// The fields of etcd's JSON that are quoted with a symptom.
+const DETAIL_KEYS: [&str; 4] = ["took", "exceeded-duration", "signal", "error"];
+
+pub(super) struct FactBuilder<'a, 'b> {
+    pub(super) logs: &'b mut ParsedLogs<'a>,
+    pub(super) is_etcd: bool,
+    /// The last role that each node logged, along with its term, or 0 if that's unknown.
+    roles: BTreeMap<Name, (Role, u64)>,
+    /// The last term that each node logged.
+    terms: BTreeMap<Name, u64>,
+    /// The nodes that have just become candidates, and whether each has asked for a vote since.
+    has_asked: BTreeMap<Name, bool>,
+}
+
+impl<'a, 'b> FactBuilder<'a, 'b> {
+    pub(super) fn new(logs: &'b mut ParsedLogs<'a>, is_etcd: bool) -> Self {
+        Self {
+            logs,
+            is_etcd,
+            roles: BTreeMap::new(),
+            terms: BTreeMap::new(),
+            has_asked: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn forget_roles(&mut self) {
+        self.roles.clear();
+    }
+
+    /// Returns the last term that the node with this name logged.
+    pub(super) fn last_term(&self, name: &str) -> Option<u64> {
+        let node = self.logs.names.iter().position(|known| known == name)?;
+        self.terms.get(&(node as Name)).copied()
+    }
+
+    /// Returns everything that one of `node`'s lines shows, including its text for the event log.
+    pub(super) fn build(
+        &mut self,
+        node: Name,
+        meaning: Meaning,
+        found: &PatternMatch<'_>,
+        is_json: bool,
+    ) -> Vec<Fact> {
+        let text = self.event_log_text(node, meaning, found, is_json);
+        let mut facts = self.raft_facts(node, meaning, found);
+        facts.extend(self.track_vote_requests(node, meaning));
+
+        // The text goes before its consequences, but a process has to start before it can print.
+        let text_index = if meaning == Meaning::Start { facts.len() } else { 0 };
+        facts.splice(text_index..text_index, text);
+        facts
+    }
+
+    /// Returns a line's text for the event log, marked as a symptom if it may explain a leader
+    /// change. Routine lines aren't shown.
+    fn event_log_text(
+        &mut self,
+        node: Name,
+        meaning: Meaning,
+        found: &PatternMatch<'_>,
+        is_json: bool,
+    ) -> Option<Fact> {
+        let text = match found.text.split_once('"') {
+            Some((json_message, _)) if is_json => json_message,
+            _ => found.text,
+        };
+        let mut words = printable(text.trim_end_matches('\\'));
+
+        let kind = match meaning {
+            // If the role is unknown, this is the only sign that the node ran for election.
+            Meaning::Polls | Meaning::GotVote
+                if self.is_etcd && !self.roles.contains_key(&node) =>
+            {
+                SymptomKind::Candidacy
+            }
+            // Leaders send appends all the time, and the cluster view shows them.
+            Meaning::Appends | Meaning::Mentions | Meaning::Polls => return None,
+            Meaning::Grants if self.is_etcd => SymptomKind::Vote,
+            Meaning::Refuses if self.is_etcd => SymptomKind::Refusal,
+            Meaning::GotRefusal if self.is_etcd => SymptomKind::DeniedVote,
+            Meaning::Symptom(kind) => kind,
+            _ => return Some(Fact::Prints(words)),
+        };
+
+        if is_json {
+            // Splitting `"took":"2s"` at the quotes gives the key, a colon, and the value.
+            let mut pieces = found.text.split('"').skip(1);
+            while let Some(key) = pieces.find(|key| DETAIL_KEYS.contains(key)) {
+                words.extend(pieces.nth(1).map(|value| format!(", {key} {}", printable(value))));
+            }
+        }
+
+        let peer =
+            self.mentioned_peer(found).or_else(|| self.captured_node(found, Placeholder::Leader));
+        let was_leader_itself = kind == SymptomKind::LostLeader && peer == Some(node);
+        let kind = if was_leader_itself { SymptomKind::StepDown } else { kind };
+        let peer_term =
+            if kind == SymptomKind::HigherTerm { found.number(Placeholder::Term) } else { None };
+        Some(Fact::Symptom(Box::new(SymptomLine { kind, peer, peer_term, words })))
+    }
+
+    /// Returns `{peer}` as a node that is only mentioned, and so may be left out to save room.
+    fn mentioned_peer(&mut self, found: &PatternMatch<'_>) -> Option<Name> {
+        self.logs.mentioned(found.get(Placeholder::Peer).filter(|name| is_somebody(name))?)
+    }
+
+    /// Returns [`Fact::ListsVoters`] once a candidate has finished sending its vote requests. It
+    /// asks all voters at once, so we know them all by its next line of another kind.
+    fn track_vote_requests(&mut self, node: Name, meaning: Meaning) -> Option<Fact> {
+        let had_asked = match meaning {
+            Meaning::Becomes(Role::Candidate | Role::PreCandidate) => {
+                self.has_asked.insert(node, false)
+            }
+            Meaning::Asks | Meaning::Polls => {
+                self.has_asked.entry(node).and_modify(|has_asked| *has_asked = true);
+                None
+            }
+            // A candidate may count its own vote before it asks.
+            Meaning::GotVote | Meaning::Mentions if self.has_asked.get(&node) == Some(&false) => {
+                None
+            }
+            _ => self.has_asked.remove(&node),
+        };
+        (had_asked == Some(true)).then_some(Fact::ListsVoters)
+    }
+
+    /// Returns the node that a placeholder captured, unless the value means "nobody".
+    fn captured_node(
+        &mut self,
+        found: &PatternMatch<'_>,
+        placeholder: Placeholder,
+    ) -> Option<Name> {
+        found.get(placeholder).filter(|name| is_somebody(name)).map(|name| self.logs.name(name))
+    }
+
+    /// Returns the node's term if it's known and the node currently has this role.
+    fn term_as(&self, node: Name, role: Role) -> Option<u64> {
+        let &(last_role, term) = self.roles.get(&node)?;
+        (last_role == role && term > 0).then_some(term)
+    }
+
+    /// Returns the state that a line reports, and forgets the node's role if its term has grown.
+    fn read_state(&mut self, node: Name, meaning: Meaning, found: &PatternMatch<'_>) -> Report {
+        // A higher term is the peer's, unless the peer is a leader that the node now follows.
+        let is_peers_term = meaning == Meaning::Symptom(SymptomKind::HigherTerm)
+            && found.get(Placeholder::Leader).is_none();
+        let term = if is_peers_term { None } else { found.number(Placeholder::Term) };
+        if let Some(term) = term
+            && self.roles.get(&node).is_some_and(|&(_, role_term)| term > role_term)
+        {
+            self.roles.remove(&node);
+        }
+
+        Report {
+            term,
+            vote: self.captured_node(found, Placeholder::Vote),
+            leader: self.captured_node(found, Placeholder::Leader),
+            commit_index: found.number(Placeholder::Commit),
+            last_applied: found.number(Placeholder::Applied),
+            last_index: found.number(Placeholder::Last),
+            ..Report::default()
+        }
+    }
+
+    /// Returns what a line shows about the node's state, its messages, and the cluster membership.
+    fn raft_facts(&mut self, node: Name, meaning: Meaning, found: &PatternMatch<'_>) -> Vec<Fact> {
+        let state = self.read_state(node, meaning, found);
+        let is_first_term = state.term.is_some_and(|term| self.terms.insert(node, term).is_none());
+        let peer = match meaning {
+            Meaning::Symptom(_) | Meaning::Mentions | Meaning::Show => self.mentioned_peer(found),
+            _ => self.captured_node(found, Placeholder::Peer),
+        };
+
+        match (meaning, peer) {
+            (Meaning::Becomes(role), _) => vec![Fact::state(self.enter_role(node, role, state))],
+            (Meaning::State | Meaning::Symptom(_), _) if self.is_etcd && state.leader.is_some() => {
+                let role = if state.leader == Some(node) { Role::Leader } else { Role::Follower };
+                vec![Fact::state(self.enter_role(node, role, state))]
+            }
+            (Meaning::State, _) => vec![Fact::state(state)],
+            (Meaning::Symptom(_), _) if is_first_term || state.leader.is_some() => {
+                vec![Fact::state(state)]
+            }
+            (Meaning::Symptom(_), _) => Vec::new(),
+            (Meaning::Mentions | Meaning::Show, Some(peer)) => vec![Fact::Mentions(peer)],
+            (Meaning::Start, _) => {
+                let is_empty = (state.term, state.last_index) == (Some(0), Some(0));
+                let state = self.enter_role(node, Role::Follower, state);
+                let start = [Fact::Starts { is_empty }, Fact::state(state)];
+                start.into_iter().chain(self.initial_members(found.text)).collect()
+            }
+            (Meaning::Stop, _) => vec![Fact::Ends],
+            (Meaning::Quorum, _) => {
+                Vec::from_iter(found.number(Placeholder::Count).map(Fact::Quorum))
+            }
+            (Meaning::Adds | Meaning::Polls, Some(peer)) => {
+                vec![Fact::Member(peer, MemberStatus::Listed)]
+            }
+            (Meaning::Removes, Some(peer)) => vec![Fact::Member(peer, MemberStatus::Removed)],
+            (Meaning::Show, _) => self.configuration_members(found.text),
+            (Meaning::Appends, Some(peer)) => self
+                .append_entries(node, found)
+                .map(|message| Fact::sends(peer, message))
+                .into_iter()
+                .collect(),
+            (_, Some(peer)) if peer != node => {
+                self.vote_messages(node, peer, meaning, found, state)
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Records a role change, and fills in what the line leaves out. A new leader is still in the
+    /// term in which it was a candidate, and it has voted for itself. Term 0 means unknown.
+    fn enter_role(&mut self, node: Name, role: Role, state: Report) -> Report {
+        let term = match role {
+            Role::Follower | Role::PreCandidate => state.term,
+            Role::Candidate => state.term.or(Some(0)),
+            Role::Leader => {
+                let earlier = self.term_as(node, Role::Candidate).or(self.term_as(node, role));
+                state.term.or(earlier).or(Some(0))
+            }
+        };
+
+        self.roles.insert(node, (role, term.unwrap_or_default()));
+        let vote = state.vote.or((role == Role::Leader).then_some(node));
+        Report { role: Some(role), term, vote, ..state }
+    }
+
+    /// Reconstructs the vote request or response that `node` exchanged with `peer`.
+    fn vote_messages(
+        &self,
+        node: Name,
+        peer: Name,
+        meaning: Meaning,
+        found: &PatternMatch<'_>,
+        state: Report,
+    ) -> Vec<Fact> {
+        let Some(term) = state.term.or(self.term_as(node, Role::Candidate)) else {
+            return Vec::new();
+        };
+
+        let reject = matches!(meaning, Meaning::Refuses | Meaning::GotRefusal);
+        let response = RaftMessage { reject, ..message(Kind::VoteResp, term) };
+        let request = message(Kind::Vote, term);
+        match meaning {
+            Meaning::Asks => {
+                let index = state.last_index.unwrap_or_default();
+                let log_term = found.number(Placeholder::LastTerm).unwrap_or_default();
+                let last = Report { last_index: state.last_index, ..Report::default() };
+                let request = RaftMessage { index, log_term, ..request };
+                vec![Fact::state(last), Fact::sends(peer, request)]
+            }
+            Meaning::Grants | Meaning::Refuses => vec![
+                Fact::receives(peer, request, false),
+                Fact::state(state),
+                Fact::sends(peer, response),
+            ],
+            // Without its term, the line could be about a response to an earlier election.
+            _ => vec![Fact::receives(peer, response, state.term.is_some() && !reject)],
+        }
+    }
+
+    /// Reconstructs an AppendEntries request. A line without a term may have been logged late, so
+    /// we use only the details that fit the leader's term.
+    fn append_entries(&self, node: Name, found: &PatternMatch<'_>) -> Option<RaftMessage> {
+        let logged_term = found.number(Placeholder::Term);
+        let term = logged_term.or(self.term_as(node, Role::Leader))?;
+
+        let prev_index = found.number(Placeholder::Prev);
+        let prev_term = found
+            .number(Placeholder::PrevTerm)
+            .filter(|prev_term| logged_term.is_some() || *prev_term == term);
+        let index = prev_index.unwrap_or_default();
+        let log_term = prev_index.and(prev_term).unwrap_or_default();
+
+        // We know the entries' term only if they follow an entry from the leader's own term.
+        let count =
+            if log_term == term { found.number(Placeholder::Count).unwrap_or(0) } else { 0 };
+        let entry = |index| Entry::new(term, index, "not in the log".to_string());
+        Some(RaftMessage {
+            index,
+            log_term,
+            entries: (index + 1..=index + count.min(MAX_ENTRIES)).map(entry).collect(),
+            commit: found.number(Placeholder::Commit).unwrap_or_default(),
+            ..message(Kind::App, term)
+        })
+    }
+
+    /// Returns the members in etcd's `switched to configuration voters=(1 2)&&(1) learners=(3)`.
+    /// This line has decimal IDs, whereas all others have hexadecimal ones.
+    fn configuration_members(&mut self, words: &str) -> Vec<Fact> {
+        let lists = [(" voters=(", MemberStatus::Voter), (" learners=(", MemberStatus::Learner)];
+        let mut facts = Vec::new();
+        for (key, status) in lists {
+            let list = words.split_once(key).and_then(|(_, rest)| rest.split(')').next());
+            let ids = list.unwrap_or_default().split(' ').filter_map(|id| id.parse::<u64>().ok());
+            facts.extend(ids.map(|id| Fact::Member(self.logs.name(&format!("{id:x}")), status)));
+        }
+        if !facts.is_empty() {
+            facts.push(Fact::ListsVoters);
+        }
+        facts
+    }
+
+    /// Returns the voters in etcd's startup line, `newRaft a [peers: [a,b,c], ...`.
+    fn initial_members(&mut self, words: &str) -> Vec<Fact> {
+        let list = words.split_once(" [peers: [").and_then(|(_, rest)| rest.split_once(']'));
+        let ids = list.unwrap_or_default().0.split(',').filter(|id| !id.is_empty());
+        let mut facts: Vec<_> =
+            ids.map(|id| Fact::Member(self.logs.name(id), MemberStatus::Listed)).collect();
+        if !facts.is_empty() {
+            facts.push(Fact::ListsVoters);
+        }
+        facts
+    }
+}
+
+fn is_somebody(name: &str) -> bool {
+    !NOBODY.iter().any(|word| word.eq_ignore_ascii_case(name))
+}
