@@ -44,11 +44,11 @@ fn main() {
     }
     // assets/startup/boot.js tells the user. It also sees errors that a panic hook can't see.
     console_error_panic_hook::set_once();
-    if browser::page::window().is_none() {
+    if browser::dom::window().is_none() {
         return features::search::worker::serve();
     }
     browser::preferences::recall();
-    let Some(document) = browser::page::document() else { return };
+    let Some(document) = browser::dom::document() else { return };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
     let Some(root) = root else { return };
     if !app::runtime::startup::starts_without_deferred() {

@@ -26,7 +26,7 @@ use self::runtime::sounds::Sounds;
 use self::runtime::startup;
 use self::views::cache::ViewCache;
 use crate::app::runtime::Runtime;
-use crate::browser::{deferred, idle_loop, page};
+use crate::browser::{clock, deferred, idle_loop, server, tab};
 use crate::cluster::props::ClusterCallbacks;
 use crate::features::course::guide::Guide;
 use crate::features::observed::HeldMessages;
@@ -98,7 +98,7 @@ impl Component for App {
         let startup_context = startup::read_context(ctx.props().saves_runs);
         let session = Session::new(AppState::new(startup_context));
         let handles = Handles::new(session.clone());
-        if page::server_kind() == page::ServerKind::Real {
+        if server::kind() == server::ServerKind::RealCluster {
             handles.choices.change(|choices| choices.spacetime = REAL_CLUSTER_SPACETIME_SPAN);
         }
 
@@ -194,7 +194,7 @@ impl App {
 
         // The event log renders again whenever this counter changes.
         self.view_cache.feed += 1;
-        self.announcer.update(&*session.shown(), &self.view_cache.view, page::now());
+        self.announcer.update(&*session.shown(), &self.view_cache.view, clock::now_ms());
     }
 
     /// Brings everything that's derived from the app's state up to date for the next render.
@@ -204,7 +204,7 @@ impl App {
         {
             let state = self.handles.session.state();
             self.view_cache.update(&state);
-            self.sounds.update(state.shown(), self.view_cache.leader(), page::now());
+            self.sounds.update(state.shown(), self.view_cache.leader(), clock::now_ms());
         }
 
         self.enable_needed_parts();
@@ -242,7 +242,7 @@ impl App {
         let title = if is_simulated { state.playground.introduction().title() } else { "" };
 
         if title != self.window_title {
-            page::set_window_title(title);
+            tab::set_title(title);
             self.window_title = title.to_string();
         }
     }

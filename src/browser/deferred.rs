@@ -21,7 +21,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{Blob, Response, XmlHttpRequest};
 
-use crate::browser::{deferred_styles, handout, load_failure, offline, page};
+use crate::browser::{deferred_styles, dom, handout, load_failure, offline, task};
 use crate::model::LoadState;
 
 /// The name under which the deferred module imports from the first one; see
@@ -71,7 +71,7 @@ pub(crate) fn on_failure(failed: impl Fn() + 'static) {
 
 /// Replaces the boot message with an error.
 pub(crate) fn show_load_failure() {
-    let Some(line) = page::find("#boot") else { return };
+    let Some(line) = dom::find("#boot") else { return };
 
     let message = if load_failure::is_host_reachable() {
         "Kvorum could not be loaded. One of its files is missing from this site or damaged. Reload \
@@ -129,16 +129,16 @@ fn load() {
     spawn_local(async move {
         // Yield between the steps: the calling task has to render, and so does the one that
         // finishes loading.
-        page::next_task().await;
+        task::yield_to_browser().await;
         let styles = deferred_styles::ask().await;
         let module = fetch(&address).await;
         let module = styles.await.and(module);
-        page::next_task().await;
+        task::yield_to_browser().await;
         let linked = module.and_then(|module| link(&module));
         if linked.is_err() {
             load_failure::diagnose().await;
         }
-        page::next_task().await;
+        task::yield_to_browser().await;
         IS_LOADING.set(false);
         if linked.is_ok() || is_loaded() {
             LOAD_STATE.set(Some(LoadState::Loaded));
@@ -170,7 +170,7 @@ fn arrived() {
 /// One of the page's files, as an `ArrayBuffer`.
 pub(super) async fn fetch_bytes(address: &str) -> Result<JsValue, JsValue> {
     let address = handout::resolve(address).await?;
-    let window = page::window().ok_or(JsValue::NULL)?;
+    let window = dom::window().ok_or(JsValue::NULL)?;
     let response: Response = JsFuture::from(window.fetch_with_str(&address)).await?.dyn_into()?;
     if !response.ok() {
         return Err(JsValue::NULL);
@@ -183,7 +183,7 @@ pub(super) async fn fetch_bytes(address: &str) -> Result<JsValue, JsValue> {
 
 pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
     let bytes = fetch_bytes(address).await?;
-    page::next_task().await;
+    task::yield_to_browser().await;
     JsFuture::from(WebAssembly::compile(&bytes)).await?.dyn_into()
 }
 
@@ -232,8 +232,8 @@ fn fetch_now(source: &JsValue) -> Result<WebAssembly::Module, JsValue> {
 
 /// The URL of the deferred module, if the build has one. The worker of a handout gets its bytes.
 fn source() -> Option<JsValue> {
-    if page::window().is_some() {
-        return page::attribute("#kvorum-later", "href").map(JsValue::from);
+    if dom::window().is_some() {
+        return dom::attribute("#kvorum-later", "href").map(JsValue::from);
     }
     Reflect::get(&js_sys::global(), &"kvorumLater".into()).ok().filter(JsValue::is_truthy)
 }

@@ -10,7 +10,7 @@ use js_sys::Promise;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::JsFuture;
 
-use crate::browser::page;
+use crate::browser::{dom, task};
 
 const FIRST: &str = "#kvorum-first-styles";
 const ALL: &str = ".kvorum-styles";
@@ -25,7 +25,7 @@ thread_local! {
 /// loaded or failed.
 pub(super) async fn ask() -> impl Future<Output = Result<(), JsValue>> {
     let mut loading = Vec::new();
-    for link in page::find_all(MISSING) {
+    for link in dom::find_all(MISSING) {
         let loaded = Promise::new(&mut |done, failed| {
             // An element accepts every listener and attribute.
             let _ = link.add_event_listener_with_callback("load", &done);
@@ -33,7 +33,7 @@ pub(super) async fn ask() -> impl Future<Output = Result<(), JsValue>> {
             let _ = link.set_attribute("rel", "stylesheet");
         });
         loading.push((link, JsFuture::from(loaded)));
-        page::next_task().await;
+        task::yield_to_browser().await;
     }
     async move {
         let mut all = Ok(());
@@ -58,8 +58,8 @@ pub(crate) fn need() {
 }
 
 fn apply_if_due() {
-    if let Some(first) = page::find(FIRST).filter(|_| ARE_NEEDED.get() && !page::has(MISSING)) {
-        for link in page::find_all(ALL) {
+    if let Some(first) = dom::find(FIRST).filter(|_| ARE_NEEDED.get() && !dom::exists(MISSING)) {
+        for link in dom::find_all(ALL) {
             // An element accepts every attribute.
             let _ = link.set_attribute("media", "all");
         }

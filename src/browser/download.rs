@@ -4,7 +4,7 @@ use gloo_file::{Blob, ObjectUrl};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlAnchorElement;
 
-use crate::browser::page;
+use crate::browser::dom;
 
 /// Lets the browser save a text or bytes under this name.
 pub(crate) fn download(name: &str, content: impl AsRef<[u8]>) {
@@ -25,7 +25,7 @@ pub(crate) fn download(name: &str, content: impl AsRef<[u8]>) {
 
 /// Lets the browser save the resource at `url` under this name.
 pub(crate) fn download_from(name: &str, url: &str) {
-    let link = page::document().and_then(|document| document.create_element("a").ok());
+    let link = dom::document().and_then(|document| document.create_element("a").ok());
     let Some(link) = link.and_then(|link| link.dyn_into::<HtmlAnchorElement>().ok()) else {
         return;
     };
@@ -37,7 +37,7 @@ pub(crate) fn download_from(name: &str, url: &str) {
 /// Whether this is a handout in the sandbox of a preview (`assets/startup/unpack.js`). A sandbox
 /// may drop a download, and the page can't notice that.
 pub(crate) fn is_sandboxed() -> bool {
-    page::has("html[data-sandboxed]")
+    dom::exists("html[data-sandboxed]")
 }
 
 /// The status after a download: `success`, unless a sandbox may have dropped the file.

@@ -16,7 +16,7 @@ use kvorum_sim::program::{Failure, Source, install};
 use wasm_bindgen::{JsCast, JsValue};
 
 use crate::browser::engine_adapter::{Backend, CRASHED, Connection, EngineAdapter};
-use crate::browser::{deferred, load_failure, offline, page};
+use crate::browser::{deferred, dom, load_failure, offline};
 
 const ENDLESS: &str = "a step of the program does not end";
 
@@ -44,7 +44,7 @@ thread_local! {
 pub(crate) fn load() -> impl Future<Output = bool> {
     install(&ENGINE);
     async {
-        let address = page::attribute("#kvorum-engine", "href");
+        let address = dom::attribute("#kvorum-engine", "href");
         let Ok(module) = deferred::fetch(&address.unwrap_or_default()).await else {
             load_failure::diagnose().await;
             return false;

@@ -7,7 +7,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{HtmlDialogElement, HtmlElement, HtmlInputElement};
 
-use crate::browser::page::{document, find, find_all, find_html, has, window};
+use crate::browser::dom;
 
 /// The element that receives the focus when no other element can.
 pub(super) const FALLBACK: &str = ".stage, .practice";
@@ -16,8 +16,8 @@ const TOP_MODAL: &str = "dialog:modal:not(:has(dialog:modal))";
 
 /// Whether this page is in a frame of another page, and the focus is outside that frame.
 fn is_focus_outside_frame() -> bool {
-    let is_framed = window().is_some_and(|window| window.top().ok().flatten() != Some(window));
-    is_framed && document().is_some_and(|document| document.has_focus() == Ok(false))
+    let is_framed = dom::window().is_some_and(|window| window.top().ok().flatten() != Some(window));
+    is_framed && dom::document().is_some_and(|document| document.has_focus() == Ok(false))
 }
 
 /// Focuses the first element that matches a selector. The text of an input is selected, as after a
@@ -25,7 +25,7 @@ fn is_focus_outside_frame() -> bool {
 ///
 /// An embedded page never takes the focus from the page around it.
 pub(crate) fn set(selector: &str) {
-    if let Some(element) = find_html(selector).filter(|_| !is_focus_outside_frame()) {
+    if let Some(element) = dom::find_html(selector).filter(|_| !is_focus_outside_frame()) {
         // If the element is not focusable, the focus stays where it is.
         let _ = element.focus();
         if let Some(field) = element.dyn_ref::<HtmlInputElement>() {
@@ -36,7 +36,7 @@ pub(crate) fn set(selector: &str) {
 
 /// The element that has the focus, if an element of the page does.
 pub(crate) fn current() -> Option<HtmlElement> {
-    let focused = document()?.active_element()?;
+    let focused = dom::document()?.active_element()?;
     focused.dyn_into().ok().filter(|focused: &HtmlElement| focused.tag_name() != "BODY")
 }
 
@@ -63,7 +63,7 @@ pub(crate) fn note_moved() {
 /// Moves the focus to the first button of the modal dialog that is open, if one is: nothing outside
 /// of it can have the focus. Returns whether there is such a dialog.
 pub(crate) fn into_dialog() -> bool {
-    let is_open = has("dialog:modal");
+    let is_open = dom::exists("dialog:modal");
     if is_open {
         set(&format!("{TOP_MODAL} button:enabled"));
     }
@@ -120,8 +120,8 @@ pub(crate) fn set_when_rendered(selector: impl Into<String>) {
 
 /// Focuses the next or the previous enabled button inside the element that matches `within`.
 pub(crate) fn next(within: &str, forward: bool) {
-    let active = document().and_then(|document| document.active_element());
-    let buttons = find_all(&format!("{within} button:enabled"));
+    let active = dom::document().and_then(|document| document.active_element());
+    let buttons = dom::find_all(&format!("{within} button:enabled"));
     let here = buttons.iter().position(|button| active.as_ref() == Some(button));
     let next = match (here, forward) {
         (Some(here), true) => here + 1,
@@ -138,7 +138,7 @@ pub(crate) fn next(within: &str, forward: bool) {
 /// Closes the topmost modal dialog, which gives the focus back.
 pub(crate) fn close_modal() {
     if let Some(dialog) =
-        find(TOP_MODAL).and_then(|element| element.dyn_into::<HtmlDialogElement>().ok())
+        dom::find(TOP_MODAL).and_then(|element| element.dyn_into::<HtmlDialogElement>().ok())
     {
         dialog.close();
     }

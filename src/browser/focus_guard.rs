@@ -11,7 +11,7 @@ use wasm_bindgen::closure::Closure;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{Element, FocusEvent, MutationObserver, MutationObserverInit};
 
-use crate::browser::{focus, page};
+use crate::browser::{dom, focus};
 
 /// The element that had the focus last; `None` once nothing has it.
 type LastFocus = Rc<RefCell<Option<Element>>>;
@@ -26,7 +26,7 @@ pub(crate) struct FocusGuard {
 impl FocusGuard {
     /// Watches the whole document. Returns `None` if there is no document.
     pub(crate) fn watch() -> Option<Self> {
-        let document = page::document()?;
+        let document = dom::document()?;
         let last = LastFocus::default();
         let gained = EventListener::new(&document, "focusin", {
             let last = Rc::clone(&last);
@@ -83,7 +83,7 @@ fn can_have_focus(element: &Element) -> bool {
 
 /// Whether CSS shows the element: a closed sheet keeps its place but hides its content.
 fn is_visible(element: &Element) -> bool {
-    let style = page::window().and_then(|window| window.get_computed_style(element).ok().flatten());
+    let style = dom::window().and_then(|window| window.get_computed_style(element).ok().flatten());
     style.is_none_or(|style| {
         style.get_property_value("visibility").is_ok_and(|value| value == "visible")
     })

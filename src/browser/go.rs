@@ -16,7 +16,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
 use crate::browser::engine_adapter::{Backend, CRASHED, Connection, EngineAdapter};
-use crate::browser::{deferred, dev_server, load_failure, page, script};
+use crate::browser::{deferred, dev_server, dom, load_failure, script};
 
 const HOST_LINK: &str = "#kvorum-go-host";
 const GLUE_LINK: &str = "#kvorum-go-glue";
@@ -72,7 +72,7 @@ async fn host_code() -> Option<WebAssembly::Module> {
     if !script::load(GLUE_LINK).await {
         return None;
     }
-    let Ok(code) = deferred::fetch(&page::attribute(HOST_LINK, "href")?).await else {
+    let Ok(code) = deferred::fetch(&dom::attribute(HOST_LINK, "href")?).await else {
         load_failure::diagnose().await;
         return None;
     };

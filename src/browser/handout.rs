@@ -6,7 +6,7 @@ use kvorum_handout::{Content, INDEX, PackedFile, file_names, to_html};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
-use crate::browser::{deferred, dev_server, page};
+use crate::browser::{deferred, dev_server, dom, task};
 
 /// The element that names a run or a trace for the page to open at its start.
 pub(super) const CONTENT: &str = "#kvorum-content";
@@ -16,12 +16,12 @@ const BYTES_PER_TASK: usize = 200_000;
 
 /// The query and the fragment that this handout opens with; `None` if the page is no handout.
 pub(crate) fn link() -> Option<String> {
-    page::attribute("meta[name=kvorum-handout]", "content")
+    dom::attribute("meta[name=kvorum-handout]", "content")
 }
 
 /// Whether this is a handout of a run, a talk or a board.
 pub(crate) fn shows_example() -> bool {
-    page::has(CONTENT)
+    dom::exists(CONTENT)
         || link().is_some_and(|link| !link.is_empty() && !link.contains(ASSIGNMENT_MARK))
 }
 
@@ -48,7 +48,7 @@ async fn read(address: &str) -> Option<Vec<u8>> {
 
 /// The text of the run or the trace that this handout opens with, if that is too long for a link.
 pub(crate) async fn content() -> Option<String> {
-    String::from_utf8(read(&page::attribute(CONTENT, "href")?).await?).ok()
+    String::from_utf8(read(&dom::attribute(CONTENT, "href")?).await?).ok()
 }
 
 /// Packs the page's files as its host has them, so nothing that the user has stored gets in.
@@ -62,7 +62,7 @@ pub(crate) async fn pack(content: &Content) -> Option<String> {
         let mut file = PackedFile::new(name);
         for piece in read(&format!("./{name}")).await?.chunks(BYTES_PER_TASK) {
             file.write(piece);
-            page::next_task().await;
+            task::yield_to_browser().await;
         }
         files.push(file);
     }

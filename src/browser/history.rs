@@ -9,7 +9,7 @@ use gloo_events::EventListener;
 use wasm_bindgen::JsValue;
 use web_sys::History;
 
-use crate::browser::page;
+use crate::browser::dom;
 
 const LESSON: &str = "lesson";
 
@@ -17,7 +17,7 @@ const LESSON: &str = "lesson";
 const BEFORE: &str = "before";
 
 fn history() -> Option<History> {
-    page::window()?.history().ok()
+    dom::window()?.history().ok()
 }
 
 fn is_at(history: &History, mark: &str) -> bool {
@@ -41,8 +41,8 @@ pub(crate) fn enter_lesson() {
 
 /// An embedded page adds no entry, since it shares the history of the page around it.
 pub(crate) fn enter_dialog() {
-    let Some(history) = history().filter(|_| !page::has(".page[data-embed]")) else { return };
-    let depth = page::find_all("dialog:modal").len();
+    let Some(history) = history().filter(|_| !dom::exists(".page[data-embed]")) else { return };
+    let depth = dom::find_all("dialog:modal").len();
     if dialog_depth(&history) < depth {
         push(&history, &JsValue::from_f64(depth as f64));
     }
@@ -56,7 +56,7 @@ fn push(history: &History, mark: &JsValue) {
 
 /// Calls `leave` on *Back* from such an entry. It returns whether there was something to leave.
 pub(crate) fn on_back(leave: impl Fn() -> bool + 'static) -> Option<EventListener> {
-    let (window, history) = page::window().zip(history())?;
+    let (window, history) = dom::window().zip(history())?;
     Some(EventListener::new(&window, "popstate", move |_| {
         if is_at(&history, BEFORE) {
             // Without its mark, the entry can't turn a later *Forward* around.

@@ -12,7 +12,7 @@ use std::rc::{Rc, Weak};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::Closure;
 
-use crate::browser::page;
+use crate::browser::{clock, dom};
 
 thread_local! {
     static LOOPS: RefCell<Vec<Weak<Shared>>> = const { RefCell::new(Vec::new()) };
@@ -59,7 +59,7 @@ impl IdleLoop {
             let weak = weak.clone();
             // The browser passes the time to frames, but not to timers.
             let callback = Closure::new(move |frame_ms: Option<f64>| {
-                let now_ms = frame_ms.unwrap_or_else(page::now);
+                let now_ms = frame_ms.unwrap_or_else(clock::now_ms);
                 each(now_ms);
                 if let Some(shared) = weak.upgrade() {
                     shared.continue_or_stop(now_ms, &*is_needed);
@@ -101,7 +101,7 @@ impl Shared {
         if self.handle.get().is_some() {
             return;
         }
-        let Some(window) = page::window() else { return };
+        let Some(window) = dom::window() else { return };
         let callback = self.callback.as_ref().unchecked_ref();
         let handle = match self.schedule {
             Schedule::Frames => window.request_animation_frame(callback),
@@ -113,7 +113,7 @@ impl Shared {
     }
 
     fn cancel(&self) {
-        let (Some(handle), Some(window)) = (self.handle.take(), page::window()) else { return };
+        let (Some(handle), Some(window)) = (self.handle.take(), dom::window()) else { return };
         match self.schedule {
             Schedule::Frames => {
                 // Canceling a frame that has already run is harmless.

@@ -5,7 +5,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};
 use yew::TargetCast;
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::model::keys::press::KeyPress;
 
 /// The `keyCode` of every key that an input method handles.
@@ -33,7 +33,7 @@ pub(crate) fn is_composing(event: &KeyboardEvent) -> bool {
 /// gets them, because it tracks compositions itself.
 pub(crate) fn guard_composition() -> Option<EventListener> {
     let options = EventListenerOptions { phase: EventListenerPhase::Capture, passive: false };
-    Some(EventListener::new_with_options(page::window()?.as_ref(), "keydown", options, |event| {
+    Some(EventListener::new_with_options(dom::window()?.as_ref(), "keydown", options, |event| {
         let Some(event) = event.dyn_ref::<KeyboardEvent>().filter(|event| is_composing(event))
         else {
             return;

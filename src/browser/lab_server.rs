@@ -8,11 +8,11 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::Response;
 
-use crate::browser::page;
+use crate::browser::dom;
 
 /// The file of a module, if the page's server has it.
 pub(crate) async fn module(digest: Digest) -> Option<Uint8Array> {
-    if !page::has("meta[name=kvorum-modules]") {
+    if !dom::exists("meta[name=kvorum-modules]") {
         return None;
     }
     let response = get(&format!("{MODULES_PATH}/{digest}")).await?;
@@ -27,6 +27,6 @@ pub(crate) async fn status(known: &str) -> Option<LabStatus> {
 }
 
 async fn get(path: &str) -> Option<Response> {
-    let response = JsFuture::from(page::window()?.fetch_with_str(path)).await.ok()?;
+    let response = JsFuture::from(dom::window()?.fetch_with_str(path)).await.ok()?;
     Some(response.unchecked_into::<Response>()).filter(Response::ok)
 }

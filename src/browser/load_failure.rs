@@ -10,7 +10,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::Response;
 
-use crate::browser::{offline, page};
+use crate::browser::{dom, offline, random, release};
 
 pub(crate) const OUTDATED: &str =
     "Kvorum has been updated, and this part of the app needs the new version.";
@@ -26,7 +26,7 @@ thread_local! {
 /// failure, so that the user doesn't see the wrong advice first.
 pub(crate) async fn diagnose() {
     // Development builds and handouts have no ID.
-    let Some(own_build) = page::release_build() else { return };
+    let Some(own_build) = release::build_id() else { return };
 
     let hosted_build = hosted_build().await;
     IS_HOST_REACHABLE.set(hosted_build.is_some());
@@ -48,8 +48,8 @@ pub(crate) fn explain(usual_message: &'static str) -> &'static str {
 
 async fn hosted_build() -> Option<String> {
     // The unique query gets past the caches of the browser and of any proxy.
-    let address = format!("?fresh={}", page::random_id());
-    let response = JsFuture::from(page::window()?.fetch_with_str(&address)).await.ok()?;
+    let address = format!("?fresh={}", random::id());
+    let response = JsFuture::from(dom::window()?.fetch_with_str(&address)).await.ok()?;
     let text = response.dyn_into::<Response>().ok()?.text().ok()?;
     let html = JsFuture::from(text).await.ok()?.as_string()?;
 

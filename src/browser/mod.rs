@@ -1,10 +1,12 @@
 //! The page's access to the browser: address, storage, preferences, focus, frames, tones,
 //! downloads, workers and the offline cache.
 
+pub(crate) mod clock;
 pub(crate) mod connection;
 pub(crate) mod deferred;
 pub(crate) mod deferred_styles;
 pub(crate) mod dev_server;
+pub(crate) mod dom;
 pub(crate) mod download;
 pub(crate) mod engine;
 mod engine_adapter;
@@ -19,13 +21,21 @@ pub(crate) mod keyboard;
 pub(crate) mod lab_server;
 pub(crate) mod load_failure;
 pub(crate) mod offline;
-pub(crate) mod page;
+pub(crate) mod opened_link;
+pub(crate) mod pointer;
 pub(crate) mod preferences;
 pub(crate) mod print;
 pub(crate) mod public_address;
+pub(crate) mod random;
 pub(crate) mod release;
 pub(crate) mod script;
+pub(crate) mod server;
 pub(crate) mod size_watch;
+pub(crate) mod storage;
 pub(crate) mod style_changes;
+pub(crate) mod tab;
+pub(crate) mod task;
 pub(crate) mod tone;
+pub(crate) mod url;
+pub(crate) mod viewport;
 pub(crate) mod worker_handle;

@@ -28,8 +28,8 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{ServiceWorker, ServiceWorkerContainer, ServiceWorkerRegistration};
 use yew::Callback;
 
-use crate::browser::page;
-use crate::browser::page::ServerKind;
+use crate::browser::server::ServerKind;
+use crate::browser::{dom, release, server, tab, task};
 
 const SCRIPT: &str = "./service-worker.js";
 
@@ -59,8 +59,8 @@ thread_local! {
 pub(crate) fn begin(changed: Callback<()>) {
     ON_CHANGE.set(Some(changed));
     spawn_local(async move {
-        page::next_task().await;
-        let build = page::release_build().filter(|_| page::server_kind() == ServerKind::Nothing);
+        task::yield_to_browser().await;
+        let build = release::build_id().filter(|_| server::kind() == ServerKind::Static);
         let Some((build, container)) = build.zip(container()) else { return };
         TimeoutFuture::new(if container.controller().is_some() { 0 } else { FIRST_VISIT_DELAY_MS })
             .await;
@@ -104,13 +104,13 @@ pub(crate) fn is_outdated() -> bool {
 
 /// Reloads the page into its new version.
 pub(crate) fn take_new_version() {
-    let Some(registration) = REGISTRATION.with_borrow(Clone::clone) else { return page::reload() };
+    let Some(registration) = REGISTRATION.with_borrow(Clone::clone) else { return tab::reload() };
 
     match registration.waiting().zip(container()) {
         Some((waiting, container)) => activate(&waiting, &container),
         None if is_outdated() => spawn_local(reload_from_host(registration)),
         // Another tab has already activated the new version.
-        None => page::reload(),
+        None => tab::reload(),
     }
 }
 
@@ -121,20 +121,20 @@ async fn reload_from_host(registration: ServiceWorkerRegistration) {
         // Even if this fails, the reload makes the browser look for the new version.
         let _ = JsFuture::from(unregistered).await;
     }
-    page::reload();
+    tab::reload();
 }
 
 /// Lets a waiting service worker take over, and then reloads the page.
 fn activate(waiting: &ServiceWorker, container: &ServiceWorkerContainer) {
-    EventListener::once(container, "controllerchange", |_| page::reload()).forget();
+    EventListener::once(container, "controllerchange", |_| tab::reload()).forget();
     // A text can always be sent.
     let _ = waiting.post_message(&TAKE_OVER.into());
-    Timeout::new(TAKE_OVER_TIMEOUT_MS, page::reload).forget();
+    Timeout::new(TAKE_OVER_TIMEOUT_MS, tab::reload).forget();
 }
 
 /// The service worker API: absent without a secure context, and denied to some frames.
 fn container() -> Option<ServiceWorkerContainer> {
-    let navigator = page::window()?.navigator();
+    let navigator = dom::window()?.navigator();
     Reflect::get(&navigator, &"serviceWorker".into()).ok()?.dyn_into().ok()
 }
 

@@ -7,7 +7,7 @@ use kvorum_playground::Speed;
 
 use web_sys::Element;
 
-use crate::browser::page;
+use crate::browser::{dom, storage, viewport};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Preference {
@@ -68,7 +68,7 @@ impl Preference {
     pub(crate) fn choose(&self, value: &str) -> bool {
         self.show(value);
         fit_viewport();
-        page::local_set(self.storage_key, value)
+        storage::local_set(self.storage_key, value)
     }
 
     /// Switches to the next choice, wrapping around.
@@ -92,7 +92,7 @@ impl Preference {
 /// Applies the choices of earlier visits.
 pub(crate) fn recall() {
     for preference in ALL {
-        preference.show(preference.known(page::local_get(preference.storage_key).as_deref()));
+        preference.show(preference.known(storage::local_get(preference.storage_key).as_deref()));
     }
     fit_viewport();
 }
@@ -104,7 +104,7 @@ fn fit_viewport() {
         "large" => "initial-scale=1.12",
         _ => "width=device-width, initial-scale=1",
     };
-    let viewport = page::find("meta[name=viewport]");
+    let viewport = dom::find("meta[name=viewport]");
     // An element takes every attribute.
     let _ = viewport.map(|viewport| viewport.set_attribute("content", content));
 }
@@ -114,12 +114,12 @@ pub(crate) fn wants_less_motion() -> bool {
     match MOTION.get() {
         "less" => true,
         "full" => false,
-        _ => page::media_matches("(prefers-reduced-motion: reduce)"),
+        _ => viewport::matches_media("(prefers-reduced-motion: reduce)"),
     }
 }
 
 fn root() -> Option<Element> {
-    page::document()?.document_element()
+    dom::document()?.document_element()
 }
 
 /// The speed with which a new cluster begins.

@@ -5,7 +5,7 @@
 
 use gloo_events::EventListener;
 
-use crate::browser::page;
+use crate::browser::dom;
 
 /// The room for the cluster in CSS pixels, which fits A4 and Letter paper in landscape orientation
 /// and leaves space for a lesson's text.
@@ -15,17 +15,17 @@ const PAPER_HEIGHT: i32 = 480;
 const CLUSTER_VIEW: &str = ".page > :is(.cluster, .split-view, .staged-board)";
 
 pub(crate) fn listen() -> Option<[EventListener; 2]> {
-    let window = page::window()?;
+    let window = dom::window()?;
     Some([
         EventListener::new(&window, "beforeprint", |_| _ = keep_size()),
         EventListener::new(&window, "afterprint", |_| {
-            page::find_html("body").map(|body| body.remove_attribute("data-printing"));
+            dom::find_html("body").map(|body| body.remove_attribute("data-printing"));
         }),
     ])
 }
 
 fn keep_size() -> Option<()> {
-    let (body, view) = page::find_html("body").zip(page::find_html(CLUSTER_VIEW))?;
+    let (body, view) = dom::find_html("body").zip(dom::find_html(CLUSTER_VIEW))?;
     let (width, height) = (view.offset_width(), view.offset_height());
     let percent = (100 * PAPER_WIDTH).checked_div(width)?;
     let percent = percent.min((100 * PAPER_HEIGHT).checked_div(height)?).min(100);

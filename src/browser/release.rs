@@ -1,7 +1,7 @@
 //! Reads the release and the commit of the page. `cargo xtask postprocess` writes them into the
 //! HTML and not into the WebAssembly module, which would otherwise differ for each commit.
 
-use crate::browser::page;
+use crate::browser::dom;
 
 /// Both fields are `None` in a development build.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,8 +16,13 @@ impl Release {
     /// Reads the release of this page.
     pub(crate) fn here() -> Self {
         Self {
-            commit: page::attribute("meta[name=kvorum-commit]", "content"),
-            licenses: page::attribute("link[rel=license]", "href"),
+            commit: dom::attribute("meta[name=kvorum-commit]", "content"),
+            licenses: dom::attribute("link[rel=license]", "href"),
         }
     }
+}
+
+/// Returns the ID of this build, or `None` in a development build or a standalone HTML file.
+pub(crate) fn build_id() -> Option<String> {
+    dom::attribute("meta[name=kvorum-build]", "content")
 }

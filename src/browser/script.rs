@@ -4,11 +4,11 @@ use js_sys::{Function, Promise};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::JsFuture;
 
-use crate::browser::{handout, load_failure, page};
+use crate::browser::{dom, handout, load_failure};
 
 /// Runs the script of the link element that matches the selector. Returns whether it has arrived.
 pub(crate) async fn load(link: &str) -> bool {
-    let Some(address) = page::attribute(link, "href") else { return false };
+    let Some(address) = dom::attribute(link, "href") else { return false };
     let Ok(address) = handout::resolve(&address).await else { return false };
     let loading = Promise::new(&mut |resolve, reject| {
         if add(&address, &resolve, &reject).is_none() {
@@ -25,7 +25,7 @@ pub(crate) async fn load(link: &str) -> bool {
 }
 
 fn add(address: &str, on_load: &Function, on_error: &Function) -> Option<()> {
-    let head = page::find("head")?;
+    let head = dom::find("head")?;
     let script = head.owner_document()?.create_element("script").ok()?;
     script.set_attribute("src", address).ok()?;
     script.add_event_listener_with_callback("load", on_load).ok()?;

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 
-use crate::browser::{idle_loop, page};
+use crate::browser::{dom, idle_loop};
 
 /// The settings of the system that the styles depend on.
 const MEDIA: [&str; 3] =
@@ -25,7 +25,7 @@ impl StyleChanges {
     pub(crate) fn listen() -> Self {
         let is_due = Rc::new(Cell::new(true));
         let listener = |query: &str| {
-            let list = page::window()?.match_media(query).ok().flatten()?;
+            let list = dom::window()?.match_media(query).ok().flatten()?;
             let is_due = Rc::clone(&is_due);
             Some(EventListener::new(&list, "change", move |_| {
                 is_due.set(true);

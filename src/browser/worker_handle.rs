@@ -9,7 +9,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::{MessageEvent, Worker};
 use yew::Callback;
 
-use crate::browser::{engine, go, handout, load_failure, page};
+use crate::browser::{dom, engine, go, handout, load_failure, random};
 
 /// The message that a worker sends when it is ready for its job.
 pub(crate) const READY: &str = "ready";
@@ -22,7 +22,9 @@ const MAX_WORKERS: u32 = 16;
 
 /// The number of workers to run in parallel.
 pub(crate) fn workers() -> u32 {
-    page::cores().min(MAX_WORKERS)
+    let Some(window) = dom::window() else { return 1 };
+    let cores = window.navigator().hardware_concurrency().max(1.0) as u32;
+    cores.min(MAX_WORKERS)
 }
 
 /// A worker and its listeners. Dropping it terminates the worker.
@@ -83,12 +85,12 @@ impl Drop for WorkerHandle {
 }
 
 fn address() -> Option<String> {
-    let address = page::attribute("#kvorum-searcher", "href")?;
+    let address = dom::attribute("#kvorum-searcher", "href")?;
     if address.starts_with("blob:") {
         return Some(address);
     }
     // WebKit lets only the first worker of a URL read the offline cache, so make each URL unique.
-    Some(format!("{address}?id={}", page::random_id()))
+    Some(format!("{address}?id={}", random::id()))
 }
 
 /// A worker's first message: the files of the app, in the order of `assets/workers/searcher.js`.
@@ -96,6 +98,6 @@ fn files(has_go: bool) -> Array {
     let links = ["#kvorum-js", "#kvorum-wasm", "#kvorum-later"];
     let links = links.into_iter().chain(has_go.then_some("#kvorum-go-glue"));
     links
-        .map(|link| handout::for_worker(&page::attribute(link, "href").unwrap_or_default()))
+        .map(|link| handout::for_worker(&dom::attribute(link, "href").unwrap_or_default()))
         .collect()
 }

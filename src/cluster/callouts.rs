@@ -14,7 +14,7 @@ use kvorum_render::geometry::layout::Rect;
 use web_sys::{Document, Element};
 use yew::{Html, html};
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::ui::widgets::bar::PANEL_CALLOUT_ID;
 
 const MESSAGE_ID: &str = "message-callout";
@@ -72,7 +72,7 @@ impl Callouts {
 /// Returns the callout's place in the cluster view, or `None` if it goes in the lesson's panel.
 fn floating_place(callout: &Callout) -> Option<Rect> {
     // The back row couldn't read a callout that had to shrink to fit between the cards.
-    if callout.font_size < LARGE_FONT_SIZE && page::has(".page[data-projector]") {
+    if callout.font_size < LARGE_FONT_SIZE && dom::exists(".page[data-projector]") {
         return None;
     }
     callout.place

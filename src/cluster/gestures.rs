@@ -18,8 +18,8 @@ use yew::{
     Callback, NodeRef, TargetCast, UseStateSetter, use_effect_with, use_mut_ref, use_state_eq,
 };
 
-use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
+use crate::browser::{dom, pointer};
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
@@ -218,13 +218,13 @@ impl GestureTracker {
     /// Returns the pointer's position relative to the top-left corner of the cluster view.
     fn pointer_position(&self, event: &PointerEvent) -> Option<Point> {
         let container = self.container.cast::<Element>()?;
-        Some(page::place(&container, event))
+        Some(pointer::position_in(&container, event))
     }
 }
 
 /// Makes Escape cancel the current gesture, until the returned listener is dropped.
 fn cancel_on_escape(tracker: Rc<GestureTracker>) -> Option<EventListener> {
-    let document = page::document()?;
+    let document = dom::document()?;
     Some(EventListener::new(&document, "keydown", move |event| {
         if event.dyn_ref::<KeyboardEvent>().is_some_and(|event| event.key() == "Escape") {
             tracker.reset();

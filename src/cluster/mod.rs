@@ -31,5 +31,5 @@ pub(crate) mod split_view;
 
 /// Whether hints should say "tap". The stylesheets use the same query to enlarge the controls.
 pub(crate) fn is_touch_likely() -> bool {
-    crate::browser::page::media_matches("(width < 900px), (pointer: coarse)")
+    crate::browser::viewport::matches_media("(width < 900px), (pointer: coarse)")
 }

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use kvorum_playground::history::operation_history::{Operations, Version};
 use kvorum_render::geometry::operations::with_room_for_labels;
 
-use crate::browser::page;
+use crate::browser::storage;
 use crate::model::keys::keymap::Keymap;
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::frame_context::FrameContext;
@@ -57,7 +57,7 @@ impl Keys {
     const STORAGE_KEY: &str = "kvorum-keys";
 
     fn recall() -> Self {
-        let stored = page::local_get(Self::STORAGE_KEY).unwrap_or_default();
+        let stored = storage::local_get(Self::STORAGE_KEY).unwrap_or_default();
         Self(RcByPointer::new(RefCell::new(Keymap::parse(&stored))))
     }
 
@@ -68,11 +68,11 @@ impl Keys {
     /// Changes the keymap, and saves it for the next visit if possible.
     pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Keymap) -> T) -> T {
         // Another tab may have changed other shortcuts.
-        if let Some(stored) = page::local_get(Self::STORAGE_KEY) {
+        if let Some(stored) = storage::local_get(Self::STORAGE_KEY) {
             self.0.replace(Keymap::parse(&stored));
         }
         let changed = change(&mut self.0.borrow_mut());
-        page::local_set(Self::STORAGE_KEY, &self.look().to_string());
+        storage::local_set(Self::STORAGE_KEY, &self.look().to_string());
         changed
     }
 }

@@ -10,7 +10,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::display_list::Focus;
 use web_sys::Element;
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::model::layout::main_view::Highlight;
 use crate::rc_by_pointer::RcByPointer;
 
@@ -81,10 +81,10 @@ impl Marker {
         let selector = lit.and_then(Highlight::selector);
         let had_marks = std::mem::replace(&mut self.has_marks, selector.is_some());
         let Some(selector) = selector.as_deref().or(had_marks.then_some(NOTHING)) else { return };
-        for element in page::find_all(&format!("[data-lit]:not({selector})")) {
+        for element in dom::find_all(&format!("[data-lit]:not({selector})")) {
             let _ = element.remove_attribute("data-lit");
         }
-        for element in page::find_all(&format!("{selector}:not([data-lit])")) {
+        for element in dom::find_all(&format!("{selector}:not([data-lit])")) {
             let _ = element.set_attribute("data-lit", "");
         }
     }

@@ -1,7 +1,7 @@
 //! A stored value that the user edits as a whole, such as a challenge draft. Unlike
 //! [`StoredValue::set`], saving it never loses what another tab has written.
 
-use crate::browser::page;
+use crate::browser::storage;
 use crate::ui::session::Session;
 use crate::ui::stored_value::{StorageSpec, StoredValue};
 use crate::ui::versions::Versions;
@@ -21,13 +21,13 @@ impl<T: Clone + Default + PartialEq> StoredDocument<T> {
     /// Reads the latest version for editing.
     pub(crate) fn open(&self) -> T {
         let value = self.value.get();
-        self.versions.rebase(page::local_get(self.spec.storage_key).unwrap_or_default());
+        self.versions.rebase(storage::local_get(self.spec.storage_key).unwrap_or_default());
         value
     }
 
     pub(crate) fn save(&self, new: T) {
         let StorageSpec { storage_key, to_text, save_failure, .. } = self.spec;
-        let stored = page::local_get(storage_key).filter(|text| *text != to_text(&T::default()));
+        let stored = storage::local_get(storage_key).filter(|text| *text != to_text(&T::default()));
         if !self.versions.save(stored, &to_text(&new), || self.value.set(new)) {
             self.value.warn_once(save_failure);
         }

@@ -5,7 +5,7 @@
 
 use std::cell::{Cell, RefCell};
 
-use crate::browser::page;
+use crate::browser::storage;
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
@@ -42,13 +42,13 @@ impl<T: Clone + Default + PartialEq> StoredValue<T> {
     /// Reads the value from the storage, since another tab may have changed it.
     pub(crate) fn get(&self) -> T {
         let StorageSpec { storage_key, to_text, parse, read_failure, .. } = self.0.spec;
-        if let Some(text) = page::local_get(storage_key) {
+        if let Some(text) = storage::local_get(storage_key) {
             match parse(&text) {
                 Some(stored) => *self.0.value.borrow_mut() = stored,
                 None => {
                     // Back the text up: a newer version may have written it.
-                    page::local_set(&format!("{storage_key}-unreadable"), &text);
-                    page::local_set(storage_key, &to_text(&self.0.value.borrow()));
+                    storage::local_set(&format!("{storage_key}-unreadable"), &text);
+                    storage::local_set(storage_key, &to_text(&self.0.value.borrow()));
                     self.warn_once(read_failure);
                 }
             }
@@ -68,7 +68,7 @@ impl<T: Clone + Default + PartialEq> StoredValue<T> {
 
     /// Replaces and saves the value. Returns whether the browser stored it.
     pub(crate) fn set(&self, new: T) -> bool {
-        let is_saved = page::local_set(self.0.spec.storage_key, &(self.0.spec.to_text)(&new));
+        let is_saved = storage::local_set(self.0.spec.storage_key, &(self.0.spec.to_text)(&new));
         *self.0.value.borrow_mut() = new;
         if !is_saved {
             self.warn_once(self.0.spec.save_failure);

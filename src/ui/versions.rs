@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use js_sys::{Array, JSON};
 use wasm_bindgen::{JsCast, JsValue};
 
-use crate::browser::page;
+use crate::browser::storage;
 
 /// One editor's view of a stored text.
 pub(crate) struct Versions {
@@ -75,7 +75,7 @@ impl Versions {
     }
 
     pub(crate) fn discard_others(&self) {
-        page::local_remove(&self.list_key);
+        storage::local_remove(&self.list_key);
     }
 
     fn others(&self) -> Vec<String> {
@@ -84,7 +84,7 @@ impl Versions {
 
     /// The list is a JSON array with the newest version last.
     fn read(&self) -> Vec<String> {
-        let list = page::local_get(&self.list_key)
+        let list = storage::local_get(&self.list_key)
             .and_then(|text| JSON::parse(&text).ok()?.dyn_into::<Array>().ok());
         list.iter().flat_map(Array::iter).filter_map(|text| text.as_string()).collect()
     }
@@ -92,6 +92,6 @@ impl Versions {
     fn write(&self, list: &[String]) -> bool {
         let list: Array = list.iter().map(|text| JsValue::from_str(text)).collect();
         JSON::stringify(&list)
-            .is_ok_and(|text| page::local_set(&self.list_key, &String::from(text)))
+            .is_ok_and(|text| storage::local_set(&self.list_key, &String::from(text)))
     }
 }

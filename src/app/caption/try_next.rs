@@ -12,8 +12,8 @@ use kvorum_sim::cluster::Action;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html, use_context};
 
+use crate::browser::dom::find_html;
 use crate::browser::focus;
-use crate::browser::page::find_html;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;

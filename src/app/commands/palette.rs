@@ -19,7 +19,7 @@ use yew::{
 use crate::app::commands::list::{Command, CommandAction};
 use crate::app::commands::search::search;
 use crate::app::commands::type_ahead::{self, FIELD_LABEL, FIELD_PLACEHOLDER};
-use crate::browser::page;
+use crate::browser::dom;
 use crate::model::keys::KEYS;
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
@@ -279,7 +279,7 @@ fn submit_handler(
 
 /// Scrolls the list of results just far enough to show the row at `index`.
 fn scroll_row_into_view(index: usize) {
-    let Some(row) = page::find_html(&format!("#command-{index}")) else { return };
+    let Some(row) = dom::find_html(&format!("#command-{index}")) else { return };
     let Some(list) = row.parent_element() else { return };
 
     let row_top = row.offset_top();

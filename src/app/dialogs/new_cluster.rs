@@ -1,9 +1,10 @@
 //! The *New cluster* dialog.
 
+use kvorum_render::format::address::MAX_START_NODES;
 use web_sys::SubmitEvent;
 use yew::{Callback, Html, UseStateHandle, component, html, use_state, use_state_eq};
 
-use crate::browser::page;
+use crate::browser::random;
 use crate::features::programs::module_runs;
 use crate::ui::session::{Session, SessionProps};
 use crate::ui::widgets::choices::{Segments, segment};
@@ -23,7 +24,7 @@ pub(crate) fn NewClusterDialog(props: &SessionProps) -> Html {
 
     // The fields are kept as text, so that invalid input stays there for the user to correct.
     let nodes = use_state_eq(|| props.session.view().nodes.len().to_string());
-    let seed = use_state_eq(|| page::random_seed().to_string());
+    let seed = use_state_eq(|| random::seed().to_string());
     let error = use_state(|| None::<String>);
 
     let onsubmit = {
@@ -49,7 +50,7 @@ pub(crate) fn NewClusterDialog(props: &SessionProps) -> Html {
                 <p>{ ABOUT_NEW_CLUSTER }</p>
                 <div class="field">
                     <label for="new-nodes">
-                        { format!("Nodes (1 to {})", page::MAX_START_NODES) }
+                        { format!("Nodes (1 to {})", MAX_START_NODES) }
                     </label>
                     <div class="cluster-size">
                         { number_input("new-nodes", &nodes) }
@@ -102,7 +103,7 @@ fn number_input(id: &'static str, text: &UseStateHandle<String>) -> Html {
 /// Validates the text of the form's fields and starts a new cluster. On failure, returns a message
 /// for the user.
 fn create_cluster(session: &Session, nodes: &str, seed: &str) -> Result<(), String> {
-    let max_nodes = page::MAX_START_NODES;
+    let max_nodes = MAX_START_NODES;
     let node_count = match nodes.trim().parse() {
         Ok(count) if (1..=max_nodes).contains(&count) => count,
         _ => return Err(format!("The number of nodes must be between 1 and {max_nodes}.")),

@@ -2,7 +2,7 @@
 
 use yew::{Html, MouseEvent, html};
 
-use crate::browser::page::has_sheets;
+use crate::browser::viewport::has_sheets;
 use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::screen::{Drawer, Mode};
 use crate::ui::session::Session;

@@ -12,7 +12,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{FocusEvent, HtmlElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
-use crate::browser::{deferred, focus, offline, page};
+use crate::browser::{deferred, dom, focus, offline};
 use crate::features::course::walkthrough::stored;
 use crate::model::Event;
 use crate::model::guide::request::GuideRequest;
@@ -50,7 +50,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
         let session = props.session.clone();
         let previous_focus = Rc::clone(&previous_focus);
         Callback::from(move |_: MouseEvent| {
-            if page::has(".notices :focus") {
+            if dom::exists(".notices :focus") {
                 focus::restore(previous_focus.borrow_mut().take());
             }
             action(&session);

@@ -6,7 +6,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{MouseEvent, UrlSearchParams};
 use yew::{Html, html};
 
-use crate::browser::page;
+use crate::browser::{dom, opened_link, url};
 use crate::features::course::guide::CourseAddress;
 use crate::model::layout::screen::Screen;
 
@@ -18,8 +18,9 @@ pub(crate) fn full_page_link(screen: &Screen, course_position: Option<CourseAddr
     }
 
     let query = full_page_query(course_position).unwrap_or_default();
-    let fragment = page::link().or_else(page::talk_link).unwrap_or_default();
-    let href = format!("{}?{query}{fragment}", page::address());
+    let fragment =
+        opened_link::run_or_trace().or_else(opened_link::walkthrough).unwrap_or_default();
+    let href = format!("{}?{query}{fragment}", url::base());
 
     html! {
         <nav class="way-out" aria-label="Full app">
@@ -31,7 +32,7 @@ pub(crate) fn full_page_link(screen: &Screen, course_position: Option<CourseAddr
 /// The current query string without its `embed` parameter. If a `course_position` is given, it
 /// replaces the lesson or challenge that the app was opened with.
 fn full_page_query(course_position: Option<CourseAddress>) -> Option<String> {
-    let query = UrlSearchParams::new_with_str(&page::query()).ok()?;
+    let query = UrlSearchParams::new_with_str(&url::query()).ok()?;
     query.delete("embed");
 
     if let Some(position) = course_position {
@@ -54,10 +55,10 @@ pub(crate) fn spotlight(screen: &Screen) -> Html {
 
 /// Moves the spotlight with the pointer, until the listener is dropped.
 pub(crate) fn move_spotlight_with_pointer() -> Option<EventListener> {
-    let document = page::document()?;
+    let document = dom::document()?;
 
     Some(EventListener::new(&document, "pointermove", move |event| {
-        let Some(spotlight) = page::find_html(".spotlight:not([hidden])") else { return };
+        let Some(spotlight) = dom::find_html(".spotlight:not([hidden])") else { return };
         let Some(event) = event.dyn_ref::<MouseEvent>() else { return };
 
         for (property, pixels) in [("--x", event.client_x()), ("--y", event.client_y())] {

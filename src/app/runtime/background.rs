@@ -19,7 +19,7 @@ use crate::app::{App, Message};
 use crate::browser::focus_guard::FocusGuard;
 use crate::browser::idle_loop::{self, IdleLoop, Schedule};
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{deferred, focus, go, history, offline, page, print};
+use crate::browser::{clock, deferred, dom, focus, go, history, offline, print, tab, task};
 use crate::cluster::animation::detail_scheduler::{Detail, DetailScheduler};
 use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::cluster::animation::ticker;
@@ -106,7 +106,7 @@ fn start_upkeep(session: Session) -> IdleLoop {
 
 /// Wakes up the idle loops on any user input, until the listeners are dropped.
 fn wake_on_input() -> Option<[EventListener; WAKING_EVENTS.len()]> {
-    let window = page::window()?;
+    let window = dom::window()?;
 
     // The capture phase also sees events that don't bubble or that a component stops.
     let options = EventListenerOptions::run_in_capture_phase();
@@ -122,7 +122,7 @@ fn listen_for_back_button(session: Session) -> Option<EventListener> {
 /// Handles the browser's *Back* button by closing the topmost dialog, or else by leaving practice
 /// mode or the lesson. Returns `false` if there was nothing to close or leave.
 fn go_back(session: &Session) -> bool {
-    if page::has("dialog:modal") {
+    if dom::exists("dialog:modal") {
         focus::close_modal();
         return true;
     }
@@ -161,13 +161,13 @@ fn listen_for_visibility(session: &Session) -> Option<[EventListener; 3]> {
             }
 
             // Browsers throttle the timers of a hidden tab, so the app's clock has to catch up.
-            session.send(Event::Upkeep(page::now()));
+            session.send(Event::Upkeep(clock::now_ms()));
             session.send(visibility());
         })
     };
 
-    let window = page::window()?;
-    let document = page::document()?;
+    let window = dom::window()?;
+    let document = dom::document()?;
     session.send(current_visibility());
 
     Some([
@@ -178,7 +178,7 @@ fn listen_for_visibility(session: &Session) -> Option<[EventListener; 3]> {
 }
 
 fn current_visibility() -> Visibility {
-    if page::is_hidden() { Visibility::Hidden } else { Visibility::Visible }
+    if tab::is_hidden() { Visibility::Hidden } else { Visibility::Visible }
 }
 
 /// Whether a `pageshow` event means that the page came out of the browser's back/forward cache.
@@ -211,7 +211,7 @@ fn on_deferred_loaded(session: &Session, app: &Scope<App>) {
     if session.state().lists_runs() {
         // Cache the app for offline use, and render a notice when a new version is ready.
         offline::begin(app.callback(|()| Message::Refresh));
-        if page::has("meta[name=kvorum-lab]") {
+        if dom::exists("meta[name=kvorum-lab]") {
             lab_follower::start(session);
         }
     }
@@ -307,12 +307,12 @@ impl FrameLoop {
     /// Renders the app in a separate browser task, so that it doesn't delay the current frame.
     fn schedule_render(&self, message: Message) {
         let app = self.app.clone();
-        page::in_next_task(move || app.send_message(message));
+        task::run_later(move || app.send_message(message));
 
         // A slow phone would block for too long if the layout shared a task with the render or the
         // next frame. On faster devices, leaving it to the next frame saves a layout.
         if self.detail_scheduler.is_behind() {
-            page::in_next_task(page::lay_out);
+            task::run_later(dom::force_layout);
         }
     }
 
@@ -322,9 +322,9 @@ impl FrameLoop {
         let Some(detail) = self.detail_scheduler.after_frame() else { return };
         let Some(painter) = self.painter.clone() else { return };
 
-        page::in_next_task(move || {
+        task::run_later(move || {
             painter.borrow_mut().draw_detail(detail);
-            page::lay_out();
+            dom::force_layout();
         });
     }
 }

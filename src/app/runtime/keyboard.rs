@@ -6,8 +6,8 @@ use web_sys::{Element, HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 
 use crate::browser::keyboard::{guard_composition, is_composing, key_press};
-use crate::browser::page::has_sheets;
-use crate::browser::{focus, offline, page};
+use crate::browser::viewport::has_sheets;
+use crate::browser::{dom, focus, offline};
 use crate::features::course::guide;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::{Focus, Shortcut};
@@ -38,7 +38,7 @@ fn listen_for_keys(
     handles: Handles,
     handler: fn(&KeyboardEvent, &Handles),
 ) -> Option<EventListener> {
-    let document = page::document()?;
+    let document = dom::document()?;
     let options = EventListenerOptions::enable_prevent_default();
 
     Some(EventListener::new_with_options(&document, event_type, options, move |event| {
@@ -51,7 +51,7 @@ fn listen_for_keys(
 /// Browsers click the focused button when the space bar is released. This prevents that click if
 /// the space bar has already acted as a shortcut.
 fn on_keyup(event: &KeyboardEvent, handles: &Handles) {
-    if event.key() != " " || is_page_covered() || page::has(".practice") {
+    if event.key() != " " || is_page_covered() || dom::exists(".practice") {
         return;
     }
 
@@ -69,7 +69,7 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
         return;
     }
     let is_escape = event.key() == "Escape";
-    if is_escape && page::has(":popover-open") {
+    if is_escape && dom::exists(":popover-open") {
         // The browser closes the popover itself.
         return;
     }
@@ -89,7 +89,7 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
 
     if let Some(answer) = guide::answer_key(&press.name(), focus)
         && !press.is_modified()
-        && page::has(".answers")
+        && dom::exists(".answers")
     {
         event.prevent_default();
         session.send(answer);
@@ -119,8 +119,8 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
 /// the lesson. Returns `None` if the key does none of those right now.
 fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequest> {
     if let Some(request) = guide::key(key, focus)
-        && page::has(KEYBOARD_GUIDE_SELECTOR)
-        && !page::has(".practice")
+        && dom::exists(KEYBOARD_GUIDE_SELECTOR)
+        && !dom::exists(".practice")
     {
         return Some(request);
     }
@@ -133,7 +133,7 @@ fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequ
 fn on_escape(focus: Focus, session: &Session) {
     // On narrow screens, the side panels open as sheets that cover the cluster.
     let has_sheet = has_sheets()
-        && page::is_displayed(".sheet-button")
+        && dom::is_displayed(".sheet-button")
         && session.state().panels.sheet.is_some();
     if focus == Focus::Text && !has_sheet {
         // Leave the text field, so that shortcuts work again.
@@ -142,7 +142,7 @@ fn on_escape(focus: Focus, session: &Session) {
     }
 
     // The new version notice is the only one that isn't part of the app's state.
-    let shows_new_version = session.state().notice().is_none() && page::has(".notice[data-tone]");
+    let shows_new_version = session.state().notice().is_none() && dom::exists(".notice[data-tone]");
     if shows_new_version || offline::is_outdated() {
         offline::postpone_new_version();
     }
@@ -159,12 +159,12 @@ fn accepts_remote(state: &AppState) -> bool {
 /// question that has just closed, so the digit must not select a node.
 fn is_late_answer(key: &str, shortcut: Shortcut) -> bool {
     let is_digit = matches!(shortcut, Shortcut::Node(_)) || key.chars().all(|c| c.is_ascii_digit());
-    is_digit && page::has(".page[data-guided=lesson]")
+    is_digit && dom::exists(".page[data-guided=lesson]")
 }
 
 /// Whether a dialog or one of the guide's popovers is open. Keys must not act on what's behind it.
 fn is_page_covered() -> bool {
-    page::has("dialog[open]") || is_guide_popover_open()
+    dom::exists("dialog[open]") || is_guide_popover_open()
 }
 
 /// Classifies the element that received a key press. This determines which keys the element needs

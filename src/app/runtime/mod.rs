@@ -21,7 +21,7 @@ use yew::html::Scope;
 use crate::app::{App, Message};
 use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{deferred, deferred_styles, dev_server, focus, history, page};
+use crate::browser::{deferred, deferred_styles, dev_server, dom, focus, history, storage, url};
 use crate::features::class::connections::{Connections, open_window};
 use crate::features::class::lost_tab;
 use crate::features::course::guide;
@@ -87,7 +87,7 @@ impl Runtime {
         match change {
             PopupChange::Opened => *self.focus_before_popup.borrow_mut() = focus::current(),
             // The popup hasn't been removed yet, so we can still check whether it has the focus.
-            PopupChange::Closed if page::has(".opened :focus") => {
+            PopupChange::Closed if dom::exists(".opened :focus") => {
                 focus::restore(self.focus_before_popup.take())
             }
             PopupChange::Closed => {}
@@ -128,7 +128,7 @@ impl Runtime {
             }
             Effect::Store(key, value) => write_to_storage(key, value),
             Effect::UnlinkTrace => {
-                page::take_fragment(kvorum_trace::TRACE_MARK);
+                url::take_fragment(kvorum_trace::TRACE_MARK);
             }
 
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
@@ -181,7 +181,7 @@ impl Runtime {
 /// Moves the focus to the *Lessons* button when the guide closes, unless it's already somewhere
 /// else. Otherwise, a keyboard user would lose their place.
 fn move_focus_out_of_guide() {
-    if page::has(".guide :focus") || focus::current().is_none() {
+    if dom::exists(".guide :focus") || focus::current().is_none() {
         focus::set_when_rendered("#lessons");
     }
 }
@@ -191,11 +191,11 @@ fn move_focus_out_of_guide() {
 fn write_to_storage(key: StorageKey, value: Option<String>) {
     let name = key.name();
     match value {
-        Some(value) if key.is_per_tab() => page::session_set(name, &value),
+        Some(value) if key.is_per_tab() => storage::session_set(name, &value),
         Some(value) => {
-            let _ = page::local_set(name, &value);
+            let _ = storage::local_set(name, &value);
         }
-        None if key.is_per_tab() => page::session_remove(name),
-        None => page::local_remove(name),
+        None if key.is_per_tab() => storage::session_remove(name),
+        None => storage::local_remove(name),
     }
 }

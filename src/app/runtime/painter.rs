@@ -17,7 +17,7 @@ use web_sys::{Document, Node};
 
 use crate::browser::preferences::wants_less_motion;
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{deferred, page};
+use crate::browser::{clock, deferred, dom};
 use crate::cluster::animation::detail_scheduler::Detail;
 use crate::cluster::animation::renderer::{
     ClusterRenderer, DrawContext, Interaction, OTHER_VIEW_PREFIX,
@@ -67,7 +67,7 @@ impl Painter {
     /// Creates a painter, or returns `None` if there's no document. The painter reads the theme's
     /// colors in its first frame, and again whenever `style_changes` reports a change.
     pub(crate) fn new(handles: Handles, style_changes: StyleChanges) -> Option<Self> {
-        let document = page::window()?.document()?;
+        let document = dom::window()?.document()?;
         let color_probes = Probes::new(&document);
 
         Some(Self {
@@ -164,7 +164,7 @@ impl Painter {
     /// user never sees it, because we draw a real frame over it before the browser paints.
     pub(crate) fn warm_up(&mut self, sample_traffic: Traffic) {
         let area = self.handles.frame.look().cluster.clone();
-        let now_ms = page::now();
+        let now_ms = clock::now_ms();
         let context = DrawContext {
             document: &self.document,
             palette: &self.palette,
@@ -226,7 +226,7 @@ impl Painter {
     fn set_clock(&mut self, now: Time) {
         // Look up the text node again if Yew has replaced the clock's element.
         if self.clock_text_node.as_ref().is_none_or(|node| !node.is_connected()) {
-            self.clock_text_node = page::text_of(&self.document, "clock");
+            self.clock_text_node = dom::reset_text_node(&self.document, "clock");
             self.clock_millis = None;
         }
 

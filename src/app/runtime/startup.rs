@@ -1,14 +1,16 @@
 //! Gathers what the app needs at startup from the URL, the server, and the browser's storage.
 
-use crate::browser::page::ServerKind;
 use crate::browser::preferences::preferred_speed;
-use crate::browser::{deferred, dev_server, handout, page};
+use crate::browser::server::ServerKind;
+use crate::browser::{
+    clock, deferred, dev_server, handout, opened_link, random, server, storage, tab, url,
+};
 use crate::features::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
 use crate::model::startup::{Role, StartupContext, StorageKey};
 
 /// Gathers everything that the app's initial state depends on, and records the user's visit.
 pub(crate) fn read_context(saves_runs: bool) -> StartupContext {
-    let role = match page::parameter(FOLLOW_PARAMETER) {
+    let role = match url::parameter(FOLLOW_PARAMETER) {
         // This is a second window, which mirrors the one that opened it.
         Some(window) => Role::Participant { window: Some(window) },
         None => role_for_server(),
@@ -33,7 +35,7 @@ pub(crate) fn read_context(saves_runs: bool) -> StartupContext {
 
     let runs_own_cluster = matches!(context.role, Role::Alone | Role::Host { .. });
     if saves_runs && runs_own_cluster && !context.asks_for_content {
-        context.is_first_visit = page::record_first_visit();
+        context.is_first_visit = storage::record_first_visit();
     }
     context
 }
@@ -42,29 +44,29 @@ pub(crate) fn read_context(saves_runs: bool) -> StartupContext {
 /// anything. The other fields get their default values.
 fn read_url_and_storage() -> StartupContext {
     let read_stored = |(key, name): (StorageKey, &str)| {
-        if key.is_per_tab() { page::session_get(name) } else { page::local_get(name) }
+        if key.is_per_tab() { storage::session_get(name) } else { storage::local_get(name) }
     };
 
     StartupContext {
-        query: page::query(),
-        link: page::link(),
-        asks_for_content: page::address_asks_for_content(),
-        is_reload: page::is_reloaded(),
+        query: url::query(),
+        link: opened_link::run_or_trace(),
+        asks_for_content: opened_link::asks_for_content(),
+        is_reload: tab::was_reloaded(),
         has_deferred: deferred::is_loaded(),
         preferred_speed: preferred_speed(),
         stored: StorageKey::ALL.map(read_stored),
-        random: page::random(),
-        now_ms: page::now(),
+        random: random::number(),
+        now_ms: clock::now_ms(),
         ..StartupContext::default()
     }
 }
 
 /// Determines this tab's role from the kind of server that the app was loaded from.
 fn role_for_server() -> Role {
-    match page::server_kind() {
-        ServerKind::Real if page::trace_link().is_none() => Role::Observer,
-        ServerKind::Nothing | ServerKind::Real => Role::Alone,
-        ServerKind::Hub => Role::Host {
+    match server::kind() {
+        ServerKind::RealCluster if opened_link::trace().is_none() => Role::Observer,
+        ServerKind::Static | ServerKind::RealCluster => Role::Alone,
+        ServerKind::Local => Role::Host {
             token: String::new(),
             was_host_before_reload: false,
             is_server_starting: dev_server::hub_comes_later(),
@@ -77,12 +79,12 @@ fn role_for_server() -> Role {
 /// the token, which first arrives in the URL.
 fn role_in_class() -> Role {
     // Move the token from the URL to session storage, where it survives a reload.
-    let token_from_url = page::take_fragment(page::TOKEN_MARK);
+    let token_from_url = url::take_fragment(opened_link::HOST_TOKEN_MARK);
     if let Some(token) = &token_from_url {
-        page::session_set(TOKEN_KEY, token);
+        storage::session_set(TOKEN_KEY, token);
     }
 
-    match page::session_get(TOKEN_KEY) {
+    match storage::session_get(TOKEN_KEY) {
         Some(token) => Role::Host {
             token,
             was_host_before_reload: token_from_url.is_none(),
@@ -95,9 +97,9 @@ fn role_in_class() -> Role {
 /// Whether the app can start before the deferred module has loaded. That's only possible if all it
 /// has to do is show a new cluster.
 pub(crate) fn starts_without_deferred() -> bool {
-    page::server_kind() == ServerKind::Nothing
-        && !page::has_parameter(FOLLOW_PARAMETER)
+    server::kind() == ServerKind::Static
+        && !url::has_parameter(FOLLOW_PARAMETER)
         // A fragment with `=` is a link to shared content, which only the deferred module can read.
-        && page::fragment().is_none_or(|fragment| !fragment.contains('='))
+        && url::fragment().is_none_or(|fragment| !fragment.contains('='))
         && read_url_and_storage().can_start_without_deferred()
 }

@@ -14,7 +14,7 @@ use kvorum_playground::{Input, Playground, ViewSource};
 use kvorum_sim::cluster::{Cluster, ClusterConfig};
 
 use crate::app::runtime::painter::Painter;
-use crate::browser::page;
+use crate::browser::task;
 
 /// This cluster's first event is a timeout that makes a node send messages, which we can then draw.
 const WARM_UP_CLUSTER: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
@@ -26,19 +26,19 @@ const WARM_UP_CLUSTER: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
 /// deferred module.
 pub(crate) async fn warm_up(painter: Rc<RefCell<Painter>>) {
     // The simulator and the Raft nodes.
-    page::next_task().await;
+    task::yield_to_browser().await;
     black_box(ManuallyDrop::new(Cluster::new(WARM_UP_CLUSTER)).step());
 
     // The checkers and the history.
-    page::next_task().await;
+    task::yield_to_browser().await;
     let playground = playground_after_first_event();
 
     // The views and the event log's sentences.
-    page::next_task().await;
+    task::yield_to_browser().await;
     black_box((playground.view(), playground.sentences(0).next_back()));
 
     // The drawing code.
-    page::next_task().await;
+    task::yield_to_browser().await;
     painter.borrow_mut().warm_up(playground.traffic());
 }
 

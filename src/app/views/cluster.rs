@@ -4,7 +4,7 @@
 use kvorum_render::geometry::log_panel::{LogPanel, MAX_NODES_ON_THE_RIGHT, PanelSide};
 use yew::{Html, Properties, component, html, use_callback, use_node_ref, use_state_eq};
 
-use crate::browser::page;
+use crate::browser::viewport;
 use crate::cluster::area::{self, ClusterArea};
 use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs_message, use_throttled};
 use crate::features::course::guide::TableNeeds;
@@ -39,7 +39,7 @@ pub(crate) fn ClusterView(props: &Props) -> Html {
     let view = &props.area.view;
     let is_collapsed = props.is_table_collapsed;
     let max_rows = view.nodes.len().max(props.table_needs.rows);
-    let is_beside_guide = props.has_guide_beside && !page::has_sheets();
+    let is_beside_guide = props.has_guide_beside && !viewport::has_sheets();
     let panel = if is_beside_guide { None } else { fit_log_panel(props, *size, max_rows) };
     let placement = panel.map(|panel| match panel.side {
         _ if is_collapsed => "collapsed",
@@ -78,7 +78,7 @@ pub(crate) fn ClusterView(props: &Props) -> Html {
 /// Whether the logs go in a table below the guide, rather than on the cards.
 pub(crate) fn has_table_below_guide(area: &area::Props, needs: TableNeeds) -> bool {
     // A short window can't always fit the table, so the cards have to show the logs.
-    if needs.is_hands_on && page::media_matches("(height < 800px)") {
+    if needs.is_hands_on && viewport::matches_media("(height < 800px)") {
         return false;
     }
 

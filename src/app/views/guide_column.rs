@@ -10,7 +10,7 @@ use yew::{Html, Properties, component, html, use_effect_with, use_node_ref, use_
 
 use crate::app::App;
 use crate::app::views::cluster::{LogTablePanel, has_table_below_guide};
-use crate::browser::{deferred, page};
+use crate::browser::{deferred, dom};
 use crate::cluster::area;
 use crate::features::course::guide::{self, GuideContent, TableNeeds};
 use crate::model::AppState;
@@ -100,7 +100,7 @@ fn GuideLogs(props: &Props) -> Html {
     use_effect_with((props.step, *size), {
         let crowded_step = crowded_step.setter();
         move |&(step, _)| {
-            if page::find(".guide").is_some_and(|it| it.scroll_height() > it.client_height()) {
+            if dom::find(".guide").is_some_and(|it| it.scroll_height() > it.client_height()) {
                 crowded_step.set(Some(step));
             }
         }

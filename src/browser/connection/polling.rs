@@ -9,7 +9,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{RequestInit, Response};
 
 use super::{ConnectionEvent, OnEvent};
-use crate::browser::page;
+use crate::browser::{dom, random};
 
 /// The hub's status code for a connection that has ended.
 const GONE: u16 = 410;
@@ -27,7 +27,7 @@ impl Polling {
     pub(super) fn start(path: &str, on_event: OnEvent) -> Self {
         let state = Rc::<PollingState>::default();
         let polling = Self(Rc::clone(&state));
-        let address = format!("{path}/poll?id={}", page::random_id());
+        let address = format!("{path}/poll?id={}", random::id());
         spawn_local(async move {
             let mut is_open = false;
             while !state.has_ended.get() {
@@ -69,7 +69,7 @@ async fn ask(address: &str, body: &[u8]) -> Result<Vec<u8>, Option<String>> {
     let init = RequestInit::new();
     init.set_method("POST");
     init.set_body(&Uint8Array::from(body));
-    let window = page::window().ok_or(None)?;
+    let window = dom::window().ok_or(None)?;
     let answer =
         JsFuture::from(window.fetch_with_str_and_init(address, &init)).await.map_err(lost)?;
     let answer: Response = answer.dyn_into().map_err(lost)?;

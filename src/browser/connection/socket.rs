@@ -10,7 +10,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 
 use super::{ConnectionEvent, OnEvent};
-use crate::browser::page;
+use crate::browser::dom;
 
 /// Closes when it is dropped.
 pub(super) struct Socket {
@@ -21,7 +21,7 @@ pub(super) struct Socket {
 impl Socket {
     /// Connects to a path on this page's host. Returns `None` if the browser refuses.
     pub(super) fn connect(path: &str, on_event: &OnEvent) -> Option<Self> {
-        let location = page::window()?.location();
+        let location = dom::window()?.location();
         let scheme = if location.protocol().ok()? == "https:" { "wss:" } else { "ws:" };
         let socket = WebSocket::new(&format!("{scheme}//{}{path}", location.host().ok()?)).ok()?;
         socket.set_binary_type(BinaryType::Arraybuffer);

@@ -7,7 +7,7 @@
 use kvorum_determinism::time::RealTime;
 
 use crate::browser::idle_loop::{IdleLoop, Schedule};
-use crate::browser::page;
+use crate::browser::{clock, dom, tab};
 use crate::model::Event;
 use crate::ui::session::Session;
 
@@ -66,12 +66,12 @@ pub(crate) fn start(session: Session) -> IdleLoop {
         // At startup, `assets/startup/picture.js` replays any input that the prerendered page
         // received. That input applies to the instant that was shown, so the clock has to wait for
         // it.
-        is_starting = is_starting && page::has("[data-starting]");
+        is_starting = is_starting && dom::exists("[data-starting]");
         if is_starting && !is_opening_run(&session) {
             return;
         }
 
-        if let Some(elapsed) = pacer.tick(now_ms, page::is_hidden()) {
+        if let Some(elapsed) = pacer.tick(now_ms, tab::is_hidden()) {
             advance(&session, elapsed, now_ms);
         }
     };
@@ -84,7 +84,7 @@ pub(crate) fn start(session: Session) -> IdleLoop {
 fn advance(session: &Session, elapsed: RealTime, tick_start_ms: f64) {
     session.send(Event::Tick(elapsed));
 
-    let spent_ms = || page::now() - tick_start_ms;
+    let spent_ms = || clock::now_ms() - tick_start_ms;
 
     // A job such as opening a run takes one step per tick, so send extra ticks to speed it up.
     let budget_ms = if is_opening_run(session) { OPENING_BUDGET_MS } else { WORK_BUDGET_MS };

@@ -15,7 +15,7 @@ use kvorum_render::geometry::layout::Layout;
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, MouseEvent, Properties, component, html, use_context, use_effect_with};
 
-use crate::browser::{focus, page};
+use crate::browser::{focus, viewport};
 use crate::model::layout::main_view::{CardPart, Popup};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
@@ -110,7 +110,7 @@ fn item_groups(props: &Props, permission: Option<&Permission>) -> Vec<Vec<Html>>
 
 /// The height that the menu needs to show all its items without scrolling.
 fn menu_height(groups: &[Vec<Html>]) -> f64 {
-    let is_touch = page::media_matches(TOUCH_MEDIA_QUERY);
+    let is_touch = viewport::matches_media(TOUCH_MEDIA_QUERY);
     let item_height = if is_touch { TOUCH_ITEM_HEIGHT } else { MOUSE_ITEM_HEIGHT };
 
     let item_count: usize = groups.iter().map(Vec::len).sum();

@@ -13,7 +13,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::content::log_marks::{MarkSources, current_leader, reference_node};
 use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 
-use crate::browser::page;
+use crate::browser::clock;
 
 /// While the cluster is busy, new entries update the table at most this often.
 const MIN_INTERVAL_MS: f64 = 300.0;
@@ -80,7 +80,7 @@ fn throttle(
     latest: Logs,
     rerender: UseForceUpdateHandle,
 ) -> Logs {
-    let now_ms = page::now();
+    let now_ms = clock::now_ms();
     if let Some(ShownLogs { logs, updated_at_ms, .. }) = &*shown.borrow()
         && now_ms - updated_at_ms < MIN_INTERVAL_MS
         && logs.has_same_node_states(&latest)

@@ -12,7 +12,7 @@ use yew::{Callback, Html, Properties, TargetCast, component, html, use_state_eq}
 use super::{
     EntryId, LogTable, Logs, Sizes, describe_entry, entry_containing, legend, no_logs_message,
 };
-use crate::browser::{focus, page};
+use crate::browser::{focus, viewport};
 use crate::cluster::is_touch_likely;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -61,7 +61,7 @@ pub(crate) fn LogsView(props: &Props) -> Html {
     });
     let description = (*selected).and_then(|entry| describe_entry(nodes, entry));
 
-    let sizes = if page::media_matches(PHONE_MEDIA_QUERY) {
+    let sizes = if viewport::matches_media(PHONE_MEDIA_QUERY) {
         Sizes { row_height: PHONE_ROW_HEIGHT, font_size: PHONE_FONT_SIZE }
     } else if *is_projector {
         Sizes { row_height: ROW_HEIGHT, font_size: PROJECTOR_FONT_SIZE }

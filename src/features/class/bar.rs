@@ -8,7 +8,7 @@ use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::model::class::participant::{Connection, ParticipantEvent, ParticipantView};
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
@@ -244,7 +244,7 @@ fn NameForm(props: &NameProps) -> Html {
             if let Some(field) = field.cast::<HtmlInputElement>() {
                 on_name.emit(field.value());
             }
-            page::close_popover(NAME_ID);
+            dom::close_popover(NAME_ID);
         })
     };
     html! {

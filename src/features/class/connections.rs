@@ -8,7 +8,7 @@ use kvorum_hub_protocol::{
 };
 
 use crate::browser::connection::{Connection, ConnectionEvent};
-use crate::browser::page;
+use crate::browser::{clock, tab, viewport};
 use crate::features::class::FOLLOW_PARAMETER;
 use crate::features::class::state::WindowEvent;
 use crate::model::Event;
@@ -73,7 +73,7 @@ impl Connections {
                     read(&bytes, LIMITS.participant_message_bytes)
             {
                 // A hidden page gets little upkeep, so its clock is behind.
-                session.send(Event::Upkeep(page::now()));
+                session.send(Event::Upkeep(clock::now_ms()));
                 session.send(WindowEvent::Heartbeat(id));
             }
         };
@@ -100,7 +100,7 @@ impl Connections {
 
 #[inline(never)]
 pub(crate) fn open_window(id: &str, session: &Session) {
-    if !page::open_window(&format!("?{FOLLOW_PARAMETER}={id}&projector")) {
+    if !tab::open_popup(&format!("?{FOLLOW_PARAMETER}={id}&projector")) {
         let words = "Your browser blocked the second window. Allow pop-ups for this page.";
         session.show_problem(words);
     }
@@ -129,7 +129,9 @@ fn follow(session: &Session, event: ConnectionEvent) {
     session.send(match event {
         ConnectionEvent::Open => ParticipantEvent::Connected,
         ConnectionEvent::Message(bytes) => match read(&bytes, LIMITS.host_message_bytes) {
-            Ok(message) => ParticipantEvent::Message { message, has_sheets: page::has_sheets() },
+            Ok(message) => {
+                ParticipantEvent::Message { message, has_sheets: viewport::has_sheets() }
+            }
             Err(why) => ParticipantEvent::Closed(Some(why.to_string())),
         },
         ConnectionEvent::Closed(reason) => ParticipantEvent::Closed(reason),

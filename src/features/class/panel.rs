@@ -10,7 +10,7 @@ use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlTextAreaElement, SubmitEvent};
 use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
-use crate::browser::page;
+use crate::browser::storage;
 use crate::features::class::bar::question_buttons;
 use crate::features::class::questions::{
     PreparedQuestions, save_class, tally_buttons, use_tallies,
@@ -144,8 +144,9 @@ pub(crate) struct InvitationProps {
 /// not bring them back.
 #[component]
 pub(crate) fn Invitation(props: &InvitationProps) -> Html {
-    let is_open =
-        use_state(|| !props.has_lesson && page::session_get(StorageKey::Invited.name()).is_none());
+    let is_open = use_state(|| {
+        !props.has_lesson && storage::session_get(StorageKey::Invited.name()).is_none()
+    });
     let Some(address) = props.addresses.first().filter(|_| *is_open) else {
         return html! { <div hidden=true /> };
     };

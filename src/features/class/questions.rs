@@ -13,7 +13,7 @@ use yew::{
 };
 
 use crate::browser::download::download;
-use crate::browser::{focus, page};
+use crate::browser::{focus, storage};
 use crate::features::class::TOKEN_KEY;
 use crate::ui::session::Session;
 use crate::ui::stored_document::StoredDocument;
@@ -48,7 +48,7 @@ const EXAMPLE: &str = "How many nodes can a five-node cluster afford to lose?\n-
 
 /// Identifies the class that this page leads by the digest of its token.
 fn this_class() -> u64 {
-    Digest::of(page::session_get(TOKEN_KEY).unwrap_or_default().as_bytes()).0
+    Digest::of(storage::session_get(TOKEN_KEY).unwrap_or_default().as_bytes()).0
 }
 
 /// Records the class's answers, whether or not the dialog is open.

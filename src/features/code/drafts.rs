@@ -5,7 +5,7 @@
 
 use kvorum_sim::program::Source;
 
-use crate::browser::page;
+use crate::browser::storage;
 
 const SLOTS: usize = 20;
 
@@ -36,7 +36,7 @@ impl Draft {
 
     /// Switches to the saved draft with this text, or to a new one.
     pub(super) fn of(text: &str) -> Self {
-        page::session_remove(EDITED_DRAFT_KEY);
+        storage::session_remove(EDITED_DRAFT_KEY);
         let known = Self::all().into_iter().find(|draft| draft.text == text);
         known.unwrap_or_else(|| Self { text: text.to_string(), ..Self::default() })
     }
@@ -44,7 +44,7 @@ impl Draft {
     /// Whether this is the draft that the tab has edited last, and the program is one of its
     /// versions.
     pub(super) fn is_ahead_of(&self, source: &Source) -> bool {
-        page::session_get(EDITED_DRAFT_KEY) == self.slot.map(key)
+        storage::session_get(EDITED_DRAFT_KEY) == self.slot.map(key)
             && self.versions.contains(&source.digest().0)
     }
 
@@ -74,16 +74,16 @@ impl Draft {
         let slot = own.or_else(|| (0..SLOTS).min_by_key(saved)).unwrap_or_default();
         let now = js_sys::Date::now() as u64;
         let versions: String = self.versions.iter().map(|digest| format!(" {digest}")).collect();
-        let is_saved = page::local_set(&key(slot), &format!("{now}{versions}\n{}", self.text));
+        let is_saved = storage::local_set(&key(slot), &format!("{now}{versions}\n{}", self.text));
         if is_saved {
             (self.slot, self.saved) = (Some(slot), now);
-            page::session_set(EDITED_DRAFT_KEY, &key(slot));
+            storage::session_set(EDITED_DRAFT_KEY, &key(slot));
         }
         is_saved
     }
 
     fn read(slot: usize) -> Option<Self> {
-        let stored = page::local_get(&key(slot))?;
+        let stored = storage::local_get(&key(slot))?;
         let (head, text) = stored.split_once('\n')?;
         let mut numbers = head.split(' ').filter_map(|number| number.parse().ok());
         let saved = numbers.next()?;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use kvorum_sim::program::module::Listing;
 use yew::{Html, Properties, component, html, use_effect_with};
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 /// Lines of a [`Listing`], which count through all its files.
@@ -66,7 +66,7 @@ pub(super) fn SourceFile(Props { listing, file, marks }: &Props) -> Html {
 
 /// Scrolls only the listing: on a phone, the page must stay where it is.
 fn scroll_to_revealed() -> Option<()> {
-    let row = page::find_html(".listing > [data-revealed]")?;
+    let row = dom::find_html(".listing > [data-revealed]")?;
     let listing = row.parent_element()?;
     let (top, height) = (row.offset_top() - listing.scroll_top(), listing.client_height());
     if top < 0 || top + row.offset_height() > height {

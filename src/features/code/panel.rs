@@ -13,7 +13,7 @@ use yew::{Callback, Component, Context, Html, KeyboardEvent, MouseEvent, html};
 
 use crate::browser::keyboard::is_composing;
 use crate::browser::preferences::preferred_speed;
-use crate::browser::{focus, load_failure, offline, page};
+use crate::browser::{dom, focus, load_failure, offline};
 use crate::features::code::drafts::Draft;
 use crate::features::code::editor::{self, Editor};
 use crate::features::code::examples;
@@ -162,7 +162,7 @@ impl Component for CodePanel {
             self.line.and_then(|line| self.editor.reveal(line, false));
         }
         let has_begun = self.is_in_editor && std::mem::take(&mut self.is_new_exercise);
-        if has_begun && !page::has(".workbench-stages:focus") {
+        if has_begun && !dom::exists(".workbench-stages:focus") {
             focus::set_when_rendered(".workbench-task");
         }
     }

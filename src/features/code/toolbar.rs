@@ -7,8 +7,8 @@ use kvorum_raft::NodeId;
 use kvorum_script::examples::{EXAMPLES, Example};
 use yew::{Callback, Html, Properties, component, html, use_state};
 
+use crate::browser::clock;
 use crate::browser::download::download;
-use crate::browser::page;
 use crate::features::code::drafts::Draft;
 use crate::features::code::examples;
 use crate::features::runs::share::open_button;
@@ -148,7 +148,7 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
         }
     };
     let draft = |draft: &Draft| {
-        let saved = page::local_time(draft.saved as f64);
+        let saved = clock::format_local_time(draft.saved as f64);
         let lines = counted(draft.text.lines().count() as u64, "line", "lines");
         row(examples::name(&draft.text), format!("{lines}, {saved}"), &draft.text)
     };

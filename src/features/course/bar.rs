@@ -5,7 +5,7 @@ use kvorum_hub_protocol::ClassQuestion;
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::features::course::buttons::{exit_button, next_button};
 use crate::features::course::challenge::ChallengeBar;
 use crate::features::course::guide::GuideContent;
@@ -106,7 +106,7 @@ fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
         let request = match event.key().as_str() {
             "ArrowRight" | "PageDown" => GuideRequest::Next,
             "ArrowLeft" | "PageUp" => GuideRequest::Back,
-            "Escape" if !page::has(":popover-open") => GuideRequest::Leave,
+            "Escape" if !dom::exists(":popover-open") => GuideRequest::Leave,
             _ => return,
         };
         event.prevent_default();

@@ -9,7 +9,7 @@ use kvorum_render::format::durations::span;
 use kvorum_script::GRAMMAR;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
-use crate::browser::{focus, page};
+use crate::browser::{dom, focus};
 use crate::features::course::buttons::{
     button, exit_button, glossary_button, notes_button, onward_button, popover_button,
 };
@@ -55,7 +55,7 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
 
     // In a small panel, the task may push a new hint out of view.
     use_effect_with(view.hints, |_| {
-        if let Some(hint) = page::find(".guide .hints p:last-child") {
+        if let Some(hint) = dom::find(".guide .hints p:last-child") {
             hint.scroll_into_view();
         }
     });

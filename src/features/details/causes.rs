@@ -13,7 +13,7 @@ use kvorum_render::format::sentences::abridged;
 use kvorum_script::Question;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
-use crate::browser::{focus, page};
+use crate::browser::{dom, focus};
 use crate::model::layout::main_view::Highlight;
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
@@ -39,9 +39,9 @@ pub(crate) fn CauseList(props: &Props) -> Html {
     let Explanation { question, at, answer, unseen } = &*props.explanation;
     // The focus moves to the answer only if the button that asked has it still.
     use_effect_with((question.clone(), *at), |_| {
-        if page::has(FOCUSED_WHY_BUTTON) {
+        if dom::exists(FOCUSED_WHY_BUTTON) {
             focus::set(".reason");
-            page::show(".reason");
+            dom::scroll_to_top_of(".reason");
         }
     });
     let words = match answer {

@@ -21,7 +21,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Document, Element, HtmlElement};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state, use_state_eq};
 
-use crate::browser::page;
+use crate::browser::pointer;
 use crate::cluster::is_touch_likely;
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::palette::{TERM_HUES, hue};
@@ -120,7 +120,7 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
 
 /// The time under the pointer.
 fn time(span: Span, event: &yew::MouseEvent) -> Option<Time> {
-    let ((width, _), (x, _)) = page::pointer_on_target(event)?;
+    let ((width, _), (x, _)) = pointer::target_size_and_position(event)?;
     let part = x / width.max(1.0);
     let since = part.clamp(0.0, 1.0) * span.width.as_micros() as f64;
     Some(span.from + Duration::from_micros(since as u64))

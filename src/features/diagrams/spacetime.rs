@@ -21,7 +21,7 @@ use kvorum_render::geometry::spacetime::{Chart, LEFT};
 use web_sys::Document;
 use yew::{Html, component, html};
 
-use crate::browser::page;
+use crate::browser::pointer;
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::display;
@@ -135,7 +135,7 @@ fn fate_words(trace: &MessageTrace) -> String {
 
 /// The layout and the data of the diagram, and the pointer's position on it.
 fn chart(handles: &Handles, event: &yew::MouseEvent) -> Option<(Chart, Spacetime, Point)> {
-    let (size, at) = page::pointer_on_target(event)?;
+    let (size, at) = pointer::target_size_and_position(event)?;
     let diagram = handles.session.shown().spacetime();
     let chart = Chart::new(&diagram, handles.choices.get().spacetime, size);
     Some((chart, diagram, at))

@@ -1,7 +1,7 @@
 //! Holds a real cluster's messages while the user reads them, since a real cluster can't be paused.
 //! The listed messages, or the one whose card is open, are released when the popup closes.
 
-use crate::browser::{focus, page};
+use crate::browser::{dom, focus};
 use crate::model::layout::main_view::Popup;
 use crate::model::run::observed::{HoldRequest, ObservedEvent};
 use crate::ui::session::Session;
@@ -34,7 +34,7 @@ impl HeldMessages {
         let had_caught = self.has_caught;
         self.has_caught = is_same && (had_caught || flying.iter().any(|message| message.is_held()));
         let is_list = opened == Some(Popup::Messages);
-        if self.has_caught && is_list && (!had_caught || page::has(".stage:focus")) {
+        if self.has_caught && is_list && (!had_caught || dom::exists(".stage:focus")) {
             // The list was empty, or the message that had the focus has arrived. The held ones are
             // the oldest, and come first.
             focus::set(".message-list .menu-item");

@@ -4,7 +4,7 @@ use kvorum_practice::{DEFAULT_COUNT, Link as PracticeLink, ProblemId, ProblemSet
 use yew::{Callback, Html, Properties, component, html, use_state, use_state_eq};
 
 use super::fields::{number, segments};
-use crate::browser::page;
+use crate::browser::random;
 use crate::features::practice::state::round::Source;
 use crate::ui::widgets::dialog::Dialog;
 use crate::ui::widgets::events::set_state;
@@ -21,7 +21,7 @@ pub(super) struct Props {
 pub(super) fn LinkDialog(Props { problem, source, on_close }: &Props) -> Html {
     let wants_set = use_state_eq(|| false);
     let count = use_state_eq(|| Some(DEFAULT_COUNT));
-    let seed = use_state(page::random_seed);
+    let seed = use_state(random::seed);
     // A study set adapts to its student, so others get a new fixed set of the same kinds.
     let current_set = if let Source::Set(set) = source { Some(*set) } else { None };
     let link = match current_set {

@@ -4,7 +4,7 @@ use gloo_events::EventListener;
 use kvorum_practice::Progress;
 use yew::{hook, use_effect_with, use_memo};
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::features::practice::state::PracticeEvent;
 use crate::model::startup::StorageKey;
 use crate::ui::session::Session;
@@ -38,7 +38,7 @@ pub(super) fn use_saved_progress(session: &Session, progress: &Progress) {
         };
         merge();
         let listener =
-            page::window().map(|window| EventListener::new(&window, "storage", move |_| merge()));
+            dom::window().map(|window| EventListener::new(&window, "storage", move |_| merge()));
         || drop(listener)
     });
 }

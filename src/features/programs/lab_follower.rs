@@ -5,7 +5,7 @@ use kvorum_hub_protocol::{BuildState, LabStatus};
 use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
-use crate::browser::{go, lab_server, page};
+use crate::browser::{go, lab_server, opened_link, storage, tab, url};
 use crate::features::programs::module_runs;
 use crate::features::programs::program_loader::fetch_module;
 use crate::model::editor::EditorEvent;
@@ -68,17 +68,17 @@ async fn follow(session: Session) {
 /// of a hidden page.
 fn can_take_build(session: &Session) -> bool {
     let state = session.state();
-    let is_settled = !page::is_hidden() && !state.is_loading() && state.run_ids().1.is_none();
+    let is_settled = !tab::is_hidden() && !state.is_loading() && state.run_ids().1.is_none();
     is_settled && !state.activity.owns_run() && state.observation().is_none()
 }
 
 fn take_build(session: &Session, lab: &LabStatus) {
-    let taken = page::session_get(TAKEN_KEY).unwrap_or_default();
+    let taken = storage::session_get(TAKEN_KEY).unwrap_or_default();
     let previous = taken.strip_prefix(&format!("{} ", lab.server)).and_then(ModuleRef::parse);
-    page::session_set(TAKEN_KEY, &format!("{} {}", lab.server, lab.program));
+    storage::session_set(TAKEN_KEY, &format!("{} {}", lab.server, lab.program));
     let is_first = matches!(session.state().programs.lab, Lab::Awaited);
-    let is_asked = |name| is_first && page::has_parameter(name);
-    let shows_other = (is_first && page::link().is_some()) || is_asked("stage");
+    let is_asked = |name| is_first && url::has_parameter(name);
+    let shows_other = (is_first && opened_link::run_or_trace().is_some()) || is_asked("stage");
     if previous == Some(lab.program) || shows_other {
         return;
     }

@@ -16,7 +16,7 @@ use kvorum_course::{
 use yew::Callback;
 
 use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
-use crate::browser::{engine, page};
+use crate::browser::{clock, engine};
 use crate::model::LoadState;
 use crate::model::run::programs::ProgramEvent;
 use crate::ui::session::Session;
@@ -104,11 +104,11 @@ pub(crate) async fn learn(
                     own.replace(Some(verdict));
                 }
             });
-            at_work.push((begin(GRADE, &trial, &on_report), trial, verdict, page::now()));
+            at_work.push((begin(GRADE, &trial, &on_report), trial, verdict, clock::now_ms()));
         }
         TimeoutFuture::new(POLL_MS).await;
         at_work.retain(|(_, trial, verdict, began)| {
-            let Some(verdict) = final_verdict(verdict.take(), page::now() - began) else {
+            let Some(verdict) = final_verdict(verdict.take(), clock::now_ms() - began) else {
                 return true;
             };
             known.borrow_mut().insert(trial.to_string(), verdict.clone());

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use crate::browser::page;
+use crate::browser::storage;
 use crate::features::runs::run_store::{self, RunStore};
 use crate::model::run::saving::StoredRun;
 
@@ -20,21 +20,21 @@ pub(crate) fn write(runs: &[Rc<StoredRun>]) {
     let runs = runs.iter().filter(|run| run.text.len() <= MAX_BYTES);
     let lines: Vec<_> =
         runs.filter_map(|run| run_store::to_text(run, js_sys::Date::now())).collect();
-    page::session_remove(STORAGE_KEY);
+    storage::session_remove(STORAGE_KEY);
     if !lines.is_empty() {
-        page::session_set(STORAGE_KEY, &lines.join("\n"));
+        storage::session_set(STORAGE_KEY, &lines.join("\n"));
     }
 }
 
 pub(super) fn read() -> Vec<StoredRun> {
-    let text = page::session_get(STORAGE_KEY).unwrap_or_default();
+    let text = storage::session_get(STORAGE_KEY).unwrap_or_default();
     text.lines().filter_map(run_store::from_text).collect()
 }
 
 /// Moves the backup into the database, unless that already has the same or a newer state, perhaps
 /// from another tab.
 pub(super) async fn move_into(store: &RunStore) {
-    let before = page::session_get(STORAGE_KEY);
+    let before = storage::session_get(STORAGE_KEY);
     for run in read() {
         let Ok(stored) = store.find(&run.id, &run.line).await else { return };
         let is_newer = stored.is_none_or(|stored| stored.saved < run.saved);
@@ -43,7 +43,7 @@ pub(super) async fn move_into(store: &RunStore) {
         }
     }
     // The page may have been hidden meanwhile, and have written another one.
-    if page::session_get(STORAGE_KEY) == before {
-        page::session_remove(STORAGE_KEY);
+    if storage::session_get(STORAGE_KEY) == before {
+        storage::session_remove(STORAGE_KEY);
     }
 }

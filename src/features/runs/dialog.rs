@@ -6,7 +6,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state};
 
-use crate::browser::page;
+use crate::browser::clock;
 use crate::features::runs::run_store::{MAX_RUNS, StoreEntry, key_words};
 use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_button;
@@ -149,7 +149,7 @@ fn row(props: &Props, index: usize, entry: &StoreEntry, reload: &Callback<()>) -
         <li {key}>
             <div>
                 <b>{ &run.name }</b>
-                <small>{ format!("{}: {}", page::local_time(run.saved), run.about) }</small>
+                <small>{ format!("{}: {}", clock::format_local_time(run.saved), run.about) }</small>
             </div>
             { row_button("Open", &run.name, on_open) }
             { row_button("Delete", &run.name, on_delete) }

@@ -11,7 +11,7 @@ use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref, use_state};
 
 use crate::browser::keyboard::is_composing;
-use crate::browser::{handout, page, public_address};
+use crate::browser::{handout, public_address, url};
 use crate::model::layout::screen::PARTS;
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::{Segments, segment, toggle_segment};
@@ -209,7 +209,7 @@ fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html 
         return Html::default();
     }
 
-    let address = page::address() + &frame.target(fragment);
+    let address = url::base() + &frame.target(fragment);
     let (width, height) = frame.size();
 
     html! {

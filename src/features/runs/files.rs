@@ -15,7 +15,7 @@ use web_sys::DragEvent;
 
 use crate::browser::download::{download, file_name};
 use crate::browser::files::{UNREADABLE, files_of, read_bytes};
-use crate::browser::{deferred, handout, page};
+use crate::browser::{deferred, dom, handout, opened_link, tab, url};
 use crate::features::blackboard::state::BoardEvent;
 use crate::features::course::answer_files::{collect, grade};
 use crate::features::course::homework::state::HomeworkEvent;
@@ -140,7 +140,7 @@ fn answers(name: &str, bytes: &[u8], has_desk: bool) -> Option<Submissions> {
 fn open_text(session: &Session, text: &str) {
     if is_handout(text) {
         return match homework_in(text) {
-            Some(link) => page::open_here(&link),
+            Some(link) => url::open_fragment(&link),
             None => session
                 .show_problem("This is a standalone copy of Kvorum. Double-click it to open it."),
         };
@@ -165,7 +165,7 @@ fn open_text(session: &Session, text: &str) {
     }
     let is_run = Archive::is_meant(text);
     if let Some(link) = homework_in(text).filter(|_| !is_run) {
-        return page::open_here(&link);
+        return url::open_fragment(&link);
     }
     if !is_run && CourseFile::is_meant(text) {
         return match CourseFile::parse(text) {
@@ -211,7 +211,7 @@ pub(crate) async fn open_packed(session: Session) {
 /// Opens the homework in the address, if there is some.
 #[inline(never)]
 pub(crate) fn open_homework(session: &Session) {
-    if let Some(link) = page::homework_link() {
+    if let Some(link) = opened_link::homework() {
         session.send(HomeworkEvent::OpenLink(link));
     }
 }
@@ -219,15 +219,15 @@ pub(crate) fn open_homework(session: &Session) {
 /// Opens a link that was put into the address.
 #[inline(never)]
 fn open_fragment(session: &Session) {
-    if page::fragment()
-        .is_some_and(|fragment| fragment.trim_start_matches('#').starts_with(page::TOKEN_MARK))
-    {
+    if url::fragment().is_some_and(|fragment| {
+        fragment.trim_start_matches('#').starts_with(opened_link::HOST_TOKEN_MARK)
+    }) {
         // The class was restarted, and has a new token. A page reads that at its start.
-        return page::reload();
+        return tab::reload();
     }
     open_homework(session);
-    match page::link() {
-        _ if page::talk_link().is_some() => stored::begin_linked(session, false),
+    match opened_link::run_or_trace() {
+        _ if opened_link::walkthrough().is_some() => stored::begin_linked(session, false),
         Some(link) => session.send(Event::Link(link)),
         None => {}
     }
@@ -235,7 +235,7 @@ fn open_fragment(session: &Session) {
 
 /// Listens for files that are dropped on the page, and for links that are put into its address.
 pub(crate) fn listen(session: &Session) -> Vec<EventListener> {
-    let Some(window) = page::window() else { return Vec::new() };
+    let Some(window) = dom::window() else { return Vec::new() };
     let options = EventListenerOptions::enable_prevent_default();
     let over = EventListener::new_with_options(&window, "dragover", options, |event| {
         if event.dyn_ref::<DragEvent>().is_some_and(has_files) {

@@ -7,9 +7,9 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, MouseEvent};
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
+use crate::browser::dom;
 use crate::browser::download::file_name;
 use crate::browser::download::{download, download_from, saved_status};
-use crate::browser::page;
 use crate::features::runs::film::FilmRow;
 use crate::ui::handles::Handles;
 use crate::ui::view_choices::Choices;
@@ -122,7 +122,7 @@ pub(super) async fn rasterize(
     let data = String::from(js_sys::encode_uri_component(svg));
     image.set_src(&format!("data:image/svg+xml,{data}"));
     JsFuture::from(image.decode()).await?;
-    let document = page::document().ok_or(JsValue::NULL)?;
+    let document = dom::document().ok_or(JsValue::NULL)?;
     let canvas: HtmlCanvasElement = document.create_element("canvas")?.dyn_into()?;
     let size = |side: u32| f64::from(side) * scale;
     let (width, height) = (size(image.natural_width()), size(image.natural_height()));

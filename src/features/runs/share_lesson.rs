@@ -6,8 +6,8 @@ use std::rc::Rc;
 use kvorum_course::{Entry, Feedback, Lesson, Talk, talk_fragment};
 use yew::{Callback, Html, html};
 
+use crate::browser::dom;
 use crate::browser::download::{download, file_name};
-use crate::browser::page;
 use crate::features::course::walkthrough::stored;
 use crate::model::guide::activity::Activity;
 use crate::ui::session::Session;
@@ -39,7 +39,7 @@ impl SharedLesson {
         };
         let number = session.state().caption()?.number;
         let (id, title) = (&lesson.heading.id, &lesson.heading.title);
-        let projector = page::has(".page[data-projector]").then(|| "projector".to_string());
+        let projector = dom::exists(".page[data-projector]").then(|| "projector".to_string());
         let link = |label, place: Option<String>, text: Option<&str>| LessonLink {
             label,
             query: place.into_iter().chain(projector.clone()).collect(),

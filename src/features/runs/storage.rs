@@ -7,7 +7,7 @@ use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
 
-use crate::browser::page;
+use crate::browser::task;
 use crate::features::runs::backup;
 use crate::features::runs::run_store::{RunStore, StorageError, StoreEntry};
 use crate::model::Event;
@@ -38,7 +38,7 @@ impl Storage {
     #[inline(never)]
     pub(crate) fn open(self, lookup: Option<TabRun>) {
         spawn_local(async move {
-            page::next_task().await;
+            task::yield_to_browser().await;
             let store = RunStore::open().await.ok();
             if let Some(store) = &store {
                 backup::move_into(store).await;
@@ -56,9 +56,9 @@ impl Storage {
                 (None, Some(store)) => {
                     // The browser compiles functions on their first call, so a cold first save
                     // would block a slow phone.
-                    page::next_task().await;
+                    task::yield_to_browser().await;
                     std::hint::black_box(self.session.playground().archive().to_string());
-                    page::next_task().await;
+                    task::yield_to_browser().await;
                     store.warm_up().await;
                 }
                 (None, None) => {}

@@ -16,7 +16,7 @@ use kvorum_playground::search::shard::Search;
 use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
 use yew::{Callback, use_effect_with, use_force_update};
 
-use crate::browser::page;
+use crate::browser::clock;
 use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
@@ -199,5 +199,5 @@ pub(crate) fn use_status(pool: &WorkerPool) -> Status {
 
 /// Whole milliseconds since the page was opened; a search needs no finer time.
 fn now() -> RealTime {
-    RealTime::from_millis(page::now() as u64)
+    RealTime::from_millis(clock::now_ms() as u64)
 }

@@ -14,7 +14,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Document, HtmlInputElement, InputEvent, KeyboardEvent, Node};
 use yew::{Callback, Html, Properties, TargetCast, component, html};
 
-use crate::browser::page;
+use crate::browser::dom;
 use crate::features::timeline::scale::Scale;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
@@ -122,7 +122,7 @@ impl ScrubberThumb {
         if self.input.as_ref().is_none_or(|input| !input.is_connected()) {
             let input = document.get_element_by_id("scrubber");
             let input = input.and_then(|input| input.dyn_into().ok());
-            let words = page::text_of(document, "timeline-words");
+            let words = dom::reset_text_node(document, "timeline-words");
             *self = Self { input, words, ..Self::default() };
         }
         let (now, end) = (playground.now(), playground.end());

@@ -15,7 +15,7 @@ use web_sys::{
 use yew::{AppHandle, Renderer};
 
 use crate::app::App;
-use crate::browser::page::now;
+use crate::browser::clock::now_ms;
 
 /// Only a condition that never becomes true takes this long, even on a busy machine.
 const DEADLINE_MS: f64 = 60_000.0;
@@ -87,13 +87,13 @@ impl MountedApp {
 
     /// Waits until the condition has a value. `what` names it for a failure.
     pub(crate) async fn until<T>(&self, what: &str, condition: impl Fn() -> Option<T>) -> T {
-        let deadline = now() + DEADLINE_MS;
+        let deadline = now_ms() + DEADLINE_MS;
         loop {
             finish_rendering();
             if let Some(value) = condition() {
                 return value;
             }
-            assert!(now() < deadline, "{what} did not come; the page shows: {}", text(&self.0));
+            assert!(now_ms() < deadline, "{what} did not come; the page shows: {}", text(&self.0));
             TimeoutFuture::new(10).await;
         }
     }
@@ -116,7 +116,7 @@ impl MountedApp {
             [part.offset_left(), part.offset_top(), part.offset_width(), part.offset_height()]
         };
         let layout = || self.all(".stage, .card").iter().map(area).collect::<Vec<_>>();
-        let deadline = now() + DEADLINE_MS;
+        let deadline = now_ms() + DEADLINE_MS;
         loop {
             let before = layout();
             for _ in 0..STILL_FRAMES {
@@ -125,7 +125,7 @@ impl MountedApp {
             if layout() == before {
                 return before;
             }
-            assert!(now() < deadline, "the cards keep moving");
+            assert!(now_ms() < deadline, "the cards keep moving");
         }
     }
 

@@ -2,20 +2,20 @@
 
 use wasm_bindgen_test::wasm_bindgen_test;
 
-use crate::browser::page;
+use crate::browser::{random, storage};
 use crate::ui::versions::Versions;
 
 fn open_tab(key: &str) -> Versions {
-    Versions::new(key, page::local_get(key).unwrap_or_default())
+    Versions::new(key, storage::local_get(key).unwrap_or_default())
 }
 
 fn save(tab: &Versions, key: &str, text: &str) {
-    assert!(tab.save(page::local_get(key), text, || page::local_set(key, text)));
+    assert!(tab.save(storage::local_get(key), text, || storage::local_set(key, text)));
 }
 
 #[wasm_bindgen_test]
 fn an_old_tab_keeps_newer_work_and_can_switch_between_versions() {
-    let key = &format!("test-{}", page::random_id());
+    let key = &format!("test-{}", random::id());
     let (old, new) = (open_tab(key), open_tab(key));
     save(&new, key, "ten lines");
     assert_eq!(new.count_others(), 0);
@@ -30,12 +30,12 @@ fn an_old_tab_keeps_newer_work_and_can_switch_between_versions() {
     }
     reloaded.discard_others();
     assert_eq!(reloaded.count_others(), 0);
-    assert_eq!(page::local_get(key).as_deref(), Some("two spaces"));
+    assert_eq!(storage::local_get(key).as_deref(), Some("two spaces"));
 }
 
 #[wasm_bindgen_test]
 fn only_the_latest_version_of_each_tab_is_kept() {
-    let key = &format!("test-{}", page::random_id());
+    let key = &format!("test-{}", random::id());
     let tabs = [open_tab(key), open_tab(key), open_tab(key)];
     for round in 0..3 {
         for (number, tab) in tabs.iter().enumerate() {

@@ -9,7 +9,7 @@ use kvorum_render::geometry::signs::Color;
 use wasm_bindgen::JsCast;
 use web_sys::{CssStyleDeclaration, Document, Element, HtmlElement};
 
-use crate::browser::page;
+use crate::browser::dom;
 
 pub(crate) use kvorum_render::drawing::colors::{TERM_HUES, hue};
 
@@ -130,5 +130,5 @@ fn color(probe: &HtmlElement) -> String {
 }
 
 fn style(probe: &HtmlElement) -> Option<CssStyleDeclaration> {
-    page::window()?.get_computed_style(probe).ok().flatten()
+    dom::window()?.get_computed_style(probe).ok().flatten()
 }

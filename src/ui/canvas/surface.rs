@@ -6,7 +6,7 @@ use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement};
 
-use crate::browser::page;
+use crate::browser::dom;
 
 /// A canvas as large as its element, in device pixels.
 #[derive(Default)]
@@ -58,7 +58,7 @@ impl Surface {
             self.watched = document.get_element_by_id(id).and_then(WatchedCanvas::new);
         }
         let (width, height, zoom) = self.watched.as_ref()?.size.get();
-        let device = page::window().map_or(1.0, |window| window.device_pixel_ratio());
+        let device = dom::window().map_or(1.0, |window| window.device_pixel_ratio());
         Some((width, height, (device * zoom).max(1.0)))
     }
 

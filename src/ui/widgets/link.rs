@@ -13,7 +13,7 @@ use yew::{
 };
 
 use crate::browser::download::{download, is_sandboxed, saved_status};
-use crate::browser::{page, public_address};
+use crate::browser::{dom, public_address};
 use crate::model::link_scope::LinkScope;
 use crate::ui::widgets::dialog::{Dialog, status_line};
 use crate::ui::widgets::events::{callback, switch_off, toggle};
@@ -238,7 +238,7 @@ pub(crate) fn copy(
 
 /// The clipboard is undefined outside of a secure context, despite its type.
 fn clipboard() -> Option<web_sys::Clipboard> {
-    let clipboard = page::window()?.navigator().clipboard();
+    let clipboard = dom::window()?.navigator().clipboard();
     clipboard.is_truthy().then_some(clipboard)
 }
 
@@ -248,7 +248,7 @@ fn copy_selected(field: &NodeRef) -> bool {
     let _ = field.focus();
     field.select();
     let document =
-        page::document().and_then(|document| document.dyn_into::<web_sys::HtmlDocument>().ok());
+        dom::document().and_then(|document| document.dyn_into::<web_sys::HtmlDocument>().ok());
     document.is_some_and(|document| document.exec_command("copy").unwrap_or(false))
 }
 

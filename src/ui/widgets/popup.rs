@@ -10,7 +10,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, HtmlInputElement, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, TargetCast, html};
 
-use crate::browser::{focus, page};
+use crate::browser::{dom, focus, viewport};
 use crate::ui::widgets::dialog::close_button;
 
 // Sizes in pixels.
@@ -98,13 +98,13 @@ pub(crate) fn popover_head(title: &'static str, id: &'static str) -> Html {
 
 /// Whether the glossary or another of the guide's popovers is open.
 pub(crate) fn is_guide_popover_open() -> bool {
-    page::has(OPEN_GUIDE_POPOVER)
+    dom::exists(OPEN_GUIDE_POPOVER)
 }
 
 /// Makes a tap on the dimmed page close the guide's popover and do nothing else, until the returned
 /// listeners are dropped. Unlike a dialog's backdrop, a popover's lets every tap through.
 pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
-    let document = page::document()?;
+    let document = dom::document()?;
     let options = EventListenerOptions { phase: EventListenerPhase::Capture, passive: false };
 
     // The browser closes the popover before the click, so the press has to be judged earlier.
@@ -129,8 +129,8 @@ pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
         event.stop_propagation();
 
         // The browser leaves the popover open if the tap was on the button that opens it.
-        if let Some(popover) = page::find(OPEN_GUIDE_POPOVER) {
-            page::close_popover(&popover.id());
+        if let Some(popover) = dom::find(OPEN_GUIDE_POPOVER) {
+            dom::close_popover(&popover.id());
         }
     });
     Some([on_press, on_click])
@@ -139,7 +139,7 @@ pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
 fn is_on_dimmed_page(event: &Event) -> bool {
     let Some(target) = event.target_dyn_into::<Element>() else { return false };
     let is_in_popover = matches!(target.closest(":popover-open"), Ok(Some(_)));
-    is_guide_popover_open() && !is_in_popover && page::width() < MIN_UNDIMMED_WIDTH
+    is_guide_popover_open() && !is_in_popover && viewport::width() < MIN_UNDIMMED_WIDTH
 }
 
 /// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys

@@ -13,7 +13,7 @@ use yew::{
     use_force_update, use_node_ref,
 };
 
-use crate::browser::page;
+use crate::browser::{clock, task};
 
 /// The time after which the queue lets the browser paint and handle input.
 const SLICE_MS: f64 = 8.0;
@@ -82,14 +82,14 @@ fn enqueue(request: Request) {
 }
 
 async fn draw_all() {
-    page::next_task().await;
+    task::yield_to_browser().await;
     while let Some(Request { key, on_drawn, .. }) = QUEUE.with_borrow_mut(take_nearest) {
         if picture(key).is_none() {
             let svg = draw(key).await;
             PICTURES.with_borrow_mut(|all| all.push((key, svg.into())));
         }
         on_drawn.emit(());
-        page::next_task().await;
+        task::yield_to_browser().await;
     }
     IS_DRAWING.set(false);
 }
@@ -105,12 +105,12 @@ fn take_nearest(queue: &mut Vec<Request>) -> Option<Request> {
 }
 
 async fn draw((scene, has_engine): Key) -> String {
-    let mut began = page::now();
+    let mut began = clock::now_ms();
     let mut player = ScenePlayer::new(scene, has_engine);
     loop {
-        if page::now() - began > SLICE_MS {
-            page::next_task().await;
-            began = page::now();
+        if clock::now_ms() - began > SLICE_MS {
+            task::yield_to_browser().await;
+            began = clock::now_ms();
         }
         if let Some(views) = player.advance() {
             return thumbnail(views);

@@ -9,7 +9,7 @@ use kvorum_sim::program::Source;
 use yew::Callback;
 
 use crate::browser::worker_handle::WorkerHandle;
-use crate::browser::{focus, page};
+use crate::browser::{clock, dom, focus, storage};
 use crate::features::code::props::Props;
 use crate::features::course::homework::is_locked;
 use crate::features::course::homework::student::answer::note_pass;
@@ -122,7 +122,7 @@ impl ExerciseState {
             ExerciseMessage::Hint => {
                 self.hints = self.exercise.hints.len().min(self.hints + 1);
                 self.keep(text);
-                page::show_soon(".workbench-task .hints p:last-child");
+                dom::scroll_to_after_render(".workbench-task .hints p:last-child");
             }
             ExerciseMessage::Confirm(is_confirming) => {
                 self.read_progress(props);
@@ -219,7 +219,7 @@ impl ExerciseState {
 
     fn note_work(&mut self, props: &Props) {
         let is_open = !self.is_passed();
-        if let Some(seconds) = self.stopwatch.look(page::now()).filter(|_| is_open) {
+        if let Some(seconds) = self.stopwatch.look(clock::now_ms()).filter(|_| is_open) {
             props.progress.change(|progress| progress.work(&self.exercise.slug(), seconds));
         }
     }
@@ -230,14 +230,14 @@ impl ExerciseState {
         // Hints that were taken in another tab count too.
         self.hints = self.hints.max(hints.unwrap_or_default());
         self.versions.save(stored, text, || {
-            page::local_set(&storage_key(self.exercise), &format!("{}\n{text}", self.hints))
+            storage::local_set(&storage_key(self.exercise), &format!("{}\n{text}", self.hints))
         })
     }
 }
 
 /// The stored hint count and program.
 fn read_stored(exercise: &Exercise) -> Option<(usize, String)> {
-    let stored = page::local_get(&storage_key(exercise))?;
+    let stored = storage::local_get(&storage_key(exercise))?;
     let (hints, text) = stored.split_once('\n')?;
     Some((hints.parse::<usize>().ok()?.min(exercise.hints.len()), text.to_string()))
 }

@@ -12,7 +12,7 @@ use std::cell::{Cell, RefCell};
 use kvorum_course::{Lesson, Stopwatch};
 use kvorum_playground::RunId;
 
-use crate::browser::{focus, page};
+use crate::browser::{dom, focus};
 use crate::features::course::guide::subjects::LessonSubjects;
 use crate::features::course::homework::terms_of;
 use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
@@ -66,7 +66,7 @@ impl Guide {
             Some(GuideContent::Lesson(lesson, _)) => lesson.asks(),
             _ => false,
         };
-        if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
+        if asks(self.shown.as_ref()) && !asks(before.as_ref()) && dom::exists(".guide :focus") {
             focus::set_when_rendered(".answers");
         }
 

@@ -2,7 +2,7 @@
 
 use kvorum_course::{Answer, Caption, Entry, Stopwatch, is_story};
 
-use crate::browser::page;
+use crate::browser::clock;
 use crate::features::course::guide::Guide;
 use crate::features::course::guide::content::{GuideContent, NextLinks, onward_from};
 use crate::model::guide::activity::ActiveChallenge;
@@ -67,7 +67,7 @@ impl Guide {
                 if known.challenge.id() == id && known.solved.is_none()
         );
         let mut stopwatch = if was_at_work { self.stopwatch.get() } else { Stopwatch::default() };
-        if let Some(seconds) = stopwatch.look(page::now()) {
+        if let Some(seconds) = stopwatch.look(clock::now_ms()) {
             self.progress.change(|progress| progress.work(id, seconds));
         }
         self.stopwatch.set(stopwatch);

@@ -9,7 +9,7 @@ use kvorum_course::{
 };
 use kvorum_render::format::sentences::sentence;
 
-use crate::browser::page;
+use crate::browser::{opened_link, random, url};
 use crate::features::course::homework::student::stored::assignment_links;
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
@@ -76,7 +76,7 @@ pub(crate) fn keep(session: &Session, talk: &Talk) {
 }
 
 pub(crate) fn new_id() -> Slug {
-    Slug::new(&format!("talk-{}", page::random_id())).expect("hexadecimal digits fit a name")
+    Slug::new(&format!("talk-{}", random::id())).expect("hexadecimal digits fit a name")
 }
 
 /// Stores and begins a lesson that was opened as a file. It also opens with a step that can't be
@@ -122,17 +122,17 @@ fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
 /// Puts a talk into the address.
 #[inline(never)]
 pub(crate) fn link(text: &str) {
-    page::replace_address(&format!("{}#{}", page::query(), talk_fragment(text)));
+    url::replace_query_and_fragment(&format!("{}#{}", url::query(), talk_fragment(text)));
 }
 
 /// The text of the talk in the address, if it can be read.
 pub(crate) fn linked() -> Option<String> {
-    talk_in(&page::talk_link()?)?.ok()
+    talk_in(&opened_link::walkthrough()?)?.ok()
 }
 
 /// The talk in the address, or else a notice about it. One with a program needs the user's consent.
 fn linked_lesson(session: &Session, has_consent: bool) -> Option<Lesson> {
-    let text = talk_in(&page::talk_link()?)?.map_err(String::from);
+    let text = talk_in(&opened_link::walkthrough()?)?.map_err(String::from);
     let parse = |text: String| Lesson::parse(&text).map_err(|why| sentence(&why.to_string()));
     let notice = match text.and_then(parse) {
         Ok(lesson) if has_consent || !lesson.has_program() => return Some(lesson),
@@ -173,7 +173,7 @@ pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
     let own = (!id.is_empty())
         .then(|| find(session, |lesson| lesson.heading.id.as_str() == id))
         .flatten();
-    let step = page::parameter("step").and_then(|step| step.parse().ok()).unwrap_or(1);
+    let step = url::parameter("step").and_then(|step| step.parse().ok()).unwrap_or(1);
     if let Some(lesson) = own.map(|(lesson, _)| lesson).or_else(|| linked_lesson(session, false)) {
         session.send(GuideRequest::BeginAtStartup(CourseFile::Lesson(lesson).into(), step));
     }
@@ -183,7 +183,7 @@ pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
 /// back.
 pub(crate) fn unlink_other(lesson: Option<&Lesson>) {
     if linked().is_some_and(|text| Lesson::parse(&text).ok().as_ref() != lesson) {
-        page::take_fragment(TALK_MARK);
+        url::take_fragment(TALK_MARK);
     }
 }
 

@@ -24,7 +24,7 @@ use kvorum_render::geometry::operations::{Chart, ROW, height, known_span};
 use web_sys::Document;
 use yew::{Callback, Html, component, html, use_state_eq};
 
-use crate::browser::page;
+use crate::browser::pointer;
 use crate::cluster::is_touch_likely;
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
@@ -250,7 +250,7 @@ fn chart(handles: &Handles, operations: &Operations, size: (f64, f64)) -> Chart 
 
 /// The bar under the pointer, if there is one, and the instant.
 fn under(handles: &Handles, event: &yew::MouseEvent) -> Option<(Option<Bar>, Time)> {
-    let (size, (x, y)) = page::pointer_on_target(event)?;
+    let (size, (x, y)) = pointer::target_size_and_position(event)?;
     let operations = handles.operations.get();
     let chart = chart(handles, &operations, size);
     let is_there = |top: f64, bar: &Bar| {

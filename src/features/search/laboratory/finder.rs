@@ -11,7 +11,7 @@ use yew::{
 use super::options::options_form;
 use super::report::report;
 use super::settings::SearchSettings;
-use crate::browser::page;
+use crate::browser::dom;
 use crate::features::search::worker_pool::WorkerPool;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::ui::session::Session;
@@ -105,7 +105,7 @@ fn start_search(pool: &WorkerPool, switched_rules: &[RuleView], form: &FormState
 
     // In a short window, the options push the report out of sight.
     if *form.shows_options {
-        page::show_soon(".finder-report");
+        dom::scroll_to_after_render(".finder-report");
     }
 }
 

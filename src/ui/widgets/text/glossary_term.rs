@@ -10,7 +10,7 @@ use kvorum_render::format::glossary::{Entry, all_entries, words_in};
 use web_sys::{Element, MouseEvent};
 use yew::{Callback, Html, TargetCast, component, html, use_memo};
 
-use crate::browser::page;
+use crate::browser::{dom, viewport};
 use crate::ui::widgets::popup::{guard_dimmed_page, popover_head};
 use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -39,12 +39,12 @@ fn id(word: &str) -> String {
 /// Places the definition next to the term, on whichever side has more room.
 fn place(word: &Element, line: &str) {
     const WIDTH: f64 = 320.0;
-    let Some(line) = page::find_html(&format!("#{line}")) else {
+    let Some(line) = dom::find_html(&format!("#{line}")) else {
         return;
     };
-    let (at, width) = (word.get_bounding_client_rect(), page::width());
+    let (at, width) = (word.get_bounding_client_rect(), viewport::width());
     let left = at.left().min(width - WIDTH - 8.0).max(8.0);
-    let height = page::window().and_then(|window| window.inner_height().ok()?.as_f64());
+    let height = dom::window().and_then(|window| window.inner_height().ok()?.as_f64());
     let is_above = height.is_some_and(|height| at.top() > height - at.bottom());
     let (top, shift) =
         if is_above { (at.top() - 6.0, "0 -100%") } else { (at.bottom() + 6.0, "0") };

@@ -3,7 +3,7 @@
 use kvorum_course::{Answer, ExerciseProgram};
 use kvorum_determinism::text::counts::counted;
 
-use crate::browser::page;
+use crate::browser::storage;
 use crate::features::course::homework::student::work::{SetAttempt, practice_in};
 
 /// The local storage key for the digest of the last program that passed this exercise.
@@ -15,7 +15,7 @@ fn pass_storage_key(trial: &ExerciseProgram) -> String {
 /// in.
 pub(crate) fn note_pass(trial: &ExerciseProgram) {
     // If storage fails, the dialog does not say whether this version has passed.
-    page::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());
+    storage::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());
 }
 
 pub(crate) fn answer_status(answer: &Answer) -> String {
@@ -49,10 +49,10 @@ fn practice_status(attempt: &SetAttempt) -> String {
 }
 
 fn program_status(program: &ExerciseProgram) -> String {
-    let passed_digest = page::local_get(&pass_storage_key(program));
+    let passed_digest = storage::local_get(&pass_storage_key(program));
     let result = if passed_digest == Some(program.source.digest().to_string()) {
         " It passed the tests."
-    } else if page::can_store() {
+    } else if storage::is_local_writable() {
         " This version hasn't passed the tests yet."
     } else {
         // Without storage, there's no record of whether it passed.

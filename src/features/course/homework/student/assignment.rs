@@ -5,7 +5,7 @@ use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::is_sandboxed;
-use crate::browser::page;
+use crate::browser::{random, storage};
 use crate::features::course::homework::review::open_review;
 use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::student::StudentProps;
@@ -36,7 +36,7 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
     let assignment = Assignment::parse(&props.link).ok();
     let title = assignment.as_ref().map(|assignment| assignment.title.clone());
     let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
-    let can_store = *use_memo((), |()| page::can_store());
+    let can_store = *use_memo((), |()| storage::is_local_writable());
     let session = &props.student.session;
     html! {
         <Dialog class="dialog homework" id="given-title" {title} on_close={closer(session)}>
@@ -129,7 +129,7 @@ fn part_rows(assignment: &Assignment, work: &StudentWork) -> Vec<PartRow> {
 
 fn start_attempt(student: &StudentProps, set: AssignedSet, name: &str) {
     // If attempts were numbered in order, a private window would get the same problems again.
-    let attempt_number = page::random() as u32;
+    let attempt_number = random::number() as u32;
     let attempt = PracticeSubmission::for_attempt(set, name, attempt_number, Vec::new());
 
     student.solutions.change(|solutions| solutions.add_attempt(&attempt.to_answer()));

@@ -3,7 +3,7 @@
 use kvorum_course::Solutions;
 use yew::{Callback, Html, UseStateHandle, hook, html, use_state};
 
-use crate::browser::{focus, page};
+use crate::browser::{focus, storage};
 use crate::features::course::homework::form::field;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::work::{StudentWork, practice_in};
@@ -41,7 +41,7 @@ fn saved_name(solutions: &Solutions) -> String {
     // Earlier releases kept the name only with a practice set, or in the key that classes use too.
     match solutions.answers().iter().find_map(practice_in) {
         Some(practice) => practice.name,
-        None => page::local_get(StorageKey::Name.name()).unwrap_or_default(),
+        None => storage::local_get(StorageKey::Name.name()).unwrap_or_default(),
     }
 }
 

@@ -5,7 +5,7 @@ use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, MouseEvent, component, html, use_state, use_state_eq};
 
 use crate::browser::download::{download, saved_status};
-use crate::browser::page;
+use crate::browser::storage;
 use crate::features::course::contents::finished_lessons;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::storage::StoredProgress;
@@ -92,7 +92,7 @@ fn delete_progress(student: &StudentProps) {
     student.solutions.change(|solutions| *solutions = Solutions::default());
     student.responses.change(|responses| *responses = PracticeResponses::default());
 
-    let practice_results = page::local_get(StorageKey::PracticeProgress.name());
+    let practice_results = storage::local_get(StorageKey::PracticeProgress.name());
     student.session.send(PracticeEvent::DeleteProgress(practice_results));
 }
 

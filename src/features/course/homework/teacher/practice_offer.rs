@@ -5,7 +5,7 @@ use kvorum_practice::{DEFAULT_COUNT, Kind, Kinds, MAX_HOMEWORK_COUNT};
 use yew::{Html, UseStateHandle, html};
 
 use crate::browser::download::download;
-use crate::browser::{focus, page};
+use crate::browser::{focus, random};
 use crate::features::course::homework::form::{file_name, group};
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
@@ -28,7 +28,7 @@ impl Default for PracticeOffer {
             is_included: false,
             kinds: Kind::ALL.to_vec(),
             count: DEFAULT_COUNT.to_string(),
-            salt: page::random_id(),
+            salt: random::id(),
             worksheet_problem: None,
         }
     }

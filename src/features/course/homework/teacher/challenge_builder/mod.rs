@@ -20,8 +20,8 @@ use yew::{
 };
 
 use self::goals::{goals, offered, typed_goal};
+use crate::browser::dom;
 use crate::browser::download::download;
-use crate::browser::page;
 use crate::features::course::homework::form::{choice, field, file_name, group};
 use crate::features::course::storage::{DRAFT, StoredDraft};
 use crate::model::guide::request::GuideRequest;
@@ -134,7 +134,7 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
             );
             change.emit(Box::new(|form| form.outcome = outcome));
             // The button is always visible, but the result is at the end of a long form.
-            page::show_soon("#builder-result");
+            dom::scroll_to_after_render("#builder-result");
         };
         Timeout::new(30, work).forget();
     });
