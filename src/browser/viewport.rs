@@ -13,6 +13,11 @@ pub(crate) fn has_sheets() -> bool {
     matches_media("(max-width: 899px)")
 }
 
+/// Whether hints should say "tap". The stylesheets use the same query to enlarge the controls.
+pub(crate) fn is_touch_likely() -> bool {
+    matches_media("(width < 900px), (pointer: coarse)")
+}
+
 /// Returns the window's width in CSS pixels, or 0 if there's no window.
 pub(crate) fn width() -> f64 {
     dom::window().and_then(|window| window.inner_width().ok()?.as_f64()).unwrap_or_default()

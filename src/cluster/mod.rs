@@ -28,8 +28,3 @@ mod placement;
 pub(crate) mod props;
 pub(crate) mod requests;
 pub(crate) mod split_view;
-
-/// Whether hints should say "tap". The stylesheets use the same query to enlarge the controls.
-pub(crate) fn is_touch_likely() -> bool {
-    crate::browser::viewport::matches_media("(width < 900px), (pointer: coarse)")
-}

@@ -13,7 +13,6 @@ use super::{
     EntryId, LogTable, Logs, Sizes, describe_entry, entry_containing, legend, no_logs_message,
 };
 use crate::browser::{focus, viewport};
-use crate::cluster::is_touch_likely;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
@@ -97,7 +96,7 @@ pub(crate) fn LogsView(props: &Props) -> Html {
 }
 
 fn hint() -> &'static str {
-    if is_touch_likely() {
+    if viewport::is_touch_likely() {
         "Tap an entry to read it."
     } else {
         "To read an entry, point at it or select it with Tab and the arrow keys."

@@ -21,8 +21,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Document, Element, HtmlElement};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state, use_state_eq};
 
-use crate::browser::pointer;
-use crate::cluster::is_touch_likely;
+use crate::browser::{pointer, viewport};
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::palette::{TERM_HUES, hue};
 use crate::ui::highlight::Pointer;
@@ -131,7 +130,7 @@ fn when(interval: Option<&Interval>, is_pointed: bool) -> Html {
         return html! { <>{ "There's no data for this time range yet." }</> };
     };
     let what = if is_pointed { "Selected" } else { "Values for" };
-    let hint = if is_touch_likely() {
+    let hint = if viewport::is_touch_likely() {
         "Tap to jump."
     } else if is_pointed {
         "Click to jump to this time."

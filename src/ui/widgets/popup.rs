@@ -21,8 +21,6 @@ const GAP: f64 = 6.0;
 const MARGIN: f64 = 16.0;
 const PHONE_MARGIN: f64 = 8.0;
 const MAX_PHONE_WIDTH: f64 = 599.0;
-/// In a window narrower than this, `guide.css` dims the page behind the guide's popovers.
-const MIN_UNDIMMED_WIDTH: f64 = 900.0;
 
 const OPEN_GUIDE_POPOVER: &str = ".guide-popover:popover-open";
 
@@ -136,10 +134,12 @@ pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
     Some([on_press, on_click])
 }
 
+/// Whether the event hit the dimmed area around one of the guide's popovers. `guide.css` dims that
+/// area only in a window that's narrow enough for sheets.
 fn is_on_dimmed_page(event: &Event) -> bool {
     let Some(target) = event.target_dyn_into::<Element>() else { return false };
     let is_in_popover = matches!(target.closest(":popover-open"), Ok(Some(_)));
-    is_guide_popover_open() && !is_in_popover && viewport::width() < MIN_UNDIMMED_WIDTH
+    is_guide_popover_open() && !is_in_popover && viewport::has_sheets()
 }
 
 /// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys

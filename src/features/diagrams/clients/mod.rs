@@ -24,8 +24,7 @@ use kvorum_render::geometry::operations::{Chart, ROW, height, known_span};
 use web_sys::Document;
 use yew::{Callback, Html, component, html, use_state_eq};
 
-use crate::browser::pointer;
-use crate::cluster::is_touch_likely;
+use crate::browser::{pointer, viewport};
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::display;
@@ -146,7 +145,7 @@ fn words(handles: &Handles, operations: &Operations, pointed: Option<u64>) -> St
         Some((history, place))
     });
     let Some((history, place)) = found else {
-        let hint = if is_touch_likely() {
+        let hint = if viewport::is_touch_likely() {
             "Tap a bar to jump to the start of its operation."
         } else {
             "Hover over a bar for details, or click it to jump to the start of the operation."
