@@ -1,5 +1,11 @@
-//! Tells what each node knew of the leader, by its own lines alone. Unlike a statement about the
-//! cluster, that stays true whatever the missing logs contain.
+//! Works out what each node knew about the leader, using only that node's own log. Unlike a claim
+//! about the whole cluster, the result stays true whatever the missing logs contain.
+//!
+//! A node's history is divided into phases, such as "followed n1 in term 4," "had no known leader
+//! for at least 2.100 s," and "followed n3 in term 5." The hard part is the duration, because a
+//! node can find a leader without logging it, and lines may be missing. We therefore count time as
+//! leaderless only while the node keeps logging evidence of it. After too long a silence, the next
+//! such line starts a new phase.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,18 +13,19 @@ use std::fmt;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 
+use super::known_term;
 use crate::format::symptom::SymptomKind;
 use crate::format::{Report, Role};
 use crate::leadership::clue::Clue;
 
-/// A candidate logs each timeout, so lines are missing from a longer silence.
-pub(crate) const CANDIDATE_SILENCE: Duration = Duration::from_secs(30);
+/// A candidate logs each timeout, so a longer silence means that lines are missing.
+pub(crate) const MAX_CANDIDATE_SILENCE: Duration = Duration::from_secs(30);
 
-/// A follower of etcd logs its new leader, or else times out within this time.
-const FOLLOWER_SILENCE: Duration = Duration::from_secs(5);
+/// Within this time, an etcd follower either logs its new leader or times out.
+const MAX_FOLLOWER_SILENCE: Duration = Duration::from_secs(5);
 
-/// The lines of one change of role come within this time.
-const SAME_STEP: Duration = Duration::from_millis(100);
+/// Lines that are closer together than this can belong to a single role change.
+const ROLE_CHANGE_WINDOW: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Belief {
@@ -31,21 +38,21 @@ enum Belief {
     Leads,
 }
 
-/// A time in which a node's knowledge of the leader stayed the same.
+/// A period during which a node's view of the leader stayed the same.
 #[derive(Clone, Debug, Default)]
 pub struct Phase {
     pub at: Time,
-    /// For how long the lines prove that the node knew no leader.
+    /// How long the node provably had no known leader, counting from `at`.
     pub leaderless: Option<Duration>,
     /// The first line of each symptom.
     pub clues: Vec<Clue>,
-    /// Whether the lines have only whole seconds.
-    pub(crate) is_rough: bool,
+    /// Whether the timestamps are in whole seconds.
+    pub(crate) is_approximate: bool,
     belief: Belief,
     /// The term of the role, or of the last candidacy.
     term: Option<u64>,
     has_campaigned: bool,
-    /// For how long after its last proof the node can't have found a leader without a line.
+    /// How long the node can stay silent before it might have found a leader without our knowing.
     max_silence: Duration,
 }
 
@@ -55,6 +62,11 @@ impl Phase {
         losses.filter_map(|clue| clue.symptom.peer)
     }
 
+    fn has_symptom(&self, kind: SymptomKind) -> bool {
+        self.clues.iter().any(|clue| clue.symptom.kind == kind)
+    }
+
+    /// Returns the time since the last evidence that the node had no leader, or else since `at`.
     fn silence(&self, now: Time) -> Duration {
         now.since(self.at + self.leaderless.unwrap_or_default())
     }
@@ -69,7 +81,7 @@ pub(crate) fn merge_repeated_phases(phases: &mut Vec<Phase>) {
         let has_same_leader = matches!(later.belief, Belief::Follows(_))
             && later.belief == earlier.belief
             && later.term == earlier.term;
-        let has_restarted = earlier.clues.iter().any(|clue| clue.symptom.kind == SymptomKind::Stop);
+        let has_restarted = earlier.has_symptom(SymptomKind::Stop);
         if !has_same_leader || has_restarted {
             return false;
         }
@@ -79,7 +91,7 @@ pub(crate) fn merge_repeated_phases(phases: &mut Vec<Phase>) {
     });
 }
 
-/// A sentence without its subject, the node.
+/// Writes a sentence that follows the node's name, such as "followed n1 in term 4."
 impl fmt::Display for Phase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.belief {
@@ -91,171 +103,207 @@ impl fmt::Display for Phase {
             Belief::Leads => write!(f, "acted as the leader")?,
         }
         if let Some(span) = self.leaderless {
-            write!(f, " for {}", span_text(span, self.is_rough))?;
+            write!(f, " for {}", format_span(span, self.is_approximate))?;
         }
-        match (self.has_campaigned && self.belief != Belief::Unknown, self.term) {
+
+        // If the role is unknown, the opening words have already mentioned the campaign.
+        let mention_campaign = self.has_campaigned && self.belief != Belief::Unknown;
+        match (mention_campaign, self.term) {
             (true, Some(term)) => write!(f, " and ran for election up to term {term}")?,
             (true, None) => write!(f, " and ran for election")?,
             (false, Some(term)) => write!(f, " in term {term}")?,
             (false, None) => {}
         }
-        for (count, peer) in self.lost_peers().enumerate() {
-            write!(f, "{} {peer}", if count == 0 { "; it failed to reach" } else { " and" })?;
+
+        for (index, peer) in self.lost_peers().enumerate() {
+            write!(f, "{} {peer}", if index == 0 { "; it failed to reach" } else { " and" })?;
         }
         write!(f, ".")
     }
 }
 
-pub(crate) fn span_text(span: Duration, is_rough: bool) -> String {
-    let bound = if is_rough { "about" } else { "at least" };
+/// Formats a time without a leader, as in "at least 1.250 s" or "about 3 s."
+pub(crate) fn format_span(span: Duration, is_approximate: bool) -> String {
+    let bound = if is_approximate { "about" } else { "at least" };
     match span.as_millis() {
         0 => format!("{bound} {} us", span.as_micros()),
-        ms if is_rough && ms % 1_000 == 0 => format!("{bound} {} s", ms / 1_000),
+        ms if is_approximate && ms % 1_000 == 0 => format!("{bound} {} s", ms / 1_000),
         ms => format!("{bound} {}.{:03} s", ms / 1_000, ms % 1_000),
     }
 }
 
-/// The knowledge of one node.
+/// Tracks one node's view of the leader as its lines are read.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Knowledge {
-    pub(crate) current: Phase,
+    pub(crate) current_phase: Phase,
     /// The phase before the current one, until a caller takes it.
-    pub(crate) ended: Option<Phase>,
+    pub(crate) finished_phase: Option<Phase>,
 }
 
-/// The phases of each node, the oldest first.
+/// Each node's phases, oldest first.
 pub(crate) type Phases = BTreeMap<NodeId, Vec<Phase>>;
 
 impl Knowledge {
     pub(crate) fn follows(&self, leader: NodeId) -> bool {
-        self.current.belief == Belief::Follows(leader)
+        self.current_phase.belief == Belief::Follows(leader)
     }
 
-    /// For how long the node has known no leader by now. `silence` is how far back the line at
-    /// hand vouches for that.
-    pub(crate) fn leaderless(&self, now: Time, silence: Duration) -> Option<Duration> {
-        let phase = &self.current;
-        let is_unbroken = phase.silence(now) <= phase.max_silence.max(silence);
+    /// Returns how long the node has had no known leader, or `None` if it may have had one during a
+    /// gap in its log. Gaps up to the phase's own limit or `tolerated_silence` are ignored.
+    pub(crate) fn time_without_leader(
+        &self,
+        now: Time,
+        tolerated_silence: Duration,
+    ) -> Option<Duration> {
+        let phase = &self.current_phase;
+        let is_unbroken = phase.silence(now) <= phase.max_silence.max(tolerated_silence);
         (phase.belief == Belief::NoLeader && is_unbroken).then(|| now.since(phase.at))
     }
 
+    /// Updates the node's view from a report of its role or its leader.
     pub(crate) fn add_report(&mut self, now: Time, report: &Report) {
-        let term = report.term.filter(|term| *term > 0);
+        let term = known_term(report);
         match (report.role, report.leader) {
-            (Some(Role::Leader), _) => self.believe(now, Belief::Leads, term),
+            (Some(Role::Leader), _) => self.update_belief(now, Belief::Leads, term),
             (Some(role @ (Role::Candidate | Role::PreCandidate)), _) => {
-                self.lack_leader(now);
-                self.current.has_campaigned = true;
-                self.current.term = term.filter(|_| role == Role::Candidate).or(self.current.term);
-            }
-            (_, Some(leader)) if leader == report.node => self.act_as_leader(now),
-            (_, Some(leader)) => self.believe(now, Belief::Follows(NodeId(leader)), term),
-            (Some(Role::Follower), None) => {
-                if !self.prolong(now) {
-                    self.begin(now, Belief::Follower, term);
+                self.record_no_leader(now);
+                self.current_phase.has_campaigned = true;
+                if role == Role::Candidate && term.is_some() {
+                    self.current_phase.term = term;
                 }
-                // A follower of hashicorp/raft finds its leader without a line.
-                self.current.max_silence =
-                    if report.after_gap { Duration::ZERO } else { FOLLOWER_SILENCE };
+            }
+            (_, Some(leader)) if leader == report.node => self.infer_leader_role(now),
+            (_, Some(leader)) => self.update_belief(now, Belief::Follows(NodeId(leader)), term),
+            (Some(Role::Follower), None) => {
+                if !self.extend_leaderless_time(now) {
+                    self.begin_phase(now, Belief::Follower, term);
+                }
+                // In hashicorp/raft, a follower finds its leader without logging it.
+                self.current_phase.max_silence =
+                    if report.after_gap { Duration::ZERO } else { MAX_FOLLOWER_SILENCE };
             }
             (None, None) => {}
         }
     }
 
+    /// Updates the node's view from a symptom that it logged, and lists the line with its phase.
     pub(crate) fn add_clue(&mut self, clue: &Clue) {
         use SymptomKind as Kind;
-        let (now, phase) = (clue.at, &mut self.current);
+        let now = clue.at;
+        let phase = &mut self.current_phase;
         if phase.belief == Belief::Unknown && phase.clues.is_empty() {
             phase.at = now;
         }
-        let is_searching = matches!(phase.belief, Belief::Follower | Belief::NoLeader);
-        let is_shutting_down = phase.clues.iter().any(|known| known.symptom.kind == Kind::Shutdown);
+
+        let may_be_searching = matches!(phase.belief, Belief::Follower | Belief::NoLeader);
         match clue.symptom.kind {
-            // The node closes its own connections.
-            Kind::LostPeer if is_shutting_down => return,
-            // The election may be over, so the line proves no time without a leader.
+            // A node that's shutting down closes its own connections.
+            Kind::LostPeer if phase.has_symptom(Kind::Shutdown) => return,
+            // The election may already be over, so this line doesn't prove that there's no leader.
             Kind::Candidacy if phase.belief == Belief::Unknown => phase.has_campaigned = true,
             Kind::Candidacy => return,
             Kind::NoLeader => {
-                if is_searching && phase.silence(now) <= CANDIDATE_SILENCE {
-                    phase.term = phase.term.filter(|_| phase.has_campaigned);
-                    (phase.belief, phase.max_silence) = (Belief::NoLeader, CANDIDATE_SILENCE);
+                // The node still hasn't found a leader, so it had none during the whole phase.
+                if may_be_searching && phase.silence(now) <= MAX_CANDIDATE_SILENCE {
+                    if !phase.has_campaigned {
+                        phase.term = None;
+                    }
+                    phase.belief = Belief::NoLeader;
+                    phase.max_silence = MAX_CANDIDATE_SILENCE;
                 }
-                return self.lack_leader(now);
+                self.record_no_leader(now);
+                return;
             }
-            Kind::Timeout if clue.symptom.peer.is_some() => self.begin(now, Belief::NoLeader, None),
-            Kind::Timeout | Kind::LostLeader | Kind::NoQuorum => self.lack_leader(now),
+            // The line names a leader that the node had until now, so don't extend an older phase.
+            Kind::Timeout if clue.symptom.peer.is_some() => {
+                self.begin_phase(now, Belief::NoLeader, None)
+            }
+            Kind::Timeout | Kind::LostLeader | Kind::NoQuorum => self.record_no_leader(now),
             // Older versions of etcd vote even if they have a leader.
             Kind::Vote if matches!(phase.belief, Belief::Follows(_) | Belief::Unknown) => {}
-            Kind::Vote | Kind::DeniedVote => self.lack_leader(now),
-            Kind::StepDown if phase.max_silence > Duration::ZERO => self.lack_leader(now),
+            Kind::Vote | Kind::DeniedVote => self.record_no_leader(now),
+            // These depend on whether the node would have logged finding a leader (`max_silence`).
+            Kind::StepDown if phase.max_silence > Duration::ZERO => self.record_no_leader(now),
             Kind::StepDown if matches!(phase.belief, Belief::Unknown | Belief::Leads) => {
-                self.begin(now, Belief::Follower, None)
+                self.begin_phase(now, Belief::Follower, None)
             }
-            Kind::NewLeader if is_searching && phase.max_silence == Duration::ZERO => {
-                self.believe(now, Belief::Follower, None)
+            Kind::NewLeader if may_be_searching && phase.max_silence == Duration::ZERO => {
+                self.update_belief(now, Belief::Follower, None)
             }
-            Kind::LateHeartbeat | Kind::Transfer => self.act_as_leader(now),
+            Kind::LateHeartbeat | Kind::Transfer => self.infer_leader_role(now),
             _ => {}
         }
-        if !self.current.clues.iter().any(|known| known.symptom == clue.symptom) {
-            self.current.clues.push(clue.clone());
+
+        if !self.current_phase.clues.iter().any(|known| known.symptom == clue.symptom) {
+            self.current_phase.clues.push(clue.clone());
         }
         if clue.symptom.kind == Kind::Stop {
-            self.end();
+            self.finish_phase();
         }
     }
 
-    /// Ends the current phase, at the end of the node's process or log.
-    pub(crate) fn end(&mut self) {
-        let phase = std::mem::take(&mut self.current);
-        self.ended = (phase.belief != Belief::Unknown || !phase.clues.is_empty()).then_some(phase);
+    /// Moves the current phase to `finished_phase`, or discards it if it says nothing.
+    pub(crate) fn finish_phase(&mut self) {
+        let phase = std::mem::take(&mut self.current_phase);
+        self.finished_phase =
+            (phase.belief != Belief::Unknown || !phase.clues.is_empty()).then_some(phase);
     }
 
-    /// A former leader may still write a leader's line, so it counts only before any role.
-    fn act_as_leader(&mut self, now: Time) {
-        if self.current.belief == Belief::Unknown {
-            self.begin(now, Belief::Leads, None);
+    /// Handles a line that's typical of a leader. A former leader may still log such a line, so it
+    /// only counts if the node's role is unknown.
+    fn infer_leader_role(&mut self, now: Time) {
+        if self.current_phase.belief == Belief::Unknown {
+            self.begin_phase(now, Belief::Leads, None);
         }
     }
 
-    fn lack_leader(&mut self, now: Time) {
-        if !self.prolong(now) {
-            self.begin(now, Belief::NoLeader, None);
+    /// Records evidence that the node has no leader, continuing the current phase if possible.
+    fn record_no_leader(&mut self, now: Time) {
+        if !self.extend_leaderless_time(now) {
+            self.begin_phase(now, Belief::NoLeader, None);
         }
-        self.current.max_silence = CANDIDATE_SILENCE;
+        self.current_phase.max_silence = MAX_CANDIDATE_SILENCE;
     }
 
-    /// Counts the time up to now as one without a leader. Returns whether the lines allow that.
-    fn prolong(&mut self, now: Time) -> bool {
-        let Some(span) = self.leaderless(now, Duration::ZERO) else { return false };
-        self.current.leaderless = (span >= SAME_STEP).then_some(span);
+    /// Extends a leaderless phase up to `now`, and returns whether the evidence allowed that. A
+    /// span that's short enough to be part of a role change isn't reported.
+    fn extend_leaderless_time(&mut self, now: Time) -> bool {
+        let Some(span) = self.time_without_leader(now, Duration::ZERO) else { return false };
+        self.current_phase.leaderless = (span >= ROLE_CHANGE_WINDOW).then_some(span);
         true
     }
 
-    fn believe(&mut self, now: Time, belief: Belief, term: Option<u64>) {
-        self.prolong(now);
-        if self.current.belief != belief || term.is_some() && term != self.current.term {
-            self.begin(now, belief, term);
+    /// Starts a new phase if the belief or the term has changed. A leaderless phase is first
+    /// extended up to `now`.
+    fn update_belief(&mut self, now: Time, belief: Belief, term: Option<u64>) {
+        self.extend_leaderless_time(now);
+
+        let is_new_term = term.is_some() && term != self.current_phase.term;
+        if self.current_phase.belief != belief || is_new_term {
+            self.begin_phase(now, belief, term);
         }
     }
 
-    fn begin(&mut self, at: Time, belief: Belief, term: Option<u64>) {
-        let is_same_step = match self.current.belief {
-            _ if self.current.has_campaigned => false,
+    /// Starts a new phase. If the current one was only a step in the same role change, the new
+    /// phase replaces it and inherits its clues.
+    fn begin_phase(&mut self, at: Time, belief: Belief, term: Option<u64>) {
+        let phase = &self.current_phase;
+        let is_same_role_change = match phase.belief {
+            _ if phase.has_campaigned => false,
             Belief::Unknown | Belief::Follower => {
-                at.since(self.current.at) < SAME_STEP && self.current.lost_peers().next().is_none()
+                at.since(phase.at) < ROLE_CHANGE_WINDOW && phase.lost_peers().next().is_none()
             }
-            // One line of etcd reports both the loss of a leader and its successor.
-            Belief::NoLeader => at == self.current.at,
+            // etcd reports both the loss of a leader and its successor in a single line.
+            Belief::NoLeader => at == phase.at,
             Belief::Follows(_) | Belief::Leads => false,
         };
-        if !is_same_step {
-            self.end();
+        if !is_same_role_change {
+            self.finish_phase();
         }
-        let clues = std::mem::take(&mut self.current.clues);
+
+        let clues = std::mem::take(&mut self.current_phase.clues);
         let max_silence =
-            if belief == Belief::NoLeader { CANDIDATE_SILENCE } else { Duration::ZERO };
-        self.current = Phase { at, belief, term, clues, max_silence, ..Phase::default() };
+            if belief == Belief::NoLeader { MAX_CANDIDATE_SILENCE } else { Duration::ZERO };
+        self.current_phase = Phase { at, belief, term, clues, max_silence, ..Phase::default() };
     }
 }

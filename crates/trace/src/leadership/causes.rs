@@ -1,157 +1,191 @@
-//! Chooses the lines that explain a change of leader.
+//! Selects the log lines that explain a leader change.
 //!
-//! A line counts as a cause because of its kind, its node and its time, which is evidence and no
-//! proof. Some causes are logged only after the election: a node reports a slow write when the
-//! write is over, and a crash when it starts again.
+//! Logs are full of warnings, and most are unrelated to any election. A slow write on the leader
+//! two seconds before an election is a likely cause, but the same line an hour earlier, or on an
+//! idle follower, isn't. So we estimate when the leader was lost, take the nearest line of each
+//! symptom, and keep it if its kind and its node fit. That's evidence, but not proof.
+//!
+//! Some causes are logged only after the election. A node reports a slow write when the write
+//! finishes, and a crash when it restarts. Those lines are added to the change afterward.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 
-use super::{CAUSE_WINDOW, LATE_WINDOW, LeaderChange, Leadership, Series};
+use super::{CAUSE_WINDOW, LATE_WINDOW, Leadership, Series};
 use crate::format::symptom::{Symptom, SymptomKind};
 use crate::leadership::clue::Clue;
 
-/// How long a new member may take for its first answer. After that, it may have timed out.
-const FIRST_ANSWER_WINDOW: Duration = Duration::from_secs(5);
+/// How long a new member may take to first respond. A higher term that's seen later may come from
+/// an ordinary timeout instead.
+const FIRST_RESPONSE_WINDOW: Duration = Duration::from_secs(5);
 
 impl Leadership {
-    /// Adds a line of the former leader to the latest change, if it explains that.
-    pub(super) fn add_late(&mut self, clue: &Clue) -> bool {
+    /// Adds `clue` to the latest change if it's a late explanation for it. Otherwise, saves it for
+    /// the next change.
+    pub(super) fn add_clue(&mut self, clue: Clue) {
+        if !self.explains_latest_change(&clue) {
+            self.save_for_next_change(clue);
+            return;
+        }
+
+        let is_duplicate = |cause: &Clue| cause.node == clue.node && cause.symptom == clue.symptom;
+        if let Some(change) = &mut self.latest_change
+            && !change.causes.iter().any(is_duplicate)
+        {
+            change.causes.push(clue);
+        }
+    }
+
+    /// Whether `clue` comes from the former leader and belatedly shows why it was replaced.
+    fn explains_latest_change(&self, clue: &Clue) -> bool {
         use SymptomKind as Kind;
-        let is_former =
-            |change: &&mut LeaderChange| change.from == Some(clue.node) && change.from != change.to;
-        let Some(change) = self.latest.as_mut().filter(is_former) else { return false };
-        let (delay, is_unaware) = (clue.at.since(change.at), self.is_predecessor_unaware);
-        // Etcd begins a graceful shutdown with a transfer, and may not log the signal.
-        let is_leaving = |cause: &Clue| {
+        let Some(change) = self.latest_change() else { return false };
+        if change.from != Some(clue.node) || change.from == change.to {
+            return false;
+        }
+
+        // etcd begins a graceful shutdown with a transfer, and may not log the signal.
+        let shows_shutdown = |cause: &Clue| {
+            let kind = cause.symptom.kind;
             cause.node == clue.node
-                && matches!(
-                    cause.symptom.kind,
-                    Kind::Shutdown | Kind::Transfer | Kind::AbortedTransfer
-                )
+                && matches!(kind, Kind::Shutdown | Kind::Transfer | Kind::AbortedTransfer)
         };
-        let explains = match clue.symptom.kind {
+        let delay = clue.at.since(change.at);
+        let is_unaware = self.is_predecessor_unaware;
+        match clue.symptom.kind {
             Kind::SlowDisk | Kind::DiskError | Kind::LateHeartbeat => {
-                (is_unaware || delay <= LATE_WINDOW) && clue.fits_election_at(change.started)
+                (is_unaware || delay <= LATE_WINDOW) && clue.fits_election_at(change.election_start)
             }
-            // A node that has learned of its successor was still running, unless it was shutting
-            // down already.
+            // A node that learned it was replaced was still running then, so its exit isn't the
+            // cause unless it was already shutting down.
             Kind::Stop => {
-                is_unaware || delay <= LATE_WINDOW && change.causes.iter().any(is_leaving)
+                is_unaware || (delay <= LATE_WINDOW && change.causes.iter().any(shows_shutdown))
             }
             Kind::NoQuorum | Kind::Crash | Kind::LostEntries => is_unaware,
             Kind::LostPeer => is_unaware && delay <= CAUSE_WINDOW,
             _ => false,
-        };
-        let is_same = |cause: &Clue| (cause.node, cause.symptom) == (clue.node, clue.symptom);
-        if explains && !change.causes.iter().any(is_same) {
-            change.causes.push(clue.clone());
         }
-        explains
     }
 
-    pub(super) fn add(&mut self, clue: Clue) {
-        let shutdown = (clue.node, Symptom { kind: SymptomKind::Shutdown, peer: None });
-        let is_recent = |series: &Series<Clue>| clue.at.since(series.last.at) <= CAUSE_WINDOW;
-        // A node that shuts down loses all its peers.
+    /// Saves `clue` as a possible cause of the next change. If a node keeps logging one symptom,
+    /// only the first and last lines of the series are kept.
+    fn save_for_next_change(&mut self, clue: Clue) {
+        // A node that shuts down loses all of its peers, so those lines explain nothing.
+        let is_ongoing = |series: &Series<Clue>| clue.at.since(series.last.at) <= CAUSE_WINDOW;
+        let shutdown_key = (clue.node, Symptom { kind: SymptomKind::Shutdown, peer: None });
         if clue.symptom.kind == SymptomKind::LostPeer
-            && self.clues.get(&shutdown).is_some_and(is_recent)
+            && self.clues.get(&shutdown_key).is_some_and(is_ongoing)
         {
             return;
         }
+
+        // A transfer that was aborted can't explain a later election.
         if clue.symptom.kind == SymptomKind::AbortedTransfer {
             self.clues.retain(|(node, symptom), _| {
                 let is_target = clue.symptom.peer.is_none() || clue.symptom.peer == symptom.peer;
                 !(*node == clue.node && symptom.kind == SymptomKind::Transfer && is_target)
             });
         }
-        let key = (clue.node, clue.symptom);
-        // The lines from the beginning of a long outage are the ones that explain it.
+
+        // A gap normally starts a new series, but the first lines of a long outage explain it.
         let explains_outage = |series: &Series<Clue>| {
-            self.stepped_down.is_some_and(|at| at.since(series.last.at) <= CAUSE_WINDOW)
+            self.stepped_down_at.is_some_and(|at| at.since(series.last.at) <= CAUSE_WINDOW)
         };
-        let series =
-            self.clues.get(&key).filter(|series| is_recent(series) || explains_outage(series));
-        // A disk can be slow for hours. Its series begins with the last stall that may explain the
-        // election.
-        let is_nearer =
+        // A disk can be slow for hours, so restart its series at each stall that fits the election.
+        let is_closer_stall =
             clue.symptom.kind.is_stall() && clue.fits_election_at(self.election_start(None));
-        let first = series.filter(|_| !is_nearer).map_or(&clue, |series| &series.first).clone();
+
+        let key = (clue.node, clue.symptom);
+        let first = match self.clues.get(&key) {
+            Some(series) if !is_closer_stall && (is_ongoing(series) || explains_outage(series)) => {
+                series.first.clone()
+            }
+            _ => clue.clone(),
+        };
         self.clues.insert(key, Series { first, last: clue });
     }
 
-    /// When each node that still looks for a leader began to.
-    pub(super) fn campaign_starts(&self) -> impl Iterator<Item = Time> {
-        let going_on =
-            self.campaigns.values().filter(|series| self.now.since(series.last) <= CAUSE_WINDOW);
-        going_on.map(|series| series.first)
-    }
-
-    /// When the leader was lost, for the choice of causes. One node may be cut off alone, so the
-    /// last one to time out counts.
+    /// Estimates when the cluster lost its leader, from the best evidence available.
     fn leaderless_since(&self) -> Option<Time> {
-        // After a longer silence, another node may have led whose log is missing.
-        let next_sign = self.campaign_starts().min().unwrap_or(self.now);
-        let is_followed = |at: &Time| *at < self.now && next_sign.since(*at) <= CAUSE_WINDOW;
-        let given_up =
-            self.given_up.map(|(at, _)| at).filter(|at| self.now.since(*at) <= CAUSE_WINDOW);
-        self.stepped_down.filter(is_followed).or(self.campaign_starts().max()).or(given_up)
+        // A step-down counts only if an election followed soon. After a longer silence, a node
+        // whose log is missing may have been the leader in between.
+        let first_campaign = self.campaign_starts().min().unwrap_or(self.now);
+        if let Some(stepped_down_at) = self.stepped_down_at
+            && stepped_down_at < self.now
+            && first_campaign.since(stepped_down_at) <= CAUSE_WINDOW
+        {
+            return Some(stepped_down_at);
+        }
+
+        // A single node may be cut off from a healthy leader, so go by the last one to time out.
+        let last_campaign = self.campaign_starts().max();
+        let given_up_at = self.given_up.map(|(at, _)| at).filter(|at| self.is_recent(*at));
+        last_campaign.or(given_up_at)
     }
 
-    /// When the winner, or else the last node, began to campaign; or when the leader stepped down,
-    /// if that was earlier.
+    /// Estimates when the current election started. That's when the winner (or else the last node)
+    /// began its campaign, or when the leader stepped down, whichever came first.
     pub(super) fn election_start(&self, winner: Option<NodeId>) -> Time {
-        let own = winner.and_then(|winner| self.campaigns.get(&winner));
-        let own = own
-            .filter(|series| self.now.since(series.last) <= CAUSE_WINDOW)
-            .map(|series| series.first);
-        let campaign = own.or(self.campaign_starts().max());
-        let start = campaign.into_iter().chain(self.stepped_down).min();
+        let winner_campaign = winner.and_then(|winner| self.campaign_start(winner));
+        let campaign = winner_campaign.or(self.campaign_starts().max());
+        let start = campaign.into_iter().chain(self.stepped_down_at).min();
         start.or(self.leaderless_since()).unwrap_or(self.now)
     }
 
-    /// The lines that explain why the leader is lost now, the oldest first.
-    pub(crate) fn causes(&self) -> Vec<&Clue> {
+    /// Returns the lines that would explain losing the leader now, oldest first.
+    pub(crate) fn current_causes(&self) -> Vec<&Clue> {
         self.causes_of_election_at(self.election_start(None))
     }
 
-    /// Whether the member that a line adds has answered with a higher term right away.
-    fn is_deposed_by_added(&self, addition: &Clue) -> bool {
-        let higher_term = Symptom { kind: SymptomKind::HigherTerm, ..addition.symptom };
-        self.clues.get(&(addition.node, higher_term)).is_some_and(|Series { first, .. }| {
-            addition.event < first.event
-                && first.at.since(addition.at) <= FIRST_ANSWER_WINDOW
-                && self.stepped_down.is_none_or(|at| first.at <= at)
-        })
+    /// Returns the lines that explain an election that began at `start`, oldest first.
+    pub(super) fn causes_of_election_at(&self, start: Time) -> Vec<&Clue> {
+        let lost_at = self.stepped_down_at.or(self.leaderless_since()).unwrap_or(self.now);
+        let recent_series =
+            self.clues.values().filter(|series| lost_at.since(series.last.at) <= CAUSE_WINDOW);
+
+        // Represent each series by one line. Prefer its last if it ended before the leader was
+        // lost, and its first otherwise.
+        let candidates = recent_series.filter_map(|Series { first, last }| {
+            let preferred = if last.at <= lost_at { [last, first] } else { [first, last] };
+            preferred.into_iter().find(|clue| clue.fits_election_at(start))
+        });
+
+        let mut causes: Vec<&Clue> = candidates.filter(|clue| self.is_relevant(clue)).collect();
+        causes.sort_by_key(|clue| clue.event_number);
+        causes
     }
 
-    pub(super) fn causes_of_election_at(&self, start: Time) -> Vec<&Clue> {
+    /// Whether this kind of symptom, on this node, could have contributed to losing the leader.
+    fn is_relevant(&self, clue: &Clue) -> bool {
         use SymptomKind as Kind;
-        let lost_at = self.stepped_down.or(self.leaderless_since()).unwrap_or(self.now);
-        let explains = |clue: &&Clue| {
-            let is_leader = self.leader == Some(clue.node);
-            match clue.symptom.kind {
-                Kind::LostLeader | Kind::StepDown => false,
-                Kind::HigherTerm => is_leader && self.stepped_down.is_none_or(|at| clue.at <= at),
-                Kind::AddedPeer => is_leader && self.is_deposed_by_added(clue),
-                Kind::Timeout => !is_leader,
-                Kind::TakeOver => true,
-                _ if is_leader => {
-                    self.stepped_down.is_none_or(|at| clue.at.since(at) <= LATE_WINDOW)
-                }
-                Kind::LostPeer => self.leader.is_some() && clue.symptom.peer == self.leader,
-                // A node that is slow or has just started may time out under a healthy leader.
-                _ => self.leader.is_some() && self.campaigns.contains_key(&clue.node),
+        let is_from_leader = self.leader == Some(clue.node);
+        match clue.symptom.kind {
+            // These only show that the leader was lost, not why.
+            Kind::LostLeader | Kind::StepDown => false,
+            Kind::HigherTerm => {
+                is_from_leader && self.stepped_down_at.is_none_or(|at| clue.at <= at)
             }
-        };
-        let recent =
-            self.clues.values().filter(|series| lost_at.since(series.last.at) <= CAUSE_WINDOW);
-        let nearest = recent.filter_map(|Series { first, last }| {
-            let order = if last.at <= lost_at { [last, first] } else { [first, last] };
-            order.into_iter().find(|clue| clue.fits_election_at(start))
-        });
-        let mut causes: Vec<&Clue> = nearest.filter(explains).collect();
-        causes.sort_by_key(|clue| clue.event);
-        causes
+            Kind::AddedPeer => is_from_leader && self.was_deposed_by_new_member(clue),
+            Kind::Timeout => !is_from_leader,
+            Kind::TakeOver => true,
+            // Any other trouble on the leader counts, unless it came well after the step-down.
+            _ if is_from_leader => {
+                self.stepped_down_at.is_none_or(|at| clue.at.since(at) <= LATE_WINDOW)
+            }
+            Kind::LostPeer => self.leader.is_some() && clue.symptom.peer == self.leader,
+            // A node that's slow or has just started may time out under a healthy leader.
+            _ => self.leader.is_some() && self.campaigns.contains_key(&clue.node),
+        }
+    }
+
+    /// Whether the member that was added in `addition` promptly responded with a higher term.
+    fn was_deposed_by_new_member(&self, addition: &Clue) -> bool {
+        let higher_term = Symptom { kind: SymptomKind::HigherTerm, ..addition.symptom };
+        let Some(series) = self.clues.get(&(addition.node, higher_term)) else { return false };
+
+        let response = &series.first;
+        addition.event_number < response.event_number
+            && response.at.since(addition.at) <= FIRST_RESPONSE_WINDOW
+            && self.stepped_down_at.is_none_or(|at| response.at <= at)
     }
 }

@@ -1,4 +1,4 @@
-//! A change of leader, and its sentence.
+//! Describes a leader change, including its main cause and what the logs leave unexplained.
 
 use std::fmt;
 
@@ -6,33 +6,32 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 
 use crate::format::symptom::SymptomKind;
-use crate::leadership::beliefs::span_text;
+use crate::leadership::beliefs::format_span;
 use crate::leadership::clue::Clue;
 
-/// An election, or the loss of a leader after which the logs end.
+/// An election, or a loss of the leader for which the logs show no successor.
 #[derive(Clone, Debug)]
 pub struct LeaderChange {
     pub at: Time,
-    /// Whether the election has no line, and happened at some time before `at`.
+    /// Whether the election itself is missing from the logs, so it happened sometime before `at`.
     pub is_earlier: bool,
     pub from: Option<NodeId>,
-    /// `None` if the logs end without a new leader, or give only its name.
+    /// The new leader, or `None` if the logs end without one or only give its name.
     pub to: Option<NodeId>,
-    /// The name of a new leader that no line ties to a node. It may be any node without a log.
+    /// The new leader's name, if no line ties it to a node. It may be any node without a log.
     pub to_name: Option<String>,
     pub term: Option<u64>,
     pub leaderless: Option<Outage>,
     pub causes: Vec<Clue>,
-    /// The name of a former leader that no line ties to a node.
+    /// The former leader's name, if no line ties it to a node.
     pub(super) from_name: Option<String>,
-    /// The number of the event that shows it.
-    pub(super) event: u64,
-    /// When the election started.
-    pub(super) started: Time,
+    /// The number of the event that revealed the change.
+    pub(super) event_number: u64,
+    pub(super) election_start: Time,
     /// When the former leader stepped down, if its lines show that.
-    pub(super) stepped_down: Option<Time>,
+    pub(super) stepped_down_at: Option<Time>,
     pub(super) kind: ChangeKind,
-    /// For the end of the logs.
+    /// This is only set if the logs end without a new leader.
     pub(super) open_elections: OpenElections,
 }
 
@@ -40,29 +39,30 @@ pub struct LeaderChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ChangeKind {
     Elected,
-    /// Another node has led the same term.
+    /// Another node was already the leader in the same term.
     SecondLeader,
     SteppedDown(NodeId),
-    /// A follower has given up on its leader, which may still lead.
+    /// A follower has given up on its leader, which may still be active.
     GivenUp {
         follower: NodeId,
         leader: NodeId,
     },
-    /// Nodes run for election. They may be cut off from a healthy leader, or be no members.
-    Campaigns,
+    /// Nodes are starting elections. They may be cut off from a healthy leader, or not be members.
+    Campaigning,
 }
 
-/// A time without a leader. A silent leader was lost before anybody noticed.
+/// A period without a leader. It may have begun earlier, because a silent leader is only missed
+/// after a timeout.
 #[derive(Clone, Copy, Debug)]
 pub struct Outage {
     pub span: Duration,
-    /// The node that knew no leader; `None` if the lines prove that the cluster had none.
+    /// The node that had no known leader, or `None` if the logs prove that the cluster had none.
     pub node: Option<NodeId>,
-    /// Whether it ends with gossip, which comes late, or the lines have whole seconds.
-    pub(super) is_rough: bool,
+    /// Whether the timestamps are in whole seconds, or the end was inferred from delayed gossip.
+    pub(super) is_approximate: bool,
 }
 
-/// The elections since the last known leader's, of which no line shows a winner.
+/// The elections since the last known leader's term for which the logs show no winner.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct OpenElections {
     pub(super) count: u64,
@@ -70,21 +70,20 @@ pub(super) struct OpenElections {
 }
 
 impl LeaderChange {
-    /// The first line that shows why the former leader was lost. The other causes may only
-    /// accompany the loss.
+    /// Returns the first line that shows why the former leader was lost. The other lines in
+    /// `causes` may only have accompanied the loss.
     pub fn main_cause(&self) -> Option<&Clue> {
-        let is_rival =
-            |node| self.timed_out().chain(self.ahead()).chain(self.to).any(|rival| rival == node);
-        self.causes.iter().find(|clue| clue.explains_loss_of(self.from, is_rival))
+        self.causes.iter().find(|clue| clue.explains_loss_of(self.from, |node| self.is_rival(node)))
     }
 
-    /// The nodes whose election timer ran out.
-    fn timed_out(&self) -> impl Iterator<Item = NodeId> {
-        self.causes_of(SymptomKind::Timeout).map(|clue| clue.node)
+    /// Whether `node` competed with the former leader by winning, timing out, or raising the term.
+    fn is_rival(&self, node: NodeId) -> bool {
+        self.to == Some(node)
+            || self.causes_of(SymptomKind::Timeout).any(|clue| clue.node == node)
+            || self.peers_with_higher_term().any(|peer| peer == node)
     }
 
-    /// The peers from which the former leader learned of a higher term.
-    fn ahead(&self) -> impl Iterator<Item = NodeId> {
+    fn peers_with_higher_term(&self) -> impl Iterator<Item = NodeId> {
         self.causes_of(SymptomKind::HigherTerm).filter_map(|clue| clue.symptom.peer)
     }
 
@@ -92,36 +91,40 @@ impl LeaderChange {
         self.causes.iter().filter(move |clue| clue.symptom.kind == kind)
     }
 
-    /// The part of the cause that the logs lack. It completes the sentence "Kvorum can't tell".
+    /// Returns the question that the logs leave open, or `None` if they show the main cause. The
+    /// text completes the sentence "Kvorum can't tell".
     pub fn unknown(&self) -> Option<String> {
         if self.main_cause().is_some() {
             return None;
         }
-        // A timeout after the leader has stepped down does not show that the leader went unheard.
-        let is_under_leader = |clue: &&Clue| self.stepped_down.is_none_or(|at| clue.at <= at);
-        let first_timeout = self.causes_of(SymptomKind::Timeout).find(is_under_leader);
-        // Without a sign of an election, the announced name may be that of this same leader.
-        let may_be_same = self.is_earlier && self.to.is_some() && first_timeout.is_none();
-        let from_name = if may_be_same { None } else { self.from_name.clone() };
-        let from = self.from.map(|from| from.to_string()).or(from_name);
-        let Some(from) = from else {
+
+        // A timeout after the leader stepped down doesn't show that the leader was unresponsive.
+        let timed_out_under_leader = self
+            .causes_of(SymptomKind::Timeout)
+            .any(|timeout| self.stepped_down_at.is_none_or(|at| timeout.at <= at));
+
+        // With no sign of an election, the name that was announced earlier may be the new leader's.
+        let may_be_same_leader = self.is_earlier && self.to.is_some() && !timed_out_under_leader;
+        let from_name = if may_be_same_leader { None } else { self.from_name.clone() };
+        let Some(from) = self.from.map(|from| from.to_string()).or(from_name) else {
             let unknown = match self.kind {
                 ChangeKind::SecondLeader => "why this term has two leaders",
-                ChangeKind::Campaigns => "whether the cluster has a leader",
+                ChangeKind::Campaigning => "whether the cluster has a leader",
                 _ => "which node, if any, was the previous leader",
             };
             return Some(unknown.to_string());
         };
-        Some(match (self.kind, first_timeout, self.ahead().next()) {
-            (ChangeKind::Campaigns, ..) => format!("whether {from} is still the leader"),
-            (_, Some(_), _) => format!("why {from} seemed unresponsive"),
-            (_, None, Some(peer)) => format!("why {peer} had a higher term"),
-            (ChangeKind::GivenUp { .. }, None, None) => format!("why a node gave up on {from}"),
-            (_, None, None) => format!("why {from} lost leadership"),
+
+        Some(match (self.kind, self.peers_with_higher_term().next()) {
+            (ChangeKind::Campaigning, _) => format!("whether {from} is still the leader"),
+            _ if timed_out_under_leader => format!("why {from} seemed unresponsive"),
+            (_, Some(peer)) => format!("why {peer} had a higher term"),
+            (ChangeKind::GivenUp { .. }, None) => format!("why a node gave up on {from}"),
+            (_, None) => format!("why {from} lost leadership"),
         })
     }
 
-    /// The sentence about an election, with this word for its winner.
+    /// Describes the election, as in "n2 takes over from n1 in term 5." `winner` is the subject.
     pub(super) fn election_sentence(&self, winner: &str) -> String {
         let verb = match (self.from, self.is_earlier) {
             (None, false) => "becomes the leader".to_string(),
@@ -131,6 +134,7 @@ impl LeaderChange {
             (Some(from), false) => format!("takes over from {from}"),
             (Some(from), true) => format!("has taken over from {from} by now"),
         };
+
         let comma = if self.is_earlier { "," } else { "" };
         let term = self.term.map(|term| format!("{comma} in term {term}")).unwrap_or_default();
         let outage = match (self.leaderless, self.from) {
@@ -138,11 +142,12 @@ impl LeaderChange {
             (None, Some(_)) => "; the time without a leader is unknown".to_string(),
             (None, None) => String::new(),
         };
-        format!("{winner} {verb}{term}{outage}.{}", self.addition_sentence())
+        format!("{winner} {verb}{term}{outage}.{}", self.new_member_sentence())
     }
 
-    /// Joins two causes of which neither explains the change alone. Empty for other changes.
-    fn addition_sentence(&self) -> String {
+    /// Returns an extra sentence, with a leading space, if a newly added member deposed the leader,
+    /// and otherwise an empty string. Neither the addition nor the higher term explains that alone.
+    fn new_member_sentence(&self) -> String {
         let addition = self.causes_of(SymptomKind::AddedPeer).next();
         match addition.map(|clue| (clue.node, clue.symptom.peer)) {
             Some((leader, Some(peer))) => {
@@ -156,7 +161,7 @@ impl LeaderChange {
     }
 }
 
-/// The change, without the lines of its causes.
+/// Describes the change without listing its causes.
 impl fmt::Display for LeaderChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.kind {
@@ -170,10 +175,11 @@ impl fmt::Display for LeaderChange {
             ChangeKind::GivenUp { follower, leader } => {
                 write!(f, "{follower} has lost its leader, {leader}, and Kvorum found no new one")?
             }
-            ChangeKind::Campaigns => {
+            ChangeKind::Campaigning => {
                 write!(f, "A node runs for election, but Kvorum found no winner")?
             }
         }
+
         if let Some(outage) = self.leaderless {
             let subject = if outage.node.is_some() { "" } else { "the cluster went " };
             write!(f, "; {subject}{outage}")?;
@@ -184,13 +190,13 @@ impl fmt::Display for LeaderChange {
                 "; at least {count} elections, up to term {last_term}, have no known winner"
             )?;
         }
-        write!(f, ".{}", self.addition_sentence())
+        write!(f, ".{}", self.new_member_sentence())
     }
 }
 
 impl fmt::Display for Outage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let span = span_text(self.span, self.is_rough);
+        let span = format_span(self.span, self.is_approximate);
         match self.node {
             Some(node) => write!(f, "{node} had no known leader for {span}"),
             None => write!(f, "{span} without a leader"),

@@ -1,4 +1,4 @@
-//! A line of a log that may explain a change of leader. `leadership/` chooses among them.
+//! A clue is a log line that may explain a leader change. `causes.rs` selects among them.
 
 use std::fmt;
 
@@ -8,57 +8,58 @@ use kvorum_sim::cluster::FactKind;
 
 use crate::format::symptom::{Symptom, SymptomKind};
 
-/// How long before an election a stall may end that explains it. After a stall the heartbeats go
-/// on, so this is a generous election timeout.
+/// A stall can explain an election that starts up to this long after it ends. Heartbeats resume
+/// after a stall, so this only needs to cover a generous election timeout.
 const STALL_WINDOW: Duration = Duration::from_secs(5);
 
-/// A line that may explain a change of leader.
+/// A log line that may explain a leader change.
 #[derive(Clone, Debug)]
 pub struct Clue {
     pub at: Time,
     pub node: NodeId,
-    /// The number of its event in the trace.
-    pub(crate) event: u64,
+    pub(crate) event_number: u64,
     pub(crate) symptom: Symptom,
-    /// Its entry in the event log.
+    /// The line as it appears in the event log.
     pub(crate) fact: FactKind,
 }
 
 impl Clue {
-    /// The name of its kind: `slow-disk`.
+    /// Returns the name of the symptom, such as `slow-disk`.
     pub fn kind(&self) -> &'static str {
         self.symptom.kind.name()
     }
 
-    /// Whether its time fits an election that has started at this instant. A stall must have begun
-    /// before that, and must not have been over for long.
+    /// Whether the timing of this clue fits an election that began at `start`. This only rules out
+    /// stalls, such as slow writes, which a node logs when they end.
     pub(crate) fn fits_election_at(&self, start: Time) -> bool {
         let FactKind::Printed { words, .. } = &self.fact else { return true };
-        let began_before =
-            || longest_duration(words).is_none_or(|duration| self.at.since(start) <= duration);
-        !self.symptom.kind.is_stall()
-            || (start.since(self.at) <= STALL_WINDOW && (self.at <= start || began_before()))
+        if !self.symptom.kind.is_stall() {
+            return true;
+        }
+        if self.at <= start {
+            return start.since(self.at) <= STALL_WINDOW;
+        }
+
+        // The stall ended after the election began, so it must have been long enough to span that.
+        longest_duration(words).is_none_or(|stall| self.at.since(start) <= stall)
     }
 
-    /// Whether it shows why this leader was lost, and not just that it was. The trouble of a
-    /// follower does not, and the leader's loss of a peer only if that peer became its rival: a
-    /// follower may have been dead for days.
+    /// Whether this clue shows why `leader` was lost, rather than just that it was. `is_rival`
+    /// returns whether a node competed to replace that leader.
     pub(crate) fn explains_loss_of(
         &self,
         leader: Option<NodeId>,
         is_rival: impl Fn(NodeId) -> bool,
     ) -> bool {
+        let is_from_leader = leader == Some(self.node);
         match self.symptom.kind {
             SymptomKind::Timeout | SymptomKind::AbortedTransfer => false,
-            SymptomKind::LostPeer if leader == Some(self.node) => {
-                self.symptom.peer.is_some_and(is_rival)
-            }
-            // A transfer to a peer that never ran for election was aborted.
-            SymptomKind::Transfer => {
-                leader == Some(self.node) && self.symptom.peer.is_none_or(is_rival)
-            }
+            // A follower may have been dead for days, so losing it matters only if it's a rival.
+            SymptomKind::LostPeer if is_from_leader => self.symptom.peer.is_some_and(is_rival),
+            // If the target of a transfer never started an election, the transfer was aborted.
+            SymptomKind::Transfer => is_from_leader && self.symptom.peer.is_none_or(is_rival),
             SymptomKind::LostPeer | SymptomKind::TakeOver => true,
-            kind => !kind.is_consequence() && leader == Some(self.node),
+            kind => is_from_leader && !kind.is_consequence(),
         }
     }
 }
@@ -69,25 +70,26 @@ impl fmt::Display for Clue {
     }
 }
 
-/// The longest of the durations in a line, as Go writes them. The others are the limits that it has
-/// exceeded.
+/// Returns the longest duration in a line about a stall, which is the length of the stall. Any
+/// others are limits that it exceeded.
 fn longest_duration(line: &str) -> Option<Duration> {
-    // The line's place comes last, and a file can have any name.
-    let words = line.rsplit_once(" (").map_or(line, |(words, _place)| words);
-    words.split(|c: char| !c.is_alphanumeric() && c != '.').filter_map(duration).max()
+    // Drop the location at the end of the line, because a file name could look like a duration.
+    let text = line.rsplit_once(" (").map_or(line, |(text, _location)| text);
+    text.split(|c: char| !c.is_alphanumeric() && c != '.').filter_map(parse_go_duration).max()
 }
 
-/// `1m4.5s` or `250ms`.
-fn duration(mut word: &str) -> Option<Duration> {
-    const UNITS: [(&str, f64); 6] =
+/// Parses a duration in Go's format, such as `1m4.5s` or `250ms`.
+fn parse_go_duration(mut text: &str) -> Option<Duration> {
+    const MICROS_PER_UNIT: [(&str, f64); 6] =
         [("h", 36e8), ("m", 6e7), ("s", 1e6), ("ms", 1e3), ("µs", 1.0), ("ns", 1e-3)];
-    let mut micros = None;
-    while !word.is_empty() {
-        let (count, rest) = word.split_at(word.find(char::is_alphabetic)?);
+
+    let mut total_micros = None;
+    while !text.is_empty() {
+        let (count, rest) = text.split_at(text.find(char::is_alphabetic)?);
         let (unit, rest) = rest.split_at(rest.find(char::is_numeric).unwrap_or(rest.len()));
-        let (_, unit) = UNITS.iter().find(|(name, _)| *name == unit)?;
-        *micros.get_or_insert(0.0) += count.parse::<f64>().ok()? * unit;
-        word = rest;
+        let (_, unit_micros) = MICROS_PER_UNIT.iter().find(|(name, _)| *name == unit)?;
+        *total_micros.get_or_insert(0.0) += count.parse::<f64>().ok()? * unit_micros;
+        text = rest;
     }
-    micros.map(|micros| Duration::from_micros(micros as u64))
+    total_micros.map(|micros| Duration::from_micros(micros as u64))
 }

@@ -1,10 +1,27 @@
-//! Finds the changes of leader in the trace of logs: when each happened, how long no node led, and
-//! which lines explain it. The terminal lists them, and *Why?* gives the same lines as causes.
+//! Finds the leader changes in a trace that was imported from logs: when each one happened, how
+//! long there was no leader, and which lines explain it. The `kvorum` command lists the changes,
+//! and *Why?* shows the same lines as causes.
+//!
+//! This takes guesswork, because a node's log may be missing, clocks disagree, and many lines don't
+//! include a term. Suppose that n1 is the leader, and the logs continue like this:
+//!
+//! ```text
+//! 10.0 s  n2 times out waiting for n1
+//! 10.2 s  n2 becomes the leader in term 5
+//! 10.9 s  n1 reports a disk write that took 3 s
+//! ```
+//!
+//! [`Leadership`] reads the events in order. It tracks who the leader is, which nodes are looking
+//! for a new one, and which lines may explain a change, which we call *clues*. At the second line,
+//! `new_leader.rs` decides that the leader has changed, and `causes.rs` selects the timeout as a
+//! cause. The change stays open until the next one, so the slow write can still be added to it.
+//! Meanwhile, `beliefs.rs` tracks what each node knew, which shows that n2 had no leader for 0.2 s.
 
 pub(crate) mod beliefs;
 mod causes;
 mod change;
 pub(crate) mod clue;
+mod new_leader;
 
 use std::collections::BTreeMap;
 
@@ -12,7 +29,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FactKind, Fault};
 
-use self::beliefs::{CANDIDATE_SILENCE, Knowledge, Phases, merge_repeated_phases};
+use self::beliefs::{Knowledge, Phases, merge_repeated_phases};
 pub use self::change::LeaderChange;
 use self::change::{ChangeKind, OpenElections, Outage};
 use self::clue::Clue;
@@ -20,420 +37,366 @@ use crate::format::symptom::{Symptom, SymptomKind, announced_name};
 use crate::format::time_precision::Resolution;
 use crate::format::{Report, Role, TraceEvent, TraceEventKind};
 
-/// How long a line may come before the loss of a leader that it explains. Vault's followers wait up
-/// to 10 s for a heartbeat.
+/// A line can explain the loss of a leader that happens up to this much later. The window is wide
+/// because Vault's followers wait up to 10 s for a heartbeat.
 const CAUSE_WINDOW: Duration = Duration::from_secs(30);
 
-/// How long a line of a leader that has stepped down may come after the election that it explains.
+/// A line that's logged up to this long after a leader change can still belong to that change.
 const LATE_WINDOW: Duration = Duration::from_secs(5);
 
-/// The changes of leader in the events of logs, the oldest first, and what each node knew.
+/// Returns the leader changes in `events`, oldest first, and what each node knew over time.
 pub(crate) fn history<'a>(
     events: impl Iterator<Item = &'a TraceEvent>,
 ) -> (Vec<LeaderChange>, Phases) {
-    let (mut leadership, mut changes, mut phases) = (Leadership::default(), vec![], Phases::new());
-    for (event, number) in events.zip(1..) {
-        changes.extend(leadership.take(event, number));
+    let mut leadership = Leadership::default();
+    let mut changes = Vec::new();
+    let mut phases = Phases::new();
+    for (event, event_number) in events.zip(1..) {
+        changes.extend(leadership.record_event(event, event_number));
         for (node, knowledge) in &mut leadership.nodes {
-            phases.entry(*node).or_default().extend(knowledge.ended.take());
+            phases.entry(*node).or_default().extend(knowledge.finished_phase.take());
         }
     }
-    let end = leadership.open_end();
-    changes.extend(leadership.latest.into_iter().chain(end));
+
+    // The end of the logs finishes the latest change and each node's current phase.
+    let unresolved_loss = leadership.unresolved_loss();
+    changes.extend(leadership.latest_change.into_iter().chain(unresolved_loss));
     for (node, mut knowledge) in leadership.nodes {
-        knowledge.end();
-        phases.entry(node).or_default().extend(knowledge.ended);
+        knowledge.finish_phase();
+        phases.entry(node).or_default().extend(knowledge.finished_phase);
     }
     phases.values_mut().for_each(merge_repeated_phases);
+
+    // Don't report durations more precisely than the timestamps allow.
     for phase in phases.values_mut().flatten() {
         phase.leaderless = phase.leaderless.and_then(|span| leadership.resolution.measured(span));
-        phase.is_rough = leadership.resolution == Resolution::Seconds;
+        phase.is_approximate = leadership.resolution == Resolution::Seconds;
     }
     (changes, phases)
 }
 
-/// Equal things that follow each other within [`CAUSE_WINDOW`].
+/// The two ends of a run of repeated events, such as one node's timeouts.
 #[derive(Clone, Debug)]
 struct Series<T> {
     first: T,
     last: T,
 }
 
-/// The known state of the leadership at one instant.
+/// What the logs have shown about the cluster's leadership so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Leadership {
     now: Time,
-    /// The number of the last event.
-    event: u64,
+    event_number: u64,
+    /// The last known leader, even if it has stepped down.
     leader: Option<NodeId>,
-    /// The highest term that is known to have had a leader.
+    /// The highest term that's known to have had a leader, or 0 if there's none.
     term: u64,
-    stepped_down: Option<Time>,
-    /// When a follower gave the leader up, and which one.
+    stepped_down_at: Option<Time>,
+    /// When a follower gave up on the leader, and which follower it was.
     given_up: Option<(Time, NodeId)>,
     nodes: BTreeMap<NodeId, Knowledge>,
-    /// The last report of a role or a leader, and for how long its node had known no leader.
-    last_report: (Report, Option<Outage>),
+    /// The last report that included a role or a leader.
+    last_report: Report,
+    /// How long the node of `last_report` had been without a leader when it made the report.
+    last_reporter_outage: Option<Outage>,
     open_elections: OpenElections,
     resolution: Resolution,
-    /// The timeouts and candidacies of each node since it last knew a leader.
+    /// Each node's *campaign*, which is its timeouts and candidacies since it last knew a leader.
     campaigns: BTreeMap<NodeId, Series<Time>>,
-    /// The symptoms since the last election.
+    /// The symptoms that each node has logged since the latest change.
     clues: BTreeMap<(NodeId, Symptom), Series<Clue>>,
-    latest: Option<LeaderChange>,
-    /// Whether the leader before the latest change has shown no sign of knowing about it.
+    latest_change: Option<LeaderChange>,
+    /// Whether the leader that was replaced in the latest change has shown no sign of knowing it.
     is_predecessor_unaware: bool,
 }
 
 impl Leadership {
-    /// Takes the event with this number. Returns the change before the latest, if the event brings
-    /// another one.
-    pub(crate) fn take(&mut self, event: &TraceEvent, number: u64) -> Option<LeaderChange> {
-        (self.now, self.event) = (self.now.max(event.at), number);
+    /// Processes the trace's next event. If it reveals a leader change, this returns the *previous*
+    /// change, which is now final. The helpers that return a change follow the same convention.
+    pub(crate) fn record_event(&mut self, event: &TraceEvent, number: u64) -> Option<LeaderChange> {
+        self.now = self.now.max(event.at);
+        self.event_number = number;
+
         let (node, symptom, fact) = match &event.what {
-            TraceEventKind::Begun(about) => {
-                self.resolution = Resolution::of(about);
+            TraceEventKind::Begun(system_info) => {
+                self.resolution = Resolution::of(system_info);
                 return None;
             }
-            TraceEventKind::Reported(report) => return self.take_report(report),
+            TraceEventKind::Reported(report) => return self.on_report(report),
             TraceEventKind::Printed { node, line } => {
-                let (node, symptom) = (NodeId(*node), Symptom::parse(line)?);
+                let node = NodeId(*node);
+                let symptom = Symptom::parse(line)?;
                 let words = line.as_str().into();
                 (node, symptom, FactKind::Printed { node, words, is_problem: true })
             }
             TraceEventKind::Ended { node, said } => {
-                let (node, said) = (NodeId(*node), said.as_str().into());
+                let node = NodeId(*node);
                 let symptom = Symptom { kind: SymptomKind::Stop, peer: None };
-                (node, symptom, FactKind::Fault(Fault::Ended { node, said }))
+                (node, symptom, FactKind::Fault(Fault::Ended { node, said: said.as_str().into() }))
             }
             _ => return None,
         };
-        let clue = Clue { at: self.now, node, event: number, symptom, fact };
+
         let is_announcement = symptom.kind == SymptomKind::NewLeader;
-        let closed = match &event.what {
+        let previous_change = match &event.what {
             TraceEventKind::Printed { line, .. } if is_announcement => {
-                self.apply_announcement(node, symptom.peer, announced_name(line))
+                self.on_announcement(node, symptom.peer, announced_name(line))
             }
-            _ => self.follow(node, symptom),
+            _ => self.on_symptom(node, symptom),
         };
+
+        let clue = Clue { at: self.now, node, event_number: number, symptom, fact };
         self.nodes.entry(node).or_default().add_clue(&clue);
-        if !is_announcement && !symptom.kind.is_local() && !self.add_late(&clue) {
-            self.add(clue);
+        if !is_announcement && !symptom.kind.is_local() {
+            self.add_clue(clue);
         }
-        closed
+        previous_change
     }
 
-    fn take_report(&mut self, report: &Report) -> Option<LeaderChange> {
-        let (node, term) = (NodeId(report.node), report.term.filter(|term| *term > 0));
-        let (last, last_outage) = self.last_report;
-        // A reader adds a report for a leader that another node has just named with its term.
-        let is_named = last.leader == Some(report.node) && last.node != report.node;
-        if report.role == Some(Role::Leader) && is_named && term.is_some() && last.term == term {
-            return self.leads(node, term, last_outage, true);
-        }
-        if report.role.is_some() || report.leader.is_some() {
-            self.last_report = (*report, self.outage_of(node, Duration::ZERO));
-        }
-        let closed = self.apply_report(report);
-        self.nodes.entry(node).or_default().add_report(self.now, report);
-        closed
-    }
-
-    fn outage_of(&self, node: NodeId, silence: Duration) -> Option<Outage> {
-        let span = self.nodes.get(&node)?.leaderless(self.now, silence)?;
-        let outage = self.outage(span, Some(node))?;
-        Some(Outage { is_rough: outage.is_rough || silence > Duration::ZERO, ..outage })
-    }
-
-    fn outage(&self, span: Duration, node: Option<NodeId>) -> Option<Outage> {
-        let is_rough = self.resolution == Resolution::Seconds;
-        Some(Outage { span: self.resolution.measured(span)?, node, is_rough })
-    }
-
-    /// The last known leader, even if it has stepped down.
+    /// Returns the last known leader, even if it has stepped down.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         self.leader
     }
 
-    pub(crate) fn latest(&self) -> Option<&LeaderChange> {
-        self.latest.as_ref()
+    pub(crate) fn latest_change(&self) -> Option<&LeaderChange> {
+        self.latest_change.as_ref()
     }
 
-    /// The entry for the event log, if the last event has shown the successor of a leader.
+    /// Returns an entry for the event log if the last event revealed a known leader's successor.
     pub(crate) fn news(&self) -> Option<FactKind> {
-        let change =
-            self.latest().filter(|change| change.event == self.event && change.from.is_some())?;
+        let change = self.latest_change()?;
+        if change.event_number != self.event_number || change.from.is_none() {
+            return None;
+        }
+
         let node = change.to?;
         let words = change.election_sentence("it").into();
         Some(FactKind::Printed { node, words, is_problem: true })
     }
 
-    fn apply_report(&mut self, report: &Report) -> Option<LeaderChange> {
-        let (node, term) = (NodeId(report.node), report.term.filter(|term| *term > 0));
-        if report.role == Some(Role::Leader) {
-            // No other node can have led between two terms that follow each other.
-            let since =
-                self.stepped_down.filter(|_| term.is_some_and(|term| term - 1 == self.term));
-            let outage = since.map(|at| self.outage(self.now.since(at), None));
-            return self.leads(node, term, outage.unwrap_or(self.last_report.1), false);
+    /// Processes a node's report of its own state. Returns the previous change if a new one begins.
+    fn on_report(&mut self, report: &Report) -> Option<LeaderChange> {
+        let node = NodeId(report.node);
+        let term = known_term(report);
+
+        // When a follower names its leader and the term, the importer adds a report for that
+        // leader. It doesn't come from the leader's log, so the election was at some earlier time.
+        let previous = self.last_report;
+        let was_just_named = previous.leader == Some(report.node) && previous.node != report.node;
+        let is_same_term = term.is_some() && previous.term == term;
+        if report.role == Some(Role::Leader) && was_just_named && is_same_term {
+            let is_earlier = true;
+            return self.on_leader_report(node, term, self.last_reporter_outage, is_earlier);
         }
-        if report.role.is_some() || term.is_some_and(|term| self.term > 0 && term > self.term) {
-            self.steps_down(node);
+
+        if report.role.is_some() || report.leader.is_some() {
+            self.last_report = *report;
+            self.last_reporter_outage = self.node_outage(node, Duration::ZERO);
+        }
+        let previous_change = if report.role == Some(Role::Leader) {
+            let is_earlier = false;
+            self.on_leader_report(node, term, self.outage_before_term(term), is_earlier)
+        } else {
+            self.track_elections(report);
+            report.leader.and_then(|leader| self.on_reported_leader(node, NodeId(leader), term))
+        };
+        self.nodes.entry(node).or_default().add_report(self.now, report);
+        previous_change
+    }
+
+    /// Records any step-down, campaign, or new election in a report that doesn't claim leadership.
+    fn track_elections(&mut self, report: &Report) {
+        let node = NodeId(report.node);
+        let term = known_term(report);
+
+        let has_higher_term = term.is_some_and(|term| self.term > 0 && term > self.term);
+        if report.role.is_some() || has_higher_term {
+            self.record_not_leading(node);
         }
         if matches!(report.role, Some(Role::Candidate | Role::PreCandidate)) {
-            self.campaigns_now(node);
+            self.extend_campaign(node);
         }
-        let begins_election = match report.role {
+
+        // A follower that enters a new term without a leader reveals another node's election.
+        let suggests_election = match report.role {
             Some(Role::Follower) => self.term > 0 && report.leader.is_none(),
             role => role == Some(Role::Candidate),
         };
         let OpenElections { count, last_term } = self.open_elections;
-        if let Some(term) = term.filter(|term| begins_election && *term > self.term.max(last_term))
+        if suggests_election
+            && let Some(term) = term
+            && term > self.term.max(last_term)
         {
             self.open_elections = OpenElections { count: count + 1, last_term: term };
         }
-        let named = NodeId(report.leader?);
-        if named == node && self.leader.is_none() {
-            // The node has led since before its log begins.
-            self.leader = Some(node);
-        }
-        if Some(named) != self.leader {
-            // With a term, the named leader gets a report of its own.
-            if term.is_some() {
-                return None;
-            }
-            return self.apply_leader_name(node, named, self.last_report.1);
-        }
-        if self.stepped_down.is_none() && term.is_none_or(|term| term <= self.term) {
-            self.campaigns.remove(&node);
-            self.given_up = None;
-            self.open_elections.count = 0;
-        }
-        None
     }
 
-    fn leads(
-        &mut self,
-        node: NodeId,
-        term: Option<u64>,
-        outage: Option<Outage>,
-        is_earlier: bool,
-    ) -> Option<LeaderChange> {
-        if term.is_some_and(|term| term < self.term) {
-            return None;
-        }
-        self.identify_announced(node);
-        let goes_on = self.leader == Some(node) && self.stepped_down.is_none();
-        let now = self.now;
-        let is_only_named = |change: &&mut LeaderChange| {
-            change.is_earlier && change.term.is_none() && now.since(change.at) < LATE_WINDOW
-        };
-        if let Some(named) = self.latest.as_mut().filter(|_| goes_on).filter(is_only_named) {
-            // A follower's clock was a little ahead.
-            (named.is_earlier, named.term) = (is_earlier, term);
-            named.leaderless = outage.or(named.leaderless);
-            self.term = term.unwrap_or(self.term);
-            return None;
-        }
-        if goes_on && term.is_none_or(|term| term == self.term) {
-            return None;
-        }
-        let mut change = LeaderChange { is_earlier, ..self.change(Some(node), term, outage) };
-        if term == Some(self.term) {
-            // A second leader of one term replaces nobody.
-            change.from = None;
-            if self.latest().is_some_and(|first| first.term == term && first.to != Some(node)) {
-                change.kind = ChangeKind::SecondLeader;
-            }
-        }
-        self.begin(change)
-    }
-
-    /// Takes a leader that `witness` names without a term. A node that was cut off may name an
-    /// outdated one, so the known leader must have stepped down, or the witness have moved on.
-    fn apply_leader_name(
-        &mut self,
-        witness: NodeId,
-        leader: NodeId,
-        outage: Option<Outage>,
-    ) -> Option<LeaderChange> {
-        self.identify_announced(leader);
-        let has_moved_on = |known| {
-            self.campaigns.contains_key(&witness)
-                || self.nodes.get(&witness).is_some_and(|node| node.follows(known))
-        };
-        let is_news = self.stepped_down.is_some() || self.leader.is_none_or(has_moved_on);
-        if self.leader == Some(leader) || !is_news {
-            return None;
-        }
-        let change = self.change(Some(leader), None, outage);
-        self.begin(LeaderChange { is_earlier: true, ..change })
-    }
-
-    /// Takes the announcement of a new leader that `hearer` has logged. Announcements are gossip:
-    /// every node logs each, and some do so late.
-    fn apply_announcement(
-        &mut self,
-        hearer: NodeId,
-        leader: Option<NodeId>,
-        name: &str,
-    ) -> Option<LeaderChange> {
-        let was_searching = self.campaigns.contains_key(&hearer);
-        let is_recent = self.latest().is_some_and(|change| self.now.since(change.at) < LATE_WINDOW);
-        let has_won_election = self.latest().is_some_and(|change| !change.is_earlier);
-        let is_repeated =
-            self.latest().is_some_and(|change| change.to_name.as_deref() == Some(name));
-        let is_news = match leader {
-            Some(_) if leader == self.leader => {
-                self.stepped_down.is_none() && was_searching && !is_recent
-            }
-            // A node that restarts hears of former leaders again.
-            Some(_) => self.stepped_down.is_some() || was_searching || !has_won_election,
-            None if is_repeated => (self.stepped_down.is_some() || was_searching) && !is_recent,
-            // The name may be that of the known leader.
-            None => self.stepped_down.is_some() || was_searching || self.leader.is_none(),
-        };
-        if !is_news {
-            return None;
-        }
-        let to_name = leader.is_none().then(|| name.to_string());
-        let change = self.change(leader, None, self.outage_of(hearer, CANDIDATE_SILENCE));
-        self.begin(LeaderChange { is_earlier: true, to_name, ..change })
-    }
-
-    /// Takes a node for the leader that was just announced by its name, unless another election has
-    /// begun since.
-    fn identify_announced(&mut self, node: NodeId) {
-        let is_open = self.leader.is_none() && self.campaigns.is_empty();
-        let now = self.now;
-        let latest =
-            self.latest.as_mut().filter(|change| is_open && now.since(change.at) < LATE_WINDOW);
-        if let Some(change) = latest.filter(|change| change.to_name.is_some()) {
-            change.to_name = None;
-            change.to = Some(node);
-            self.leader = Some(node);
-        }
-    }
-
-    fn begin(&mut self, change: LeaderChange) -> Option<LeaderChange> {
-        let before = self.latest.take();
-        *self = Self {
-            now: self.now,
-            event: self.event,
-            resolution: self.resolution,
-            nodes: std::mem::take(&mut self.nodes),
-            last_report: self.last_report,
-            leader: change.to,
-            term: change.term.unwrap_or(self.term),
-            is_predecessor_unaware: self.stepped_down.is_none(),
-            latest: Some(change),
-            ..Self::default()
-        };
-        before
-    }
-
-    fn steps_down(&mut self, node: NodeId) {
-        if self.leader == Some(node) {
-            self.stepped_down.get_or_insert(self.now);
-        }
-        if self.latest.as_ref().is_some_and(|change| change.from == Some(node)) {
-            self.is_predecessor_unaware = false;
-        }
-    }
-
-    fn campaigns_now(&mut self, node: NodeId) {
-        let now = self.now;
-        let goes_on =
-            self.campaigns.get(&node).filter(|series| now.since(series.last) <= CAUSE_WINDOW);
-        let first = goes_on.map_or(now, |series| series.first);
-        self.campaigns.insert(node, Series { first, last: now });
-    }
-
-    /// Updates the leader by what a symptom says of it.
-    fn follow(&mut self, node: NodeId, Symptom { kind, peer }: Symptom) -> Option<LeaderChange> {
+    /// Updates what we know about the leader from a symptom that `node` logged. Returns the
+    /// previous change if a new one begins.
+    fn on_symptom(&mut self, node: NodeId, symptom: Symptom) -> Option<LeaderChange> {
         use SymptomKind as Kind;
-        let is_known = self.leader.is_some() || self.campaigns.contains_key(&node);
-        let closed = match (kind, peer) {
-            (Kind::Timeout, Some(leader)) if is_known => self.apply_leader_name(node, leader, None),
+        let Symptom { kind, peer } = symptom;
+
+        // A timeout names the node's former leader, whose election we may have missed.
+        let could_be_change = self.leader.is_some() || self.campaigns.contains_key(&node);
+        let previous_change = match (kind, peer) {
+            (Kind::Timeout, Some(leader)) if could_be_change => {
+                self.on_leader_without_term(node, leader, None)
+            }
             _ => None,
         };
+
+        // If the leader is still unknown, some symptoms reveal it.
         self.leader = self.leader.or(match kind {
-            // An agent may log its loss after the announcement of its successor.
-            Kind::StepDown if self.latest.is_some() => None,
+            // A node may log its loss of leadership after its successor has been announced.
+            Kind::StepDown if self.latest_change.is_some() => None,
             Kind::LateHeartbeat | Kind::NoQuorum | Kind::Transfer | Kind::StepDown => Some(node),
             Kind::Timeout | Kind::TakeOver | Kind::LostLeader => peer,
             _ => None,
         });
+
         match kind {
             Kind::NoQuorum | Kind::StepDown | Kind::Stop if self.leader == Some(node) => {
-                self.steps_down(node)
+                self.record_not_leading(node)
             }
             Kind::Timeout => {
                 if peer.is_some() {
-                    // The node has had a leader since its last election.
+                    // The node has had a leader since its last campaign, so this is a new one.
                     self.campaigns.remove(&node);
                 }
-                self.campaigns_now(node);
+                self.extend_campaign(node);
             }
             Kind::LostLeader if peer == self.leader => {
-                let recent = self.given_up.filter(|(at, _)| self.now.since(*at) <= CAUSE_WINDOW);
-                self.given_up = recent.or(Some((self.now, node)));
+                let earlier_follower = self.given_up.filter(|(at, _)| self.is_recent(*at));
+                self.given_up = earlier_follower.or(Some((self.now, node)));
             }
             _ => {}
         }
-        closed
+        previous_change
     }
 
-    fn change(
+    /// Records that `node` isn't acting as the leader. If it was the leader, it has stepped down.
+    fn record_not_leading(&mut self, node: NodeId) {
+        if self.leader == Some(node) {
+            self.stepped_down_at.get_or_insert(self.now);
+        }
+        if self.latest_change().is_some_and(|change| change.from == Some(node)) {
+            self.is_predecessor_unaware = false;
+        }
+    }
+
+    /// Records that `node` is looking for a leader. After a long gap, this starts a new campaign.
+    fn extend_campaign(&mut self, node: NodeId) {
+        let first = self.campaign_start(node).unwrap_or(self.now);
+        self.campaigns.insert(node, Series { first, last: self.now });
+    }
+
+    /// Returns when `node` began its campaign, unless it has none or has since gone quiet.
+    fn campaign_start(&self, node: NodeId) -> Option<Time> {
+        let campaign = self.campaigns.get(&node)?;
+        self.is_recent(campaign.last).then_some(campaign.first)
+    }
+
+    /// Returns the start time of each campaign that's still active.
+    fn campaign_starts(&self) -> impl Iterator<Item = Time> {
+        let active = self.campaigns.values().filter(|campaign| self.is_recent(campaign.last));
+        active.map(|campaign| campaign.first)
+    }
+
+    /// Whether something that happened at `time` is recent enough to explain what's happening now.
+    fn is_recent(&self, time: Time) -> bool {
+        self.now.since(time) <= CAUSE_WINDOW
+    }
+
+    /// Returns the outage that ends now, when a node reports that it's the leader of `term`.
+    fn outage_before_term(&self, term: Option<u64>) -> Option<Outage> {
+        // No other node can have been the leader between two consecutive terms, so the whole
+        // cluster had none. Otherwise, we only know how long the winner was without one.
+        let is_next_term = term.is_some_and(|term| term - 1 == self.term);
+        match self.stepped_down_at {
+            Some(at) if is_next_term => self.measure_outage(self.now.since(at), None),
+            _ => self.last_reporter_outage,
+        }
+    }
+
+    /// Returns how long `node` has been without a leader. A nonzero `tolerated_silence` bridges a
+    /// gap of up to that length in the node's log, which makes the result approximate.
+    fn node_outage(&self, node: NodeId, tolerated_silence: Duration) -> Option<Outage> {
+        let span = self.nodes.get(&node)?.time_without_leader(self.now, tolerated_silence)?;
+        let mut outage = self.measure_outage(span, Some(node))?;
+        if tolerated_silence > Duration::ZERO {
+            outage.is_approximate = true;
+        }
+        Some(outage)
+    }
+
+    /// Rounds `span` to the precision of the logs. Returns `None` if it's too short to measure.
+    fn measure_outage(&self, span: Duration, node: Option<NodeId>) -> Option<Outage> {
+        let is_approximate = self.resolution == Resolution::Seconds;
+        Some(Outage { span: self.resolution.measured(span)?, node, is_approximate })
+    }
+
+    /// Describes a change from the known leader to `winner` at this moment, with its causes.
+    fn describe_change(
         &self,
-        to: Option<NodeId>,
+        winner: Option<NodeId>,
         term: Option<u64>,
         outage: Option<Outage>,
     ) -> LeaderChange {
-        let started = self.election_start(to);
+        let election_start = self.election_start(winner);
         LeaderChange {
             at: self.now,
             is_earlier: false,
             from: self.leader,
-            to,
+            to: winner,
             to_name: None,
             term,
             leaderless: outage,
-            from_name: self.latest().and_then(|change| change.to_name.clone()),
-            causes: self.causes_of_election_at(started).into_iter().cloned().collect(),
-            event: self.event,
-            started,
-            stepped_down: self.stepped_down,
+            from_name: self.latest_change().and_then(|change| change.to_name.clone()),
+            causes: self.causes_of_election_at(election_start).into_iter().cloned().collect(),
+            event_number: self.event_number,
+            election_start,
+            stepped_down_at: self.stepped_down_at,
             kind: ChangeKind::Elected,
             open_elections: OpenElections::default(),
         }
     }
 
-    /// The loss of the leader, if the logs end before they show another.
-    fn open_end(&self) -> Option<LeaderChange> {
+    /// Describes the loss of the leader if the logs end before they show a successor.
+    fn unresolved_loss(&self) -> Option<LeaderChange> {
+        // Use the strongest evidence that we have. The witness is the node that logged it.
         let first_campaign = self.campaign_starts().min();
-        let (at, kind, witness) = match (self.leader, self.stepped_down, self.given_up) {
+        let (at, kind, witness) = match (self.leader, self.stepped_down_at, self.given_up) {
             (Some(leader), Some(at), _) => (at, ChangeKind::SteppedDown(leader), Some(leader)),
             (Some(leader), None, Some((at, follower))) => {
                 (at, ChangeKind::GivenUp { follower, leader }, Some(follower))
             }
             _ if first_campaign.is_none() && self.open_elections.count <= 1 => return None,
-            _ => (first_campaign.unwrap_or(self.now), ChangeKind::Campaigns, None),
+            _ => (first_campaign.unwrap_or(self.now), ChangeKind::Campaigning, None),
         };
-        // A node whose log is missing may lead, so the time is that of the longest search.
-        let searching = self.campaigns.keys().copied().chain(witness);
-        let spans =
-            searching.filter_map(|node| Some((self.nodes.get(&node)?.current.leaderless?, node)));
-        let outage = spans.max().and_then(|(span, node)| self.outage(span, Some(node)));
-        let mut end = self.change(None, None, outage);
-        // Without the leader's own lines, a follower's show at least who has begun the election.
-        let higher_terms = self.clues.values().map(|series| &series.first).filter(|clue| {
+
+        // A node whose log is missing may be the leader, so we can't claim that the cluster had
+        // none. Report the longest time that a single node went without one.
+        let searching_nodes = self.campaigns.keys().copied().chain(witness);
+        let longest_search = searching_nodes
+            .filter_map(|node| Some((self.nodes.get(&node)?.current_phase.leaderless?, node)))
+            .max();
+        let outage = longest_search.and_then(|(span, node)| self.measure_outage(span, Some(node)));
+        let mut loss = self.describe_change(None, None, outage);
+
+        // Without the leader's own lines, a follower's at least show who started the election.
+        let higher_term_clues = self.clues.values().map(|series| &series.first).filter(|clue| {
             clue.symptom.kind == SymptomKind::HigherTerm
                 && witness == Some(clue.node)
                 && witness != self.leader
         });
-        end.causes.extend(higher_terms.cloned());
-        end.causes.sort_by_key(|clue| clue.event);
-        Some(LeaderChange { at, kind, open_elections: self.open_elections, ..end })
+        loss.causes.extend(higher_term_clues.cloned());
+        loss.causes.sort_by_key(|clue| clue.event_number);
+        Some(LeaderChange { at, kind, open_elections: self.open_elections, ..loss })
     }
+}
+
+/// Returns the term in `report`, unless it's omitted or is 0, which stands for an unknown term.
+fn known_term(report: &Report) -> Option<u64> {
+    report.term.filter(|term| *term > 0)
 }
