@@ -1,4 +1,4 @@
-//! The faults that can explain what a node does: stops, restarts, cut links and dropped messages.
+//! Tracks the faults that can explain a node's behavior: stops, restarts, cut links, and drops.
 
 use std::collections::BTreeMap;
 
@@ -12,42 +12,46 @@ use crate::format::{System, TraceEventKind};
 /// The latest faults of each node and link.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Faults {
-    /// The last time that each node was killed, wiped or paused, or has ended; it may run again.
+    /// The last time that each node was killed, wiped, paused, or exited. It may be running again.
     stops: BTreeMap<NodeId, CauseRef>,
     restarts: BTreeMap<NodeId, CauseRef>,
-    /// The links that are cut.
+    /// The fault that cut each link that is currently down.
     cuts: BTreeMap<(NodeId, NodeId), CauseRef>,
-    /// The last message of a leader that was dropped on each link.
+    /// The last time that a message from a leader was dropped on each link.
     drops: BTreeMap<(NodeId, NodeId), CauseRef>,
 }
 
 impl Faults {
-    pub(super) fn take(&mut self, event: &Event<'_>) {
-        // Logs have no restarts: a process ends, and another one starts.
-        if let TraceEventKind::Started { node } = *event.what
-            && let Some(stop) = self.stop(NodeId(node))
+    /// Adds the faults in `event` to the graph, and remembers them as possible causes.
+    pub(super) fn record_event(&mut self, event: &Event<'_>) {
+        // Logs don't report restarts. They only show that one process ended and another started.
+        if let TraceEventKind::Started { node } = *event.kind
+            && let Some(stop) = self.last_stop(NodeId(node))
         {
-            self.restarts
-                .insert(NodeId(node), event.add_state(NodeId(node), "starts again", [stop]));
+            let restart = event.add_state(NodeId(node), "starts again", [stop]);
+            self.restarts.insert(NodeId(node), restart);
         }
+
+        // A custom program may not use Raft, so its faults are described in general terms.
+        let is_program = event.cluster.system() == System::Program;
+        let describe = if is_program { CausalDetail::General } else { CausalDetail::Told };
         for fact in event.cluster.facts() {
             let FactKind::Fault(fault) = &fact.what else { continue };
-            let is_program = event.cluster.system() == System::Program;
-            let detail = if is_program { CausalDetail::General } else { CausalDetail::Told };
-            let add = |cause: Option<CauseRef>| event.add(detail(fact.what.clone()), cause);
+            let add_fault = |cause: Option<CauseRef>| event.add(describe(fact.what.clone()), cause);
             match (fault, fact.what.node()) {
                 (Fault::Resumed(_), _) => {}
                 (Fault::Restarted { .. } | Fault::Relaunched { .. }, Some(node)) => {
-                    self.restarts.insert(node, add(self.stop(node)));
+                    self.restarts.insert(node, add_fault(self.last_stop(node)));
                 }
                 (_, Some(node)) => {
-                    self.stops.insert(node, add(None));
+                    self.stops.insert(node, add_fault(None));
                 }
+                // This is a network change. Links that were already cut keep their original cause.
                 (_, None) => {
-                    let (why, cuts) = (add(None), &event.cluster.cuts);
-                    self.cuts.retain(|link, _| cuts.contains(link));
-                    for link in cuts {
-                        self.cuts.entry(*link).or_insert_with(|| why.clone());
+                    let network_change = add_fault(None);
+                    self.cuts.retain(|link, _| event.cluster.cuts.contains(link));
+                    for link in &event.cluster.cuts {
+                        self.cuts.entry(*link).or_insert_with(|| network_change.clone());
                     }
                 }
             }
@@ -55,33 +59,42 @@ impl Faults {
     }
 
     /// Records that this event dropped a leader's message.
-    pub(super) fn dropped(&mut self, event: &Event<'_>, from: NodeId, to: NodeId) {
+    pub(super) fn record_drop(&mut self, event: &Event<'_>, from: NodeId, to: NodeId) {
         let mut facts = event.cluster.facts().iter();
         if let Some(lost) = facts.find(|fact| matches!(fact.what, FactKind::Lost { .. })) {
             self.drops.insert((from, to), event.add(CausalDetail::Told(lost.what.clone()), []));
         }
     }
 
-    pub(super) fn stop(&self, node: NodeId) -> Option<CauseRef> {
+    pub(super) fn last_stop(&self, node: NodeId) -> Option<CauseRef> {
         self.stops.get(&node).cloned()
     }
 
-    pub(super) fn restart(&self, node: NodeId) -> Option<CauseRef> {
+    pub(super) fn last_restart(&self, node: NodeId) -> Option<CauseRef> {
         self.restarts.get(&node).cloned()
     }
 
-    /// The faults that kept a node from hearing its leader since event number `since`.
-    pub(super) fn silence(&self, node: NodeId, leader: NodeId, since: u64) -> Vec<CauseRef> {
+    /// Returns the faults that may have kept `node` from hearing `leader` since the event numbered
+    /// `last_contact`. A cut link counts however old it is, because it's still down.
+    pub(super) fn causes_of_lost_contact(
+        &self,
+        node: NodeId,
+        leader: NodeId,
+        last_contact: u64,
+    ) -> Vec<CauseRef> {
         let link = (leader, node);
-        let own = self.restarts.get(&node).or(self.stops.get(&node));
-        let passing = [self.stops.get(&leader), own, self.drops.get(&link)].into_iter().flatten();
-        let passing = passing.filter(|why| why.position.instant.events > since);
-        passing.chain(self.cuts.get(&link)).cloned().collect()
+        let own_fault = self.restarts.get(&node).or(self.stops.get(&node));
+        let faults = [self.stops.get(&leader), own_fault, self.drops.get(&link)];
+        let recent_faults = faults
+            .into_iter()
+            .flatten()
+            .filter(|fault| fault.position.instant.events > last_contact);
+        recent_faults.chain(self.cuts.get(&link)).cloned().collect()
     }
 
-    /// The faults that cut the links from and to a node.
-    pub(super) fn isolation(&self, node: NodeId) -> impl Iterator<Item = CauseRef> + '_ {
-        let own = self.cuts.iter().filter(move |((from, to), _)| *from == node || *to == node);
-        own.map(|(_, why)| why.clone())
+    /// Returns the fault behind each cut link to or from `node`.
+    pub(super) fn cuts_affecting(&self, node: NodeId) -> impl Iterator<Item = CauseRef> + '_ {
+        let cuts = self.cuts.iter().filter(move |((from, to), _)| *from == node || *to == node);
+        cuts.map(|(_, fault)| fault.clone())
     }
 }

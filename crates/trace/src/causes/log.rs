@@ -1,4 +1,8 @@
-//! The causes of entries and commit indexes.
+//! Records why each node has its log entries and its commit index.
+//!
+//! The causes follow an entry through Raft. A client's request explains the leader's entry, which
+//! explains the followers' copies. Their acknowledgments explain the leader's commit, which in turn
+//! explains the followers' commits.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -18,35 +22,36 @@ use crate::cluster::events::action_of;
 use crate::cluster::member::Member;
 use crate::format::message::{Entry, Kind};
 
-/// How many of a node's latest entries, commit indexes and acknowledgments are kept.
-const MAX_NOTES: usize = 256;
+/// How many of a node's latest entries, commits, and acknowledgments per follower are remembered.
+const MAX_RECORDS: usize = 256;
 
-/// The notes of all nodes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Entries {
-    nodes: BTreeMap<NodeId, Notes>,
+    nodes: BTreeMap<NodeId, LogCauses>,
 }
 
-/// The known state of a node's log, each part with its cause.
+/// The causes of one node's log, keyed by log index.
 #[derive(Clone, Debug, Default)]
-struct Notes {
-    entries: BTreeMap<u64, EntryNote>,
-    /// The node's commit indexes so far.
+struct LogCauses {
+    entries: BTreeMap<u64, KnownEntry>,
+    /// The event that advanced the commit index to each of its values.
     commits: BTreeMap<u64, CauseRef>,
-    /// As a leader: its term, and up to which entries each follower has acknowledged its log.
-    acknowledged: (u64, BTreeMap<NodeId, BTreeMap<u64, CauseRef>>),
+    /// The acknowledgments that the node received from each follower as the leader of `acks_term`.
+    acks: BTreeMap<NodeId, BTreeMap<u64, CauseRef>>,
+    acks_term: u64,
 }
 
 #[derive(Clone, Debug)]
-struct EntryNote {
+struct KnownEntry {
     term: u64,
     /// The entry's write, if known.
     command: Option<Rc<Command>>,
-    why: CauseRef,
+    cause: CauseRef,
 }
 
 impl Entries {
-    pub(super) fn take(
+    /// Records a cause for every acknowledgment, entry, and commit that `event` revealed.
+    pub(super) fn record_event(
         &mut self,
         event: &Event<'_>,
         arrival: Option<&Arrival<'_>>,
@@ -54,225 +59,265 @@ impl Entries {
         requests: &mut Requests,
     ) {
         if let Some(arrival) = arrival {
-            self.acknowledges(event, arrival);
+            self.record_ack(event, arrival);
         }
+
         for (&id, member) in &event.cluster.members {
-            let new = self.nodes.entry(id).or_default().sync_with(member);
-            let new = if member.is_leader() {
-                new.iter().map(|entry| proposed(event, id, entry, elections, requests)).collect()
+            let log = self.nodes.entry(id).or_default();
+            let new_entries = log.unexplained_entries(member);
+            log.forget_lost_state(member);
+
+            let explained = if member.is_leader() {
+                new_entries
+                    .iter()
+                    .map(|entry| {
+                        (entry.index, explain_proposal(event, id, entry, elections, requests))
+                    })
+                    .collect()
             } else {
-                self.appended(event, id, &new)
+                self.explain_replication(event, id, &new_entries)
             };
-            let notes = self.nodes.entry(id).or_default();
-            for (index, note) in new {
-                keep(&mut notes.entries, index, note);
+            let log = self.nodes.entry(id).or_default();
+            for (index, entry) in explained {
+                insert_bounded(&mut log.entries, index, entry);
             }
-            if let Some(last) = Index::new(member.commit_index)
-                && !notes.commits.contains_key(&last.get())
+
+            if let Some(commit_index) = Index::new(member.commit_index)
+                && !log.commits.contains_key(&commit_index.get())
             {
-                self.commits(event, (id, member), last, arrival);
+                self.record_commit(event, id, member, commit_index, arrival);
             }
         }
     }
 
-    pub(super) fn entry(&self, node: NodeId, index: u64) -> Option<CauseRef> {
-        Some(self.nodes.get(&node)?.entries.get(&index)?.why.clone())
+    pub(super) fn entry_cause(&self, node: NodeId, index: u64) -> Option<CauseRef> {
+        Some(self.nodes.get(&node)?.entries.get(&index)?.cause.clone())
     }
 
-    /// How a node came to know that this entry is committed.
-    pub(super) fn commit(&self, node: NodeId, index: u64) -> Option<CauseRef> {
-        covering(&self.nodes.get(&node)?.commits, Index::new(index)?.get())
+    /// Returns the event in which `node` learned that the entry at `index` is committed.
+    pub(super) fn commit_cause(&self, node: NodeId, index: u64) -> Option<CauseRef> {
+        first_covering(&self.nodes.get(&node)?.commits, Index::new(index)?.get())
     }
 
-    /// The copies of an entry that a leader knows of: its own, and those that were acknowledged.
-    pub(super) fn copies(&self, event: &Event<'_>, leader: NodeId, index: u64) -> Vec<CauseRef> {
-        let followers = self.nodes.get(&leader).into_iter().flat_map(|notes| &notes.acknowledged.1);
+    /// Returns the voters' acknowledgments of the entry at `index`, and the leader's own copy. If
+    /// these don't form a majority, the result includes a placeholder for the rest.
+    pub(super) fn known_copies(
+        &self,
+        event: &Event<'_>,
+        leader: NodeId,
+        index: u64,
+    ) -> Vec<CauseRef> {
+        let followers = self.nodes.get(&leader).into_iter().flat_map(|log| &log.acks);
         let voters = followers.filter(|(follower, _)| !event.cluster.is_learner(**follower));
         let mut causes: Vec<CauseRef> =
-            voters.filter_map(|(_, all)| covering(all, index)).collect();
-        if !event.is_majority(causes.len() + 1) {
+            voters.filter_map(|(_, acks)| first_covering(acks, index)).collect();
+
+        let copies_including_leader = causes.len() + 1;
+        if !event.is_majority(copies_including_leader) {
             causes.push(unseen(format!("that a majority has entry {index}")));
         }
-        causes.extend(self.entry(leader, index));
+        causes.extend(self.entry_cause(leader, index));
         causes
     }
 
-    /// The last entry on a key that a node knows to be committed, and how it knows that.
-    pub(super) fn last_write(&self, node: NodeId, key: &Key) -> Option<[CauseRef; 2]> {
-        let notes = self.nodes.get(&node)?;
-        let mut committed = notes.entries.range(..=notes.commits.last_key_value()?.0).rev();
-        let is_meant = |command: &Rc<Command>| command.key() == key;
-        let (index, note) =
-            committed.find(|(_, note)| note.command.as_ref().is_some_and(is_meant))?;
-        Some([note.why.clone(), covering(&notes.commits, *index)?])
+    /// Finds the last write to `key` that `node` knows is committed. Returns the events in which
+    /// the node got the entry and learned of the commit.
+    pub(super) fn last_committed_write(&self, node: NodeId, key: &Key) -> Option<[CauseRef; 2]> {
+        let log = self.nodes.get(&node)?;
+        let (commit_index, _) = log.commits.last_key_value()?;
+        let (index, entry) = log.entries.range(..=commit_index).rev().find(|(_, entry)| {
+            entry.command.as_ref().is_some_and(|command| command.key() == key)
+        })?;
+        Some([entry.cause.clone(), first_covering(&log.commits, *index)?])
     }
 
-    /// The execution of the last entry that gives a key the value that the node's store has.
-    pub(super) fn execution(&self, node: NodeId, key: &str, value: &str) -> Option<CauseRef> {
-        let writes = |command: &Rc<Command>| match &**command {
+    /// Explains why `key` has `value` on `node`, by creating an event in which the node applies the
+    /// last entry that writes that value.
+    pub(super) fn value_cause(&self, node: NodeId, key: &str, value: &str) -> Option<CauseRef> {
+        let writes_value = |command: &Rc<Command>| match &**command {
             Command::Set { value: new, .. } | Command::Cas { new, .. } => {
-                (command.key().as_str(), new.as_str()) == (key, value)
+                command.key().as_str() == key && new.as_str() == value
             }
             Command::Delete { .. } => false,
         };
-        let mut entries = self.nodes.get(&node)?.entries.iter().rev();
-        let (&index, note) = entries.find(|(_, note)| note.command.as_ref().is_some_and(writes))?;
+        let mut newest_first = self.nodes.get(&node)?.entries.iter().rev();
+        let (&index, entry) =
+            newest_first.find(|(_, entry)| entry.command.as_ref().is_some_and(writes_value))?;
+
         let not_seen = || unseen(format!("how {node} learned that entry {index} is committed"));
-        let causes = vec![note.why.clone(), self.commit(node, index).unwrap_or_else(not_seen)];
-        // The execution itself is never seen: it follows its last cause.
-        let last = causes.iter().max_by_key(|why| why.number)?;
-        let (number, position) = (last.number + 1, last.position);
-        let (index, command) = (Index::new(index)?, note.command.clone());
-        let detail = CausalDetail::Executed { node, index, command };
+        let commit = self.commit_cause(node, index).unwrap_or_else(not_seen);
+        let causes = vec![entry.cause.clone(), commit];
+
+        // We never see an entry being applied, so place that right after its last cause.
+        let last_cause = causes.iter().max_by_key(|cause| cause.number)?;
+        let number = last_cause.number + 1;
+        let position = last_cause.position;
+        let command = entry.command.clone();
+        let detail = CausalDetail::Executed { node, index: Index::new(index)?, command };
         Some(Rc::new(CausalEvent { number, position, detail, kind: CauseKind::Server, causes }))
     }
 
-    /// Records the acknowledgment, if this message shows a leader that a follower has more of its
-    /// log.
-    fn acknowledges(&mut self, event: &Event<'_>, arrival: &Arrival<'_>) {
-        let &Arrival { from, to: by, message, ref carried } = arrival;
-        let leader = event.cluster.members.get(&by).filter(|member| member.is_leader());
+    /// Records an acknowledgment if `arrival` tells a leader that a follower has more of its log.
+    fn record_ack(&mut self, event: &Event<'_>, arrival: &Arrival<'_>) {
+        let &Arrival { from, to, message, ref causes } = arrival;
         if message.kind != Kind::AppResp || message.reject {
             return;
         }
+        let leader = event.cluster.members.get(&to).filter(|member| member.is_leader());
         let (Some(leader), Some(last)) = (leader, Index::new(message.index)) else { return };
-        let (term, followers) = &mut self.nodes.entry(by).or_default().acknowledged;
-        if std::mem::replace(term, leader.term) != leader.term {
-            followers.clear();
+
+        // Acknowledgments from another term may refer to entries that have since been replaced.
+        let log = self.nodes.entry(to).or_default();
+        if log.acks_term != leader.term {
+            log.acks_term = leader.term;
+            log.acks.clear();
         }
-        let all = followers.entry(from).or_default();
-        if covering(all, last.get()).is_none() {
-            let why =
-                event.add(CausalDetail::Acknowledged { by, from, last }, carried.main.clone());
-            keep(all, last.get(), why);
+
+        let acks = log.acks.entry(from).or_default();
+        if first_covering(acks, last.get()).is_none() {
+            let detail = CausalDetail::Acknowledged { by: to, from, last };
+            insert_bounded(acks, last.get(), event.add(detail, causes.content.clone()));
         }
     }
 
-    /// The notes of entries that a follower has acknowledged with this event.
-    fn appended(
+    /// Explains a follower's new entries, and returns them with their indexes. We learn of them
+    /// when the follower acknowledges them, so they came from the node that it's responding to.
+    fn explain_replication(
         &self,
         event: &Event<'_>,
-        node: NodeId,
-        new: &[&Arc<Entry>],
-    ) -> Vec<(u64, EntryNote)> {
-        let ends = [new.first(), new.last()].map(|entry| Index::new(entry?.index));
+        follower: NodeId,
+        new_entries: &[&Arc<Entry>],
+    ) -> Vec<(u64, KnownEntry)> {
+        let ends = [new_entries.first(), new_entries.last()].map(|entry| Index::new(entry?.index));
         let [Some(first), Some(last)] = ends else { return Vec::new() };
-        let leader = event.receiver(node);
-        let note = |entry: &&Arc<Entry>| {
-            let sent = leader
-                .and_then(|from| Some((from, self.nodes.get(&from)?.entries.get(&entry.index)?)));
-            let note = match sent.filter(|(_, sent)| sent.term == entry.term) {
-                Some((from, sent)) => {
-                    let detail = note_detail(node, &Note::Appended { from, first, last });
-                    EntryNote { why: event.add(detail, [sent.why.clone()]), ..sent.clone() }
-                }
-                None => unexplained(event, node, entry),
-            };
-            (entry.index, note)
+        let leader = event.recipient_of_message_from(follower);
+
+        let explain = |entry: &Entry| {
+            if let Some(from) = leader
+                && let Some(leader_log) = self.nodes.get(&from)
+                && let Some(original) = leader_log.entries.get(&entry.index)
+                && original.term == entry.term
+            {
+                let detail = note_detail(follower, &Note::Appended { from, first, last });
+                let cause = event.add(detail, [original.cause.clone()]);
+                return KnownEntry { cause, ..original.clone() };
+            }
+            entry_of_unknown_origin(event, follower, entry)
         };
-        new.iter().map(note).collect()
+        new_entries.iter().map(|entry| (entry.index, explain(entry))).collect()
     }
 
-    /// Records a node's new commit index.
-    fn commits(
+    /// Records why `node` has advanced its commit index to `index`.
+    fn record_commit(
         &mut self,
         event: &Event<'_>,
-        (node, member): (NodeId, &Member),
-        last: Index,
+        node: NodeId,
+        member: &Member,
+        index: Index,
         arrival: Option<&Arrival<'_>>,
     ) {
         let causes = if member.is_leader() {
-            self.copies(event, node, last.get())
+            self.known_copies(event, node, index.get())
         } else {
-            let carried = arrival
+            // Credit the message that just arrived, or else the commit on the follower's leader.
+            let from_message = arrival
                 .filter(|arrival| arrival.to == node)
-                .and_then(|arrival| arrival.carried.main.clone());
-            let not_seen = || unseen(format!("how {node} learned that entry {last} is committed"));
-            let leaders = || self.commit(member.leader?, last.get());
-            vec![carried.or_else(leaders).unwrap_or_else(not_seen)]
+                .and_then(|arrival| arrival.causes.content.clone());
+            let leader_commit = || self.commit_cause(member.leader?, index.get());
+            let not_seen = || unseen(format!("how {node} learned that entry {index} is committed"));
+            vec![from_message.or_else(leader_commit).unwrap_or_else(not_seen)]
         };
-        let is_it = |what: &FactKind| {
+
+        let is_commit = |fact: &FactKind| {
             matches!(
-                what,
+                fact,
                 FactKind::Server(_, Note::Committed { .. } | Note::LearnedCommit { .. })
                     | FactKind::Shifted(_, RaftChange::Committed { .. })
             )
         };
-        let why =
-            event.add_fact_or_state(node, is_it, &format!("has committed entry {last}"), causes);
-        keep(&mut self.nodes.entry(node).or_default().commits, last.get(), why);
+        let state = format!("has committed entry {index}");
+        let commit = event.add_fact_or_state(node, is_commit, &state, causes);
+        insert_bounded(&mut self.nodes.entry(node).or_default().commits, index.get(), commit);
     }
 }
 
-impl Notes {
-    /// Forgets entries and commits that the node no longer has. Returns its entries without a note,
-    /// oldest first.
-    fn sync_with<'a>(&mut self, member: &'a Member) -> Vec<&'a Arc<Entry>> {
+impl LogCauses {
+    /// Returns the entries at the end of the node's log that don't have a cause yet, oldest first.
+    fn unexplained_entries<'a>(&self, member: &'a Member) -> Vec<&'a Arc<Entry>> {
         let is_new = |entry: &&Arc<Entry>| {
             self.entries.get(&entry.index).is_none_or(|known| known.term != entry.term)
         };
-        let mut new: Vec<_> = member.log.entries().rev().take_while(is_new).collect();
-        new.reverse();
-        let last = member.log.entries().next_back().map_or(0, |entry| entry.index);
-        forget_after(&mut self.entries, last);
-        forget_after(&mut self.commits, member.commit_index);
-        new
+        let mut new_entries: Vec<_> = member.log.entries().rev().take_while(is_new).collect();
+        new_entries.reverse();
+        new_entries
+    }
+
+    /// Forgets the causes of entries and commits that the node no longer has.
+    fn forget_lost_state(&mut self, member: &Member) {
+        let last_index = member.log.entries().next_back().map_or(0, |entry| entry.index);
+        remove_after(&mut self.entries, last_index);
+        remove_after(&mut self.commits, member.commit_index);
     }
 }
 
-/// The note of an entry that a leader sends for the first time.
-fn proposed(
+/// Explains a new entry in a leader's log with a client's request, or with the leader's election if
+/// it's a no-op entry.
+fn explain_proposal(
     event: &Event<'_>,
     leader: NodeId,
     entry: &Entry,
     elections: &Elections,
     requests: &mut Requests,
-) -> (u64, EntryNote) {
+) -> KnownEntry {
     let Entry { index, term, .. } = *entry;
-    let is_it = |note: &&Note| match note {
+    let proposes_entry = |note: &&Note| match note {
         Note::Proposed { position, .. } => position.index.get() == index,
         _ => false,
     };
-    let Some(note) = event.notes(leader).find(is_it) else {
-        return (index, unexplained(event, leader, entry));
+    let Some(note) = event.notes(leader).find(proposes_entry) else {
+        return entry_of_unknown_origin(event, leader, entry);
     };
-    let (cause, command) = match requests.appended(event, leader, index) {
-        Some((sent, command)) => (Some(sent), command),
-        None if matches!(note, Note::Proposed { noop: true, .. }) => (elections.role(leader), None),
-        None => (None, command_in(entry)),
+
+    let is_noop = matches!(note, Note::Proposed { noop: true, .. });
+    let (origin, command) = match requests.record_append(event, leader, index) {
+        Some((request, command)) => (Some(request), command),
+        None if is_noop => (elections.role_cause(leader), None),
+        None => (None, parse_command(entry)),
     };
-    let cause = cause.unwrap_or_else(|| unseen(format!("the request that led to entry {index}")));
-    (index, EntryNote { term, command, why: event.add(note_detail(leader, note), [cause]) })
+    let origin = origin.unwrap_or_else(|| unseen(format!("the request that led to entry {index}")));
+    KnownEntry { term, command, cause: event.add(note_detail(leader, note), [origin]) }
 }
 
-/// The note for an entry whose arrival at the node was not observed.
-fn unexplained(event: &Event<'_>, node: NodeId, entry: &Entry) -> EntryNote {
+/// Adds an event saying that `node` has `entry`, although the trace doesn't show how it got there.
+fn entry_of_unknown_origin(event: &Event<'_>, node: NodeId, entry: &Entry) -> KnownEntry {
     let Entry { index, term, .. } = *entry;
-    let cause = unseen(format!("how {node} got entry {index}"));
-    let why = event.add_state(node, &format!("has entry {index} of term {term}"), [cause]);
-    EntryNote { term, command: command_in(entry), why }
+    let origin = unseen(format!("how {node} got entry {index}"));
+    let cause = event.add_state(node, &format!("has entry {index} of term {term}"), [origin]);
+    KnownEntry { term, command: parse_command(entry), cause }
 }
 
-/// Parses the write from an entry's text.
-fn command_in(entry: &Entry) -> Option<Rc<Command>> {
+/// Parses an entry's text, and returns its command if it's a write.
+fn parse_command(entry: &Entry) -> Option<Rc<Command>> {
     match action_of(&entry.what)? {
         Action::Request { operation: Operation::Write(command), .. } => Some(Rc::new(command)),
         _ => None,
     }
 }
 
-/// The first cause that is about this index or a later one.
-fn covering(all: &BTreeMap<u64, CauseRef>, index: u64) -> Option<CauseRef> {
-    all.range(index..).next().map(|(_, why)| why.clone())
+/// Returns the first commit or acknowledgment that covers `index`. Each one covers its own index
+/// and all earlier ones.
+fn first_covering(by_index: &BTreeMap<u64, CauseRef>, index: u64) -> Option<CauseRef> {
+    by_index.range(index..).next().map(|(_, cause)| cause.clone())
 }
 
-fn keep<T>(all: &mut BTreeMap<u64, T>, index: u64, note: T) {
-    all.insert(index, note);
-    keep_last(all, MAX_NOTES);
+/// Inserts `record`, and drops the lowest indexes if there are more than `MAX_RECORDS`.
+fn insert_bounded<T>(by_index: &mut BTreeMap<u64, T>, index: u64, record: T) {
+    by_index.insert(index, record);
+    keep_last(by_index, MAX_RECORDS);
 }
 
-fn forget_after<T>(all: &mut BTreeMap<u64, T>, index: u64) {
-    while all.last_key_value().is_some_and(|(last, _)| *last > index) {
-        all.pop_last();
+fn remove_after<T>(by_index: &mut BTreeMap<u64, T>, index: u64) {
+    while by_index.last_key_value().is_some_and(|(last, _)| *last > index) {
+        by_index.pop_last();
     }
 }

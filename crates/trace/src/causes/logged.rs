@@ -1,4 +1,4 @@
-//! The lines of logs as causes. `leadership/` chooses them.
+//! Turns the log lines that `leadership/` selects into events of the causal graph.
 
 use std::rc::Rc;
 
@@ -11,23 +11,28 @@ use crate::format::symptom::SymptomKind;
 use crate::leadership::LeaderChange;
 use crate::leadership::clue::Clue;
 
-pub(super) fn cause(clue: &Clue) -> CauseRef {
-    let position = RunPosition { instant: Instant { events: clue.event, at: clue.at }, done: 0 };
+/// Converts a log line into a causal event that has no causes of its own.
+pub(super) fn clue_event(clue: &Clue) -> CauseRef {
+    let instant = Instant { events: clue.event_number, at: clue.at };
+    let position = RunPosition { instant, done: 0 };
     let kind = match clue.symptom.kind {
         SymptomKind::SlowDisk | SymptomKind::DiskError => CauseKind::Disk,
         SymptomKind::Timeout => CauseKind::Timer,
         _ => CauseKind::Server,
     };
-    let (number, detail) = (number(position, 0), CausalDetail::Told(clue.fact.clone()));
+
+    let number = number(position, 0);
+    let detail = CausalDetail::Told(clue.fact.clone());
     Rc::new(CausalEvent { number, position, detail, kind, causes: Vec::new() })
 }
 
-/// Why a node leads: its `election`, and the lines that explain the change, even those that were
-/// written after it.
-pub(super) fn takeover(change: &LeaderChange, election: CauseRef) -> CauseRef {
-    let clues = change.causes.iter().map(cause).chain(change.unknown().map(unseen));
+/// Creates an event for a leader change, caused by the winner's `election` and the relevant lines.
+pub(super) fn leader_change_event(change: &LeaderChange, election: CauseRef) -> CauseRef {
+    let clues = change.causes.iter().map(clue_event).chain(change.unknown().map(unseen));
     let causes: Vec<CauseRef> = clues.chain([Rc::clone(&election)]).collect();
-    let position = causes.iter().max_by_key(|why| why.number).unwrap_or(&election).position;
+
+    // Some lines are logged after the election, and an event must not precede its causes.
+    let position = causes.iter().max_by_key(|cause| cause.number).unwrap_or(&election).position;
     let detail = CausalDetail::Observed { node: change.to, words: change.to_string() };
     CausalEvent::last(position, detail, CauseKind::Server, causes)
 }

@@ -1,15 +1,20 @@
-//! *Why?* for a trace: the observed cause of everything that is known of a node.
+//! Answers *Why?* for a trace by recording the cause of everything that's known about each node.
 //!
-//! A trace can't be replayed in more detail, so causes are recorded as its events are applied, in
-//! the same causal graph that explains simulated runs (`playground/jobs/causality`). After each
-//! event, a node's notes are compared with its deduced state (`election.rs`, `log.rs`); each
-//! difference becomes an event of the graph. A message carries its sender's causes to its receiver.
-//! `requests.rs` follows the clients, and `faults.rs` tracks the active faults. `logged.rs` adds
-//! what the lines of logs say about a change of leader.
+//! A trace can't be replayed in more detail, so we record causes as its events are applied, using
+//! the causal graph that also explains simulated runs (`playground/jobs/causality`). After each
+//! event, we compare every node's inferred state with the state that has been explained so far, and
+//! add an event to the graph for each difference.
 //!
-//! A cause that the trace lacks is noted as [`unseen`]. An answer names these in its last line.
+//! Messages link the nodes' histories. For example, when n2 sends n1 its vote, the message carries
+//! the event in which n2 voted. That becomes a cause of n1 counting the vote, and then of its win.
+//! Where the trace lacks a cause, we add an [`unseen`] placeholder, which the explanation mentions
+//! in its last line.
+//!
+//! `election.rs` covers terms, votes, and roles, `log.rs` covers entries and commits, and
+//! `requests.rs` covers clients. `faults.rs` and `logged.rs` supply faults and log lines as causes.
 
 mod election;
+mod election_update;
 mod faults;
 mod log;
 mod logged;
@@ -47,100 +52,113 @@ pub(super) struct Causes {
     requests: Requests,
     faults: Faults,
     pub(super) leadership: Leadership,
-    flights: BTreeMap<u64, MessageCauses>,
+    in_flight: BTreeMap<u64, MessageCauses>,
 }
 
 /// The causes that a message carries.
 #[derive(Clone, Debug)]
 struct MessageCauses {
-    /// The number of the event in which it was sent.
-    sent: u64,
+    sent_in_event: u64,
     /// Why the sender is in its term.
     term: Option<CauseRef>,
-    /// The cause of the message's content: a vote, an acknowledged entry, a commit index.
-    main: Option<CauseRef>,
+    /// The cause of the message's content, such as a vote, an acknowledged entry, or a commit.
+    content: Option<CauseRef>,
     trail: requests::Trail,
 }
 
-/// A message between nodes that has arrived with this event.
+/// A message between nodes that arrived in the current event.
 struct Arrival<'a> {
     from: NodeId,
     to: NodeId,
     message: &'a RaftMessage,
-    carried: MessageCauses,
+    causes: MessageCauses,
 }
 
 /// The trace event being processed.
 struct Event<'a> {
-    what: &'a TraceEventKind,
+    kind: &'a TraceEventKind,
     /// The cluster after the event.
     cluster: &'a Cluster,
     position: RunPosition,
-    /// How many events it has added to the causal graph so far.
-    count: Cell<u64>,
+    /// How many causal events have been added for this trace event so far.
+    added_count: Cell<u64>,
 }
 
 impl Causes {
     /// Processes the event that was just applied to `cluster`.
     pub(super) fn take(&mut self, event: &TraceEvent, cluster: &Cluster, position: RunPosition) {
         if cluster.system() == System::Logs {
-            self.leadership.take(event, position.instant.events);
+            self.leadership.record_event(event, position.instant.events);
         }
-        let event = &Event { what: &event.what, cluster, position, count: Cell::new(0) };
-        let arrival =
-            cluster.ended.as_ref().and_then(|(flight, fate)| self.ended(event, flight, *fate));
-        self.faults.take(event);
-        self.elections.take(event, arrival.as_ref(), &self.faults, &self.leadership);
-        self.entries.take(event, arrival.as_ref(), &self.elections, &mut self.requests);
-        self.requests.take(event, &self.elections, &self.entries, &self.faults);
-        match event.what {
-            TraceEventKind::Sent(mail) => self.sent(event, mail),
+
+        let event = &Event { kind: &event.what, cluster, position, added_count: Cell::new(0) };
+        let arrival = match &cluster.ended {
+            Some((flight, fate)) => self.record_delivery(event, flight, *fate),
+            None => None,
+        };
+
+        // The order matters, because each step uses the causes that the earlier ones recorded.
+        self.faults.record_event(event);
+        self.elections.record_event(event, arrival.as_ref(), &self.faults, &self.leadership);
+        self.entries.record_event(event, arrival.as_ref(), &self.elections, &mut self.requests);
+        self.requests.record_event(event, &self.elections, &self.entries, &self.faults);
+
+        match event.kind {
+            TraceEventKind::Sent(mail) => self.record_send(event, mail),
             TraceEventKind::Duplicated { id, copy, .. } => {
-                self.flights.extend(self.flights.get(id).cloned().map(|carried| (*copy, carried)));
+                let causes = self.in_flight.get(id).cloned();
+                self.in_flight.extend(causes.map(|causes| (*copy, causes)));
             }
             _ => {}
         }
-        keep_last(&mut self.flights, MAX_FLIGHTS);
+        keep_last(&mut self.in_flight, MAX_FLIGHTS);
     }
 
-    fn sent(&mut self, event: &Event<'_>, mail: &Mail) {
-        let (from, to, message) = (NodeId(mail.from), NodeId(mail.to), &mail.message);
-        let main = match message.kind {
-            Kind::VoteResp => self.elections.vote_in(from, message.term),
-            Kind::PreVoteResp => self.elections.pre_vote(event, from, to),
-            Kind::TimeoutNow => self.elections.handover(event, from),
-            Kind::AppResp => self.entries.entry(from, message.index),
-            Kind::App | Kind::Heartbeat => self.entries.commit(from, message.commit),
-            Kind::Snap => self.entries.commit(from, message.index),
+    /// Saves the sender's current causes with a message, so that they're available when it arrives.
+    fn record_send(&mut self, event: &Event<'_>, mail: &Mail) {
+        let from = NodeId(mail.from);
+        let message = &mail.message;
+        let content = match message.kind {
+            Kind::VoteResp => self.elections.vote_cause(from, message.term),
+            Kind::PreVoteResp => self.elections.record_pre_vote(event, from, NodeId(mail.to)),
+            Kind::TimeoutNow => self.elections.record_transfer(event, from),
+            Kind::AppResp => self.entries.entry_cause(from, message.index),
+            Kind::App | Kind::Heartbeat => self.entries.commit_cause(from, message.commit),
+            Kind::Snap => self.entries.commit_cause(from, message.index),
             _ => None,
         };
-        let (sent, term) = (event.position.instant.events, self.elections.term(from));
-        self.flights
-            .insert(mail.id, MessageCauses { sent, term, main, trail: self.requests.trail(from) });
+
+        let causes = MessageCauses {
+            sent_in_event: event.position.instant.events,
+            term: self.elections.term_cause(from),
+            content,
+            trail: self.requests.trail(from),
+        };
+        self.in_flight.insert(mail.id, causes);
     }
 
-    /// Handles a message that has arrived or was lost.
-    fn ended<'a>(
+    /// Records that a message is no longer in flight. Returns it with its causes if it arrived.
+    fn record_delivery<'a>(
         &mut self,
         event: &Event<'_>,
         flight: &'a Flight,
         fate: Fate,
     ) -> Option<Arrival<'a>> {
         let (from, to, message) = flight.between_nodes()?;
-        let carried = self.flights.remove(&flight.id)?;
+        let causes = self.in_flight.remove(&flight.id)?;
         if fate == Fate::Dropped && message.kind.is_leaders() {
-            self.faults.dropped(event, from, to);
+            self.faults.record_drop(event, from, to);
         }
         if fate != Fate::Arrived {
             return None;
         }
-        let arrival = Arrival { from, to, message, carried };
-        self.requests.arrived(event, &arrival, flight);
+
+        let arrival = Arrival { from, to, message, causes };
+        self.requests.record_arrival(event, &arrival, flight);
         Some(arrival)
     }
 
-    /// The causal event that answers a question about a node, or a sentence that says why there is
-    /// none.
+    /// Returns the causal event that answers `question`, or a sentence that says why there's none.
     pub(super) fn answer(
         &self,
         question: &Question,
@@ -150,62 +168,73 @@ impl Causes {
         let id = NodeId(question.node().ok_or(NOTHING)?);
         let member = cluster.members.get(&id);
         let member = member.ok_or_else(|| format!("There is no {id} at this point."))?;
-        let (found, missing) = match question {
+
+        // `subject` completes the error message if no cause was recorded.
+        let (cause, subject) = match question {
             Question::Role(_) if member.status != Status::Running => {
-                (self.faults.stop(id), format!("why {id} is not running"))
+                (self.faults.last_stop(id), format!("why {id} is not running"))
             }
             Question::Role(_) => {
-                let began = self.faults.restart(id);
-                let change = self.leadership.latest().filter(|change| {
-                    change.to == Some(id)
-                        && member.is_leader()
-                        && (change.from.is_some() || !change.causes.is_empty())
-                });
-                let role = self.elections.role(id).or(began).map(|why| match change {
-                    Some(change) => logged::takeover(change, why),
-                    None => why,
-                });
-                (role, format!("the role of {id}"))
+                (self.explain_role(id, member.is_leader()), format!("the role of {id}"))
             }
-            Question::Term(_) => (self.elections.term(id), format!("the term of {id}")),
+            Question::Term(_) => (self.elections.term_cause(id), format!("the term of {id}")),
             Question::Vote(_) => {
                 let term = member.term;
-                (self.elections.vote_in(id, term), format!("a vote of {id} in term {term}"))
+                (self.elections.vote_cause(id, term), format!("a vote of {id} in term {term}"))
             }
             Question::Commit(_) => {
-                let commit = self.entries.commit(id, member.commit_index);
+                let commit = self.entries.commit_cause(id, member.commit_index);
                 (commit, format!("that {id} knows of a committed entry"))
             }
             Question::Entry(_, index) => {
-                let missing = format!("entry {index} among the latest entries of {id}");
-                (self.entries.entry(id, *index), missing)
+                let subject = format!("entry {index} among the latest entries of {id}");
+                (self.entries.entry_cause(id, *index), subject)
             }
             Question::Key(_, key) => {
-                let stored = member.store.entries.iter().find(|(stored, _)| stored == key);
-                match stored.map(|(_, value)| self.entries.execution(id, key, value)) {
-                    Some(why) => (why, format!("a recent entry that has written {key} on {id}")),
+                let stored = member.store.entries.iter().find(|(stored_key, _)| stored_key == key);
+                match stored.map(|(_, value)| self.entries.value_cause(id, key, value)) {
+                    Some(cause) => {
+                        (cause, format!("a recent entry that has written {key} on {id}"))
+                    }
                     None => (None, format!("the key {key} in the store of {id}")),
                 }
             }
             Question::Field(..) => (None, format!("the memory of {id}")),
             Question::Broken(_) => return Err(NOTHING.to_string()),
         };
-        found.ok_or_else(|| format!("The trace does not show {missing}."))
+        cause.ok_or_else(|| format!("The trace does not show {subject}."))
     }
 
-    /// The causes on this node of the violation that a judge found at the last event.
+    /// Explains the role of a running node. For a leader, this includes the log lines that explain
+    /// the leader change, unless it had no known predecessor and there are no such lines.
+    fn explain_role(&self, node: NodeId, is_leader: bool) -> Option<CauseRef> {
+        let cause = self.elections.role_cause(node).or(self.faults.last_restart(node))?;
+        if is_leader
+            && let Some(change) = self.leadership.latest_change()
+            && change.to == Some(node)
+            && (change.from.is_some() || !change.causes.is_empty())
+        {
+            return Some(logged::leader_change_event(change, cause));
+        }
+        Some(cause)
+    }
+
+    /// Returns the events behind `node`'s part in a violation that a checker found. If no node is
+    /// involved, the cause is the last response to a client.
     pub(super) fn behind(&self, evidence: Evidence, node: Option<NodeId>) -> Vec<CauseRef> {
-        let Some(node) = node else { return self.requests.last_answer().into_iter().collect() };
+        let Some(node) = node else { return self.requests.last_response().into_iter().collect() };
         let causes = match evidence {
-            Evidence::TwoLeaders { term, .. } => vec![self.elections.leadership(node, term.0)],
-            Evidence::TwoVotes { term, .. } => vec![self.elections.vote_in(node, term.0)],
+            Evidence::TwoLeaders { term, .. } => {
+                vec![self.elections.leadership_cause(node, term.0)]
+            }
+            Evidence::TwoVotes { term, .. } => vec![self.elections.vote_cause(node, term.0)],
             Evidence::Overwritten { index, .. }
             | Evidence::Mismatch { index, .. }
             | Evidence::Missing { index, .. }
             | Evidence::Different { index, .. } => vec![
-                self.elections.role(node),
-                self.entries.entry(node, index.get()),
-                self.entries.commit(node, index.get()),
+                self.elections.role_cause(node),
+                self.entries.entry_cause(node, index.get()),
+                self.entries.commit_cause(node, index.get()),
             ],
             _ => Vec::new(),
         };
@@ -214,31 +243,37 @@ impl Causes {
 }
 
 impl Event<'_> {
-    /// Adds an event to the graph.
+    /// Adds an event to the causal graph, with the default kind for its `detail`.
     fn add(&self, detail: CausalDetail, causes: impl IntoIterator<Item = CauseRef>) -> CauseRef {
-        let kind = detail.kind(false, false);
+        let is_random_fault = false;
+        let is_root = false;
+        let kind = detail.kind(is_random_fault, is_root);
         self.add_as(kind, detail, causes)
     }
 
+    /// Adds an event of the given `kind` to the causal graph, numbered after those added before it.
     fn add_as(
         &self,
         kind: CauseKind,
         detail: CausalDetail,
         causes: impl IntoIterator<Item = CauseRef>,
     ) -> CauseRef {
-        let (position, causes) = (self.position, causes.into_iter().collect());
-        let number = number(position, self.count.replace(self.count.get() + 1));
+        let position = self.position;
+        let causes = causes.into_iter().collect();
+        let number = number(position, self.added_count.get());
+        self.added_count.set(self.added_count.get() + 1);
         Rc::new(CausalEvent { number, position, detail, kind, causes })
     }
 
-    /// Adds a state of a node for which the event log has no sentence: `is in term 3`.
+    /// Adds an event for a state that the event log doesn't describe. `state` is a phrase that
+    /// follows the node's name, such as "is in term 3."
     fn add_state(
         &self,
         node: NodeId,
         state: &str,
         causes: impl IntoIterator<Item = CauseRef>,
     ) -> CauseRef {
-        let words = match self.what {
+        let words = match self.kind {
             TraceEventKind::Status(_) | TraceEventKind::Reported(_) => {
                 format!("{node} reports that it {state}.")
             }
@@ -247,39 +282,41 @@ impl Event<'_> {
         self.add(CausalDetail::Observed { node: Some(node), words }, causes)
     }
 
-    /// Adds a fact about a node, worded as in the event log if the log has it, else as `state`.
+    /// Adds an event for a change to `node`. It's worded like the first fact in the event log that
+    /// satisfies `is_match`, or with the phrase `state` if there's none.
     fn add_fact_or_state(
         &self,
         node: NodeId,
-        is_it: impl Fn(&FactKind) -> bool,
+        is_match: impl Fn(&FactKind) -> bool,
         state: &str,
         causes: impl IntoIterator<Item = CauseRef>,
     ) -> CauseRef {
         let mut facts = self.cluster.facts().iter().map(|fact| &fact.what);
-        match facts.find(|what| what.node() == Some(node) && is_it(what)) {
-            Some(what) => self.add(CausalDetail::Told(what.clone()), causes),
+        match facts.find(|fact| fact.node() == Some(node) && is_match(fact)) {
+            Some(fact) => self.add(CausalDetail::Told(fact.clone()), causes),
             None => self.add_state(node, state, causes),
         }
     }
 
-    /// The node's notes that this event added to the event log.
+    /// Returns the notes from `node` that this event added to the event log.
     fn notes(&self, node: NodeId) -> impl Iterator<Item = &Note> {
         self.cluster.facts().iter().filter_map(move |fact| match &fact.what {
-            FactKind::Server(of, note) if *of == node => Some(note),
+            FactKind::Server(author, note) if *author == node => Some(note),
             _ => None,
         })
     }
 
-    /// The receiver of the message that this node has sent with this event.
-    fn receiver(&self, node: NodeId) -> Option<NodeId> {
-        match self.what {
+    /// Returns the recipient if this event is `node` sending a message.
+    fn recipient_of_message_from(&self, node: NodeId) -> Option<NodeId> {
+        match self.kind {
             TraceEventKind::Sent(mail) if mail.from == node.0 => Some(NodeId(mail.to)),
             _ => None,
         }
     }
 
-    fn is_majority(&self, nodes: usize) -> bool {
-        self.cluster.knows_voters() && agreement(&self.cluster.voters, nodes).decides()
+    /// Whether `voter_count` voters form a majority. This is false if the membership is unknown.
+    fn is_majority(&self, voter_count: usize) -> bool {
+        self.cluster.knows_voters() && agreement(&self.cluster.voters, voter_count).decides()
     }
 }
 
@@ -288,14 +325,13 @@ fn note_detail(node: NodeId, note: &Note) -> CausalDetail {
     CausalDetail::Told(FactKind::Server(node, note.clone()))
 }
 
-/// A placeholder for a cause that the trace lacks. `words` complete the sentence "The trace does
-/// not show".
+/// Creates a placeholder for a cause that's missing from the trace. `words` completes the sentence
+/// "The trace does not show".
 pub(super) fn unseen(words: String) -> CauseRef {
-    let (position, detail) = (RunPosition::default(), CausalDetail::Unseen(words));
     Rc::new(CausalEvent {
         number: 0,
-        position,
-        detail,
+        position: RunPosition::default(),
+        detail: CausalDetail::Unseen(words),
         kind: CauseKind::Server,
         causes: Vec::new(),
     })

@@ -1,9 +1,11 @@
-//! The causes of the answers to clients.
+//! Records why each client got the response that it did.
 //!
-//! Some messages have no content that can be judged: a forwarded request, or a message of a
-//! protocol other than Raft. We only know that they happened before an answer. So each node has a
-//! *trail*: the last such message that it received, the last one that the sender had received
-//! before that, and so on.
+//! A response is explained by the log entries behind it and by the path that the request took. We
+//! can't interpret every message on that path, such as a forwarded request or a message from a
+//! protocol other than Raft, so we go by their order. Each node has a *trail*: the last such
+//! message that it received, the last one that its sender had received before that, and so on. If a
+//! client sends a request to n1, and n2's trail has a later message from n1, we assume that this
+//! message carried the request.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -31,26 +33,29 @@ const MAX_PENDING: usize = 1_000;
 /// don't keep older arrivals alive.
 pub(super) type Trail = Vec<(NodeId, CauseRef)>;
 
-/// The requests without an answer, and the last answer.
+/// The requests that are waiting for a response, and the most recent response.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
     pending: BTreeMap<RequestId, Request>,
     trails: BTreeMap<NodeId, Trail>,
-    answered: Option<CauseRef>,
+    last_response: Option<CauseRef>,
 }
 
 #[derive(Clone, Debug)]
 struct Request {
     operation: Operation,
+    /// The node that the client contacted.
     to: NodeId,
     sent: CauseRef,
-    /// The leader that has appended it, and the index.
+    /// The leader that appended the request to its log, and the entry's index.
     entry: Option<(NodeId, u64)>,
+    /// The event in which a node sent the response, if we saw it.
     replied: Option<CauseRef>,
 }
 
 impl Requests {
-    pub(super) fn take(
+    /// Adds the requests and responses in `event` to the graph.
+    pub(super) fn record_event(
         &mut self,
         event: &Event<'_>,
         elections: &Elections,
@@ -58,40 +63,32 @@ impl Requests {
         faults: &Faults,
     ) {
         for fact in event.cluster.facts() {
-            let add =
-                |causes: Vec<CauseRef>| event.add(CausalDetail::Told(fact.what.clone()), causes);
-            let causes = |request: &Request, node: NodeId| {
-                let mut causes = request.in_log(event, node, entries);
-                let (reached, senders) = self.path_to(request, node);
-                causes.push(reached);
-                if matches!(request.operation, Operation::Read { .. }) {
-                    let term = event.cluster.members.get(&node).map(|member| member.term);
-                    causes.extend(term.and_then(|term| elections.leadership(node, term)));
-                }
-                let restarts =
-                    senders.into_iter().chain([node]).filter_map(|node| faults.restart(node));
-                causes.into_iter().chain(restarts).chain(faults.isolation(node)).collect::<Vec<_>>()
+            let detail = || CausalDetail::Told(fact.what.clone());
+            let response_causes = |request: &Request, responder: NodeId| {
+                self.response_causes(event, request, responder, elections, entries, faults)
             };
             match &fact.what {
                 FactKind::Request { id, operation, hop: Hop::Sent { to, .. }, .. } => {
-                    let (operation, to, sent) = (operation.clone(), *to, add(Vec::new()));
-                    self.pending
-                        .insert(*id, Request { operation, to, sent, entry: None, replied: None });
+                    let operation = operation.clone();
+                    let sent = event.add(detail(), Vec::new());
+                    let request = Request { operation, to: *to, sent, entry: None, replied: None };
+                    self.pending.insert(*id, request);
                     keep_last(&mut self.pending, MAX_PENDING);
                 }
+                // A node sent its response.
                 FactKind::Request { id, hop: Hop::Answered { by }, .. } => {
                     let replied = self.pending.get(id).map(|request| {
-                        let detail = CausalDetail::Told(fact.what.clone());
-                        event.add_as(CauseKind::Server, detail, causes(request, *by))
+                        event.add_as(CauseKind::Server, detail(), response_causes(request, *by))
                     });
                     self.pending.entry(*id).and_modify(|request| request.replied = replied);
                 }
+                // The client received the response, or gave up waiting.
                 FactKind::Answered { id, .. } => {
                     let causes = self.pending.get(id).map(|request| match &request.replied {
                         Some(replied) => vec![replied.clone()],
-                        None => causes(request, request.to),
+                        None => response_causes(request, request.to),
                     });
-                    self.answered = Some(add(causes.unwrap_or_default()));
+                    self.last_response = Some(event.add(detail(), causes.unwrap_or_default()));
                     self.pending.remove(id);
                 }
                 _ => {}
@@ -99,36 +96,75 @@ impl Requests {
         }
     }
 
-    pub(super) fn last_answer(&self) -> Option<CauseRef> {
-        self.answered.clone()
+    /// Explains the response of `responder` to `request` with its log, the request's path, and the
+    /// faults along that path. A read also depends on the responder's leadership, if it has any.
+    fn response_causes(
+        &self,
+        event: &Event<'_>,
+        request: &Request,
+        responder: NodeId,
+        elections: &Elections,
+        entries: &Entries,
+        faults: &Faults,
+    ) -> Vec<CauseRef> {
+        let mut causes = request.log_causes(event, responder, entries);
+        let (arrival, forwarders) = self.path_to(request, responder);
+        causes.push(arrival);
+
+        if matches!(request.operation, Operation::Read { .. })
+            && let Some(member) = event.cluster.members.get(&responder)
+        {
+            causes.extend(elections.leadership_cause(responder, member.term));
+        }
+
+        let nodes_on_path = forwarders.into_iter().chain([responder]);
+        let restarts = nodes_on_path.filter_map(|node| faults.last_restart(node));
+        causes.into_iter().chain(restarts).chain(faults.cuts_affecting(responder)).collect()
     }
 
+    pub(super) fn last_response(&self) -> Option<CauseRef> {
+        self.last_response.clone()
+    }
+
+    /// Returns the trail for a message that `node` sends. It's empty if no request is pending.
     pub(super) fn trail(&self, node: NodeId) -> Trail {
-        self.trails.get(&node).filter(|_| !self.pending.is_empty()).cloned().unwrap_or_default()
+        if self.pending.is_empty() {
+            return Trail::new();
+        }
+        self.trails.get(&node).cloned().unwrap_or_default()
     }
 
-    pub(super) fn arrived(&mut self, event: &Event<'_>, arrival: &Arrival<'_>, flight: &Flight) {
-        let Arrival { from, to, message, carried } = arrival;
-        let is_followed = matches!(
+    /// If a message may be part of a pending request, replaces the receiver's trail with the
+    /// sender's, followed by this arrival.
+    pub(super) fn record_arrival(
+        &mut self,
+        event: &Event<'_>,
+        arrival: &Arrival<'_>,
+        flight: &Flight,
+    ) {
+        let Arrival { from, to, message, causes } = arrival;
+        let may_carry_request = matches!(
             message.kind,
             Kind::Prop | Kind::ReadIndex | Kind::ReadIndexResp | Kind::Other
         );
-        if !is_followed || self.pending.is_empty() {
+        if !may_carry_request || self.pending.is_empty() {
             return;
         }
+
         let words = match flight.detail().title() {
             title if title == Kind::Other.name() => format!("{to} gets a message from {from}."),
             title => format!("{to} gets `{title}` from {from}."),
         };
-        let why = event.add(CausalDetail::Observed { node: Some(*to), words }, []);
-        let earlier =
-            carried.trail.iter().skip((carried.trail.len() + 1).saturating_sub(MAX_TRAIL_LEN));
-        self.trails.insert(*to, earlier.cloned().chain([(*from, why)]).collect());
+        let received = event.add(CausalDetail::Observed { node: Some(*to), words }, []);
+
+        let excess = (causes.trail.len() + 1).saturating_sub(MAX_TRAIL_LEN);
+        let earlier_arrivals = causes.trail.iter().skip(excess).cloned();
+        self.trails.insert(*to, earlier_arrivals.chain([(*from, received)]).collect());
     }
 
-    /// The request that a leader has appended at this index with this event: how it was sent, and
-    /// its write.
-    pub(super) fn appended(
+    /// Links the entry that `leader` appended at `index` in this event to its pending request.
+    /// Returns the event that brought the request to the leader, and its command if it's a write.
+    pub(super) fn record_append(
         &mut self,
         event: &Event<'_>,
         leader: NodeId,
@@ -141,51 +177,58 @@ impl Requests {
             _ => None,
         })?;
         self.pending.get_mut(id)?.entry = Some((leader, index));
+
         let request = self.pending.get(id)?;
         let command = match &request.operation {
             Operation::Write(command) => Some(Rc::new(command.clone())),
             Operation::Read { .. } | Operation::Change(_) => None,
         };
-        let reached = if request.to == leader {
-            request.sent.clone()
-        } else {
-            self.path_to(request, leader).0
-        };
-        Some((reached, command))
+        if request.to == leader {
+            return Some((request.sent.clone(), command));
+        }
+        let (arrival, _forwarders) = self.path_to(request, leader);
+        Some((arrival, command))
     }
 
-    /// Follows a request to a node along the node's trail. Returns the last event of the path, and
-    /// the senders.
+    /// Guesses from the trail of `node` how `request` reached it. Returns the last event on that
+    /// path, and the nodes that sent a message along the way.
     fn path_to(&self, request: &Request, node: NodeId) -> (CauseRef, Vec<NodeId>) {
+        // The path must begin after the request was sent, at the node that the client contacted.
         let trail = self.trails.get(&node).into_iter().flatten();
-        let later = trail.filter(|(_, arrival)| arrival.number > request.sent.number);
-        // Only messages from the node that received the request can result from it.
-        let later = later.skip_while(|(from, _)| *from != request.to);
-        let (mut last, mut senders) = (request.sent.clone(), Vec::new());
-        for (from, arrival) in later {
+        let hops = trail
+            .filter(|(_, arrival)| arrival.number > request.sent.number)
+            .skip_while(|(from, _)| *from != request.to);
+
+        // A trail stores arrivals without causes, so copy each one and link it to the previous hop.
+        let mut last_hop = request.sent.clone();
+        let mut forwarders = Vec::new();
+        for (from, arrival) in hops {
             let CausalEvent { number, position, kind, ref detail, .. } = **arrival;
             let detail = CausalDetail::Observed { node: detail.node(), words: detail.to_string() };
-            last = Rc::new(CausalEvent { number, position, detail, kind, causes: vec![last] });
-            senders.push(*from);
+            let causes = vec![last_hop];
+            last_hop = Rc::new(CausalEvent { number, position, detail, kind, causes });
+            forwarders.push(*from);
         }
-        (last, senders)
+        (last_hop, forwarders)
     }
 }
 
 impl Request {
-    /// The log entries and commits that explain this node's answer.
-    fn in_log(&self, event: &Event<'_>, node: NodeId, entries: &Entries) -> Vec<CauseRef> {
-        let found = match (self.entry, &self.operation) {
-            (Some((leader, index)), _) => Some(match entries.commit(leader, index) {
-                Some(commit) => entries.entry(leader, index).into_iter().chain([commit]).collect(),
-                None => entries.copies(event, leader, index),
-            }),
-            (None, Operation::Read { key, .. }) => entries.last_write(node, key).map(Vec::from),
-            (None, _) => None,
-        };
-        let operation = &self.operation;
-        found.unwrap_or_else(|| {
-            vec![unseen(format!("how {node} came to its answer to `{operation}`"))]
-        })
+    /// Returns the log entries and commits that explain the response from `node`.
+    fn log_causes(&self, event: &Event<'_>, node: NodeId, entries: &Entries) -> Vec<CauseRef> {
+        if let Some((leader, index)) = self.entry {
+            // If we haven't seen the entry commit, show how far it was replicated instead.
+            let Some(commit) = entries.commit_cause(leader, index) else {
+                return entries.known_copies(event, leader, index);
+            };
+            return entries.entry_cause(leader, index).into_iter().chain([commit]).collect();
+        }
+
+        if let Operation::Read { key, .. } = &self.operation
+            && let Some(write_and_commit) = entries.last_committed_write(node, key)
+        {
+            return Vec::from(write_and_commit);
+        }
+        vec![unseen(format!("how {node} came to its answer to `{}`", self.operation))]
     }
 }
