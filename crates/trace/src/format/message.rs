@@ -1,5 +1,5 @@
-//! A message between members of a real cluster. It has the fields of etcd's `raftpb.Message` that
-//! belong to Raft.
+//! A Raft message between the nodes of a real cluster, and how the app displays it. Messages from
+//! every system are stored with the Raft-related fields of etcd's `raftpb.Message`.
 
 use kvorum_playground::view::{Shape, label_of_type};
 use serde::{Deserialize, Serialize};
@@ -60,7 +60,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// An entry. Only the beginning of a long text is kept.
+    /// Creates an entry, truncating its description if it's long.
     pub fn new(term: u64, index: u64, what: String) -> Self {
         Self { term, index, what: brief(what) }
     }
@@ -70,27 +70,27 @@ impl Entry {
         self.what == NOOP_TEXT
     }
 
-    /// The entry's text on the page.
+    /// Describes the entry for display in the app.
     pub(crate) fn words(&self) -> &str {
         if self.is_noop() { "no-op" } else { &self.what }
     }
 }
 
-/// The longest text of an entry, in characters.
+/// The length limit for an entry's description.
 const MAX_ENTRY_CHARS: usize = 120;
 
-/// Truncates a text to the limit for entries.
+/// Truncates `text` to the length limit for an entry's description.
 pub(crate) fn brief(mut text: String) -> String {
-    if let Some((cut, _)) = text.char_indices().nth(MAX_ENTRY_CHARS) {
-        text.truncate(cut);
+    if let Some((byte_offset, _)) = text.char_indices().nth(MAX_ENTRY_CHARS) {
+        text.truncate(byte_offset);
     }
     text
 }
 
-/// A trace's text for the no-op entry with which a leader opens its term.
+/// How a trace describes the no-op entry that a leader appends at the start of its term.
 pub(crate) const NOOP_TEXT: &str = "empty";
 
-/// The field with etcd's name of a message.
+/// The label of the displayed field that gives etcd's name for a message.
 pub(crate) const IN_ETCD: &str = "in etcd";
 
 fn is_zero(number: &u64) -> bool {
@@ -134,7 +134,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// The paper's name if there is one, else the customary name.
+    /// The name that the Raft paper uses for this type of message, or else the customary one.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Prop => "proposal",
@@ -153,7 +153,7 @@ impl Kind {
         }
     }
 
-    /// Etcd's name.
+    /// The name that etcd's source code uses for this type of message.
     pub const fn name_in_etcd(self) -> &'static str {
         match self {
             Self::Prop => "MsgProp",
@@ -174,26 +174,30 @@ impl Kind {
         }
     }
 
-    /// Whether only a leader sends it.
+    /// Whether only a leader sends this type of message.
     pub const fn is_leaders(self) -> bool {
         matches!(self, Self::App | Self::Heartbeat | Self::Snap | Self::TimeoutNow)
     }
 }
 
 impl RaftMessage {
-    /// The sender's term, if the message reveals it. A pre-vote request has the term of the planned
-    /// election, and messages forwarded to a leader have none.
+    /// Returns the sender's current term, if the message reveals it.
     pub fn term_of_sender(&self) -> Option<u64> {
         let term = match self.kind {
+            // The request carries the term of the proposed election, which is the next one.
             Kind::PreVote => self.term.saturating_sub(1),
-            Kind::PreVoteResp if !self.reject => 0,
-            Kind::Prop | Kind::ReadIndex | Kind::ReadIndexResp | Kind::TransferLeader => 0,
+            // A granted pre-vote repeats the proposed term, whatever the voter's own term is.
+            Kind::PreVoteResp if !self.reject => return None,
+            // These belong to requests that are forwarded to the leader, which carry no term.
+            Kind::Prop | Kind::ReadIndex | Kind::ReadIndexResp | Kind::TransferLeader => {
+                return None;
+            }
             _ => self.term,
         };
-        Some(term).filter(|term| *term > 0)
+        if term > 0 { Some(term) } else { None }
     }
 
-    /// The shape in which the message is drawn.
+    /// The shape that represents this message in the cluster view.
     pub fn shape(&self) -> Shape {
         match self.kind {
             Kind::App if !self.entries.is_empty() => Shape::Append,
@@ -211,7 +215,8 @@ impl RaftMessage {
         }
     }
 
-    /// The label beside the message on the stage: `8` or `5-8` for entries.
+    /// The label next to the message in the cluster view, such as `5-8` if it carries entries 5
+    /// through 8. Most types of message have an empty label.
     pub fn label(&self) -> String {
         match (self.kind, self.entries.first(), self.entries.last()) {
             (Kind::PreVote | Kind::PreVoteResp, ..) => "pre".to_string(),
@@ -225,26 +230,29 @@ impl RaftMessage {
         }
     }
 
-    /// The fields for display, with the paper's names.
+    /// Lists the message's fields for display, using the Raft paper's names where it has them.
     pub fn fields(&self) -> Vec<(&'static str, String)> {
         let mut fields = vec![(IN_ETCD, self.kind.name_in_etcd().to_string())];
-        let mut number = |name, number: u64| {
-            if number > 0 {
-                fields.push((name, number.to_string()));
-            }
-        };
-        number("term", self.term);
-        let (index, term) = match self.kind {
+
+        // etcd reuses `index` and `log_term` for different purposes.
+        let (index_name, log_term_name) = match self.kind {
             Kind::App | Kind::Snap => ("prev_log_index", "prev_log_term"),
             Kind::Vote | Kind::PreVote => ("last_log_index", "last_log_term"),
             Kind::AppResp if self.reject => ("prev_log_index", "log_term"),
             Kind::AppResp => ("match_index", "log_term"),
             _ => ("index", "log_term"),
         };
-        number(index, self.index);
-        number(term, self.log_term);
-        number("leader_commit", self.commit);
-        number("last_entry", self.reject_hint);
+        let mut push_if_nonzero = |name, number: u64| {
+            if number > 0 {
+                fields.push((name, number.to_string()));
+            }
+        };
+        push_if_nonzero("term", self.term);
+        push_if_nonzero(index_name, self.index);
+        push_if_nonzero(log_term_name, self.log_term);
+        push_if_nonzero("leader_commit", self.commit);
+        push_if_nonzero("last_entry", self.reject_hint);
+
         match self.kind {
             Kind::AppResp => fields.push(("success", (!self.reject).to_string())),
             Kind::VoteResp | Kind::PreVoteResp => {
@@ -252,9 +260,10 @@ impl RaftMessage {
             }
             _ => {}
         }
-        let entry = |entry: &Entry| format!("{}: {}", entry.index, entry.words());
+
         if !self.entries.is_empty() {
-            let entries: Vec<String> = self.entries.iter().map(entry).collect();
+            let describe = |entry: &Entry| format!("{}: {}", entry.index, entry.words());
+            let entries: Vec<String> = self.entries.iter().map(describe).collect();
             fields.push(("entries", entries.join(", ")));
         }
         fields

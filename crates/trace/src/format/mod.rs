@@ -1,5 +1,8 @@
-//! The trace format: one observed event per line, as JSON. An observer writes it, a page reads it
-//! as it arrives, and a saved trace can be opened without the cluster.
+//! The trace format, which has one observed event per line, written as JSON.
+//!
+//! Whatever is watching a real cluster writes the trace, and the app reads it as it arrives. A
+//! saved trace can be opened later without the cluster. The doc comments on the events' variants
+//! and fields are copied into `docs/reference/formats.md`.
 
 pub(crate) mod message;
 pub(crate) mod symptom;
@@ -15,8 +18,12 @@ use serde::{Deserialize, Serialize};
 
 use self::message::RaftMessage;
 
-/// The longest trace that is read, in bytes: hours of a cluster at a speed that people can follow.
+/// The size limit for reading a trace. It's enough for several hours of a cluster that runs slowly
+/// enough to watch.
 pub const MAX_TRACE_BYTES: usize = 64 * 1024 * 1024;
+
+/// How many JSON lines [`is_own`] examines in search of the `begun` event.
+const MAX_LINES_TO_DETECT_FORMAT: usize = 50;
 
 /// An observed event and the time at which it happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,7 +133,7 @@ impl System {
         *self == Self::Etcd
     }
 
-    /// Whether it is seen only through its API.
+    /// Whether Kvorum only sees the cluster through its API, and so can't see its messages.
     pub fn is_endpoints(self) -> bool {
         matches!(self, Self::Endpoints | Self::WritableEndpoints)
     }
@@ -223,13 +230,13 @@ pub enum TraceAnswer {
 
 impl From<&TraceAnswer> for Answer {
     fn from(answer: &TraceAnswer) -> Self {
-        let value = |text: &Option<String>| text.clone().and_then(|text| Value::new(text).ok());
+        let to_value = |text: &Option<String>| text.clone().and_then(|text| Value::new(text).ok());
         match answer {
             TraceAnswer::Written => Self::Outcome(Outcome::Written),
             TraceAnswer::Deleted => Self::Outcome(Outcome::Deleted),
             TraceAnswer::NotFound => Self::Outcome(Outcome::NotFound),
-            TraceAnswer::Mismatch(found) => Self::Outcome(Outcome::Mismatch(value(found))),
-            TraceAnswer::Value(found) => Self::Value(value(found)),
+            TraceAnswer::Mismatch(found) => Self::Outcome(Outcome::Mismatch(to_value(found))),
+            TraceAnswer::Value(found) => Self::Value(to_value(found)),
             TraceAnswer::Unknown => Self::Unknown,
             TraceAnswer::Unread => Self::Unread,
             TraceAnswer::Differed => Self::Differed,
@@ -239,25 +246,25 @@ impl From<&TraceAnswer> for Answer {
     }
 }
 
-/// A message from the hub to a page that shows a real cluster.
+/// A message from the Kvorum server to the app while it shows a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromObserver {
     /// The next lines of the trace. The first message contains all lines so far.
     Trace(String),
     /// Output for the console.
     Printed { text: String, is_problem: bool },
-    /// Why the command of a control can't be carried out.
+    /// The reason why a [`FromPage::Do`] command was rejected.
     Refused(String),
 }
 
-/// A message to the hub from a page that shows a real cluster.
+/// A message from the app to the Kvorum server that runs a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromPage {
-    /// The user used a control. The text is the command in the script language.
+    /// Runs a script command on behalf of one of the app's controls.
     Do(String),
-    /// The same, but a failure is not reported.
+    /// The same as `Do`, except that a failure isn't reported.
     Try(String),
-    /// A line, or a script, was typed into the console.
+    /// Runs a line or a whole script that was typed into the console.
     Type(String),
 }
 
@@ -266,7 +273,7 @@ pub enum FromPage {
 pub enum TraceError {
     TooLong,
     Empty,
-    /// A line number, from 1, and the error in that line.
+    /// The number of the invalid line, counting from 1, and what's wrong with it.
     Line(usize, String),
 }
 
@@ -274,7 +281,7 @@ impl fmt::Display for TraceError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TooLong => {
-                write!(f, "the trace is larger than {} MB", MAX_TRACE_BYTES / 1_048_576)
+                write!(f, "the trace is larger than {} MB", MAX_TRACE_BYTES / (1024 * 1024))
             }
             Self::Empty => write!(f, "the trace contains no events"),
             Self::Line(line, why) => write!(f, "line {line} of the trace can't be read: {why}"),
@@ -284,34 +291,37 @@ impl fmt::Display for TraceError {
 
 impl std::error::Error for TraceError {}
 
-/// Whether the text is in Kvorum's own trace format.
+/// Whether `text` is in Kvorum's own trace format, rather than a log that has to be imported. A
+/// trace starts with a `begun` event, although other output may come before it.
 pub fn is_own(text: &str) -> bool {
-    beginning(text)
+    text.lines()
+        .map(str::trim)
+        .filter(|line| line.starts_with('{'))
+        .take(MAX_LINES_TO_DETECT_FORMAT)
         .any(|line| line.contains("\"begun\"") && serde_json::from_str::<TraceEvent>(line).is_ok())
 }
 
-/// The first lines that look like JSON objects. Other output may precede them.
-fn beginning(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().map(str::trim).filter(|line| line.starts_with('{')).take(50)
-}
-
-/// Reads a trace, or a part of one. Fails at the first unreadable line.
+/// Parses a trace or a part of one, skipping blank lines and any other output before the first
+/// event. Fails at the first invalid line.
 pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
     if text.len() > MAX_TRACE_BYTES {
         return Err(TraceError::TooLong);
     }
-    // Skip other output before the trace.
-    let lines = (1..).zip(text.lines()).skip_while(|(_, line)| !line.trim_start().starts_with('{'));
-    let lines = lines.filter(|(_, line)| !line.trim().is_empty());
-    let read = |(number, line): (usize, &str)| {
+
+    let parse_line = |(number, line): (usize, &str)| {
         serde_json::from_str(line).map_err(|error| TraceError::Line(number, error.to_string()))
     };
-    lines.map(read).collect()
+    let numbered_lines = (1..).zip(text.lines());
+    numbered_lines
+        .skip_while(|(_, line)| !line.trim_start().starts_with('{'))
+        .filter(|(_, line)| !line.trim().is_empty())
+        .map(parse_line)
+        .collect()
 }
 
-/// Serializes an event as a line, including the newline.
+/// Serializes an event as one line of a trace, including the newline.
 pub fn write(event: &TraceEvent) -> String {
-    // Can't fail: events contain only strings, numbers and lists.
+    // This can't fail, because events contain only plain data such as strings, numbers, and lists.
     let mut line = serde_json::to_string(event).unwrap_or_default();
     line.push('\n');
     line

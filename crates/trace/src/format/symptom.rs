@@ -1,13 +1,18 @@
-//! Symptoms: log lines about the health of a node, or about a decision that leads to an election.
+//! Symptoms, which are log lines about a node's health or about a decision that leads to an
+//! election.
 //!
-//! A trace has no event for this. A reader puts the symptom's sentence before the words of the
-//! line, in a `printed` event, and [`Symptom::parse`] finds it there again. So the sentences are a
-//! part of the format of traces.
+//! The trace format has no event for a symptom. Instead, the importer writes a `printed` event that
+//! puts a fixed phrase in front of the log line, as in `it can't reach n2: connection refused`, and
+//! [`Symptom::parse`] recognizes that phrase later. This makes the phrases part of the trace
+//! format, so they must never be reworded.
 
 use std::fmt;
 
 use kvorum_raft::NodeId;
 
+/// What a log line says about the node that wrote it. [`SYMPTOMS`] spells out each variant.
+///
+/// The order matters. It must match that table, and [`Self::is_local`] depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SymptomKind {
     SlowDisk,
@@ -42,8 +47,8 @@ pub(crate) enum SymptomKind {
     UnclearWriter,
 }
 
-/// Each kind in its order, with its name and its sentence. A sentence that ends with a space goes
-/// on with the other node.
+/// The name and phrase for each kind of symptom, in the same order as the enum. If a phrase ends
+/// with a space, it's followed by the peer's name.
 const SYMPTOMS: [(SymptomKind, &str, &str); 30] = [
     (SymptomKind::SlowDisk, "slow-disk", "its disk is slow"),
     (SymptomKind::DiskError, "disk-error", "it can't write to its disk"),
@@ -60,7 +65,7 @@ const SYMPTOMS: [(SymptomKind, &str, &str); 30] = [
     (SymptomKind::AddedPeer, "added-peer", "it adds the member "),
     (SymptomKind::Removal, "removal", "it is removed from the cluster"),
     (SymptomKind::Shutdown, "shutdown", "it is told to shut down"),
-    // The first sentence that matches counts, so the longer one has to come first.
+    // This must come before "it crashes," because parsing takes the first phrase that matches.
     (
         SymptomKind::LostEntries,
         "lost-entries",
@@ -82,10 +87,11 @@ const SYMPTOMS: [(SymptomKind, &str, &str); 30] = [
     (SymptomKind::UnclearWriter, "unclear-writer", "it may be several nodes, or another one"),
 ];
 
+/// A symptom that a node has logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Symptom {
     pub(crate) kind: SymptomKind,
-    /// The other node of the sentence, if the line names it.
+    /// The other node that's involved, if the line names one.
     pub(crate) peer: Option<NodeId>,
 }
 
@@ -94,61 +100,72 @@ impl SymptomKind {
         SYMPTOMS.iter().map(|(kind, ..)| *kind)
     }
 
-    /// Its name in a table of patterns and in JSON.
+    /// The keyword that identifies this symptom in pattern files and in JSON, such as `slow-disk`.
     pub(crate) fn name(self) -> &'static str {
-        SYMPTOMS[self as usize].1
+        let (_, name, _) = SYMPTOMS[self as usize];
+        name
     }
 
-    /// Whether it is a delay that the node logs when the delay is over.
+    /// Whether this symptom is a delay, which a node only logs once it's over.
     pub(crate) fn is_stall(self) -> bool {
         matches!(self, Self::SlowDisk | Self::LateHeartbeat)
     }
 
-    /// Whether it follows from any change of leader, and so does not explain one.
+    /// Whether this symptom could accompany any leader change, and so can't explain one.
     pub(crate) fn is_consequence(self) -> bool {
         matches!(self, Self::HigherTerm | Self::LostLeader | Self::StepDown) || self.is_local()
     }
 
-    /// Whether the event log marks it as a problem.
+    /// Whether the event log highlights this symptom as a problem.
     pub(crate) fn is_problem(self) -> bool {
         self != Self::AddedPeer && !self.is_consequence()
     }
 
-    /// Whether it only tells what its writer knew, and is never listed with a change of leader.
+    /// Whether this symptom only shows what the node that logged it knew, and so is never listed as
+    /// a clue to a leader change. The enum declares all such symptoms last, starting at `NoLeader`.
     pub(crate) fn is_local(self) -> bool {
         self >= Self::NoLeader
     }
 }
 
 impl Symptom {
-    /// The symptom with whose sentence a printed line begins.
+    /// Recognizes the symptom at the start of a `printed` line, such as
+    /// `it can't reach n2: connection refused`. Returns `None` for an ordinary line.
     pub(crate) fn parse(line: &str) -> Option<Self> {
+        // Every phrase starts this way, so most lines can skip the search.
         if !line.starts_with("it") {
             return None;
         }
+
         let (kind, rest) = SYMPTOMS
             .iter()
-            .find_map(|(kind, _, words)| Some((*kind, line.strip_prefix(words)?)))?;
-        let (peer, _) = rest.split_once(':')?;
-        let peer = peer.strip_prefix('n').and_then(|number| number.parse().ok());
-        Some(Self { kind, peer: peer.map(NodeId) })
+            .find_map(|(kind, _, phrase)| Some((*kind, line.strip_prefix(phrase)?)))?;
+        let (peer_name, _log_line) = rest.split_once(':')?;
+        let peer_number = peer_name.strip_prefix('n').and_then(|number| number.parse().ok());
+        Some(Self { kind, peer: peer_number.map(NodeId) })
     }
 }
 
-/// The last word of a printed announcement, before the line's place.
+/// Extracts the leader's name from the printed line for a [`SymptomKind::NewLeader`] symptom. The
+/// name is the last word, apart from the line's location, which may follow in parentheses.
 pub(crate) fn announced_name(line: &str) -> &str {
-    let words = line.split(" (").next().unwrap_or(line);
-    words.rsplit(' ').next().unwrap_or(words)
+    let announcement = line.split(" (").next().unwrap_or(line);
+    announcement.rsplit(' ').next().unwrap_or(announcement)
 }
 
 impl fmt::Display for Symptom {
+    /// Writes the phrase that [`Symptom::parse`] recognizes, such as `it can't reach n2`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words = SYMPTOMS[self.kind as usize].2;
+        let (_, _, phrase) = SYMPTOMS[self.kind as usize];
+        let mentions_peer = phrase.ends_with(' ');
+        if !mentions_peer {
+            return f.write_str(phrase);
+        }
+
         match (self.peer, self.kind) {
-            _ if !words.ends_with(' ') => f.write_str(words),
-            (Some(peer), _) => write!(f, "{words}{peer}"),
-            (None, SymptomKind::Timeout | SymptomKind::NewLeader) => write!(f, "{words}a leader"),
-            (None, _) => write!(f, "{words}a peer"),
+            (Some(peer), _) => write!(f, "{phrase}{peer}"),
+            (None, SymptomKind::Timeout | SymptomKind::NewLeader) => write!(f, "{phrase}a leader"),
+            (None, _) => write!(f, "{phrase}a peer"),
         }
     }
 }

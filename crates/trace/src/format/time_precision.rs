@@ -1,23 +1,25 @@
-//! How exact the times of imported logs are.
+//! How precise the timestamps in imported logs are.
 //!
-//! Version 1 of traces has no field for that, so it follows the engine's name. Only this file knows
-//! those words.
+//! Version 1 of the trace format has no field for this, so the importer appends a phrase to the
+//! system's name, as in `etcd, in whole seconds`. Only this file knows those phrases.
 
 use kvorum_determinism::time::Duration;
 
 use crate::format::SystemInfo;
 
+/// The precision of the timestamps that a trace was built from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Resolution {
     #[default]
     Exact,
-    /// Most lines have whole seconds. The trace's fractions only keep them apart.
+    /// Most lines only give whole seconds. The fractions in the trace just keep the events apart.
     Seconds,
-    /// The lines have no times. Those of the trace only keep them apart.
+    /// The lines have no timestamps. The times in the trace just keep the events apart.
     NoTimes,
 }
 
 impl Resolution {
+    /// The phrase that's appended to [`SystemInfo::engine`] to record this resolution.
     pub(crate) fn suffix(self) -> &'static str {
         match self {
             Self::Exact => "",
@@ -26,18 +28,25 @@ impl Resolution {
         }
     }
 
-    pub(crate) fn of(about: &SystemInfo) -> Self {
-        let is_named = |resolution: &Self| about.engine.contains(resolution.suffix());
-        [Self::NoTimes, Self::Seconds].into_iter().find(is_named).unwrap_or_default()
+    /// Recovers a trace's resolution from the phrase that the importer added to the system's name.
+    pub(crate) fn of(info: &SystemInfo) -> Self {
+        if info.engine.contains(Self::NoTimes.suffix()) {
+            Self::NoTimes
+        } else if info.engine.contains(Self::Seconds.suffix()) {
+            Self::Seconds
+        } else {
+            Self::Exact
+        }
     }
 
-    /// The part of a span of the trace that the lines have measured.
-    pub(crate) fn measured(self, span: Duration) -> Option<Duration> {
-        let span = match self {
-            Self::Exact => span,
-            Self::Seconds => Duration::from_secs((span.as_millis() + 500) / 1_000),
+    /// Rounds a duration from the trace to what the log's timestamps could measure, so that we
+    /// don't report made-up fractions. Returns `None` if the duration is too short to be measured.
+    pub(crate) fn measured(self, duration: Duration) -> Option<Duration> {
+        let rounded = match self {
+            Self::Exact => duration,
+            Self::Seconds => Duration::from_secs((duration.as_millis() + 500) / 1_000),
             Self::NoTimes => Duration::ZERO,
         };
-        (span > Duration::ZERO).then_some(span)
+        (rounded > Duration::ZERO).then_some(rounded)
     }
 }
