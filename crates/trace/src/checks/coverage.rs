@@ -1,61 +1,72 @@
-//! How much evidence a trace has given each judge, and the [`Judgment`] that follows from it.
+//! Counts the evidence for each property, and turns it into a [`Judgment`].
+//!
+//! Finding no violation means little if the trace contains nothing to check. For example, logs that
+//! never mention a vote can't show that each node voted only once. So a property is only said to
+//! hold if we saw some evidence for it. Otherwise, we explain what's missing and how to get it.
 
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Unit};
 
-use super::{JUDGED_PROPERTIES, Judges};
+use super::{CHECKED_PROPERTIES, Judges};
 use crate::format::System;
 use crate::format::message::RaftMessage;
 
 const REPORTS: Unit = Unit::new("repeated report of a node", "repeated reports of nodes");
 
-/// The evidence so far.
+/// How much evidence the trace has provided so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Coverage {
+    /// The number of terms in which a leader was seen.
     pub(super) elections: u64,
+    /// The number of votes, not counting candidates' votes for themselves.
     pub(super) votes: u64,
-    /// The reports that could be compared with an earlier one of the same process.
+    /// The number of reports that could be compared with an earlier one from the same process.
     pub(super) reports: u64,
-    /// The indexes at which an entry was seen, and the highest of them.
     entries: u64,
+    /// The highest index that has been counted in `entries`.
     highest_index: u64,
     commits: u64,
 }
 
 impl Coverage {
-    /// Counts the new entries and commits in a leader's message.
-    pub(super) fn add_entries(&mut self, message: &RaftMessage) {
-        for entry in message.entries.iter().filter(|entry| entry.term > 0) {
-            self.entries += u64::from(entry.index > self.highest_index);
-            self.highest_index = self.highest_index.max(entry.index);
+    /// Counts the entries and commits that a leader's message reveals for the first time.
+    pub(super) fn count_entries_and_commits(&mut self, message: &RaftMessage) {
+        for entry in &message.entries {
+            let has_known_term = entry.term > 0;
+            if has_known_term && entry.index > self.highest_index {
+                self.entries += 1;
+                self.highest_index = entry.index;
+            }
         }
+
+        // The commit index may cover entries that we never saw, which aren't evidence.
         self.commits = self.commits.max(message.commit.min(self.entries));
     }
 }
 
 impl Judges {
+    /// Reports whether each property holds, was violated, or couldn't be checked.
     pub(crate) fn judgments(&self, system: System) -> Judgments {
-        // The processes of a program make no reports, and nothing that their author does changes
-        // that.
-        let applies = |property: &Property| {
-            *property != Property::Monotonic
-                || system != System::Program
-                || self.coverage.reports > 0
-        };
-        let properties = JUDGED_PROPERTIES.iter().map(|(property, _)| *property).filter(applies);
-        let mut all: Judgments = properties
-            .map(|property| (property.name(), self.without_violation(property, system)))
+        // A program's processes don't report their state, and its author can't change that, so
+        // there's no point in listing the property that needs reports as unchecked.
+        let lists_monotonic = system != System::Program || self.coverage.reports > 0;
+        let mut judgments: Judgments = CHECKED_PROPERTIES
+            .iter()
+            .map(|(property, _)| *property)
+            .filter(|property| *property != Property::Monotonic || lists_monotonic)
+            .map(|property| (property.name(), self.judgment_if_not_violated(property, system)))
             .collect();
+
         for violation in &self.violations {
             let broken = Judgment::Broken { at: violation.when.at, how: violation.words() };
-            match all.iter_mut().find(|(property, _)| *property == violation.property) {
+            match judgments.iter_mut().find(|(property, _)| *property == violation.property) {
                 Some((_, judgment)) => *judgment = broken,
-                None => all.push((violation.property, broken)),
+                None => judgments.push((violation.property, broken)),
             }
         }
-        all
+        judgments
     }
 
-    /// Why the judge of linearizability has stopped, if it has.
+    /// Explains why the linearizability checker gave up, or returns `None` if it's still running.
     pub(crate) fn gave_up(&self) -> Option<MissingEvidence> {
         if !self.has_left_clients {
             return self.linearizability.gave_up();
@@ -66,19 +77,30 @@ impl Judges {
         })
     }
 
-    /// Why some answers were not checked, if some were not.
-    pub(super) fn unchecked_answers(&self) -> Option<MissingEvidence> {
-        let old_data = || MissingEvidence {
+    /// Explains why some responses weren't checked for linearizability, or returns `None` if all of
+    /// them were.
+    pub(super) fn why_responses_are_unchecked(&self) -> Option<MissingEvidence> {
+        if let Some(reason) = self.gave_up() {
+            return Some(reason);
+        }
+        if self.keys_with_old_data.is_empty() {
+            return None;
+        }
+        Some(MissingEvidence {
             reason: "a client saw a value from before the trace began".to_string(),
             advice: "Use new keys, or start the cluster without its old data.",
-        };
-        self.gave_up().or_else(|| (!self.inherited.is_empty()).then(old_data))
+        })
     }
 
-    pub(super) fn evidence(&self, property: Property) -> (u64, Unit) {
+    /// Returns how much evidence there is for `property`, and the unit that it's counted in.
+    pub(super) fn count_evidence(&self, property: Property) -> (u64, Unit) {
+        // The lines that we couldn't check might hide a violation, so none of the evidence counts.
+        if self.has_unclear_writer {
+            return (0, REPORTS);
+        }
+
         let seen = &self.coverage;
         match property {
-            _ if self.has_unclear_writer => (0, REPORTS),
             Property::ElectionSafety => (seen.elections, Unit::ELECTIONS),
             Property::OneVote => (seen.votes, Unit::VOTES),
             Property::Monotonic => (seen.reports, REPORTS),
@@ -88,12 +110,27 @@ impl Judges {
         }
     }
 
-    fn without_violation(&self, property: Property, system: System) -> Judgment {
-        let is_about_clients = property == Property::Linearizability;
-        if is_about_clients && let Some(missing) = self.unchecked_answers() {
+    /// Decides whether a property that wasn't violated holds, or just couldn't be checked.
+    fn judgment_if_not_violated(&self, property: Property, system: System) -> Judgment {
+        if property == Property::Linearizability
+            && let Some(missing) = self.why_responses_are_unchecked()
+        {
             return Judgment::NotJudged(missing);
         }
-        let (absence, advice) = match system {
+
+        let (count, unit) = self.count_evidence(property);
+        let (reason, advice) = self.explain_lack_of_evidence(property, system);
+        Judgment::of_count(count, unit, reason, advice)
+    }
+
+    /// Returns the reason and the advice to show if there's no evidence for `property`. In the
+    /// reason, `{}` is a placeholder for the kind of evidence, such as "election."
+    fn explain_lack_of_evidence(
+        &self,
+        property: Property,
+        system: System,
+    ) -> (&'static str, &'static str) {
+        match system {
             System::Endpoints | System::WritableEndpoints => (
                 "Kvorum can't see this cluster's messages or its other clients",
                 "Import its logs, or let Kvorum start the cluster.",
@@ -116,7 +153,7 @@ impl Judges {
                 "Import the logs from every node, and use --patterns to describe any lines that \
                  Kvorum didn't recognize (see docs/test-your-system/logs.md).",
             ),
-            _ if is_about_clients => (
+            _ if property == Property::Linearizability => (
                 "no {} was seen",
                 "Make sure that clients send reads and writes and get responses.",
             ),
@@ -128,8 +165,6 @@ impl Judges {
             System::Etcd => {
                 ("no {} was seen", "Use a cluster with several nodes, and let it run longer.")
             }
-        };
-        let (count, unit) = self.evidence(property);
-        Judgment::of_count(count, unit, absence, advice)
+        }
     }
 }

@@ -1,13 +1,14 @@
-//! Violations that the writer of a trace has found. It may know more than the trace shows: the
-//! memories of nodes, the requests of other workloads, or how long clients have tried.
+//! Records violations that were found by the tool that wrote the trace. That tool may know more
+//! than the trace shows, such as the nodes' memory, the requests of other workloads, or how long
+//! clients have been retrying.
 
 use kvorum_playground::view::Verdict;
 use kvorum_sim::check::Property;
 
 use super::{EventStamp, Judges, TraceViolation};
 
-/// The properties beyond the core's, with their meanings. The last is the fallback for unknown
-/// names.
+/// The properties that aren't a [`Property`], each with its meaning. The last entry is the fallback
+/// for unknown names.
 const OTHER_PROPERTIES: [(&str, &str); 5] = [
     ("echo", "Each response echoes its request."),
     ("unique-ids", "No ID is generated twice."),
@@ -22,29 +23,38 @@ const OTHER_PROPERTIES: [(&str, &str); 5] = [
     ("other", "The trace reports on a property that this version of Kvorum doesn't recognize."),
 ];
 
-/// The verdict that a property holds.
-pub(super) fn verdict_on(name: &str) -> Verdict {
-    if let Some(known) = Property::named(name) {
-        let (property, title, means, section) =
-            (known.name(), known.title(), known.means(), known.section());
-        return Verdict { property, title, means, section, broken: None };
+/// Builds a verdict that says that the property called `name` holds. If the name isn't recognized,
+/// the verdict is for the catch-all property `other`.
+pub(super) fn passing_verdict(name: &str) -> Verdict {
+    if let Some(property) = Property::named(name) {
+        return Verdict {
+            property: property.name(),
+            title: property.title(),
+            means: property.means(),
+            section: property.section(),
+            broken: None,
+        };
     }
+
+    let [.., fallback] = OTHER_PROPERTIES;
     let (property, means) =
-        OTHER_PROPERTIES.into_iter().find(|row| row.0 == name).unwrap_or(OTHER_PROPERTIES[4]);
+        OTHER_PROPERTIES.into_iter().find(|(known, _)| *known == name).unwrap_or(fallback);
     Verdict { property, title: "Responses are correct", means, section: "", broken: None }
 }
 
 impl Judges {
+    /// Stores a violation of the property called `name`, as reported by the tool that wrote the
+    /// trace. Only a property's first violation is kept.
     pub(crate) fn record_external_violation(
         &mut self,
         when: EventStamp,
         name: &str,
         sentence: &str,
     ) {
-        let property = verdict_on(name).property;
+        let property = passing_verdict(name).property;
         if self.violations.iter().all(|known| known.property != property) {
             let sentence = format!("{name}: {}", sentence.trim_end_matches('.'));
-            self.violations.push(TraceViolation::new(when, property, sentence));
+            self.violations.push(TraceViolation::without_evidence(when, property, sentence));
         }
     }
 }

@@ -1,8 +1,20 @@
-//! The entries and commit indexes that leaders report in their messages.
+//! Checks Raft's log properties, using only the messages that leaders send.
 //!
-//! A leader's message contains the terms of its entries and of the entry before them. Messages can
-//! be observed out of order, so nothing here depends on their order: entries are compared by the
-//! terms of the leaders that sent them.
+//! We can't see a real node's log, but each AppendEntries reveals a piece of the leader's log: the
+//! new entries, the term of the entry before them, and the commit index. We store each of those
+//! entries as a *claim* about its index, and look for claims that can't both be true:
+//!
+//! * **Leader append-only:** during one term, a leader gives the same index two different terms.
+//! * **Log matching:** two entries have the same index and term, but their contents differ, or the
+//!   entries before them have different terms.
+//! * **Leader completeness:** a leader commits an entry, and a later leader has another one there.
+//! * **State machine safety:** the later leader commits its entry as well.
+//!
+//! For example, suppose that the leader of term 2 sends entry 5 with term 2, and announces a commit
+//! index of 5. If the leader of term 3 sends entry 5 with term 3, it has lost a committed entry.
+//!
+//! Messages can be observed out of order, so "later" always refers to the leader's term rather than
+//! the position in the trace. That's also why both a new claim and a new commit trigger the checks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,32 +26,33 @@ use kvorum_sim::check::{Evidence, Property, Violation};
 use super::{ConflictingFact, EventStamp};
 use crate::format::message::{Entry, Kind, RaftMessage};
 
-/// How many of the latest indexes are remembered. An entry of a later term at an older index is
-/// still detected.
-const MAX_INDEXES: usize = 1_000;
+/// How many of the highest indexes we keep claims for, and how many terms we keep commits for.
+const MAX_REMEMBERED: usize = 1_000;
 
-/// The observed entries, by index.
+/// What leaders have revealed about their logs so far.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Logs {
-    entries: BTreeMap<u64, Vec<EntryClaim>>,
-    /// The highest commit index announced in each term.
-    commits: BTreeMap<u64, Commit>,
+pub(super) struct LogChecker {
+    claims_by_index: BTreeMap<u64, Vec<EntryClaim>>,
+    /// The highest commit index that each term's leader has announced.
+    commits_by_term: BTreeMap<u64, Commit>,
 }
 
-/// An entry as a leader's message described it.
+/// What a leader's message says about one entry in that leader's log.
 #[derive(Clone, Debug)]
 struct EntryClaim {
     leader: NodeId,
-    /// The term that the leader led.
-    led: u64,
+    /// The term in which the leader sent the message.
+    leader_term: u64,
     when: EventStamp,
+    /// The term in which the entry was created.
     term: u64,
-    /// The content; `None` if the message only gave the term.
+    /// The entry itself, or `None` if the message only gave its term.
     entry: Option<Arc<Entry>>,
     /// The term of the preceding entry, if the same message gave it.
-    before: Option<u64>,
+    prev_term: Option<u64>,
 }
 
+/// A leader's announcement that all entries up to `index` are committed.
 #[derive(Clone, Copy, Debug)]
 struct Commit {
     leader: NodeId,
@@ -47,173 +60,229 @@ struct Commit {
     when: EventStamp,
 }
 
-/// A violation, with the facts that contradict each other.
+/// A violation, along with the facts that contradict each other.
 pub(super) type LogViolation = (Violation, Vec<ConflictingFact>);
 
-impl Logs {
-    /// Judges a message that a leader has sent.
-    pub(super) fn sent(
+impl LogChecker {
+    /// Records what a message reveals about the leader's log, and returns the resulting violations.
+    pub(super) fn record_message(
         &mut self,
         when: EventStamp,
         leader: NodeId,
         message: &RaftMessage,
     ) -> Vec<LogViolation> {
-        let led = message.term;
-        let mut found = Vec::new();
-        let name = |term, entry, before| EntryClaim { leader, led, when, term, entry, before };
+        let leader_term = message.term;
+        let claim = |term, entry, prev_term| EntryClaim {
+            leader,
+            leader_term,
+            when,
+            term,
+            entry,
+            prev_term,
+        };
+        let mut violations = Vec::new();
+
+        // The message gives the term of the entry before the new ones, or of a snapshot's last one.
         if matches!(message.kind, Kind::App | Kind::Snap) && message.log_term > 0 {
-            found.extend(self.names(message.index, name(message.log_term, None, None)));
+            violations
+                .extend(self.record_claim(message.index, claim(message.log_term, None, None)));
         }
-        let mut before = Some(message.log_term).filter(|term| *term > 0 || message.index == 0);
+
+        // A term of 0 means "unknown," except at index 0, which comes before the first entry.
+        let mut prev_term = Some(message.log_term).filter(|term| *term > 0 || message.index == 0);
         for entry in &message.entries {
             if entry.term > 0 {
-                let named = name(entry.term, Some(Arc::new(entry.clone())), before);
-                found.extend(self.names(entry.index, named));
+                let entry_claim = claim(entry.term, Some(Arc::new(entry.clone())), prev_term);
+                violations.extend(self.record_claim(entry.index, entry_claim));
             }
-            before = Some(entry.term).filter(|term| *term > 0);
+            prev_term = Some(entry.term).filter(|term| *term > 0);
         }
-        let committed = if message.kind == Kind::Snap { message.index } else { message.commit };
-        found.extend(self.commits(Commit { leader, index: committed, when }, led));
-        keep_last(&mut self.entries, MAX_INDEXES);
-        keep_last(&mut self.commits, MAX_INDEXES);
-        found
+
+        // Everything in a snapshot is committed.
+        let commit_index = if message.kind == Kind::Snap { message.index } else { message.commit };
+        let commit = Commit { leader, index: commit_index, when };
+        violations.extend(self.record_commit(commit, leader_term));
+
+        keep_last(&mut self.claims_by_index, MAX_REMEMBERED);
+        keep_last(&mut self.commits_by_term, MAX_REMEMBERED);
+        violations
     }
 
-    fn names(&mut self, index: u64, named: EntryClaim) -> Vec<LogViolation> {
-        let Some(at) = Index::new(index) else { return Vec::new() };
-        if self.entries.len() >= MAX_INDEXES
-            && self.entries.keys().next().is_some_and(|oldest| index < *oldest)
-        {
-            return self.forgotten(at, &named).into_iter().collect();
+    /// Stores a claim about the entry at `index`, and checks it against earlier claims and commits.
+    fn record_claim(&mut self, index: u64, claim: EntryClaim) -> Vec<LogViolation> {
+        let Some(index) = Index::new(index) else { return Vec::new() };
+
+        // We no longer keep claims this far back, so there are only commits to compare it with.
+        let is_too_old = self.claims_by_index.len() >= MAX_REMEMBERED
+            && self.claims_by_index.keys().next().is_some_and(|oldest| index.get() < *oldest);
+        if is_too_old {
+            return self.check_against_earlier_commits(index, &claim).into_iter().collect();
         }
-        let others = self.entries.entry(index).or_default();
-        let is_same = |claim: &&mut EntryClaim| {
-            (claim.leader, claim.led, claim.term) == (named.leader, named.led, named.term)
-        };
-        if let Some(known) = others.iter_mut().find(is_same) {
-            let found = known.contradicts(at, &named);
-            known.entry = known.entry.take().or(named.entry);
-            known.before = known.before.or(named.before);
-            return found.into_iter().collect();
+
+        // Leaders often resend an entry. Merge the claims, because each may know different details.
+        let claims = self.claims_by_index.entry(index.get()).or_default();
+        if let Some(known) = claims.iter_mut().find(|known| claim.is_repeat_of(known)) {
+            let violation = known.find_conflict(index, &claim);
+            known.entry = known.entry.take().or(claim.entry);
+            known.prev_term = known.prev_term.or(claim.prev_term);
+            return violation.into_iter().collect();
         }
-        let mut found: Vec<_> =
-            others.iter().filter_map(|other| other.contradicts(at, &named)).collect();
-        others.push(named.clone());
-        // This comes first, so that the report names both entries if both are known.
-        found.extend(self.replaced(index));
-        found.extend(self.forgotten(at, &named));
-        found
+
+        let mut violations: Vec<_> =
+            claims.iter().filter_map(|known| known.find_conflict(index, &claim)).collect();
+        claims.push(claim.clone());
+
+        // Both of these can find the same lost entry, and only the first violation is reported.
+        // This order prefers the report that describes both entries.
+        violations.extend(self.check_for_replaced_entry(index.get()));
+        violations.extend(self.check_against_earlier_commits(index, &claim));
+        violations
     }
 
-    /// Detects an entry at an index that was committed in a term before the entry's own.
-    fn forgotten(&self, at: Index, named: &EntryClaim) -> Option<LogViolation> {
-        let earlier = self.commits.range(..named.term);
-        let (led, commit) = earlier.rev().find(|(_, commit)| commit.index >= at.get())?;
-        Some(missing(at, *led, commit, None, named))
+    /// Detects an entry that was created in a later term than the one in which its index was
+    /// committed. It must have replaced the committed entry, even if we never saw that one.
+    fn check_against_earlier_commits(
+        &self,
+        index: Index,
+        claim: &EntryClaim,
+    ) -> Option<LogViolation> {
+        let earlier_commits = self.commits_by_term.range(..claim.term);
+        let (commit_term, commit) =
+            earlier_commits.rev().find(|(_, commit)| commit.index >= index.get())?;
+
+        let committed = commit.to_fact(format!("Entry {index} is committed in term {commit_term}"));
+        Some(claim.leader_completeness_violation(index, committed))
     }
 
-    /// Records and judges the commit index that the leader of term `led` announces.
-    fn commits(&mut self, commit: Commit, led: u64) -> Vec<LogViolation> {
-        let known = self.commits.get(&led).map_or(0, |known| known.index);
-        if commit.index <= known {
+    /// Stores the commit index that the leader of `term` has announced, and checks the entries that
+    /// it newly covers, since we may already have seen a later leader's entries at those indexes.
+    fn record_commit(&mut self, commit: Commit, term: u64) -> Vec<LogViolation> {
+        let previous_index = self.commits_by_term.get(&term).map_or(0, |previous| previous.index);
+        if commit.index <= previous_index {
             return Vec::new();
         }
-        self.commits.insert(led, commit);
-        let indexes: Vec<u64> =
-            self.entries.range(known + 1..=commit.index).map(|(index, _)| *index).collect();
-        indexes.into_iter().flat_map(|index| self.replaced(index)).collect()
+        self.commits_by_term.insert(term, commit);
+
+        let newly_committed = self.claims_by_index.range(previous_index + 1..=commit.index);
+        newly_committed.flat_map(|(index, _)| self.check_for_replaced_entry(*index)).collect()
     }
 
-    /// Detects that an entry at this index was committed, but a later leader has a different one.
-    fn replaced(&self, index: u64) -> Vec<LogViolation> {
-        let (Some(at), Some(all)) = (Index::new(index), self.entries.get(&index)) else {
-            return Vec::new();
-        };
-        let commit = |claim: &EntryClaim| {
-            self.commits.get(&claim.led).filter(|commit| commit.index >= index)
-        };
-        let mut found = Vec::new();
-        for first in all {
-            let Some(committed) = commit(first) else { continue };
-            let later =
-                all.iter().filter(|other| other.led > first.led && other.term != first.term);
-            for other in later {
-                found.push(missing(at, first.led, committed, Some(first), other));
-                if let Some(again) = commit(other) {
-                    let evidence = Evidence::Different { node: other.leader, index: at };
+    /// Detects that one leader committed its entry at `index`, but a later leader has a different
+    /// entry there. If the later leader also committed its entry, that's a second violation.
+    fn check_for_replaced_entry(&self, index: u64) -> Vec<LogViolation> {
+        let Some(claims) = self.claims_by_index.get(&index) else { return Vec::new() };
+        let Some(index) = Index::new(index) else { return Vec::new() };
+
+        let mut violations = Vec::new();
+        for original in claims {
+            let Some(commit) = self.commit_covering(index, original.leader_term) else { continue };
+            let replacements = claims.iter().filter(|claim| {
+                claim.leader_term > original.leader_term && claim.term != original.term
+            });
+
+            for replacement in replacements {
+                let committed = original.committed_fact(index, commit);
+                violations.push(replacement.leader_completeness_violation(index, committed));
+
+                if let Some(later_commit) = self.commit_covering(index, replacement.leader_term) {
+                    let evidence = Evidence::Different { node: replacement.leader, index };
                     let violation = Violation { property: Property::StateMachineSafety, evidence };
-                    let facts = vec![first.committed(at, committed), other.committed(at, again)];
-                    found.push((violation, facts));
+                    let facts = vec![
+                        original.committed_fact(index, commit),
+                        replacement.committed_fact(index, later_commit),
+                    ];
+                    violations.push((violation, facts));
                 }
             }
         }
-        found
+        violations
+    }
+
+    /// Returns the commit that the leader of `term` announced, if it reaches as far as `index`.
+    fn commit_covering(&self, index: Index, term: u64) -> Option<&Commit> {
+        self.commits_by_term.get(&term).filter(|commit| commit.index >= index.get())
     }
 }
 
-/// The violation for a leader that lacks an entry committed by an earlier leader.
-fn missing(
-    at: Index,
-    led: u64,
-    by: &Commit,
-    first: Option<&EntryClaim>,
-    other: &EntryClaim,
-) -> LogViolation {
-    let evidence = Evidence::Missing { leader: other.leader, term: Term(other.led), index: at };
-    let committed = match first {
-        Some(first) => first.committed(at, by),
-        None => by.contrary(format!("Entry {at} is committed in term {led}"), by.index),
-    };
-    let violation = Violation { property: Property::LeaderCompleteness, evidence };
-    (violation, vec![committed, other.contrary(at)])
-}
-
 impl Commit {
-    fn contrary(&self, title: String, up_to: u64) -> ConflictingFact {
-        let text = format!("{} announces that entries up to {up_to} are committed.", self.leader);
-        ConflictingFact { when: self.when, node: Some(self.leader), title, text }
+    /// Presents this announcement as the evidence for the statement in `title`.
+    fn to_fact(self, title: String) -> ConflictingFact {
+        let Self { leader, index, when } = self;
+        let text = format!("{leader} announces that entries up to {index} are committed.");
+        ConflictingFact { when, node: Some(leader), title, text }
     }
 }
 
 impl EntryClaim {
-    /// The content as a suffix, `: set color blue`; empty if unknown.
-    fn words(&self) -> String {
-        self.entry.as_ref().map_or(String::new(), |entry| format!(": {}", entry.words()))
+    /// Whether both claims were made by the same leader in the same term.
+    fn has_same_sender(&self, other: &Self) -> bool {
+        self.leader == other.leader && self.leader_term == other.leader_term
     }
 
-    fn committed(&self, at: Index, by: &Commit) -> ConflictingFact {
-        let title = format!("Entry {at} of term {} is committed{}", self.term, self.words());
-        by.contrary(title, by.index)
+    /// Whether the same leader has already claimed the same term for this entry in `known`.
+    fn is_repeat_of(&self, known: &Self) -> bool {
+        self.has_same_sender(known) && self.term == known.term
     }
 
-    fn contrary(&self, at: Index) -> ConflictingFact {
-        let title = format!("Entry {at} of {} has term {}{}", self.leader, self.term, self.words());
-        let text = format!("{} sends it as the leader of term {}.", self.leader, self.led);
-        ConflictingFact { when: self.when, node: Some(self.leader), title, text }
-    }
-
-    /// Detects that two descriptions of the entry at one index conflict.
-    fn contradicts(&self, at: Index, other: &Self) -> Option<LogViolation> {
-        let (property, evidence) = if self.term != other.term {
-            if (self.leader, self.led) != (other.leader, other.led) {
+    /// Checks whether this claim and a newer one about the same index violate leader append-only or
+    /// log matching.
+    fn find_conflict(&self, index: Index, newer: &Self) -> Option<LogViolation> {
+        let violation = if self.term != newer.term {
+            // Different leaders may disagree, as long as the entry isn't committed.
+            if !self.has_same_sender(newer) {
                 return None;
             }
-            let (leader, term) = (other.leader, Term(other.led));
-            (Property::LeaderAppendOnly, Evidence::Overwritten { leader, term, index: at })
+            let term = Term(newer.leader_term);
+            let evidence = Evidence::Overwritten { leader: newer.leader, term, index };
+            Violation { property: Property::LeaderAppendOnly, evidence }
         } else {
-            let differs = match (&self.entry, &other.entry) {
-                (Some(one), Some(two)) => one.what != two.what,
-                _ => false,
-            };
-            let follows =
-                matches!((self.before, other.before), (Some(one), Some(two)) if one != two);
-            if !differs && !follows {
+            if !self.differs_in_known_details(newer) {
                 return None;
             }
-            let (node, term) = (other.leader, Term(other.term));
-            (Property::LogMatching, Evidence::Mismatch { node, index: at, term })
+            let evidence = Evidence::Mismatch { node: newer.leader, index, term: Term(newer.term) };
+            Violation { property: Property::LogMatching, evidence }
         };
-        let facts = vec![self.contrary(at), other.contrary(at)];
-        Some((Violation { property, evidence }, facts))
+        Some((violation, vec![self.sent_fact(index), newer.sent_fact(index)]))
+    }
+
+    /// Whether the claims disagree about the entry's content or the term of the preceding entry. A
+    /// detail only counts if both of them include it.
+    fn differs_in_known_details(&self, other: &Self) -> bool {
+        let content_differs =
+            matches!((&self.entry, &other.entry), (Some(a), Some(b)) if a.what != b.what);
+        let prev_term_differs =
+            matches!((self.prev_term, other.prev_term), (Some(a), Some(b)) if a != b);
+        content_differs || prev_term_differs
+    }
+
+    /// Reports that this claim's leader lacks the entry that `committed` describes.
+    fn leader_completeness_violation(
+        &self,
+        index: Index,
+        committed: ConflictingFact,
+    ) -> LogViolation {
+        let evidence =
+            Evidence::Missing { leader: self.leader, term: Term(self.leader_term), index };
+        let violation = Violation { property: Property::LeaderCompleteness, evidence };
+        (violation, vec![committed, self.sent_fact(index)])
+    }
+
+    /// States that this entry was committed by `commit`.
+    fn committed_fact(&self, index: Index, commit: &Commit) -> ConflictingFact {
+        let content = self.content_suffix();
+        commit.to_fact(format!("Entry {index} of term {} is committed{content}", self.term))
+    }
+
+    /// States that the leader sent this entry.
+    fn sent_fact(&self, index: Index) -> ConflictingFact {
+        let Self { leader, leader_term, when, term, .. } = *self;
+        let title = format!("Entry {index} of {leader} has term {term}{}", self.content_suffix());
+        let text = format!("{leader} sends it as the leader of term {leader_term}.");
+        ConflictingFact { when, node: Some(leader), title, text }
+    }
+
+    /// The end of a fact's title, such as `: set color blue`. It's empty if the content is unknown.
+    fn content_suffix(&self) -> String {
+        self.entry.as_ref().map_or(String::new(), |entry| format!(": {}", entry.words()))
     }
 }

@@ -1,5 +1,5 @@
-//! The console of an observation. It answers `help` and `why` itself, and passes all other lines
-//! on.
+//! The console for a real cluster. It handles `help` and `why` itself, and leaves all other
+//! commands to the server.
 
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
@@ -11,39 +11,50 @@ use super::{HubCommand, Observation};
 const MAX_LINES: usize = 500;
 
 impl Observation {
-    /// Prints a line of an answer in the console.
+    /// Adds a line to the console, dropping the oldest one if the console is full.
     pub fn prints(&mut self, kind: ConsoleKind, text: String) {
-        push_bounded(&mut self.console, ConsoleLine { id: self.printed, kind, text }, MAX_LINES);
-        self.printed += 1;
+        let line = ConsoleLine { id: self.next_console_line_id, kind, text };
+        push_bounded(&mut self.console, line, MAX_LINES);
+        self.next_console_line_id += 1;
         self.revision += 1;
     }
 
-    pub(super) fn type_text(&mut self, text: String) -> Result<Option<HubCommand>, String> {
-        for line in text.trim().lines() {
+    /// Echoes what the user typed, and then either handles it or returns it as a command for the
+    /// server. An error is printed as well as returned.
+    pub(super) fn handle_console_input(
+        &mut self,
+        text: String,
+    ) -> Result<Option<HubCommand>, String> {
+        let input = text.trim();
+        for line in input.lines() {
             self.prints(ConsoleKind::Input, line.trim().to_string());
         }
-        if text.trim() == "help" {
+
+        if input == "help" {
             for line in help_lines() {
                 self.prints(ConsoleKind::Output, line);
             }
             return Ok(None);
         }
-        match parse_command(text.trim()) {
+
+        match parse_command(input) {
             Ok(Some(Command::Why(question))) => {
                 for line in self.explain(question).lines() {
                     self.prints(ConsoleKind::Output, line);
                 }
                 return Ok(None);
             }
-            Err(mistake) if text.trim().starts_with("why") => {
-                self.prints(ConsoleKind::Error, mistake.to_string());
-                return Err(mistake.to_string());
+            Err(error) if input.starts_with("why") => {
+                self.prints(ConsoleKind::Error, error.to_string());
+                return Err(error.to_string());
             }
+            // Everything else is up to the server, including any syntax errors.
             _ => {}
         }
-        if let Err(why) = self.check_present() {
-            self.prints(ConsoleKind::Error, why.clone());
-            return Err(why);
+
+        if let Err(reason) = self.check_can_send_commands() {
+            self.prints(ConsoleKind::Error, reason.clone());
+            return Err(reason);
         }
         Ok(Some(HubCommand::Type(text)))
     }

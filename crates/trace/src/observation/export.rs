@@ -1,5 +1,5 @@
-//! Exports an observation as files and pictures. A separate replay of the trace feeds the same
-//! writers as for simulated runs.
+//! Exports an observation as files and pictures. Each export replays the trace separately from what
+//! the app is showing, and passes the steps to the same writers that simulated runs use.
 
 use std::sync::Arc;
 
@@ -18,14 +18,14 @@ use crate::cluster::in_flight::Flight;
 use crate::cluster::requests::{answer_flight, request_flight};
 use crate::format::{Fate, TraceEvent, TraceEventKind};
 
-/// A stretch of a trace that is played again.
+/// A replay of part of a trace.
 #[derive(Debug)]
 struct TraceReplay {
     moment: Moment,
     events: Vec<Arc<TraceEvent>>,
-    /// How many of the events were played.
-    played: usize,
-    index: EventIndex,
+    /// How many of `events` have been applied to `moment`.
+    replayed_count: usize,
+    event_index: EventIndex,
 }
 
 impl Exportable for Observation {
@@ -34,16 +34,17 @@ impl Exportable for Observation {
     }
 
     fn export(&self, format: Format) -> Export {
-        Export::new(self.replay(self.first(), self.shown().taken()), format)
+        Export::new(self.replay(self.dropped_event_count(), self.shown().event_count()), format)
     }
 
     fn storyboard(&self) -> StoryboardJob {
-        StoryboardJob::new(self.replay(self.first(), self.shown().taken()))
+        StoryboardJob::new(self.replay(self.dropped_event_count(), self.shown().event_count()))
     }
 
-    fn film(&self, stretch: (Time, Time), frames: u32) -> Film {
-        let (from, to) = (self.taken_at(stretch.0), self.taken_at(stretch.1));
-        Film::new(self.replay(from, to), stretch, frames)
+    fn film(&self, time_range: (Time, Time), frames: u32) -> Film {
+        let (start, end) = time_range;
+        let replay = self.replay(self.event_count_at(start), self.event_count_at(end));
+        Film::new(replay, time_range, frames)
     }
 
     fn still_motion(&self) -> Motion {
@@ -57,55 +58,65 @@ impl Exportable for Observation {
 }
 
 impl Observation {
-    /// Starts a replay of the events between these two event counts.
+    /// Prepares a replay that starts after `from` events and stops after `to` events, both counted
+    /// from the beginning of the trace.
     fn replay(&self, from: usize, to: usize) -> Box<TraceReplay> {
-        let events = self.events.get(from - self.first()..to - self.first());
+        let dropped = self.dropped_event_count();
+        let events = self.events.get(from - dropped..to - dropped);
         Box::new(TraceReplay {
-            moment: self.moment(from).unwrap_or_default(),
+            moment: self.moment_after(from).unwrap_or_default(),
             events: events.unwrap_or_default().to_vec(),
-            played: 0,
-            index: EventIndex::default(),
+            replayed_count: 0,
+            event_index: EventIndex::default(),
         })
     }
 }
 
-/// Each event of the trace is a step.
 impl Replay for TraceReplay {
-    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
-        for event in self.events[self.played..].iter().take(WORK_PER_PIECE as usize) {
-            let (before, told) = (self.moment.position(), self.moment.event_log.numbers().end);
-            self.moment.take_and_mark(event, &mut self.index);
-            self.played += 1;
+    /// Replays the next slice of events, and passes each one to `on_step` as a step. Returns true
+    /// once the replay is complete.
+    fn go_on(&mut self, on_step: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
+        for event in self.events[self.replayed_count..].iter().take(WORK_PER_PIECE as usize) {
+            let position_before = self.moment.position();
+            let first_new_line = self.moment.event_log.numbers().end;
+            self.moment.apply_and_mark(event, &mut self.event_index);
+            self.replayed_count += 1;
+
             let Moment { cluster, event_log, .. } = &self.moment;
             let step = Step {
                 at: cluster.now(),
-                received: self.moment.received().map(mail),
-                told: event_log.lines(told, 0).map(NodeSentence::of).collect(),
-                sent: self.moment.sent(event).map(mail).into_iter().collect(),
+                received: self.moment.received_message().map(export_message),
+                told: event_log.lines(first_new_line, 0).map(NodeSentence::of).collect(),
+                sent: self.moment.message_sent_by(event).map(export_message).into_iter().collect(),
                 calls: cluster.calls(),
             };
-            let marks: Vec<_> = self.index.kinds_after(before).collect();
-            let stage = || (cluster.view(step.at), cluster.traffic(step.at).into());
-            look(&step, &StepResult { marks: &marks, stage: &stage });
+            let marks: Vec<_> = self.event_index.kinds_after(position_before).collect();
+            let cluster_view = || (cluster.view(step.at), cluster.traffic(step.at).into());
+            on_step(&step, &StepResult { marks: &marks, stage: &cluster_view });
         }
-        self.played == self.events.len()
+        self.replayed_count == self.events.len()
     }
 
+    /// Returns the progress as a percentage. It stops at 99, because the job is still running.
     fn percent(&self) -> u64 {
-        (self.played as u64 * 100 / (self.events.len() as u64).max(1)).min(99)
+        let total = (self.events.len() as u64).max(1);
+        (self.replayed_count as u64 * 100 / total).min(99)
     }
 }
 
 impl FrameSource for TraceReplay {
+    /// Replays one slice of events toward the time `at`. Returns the frame for that time if it got
+    /// there, or `None` if it needs to be called again.
     fn approach(&mut self, at: Time) -> Option<Frame> {
         for _ in 0..WORK_PER_PIECE {
-            let Some(event) = self.events.get(self.played).filter(|event| event.at <= at) else {
-                let Moment { cluster, event_log, .. } = &self.moment;
-                let (view, motion) = (cluster.view(at), self.moment.traffic(at).into());
-                return Some(Frame { at, sentence: event_log.caption(), view, motion });
+            let due_event = self.events.get(self.replayed_count).filter(|event| event.at <= at);
+            let Some(event) = due_event else {
+                let view = self.moment.cluster.view(at);
+                let motion = self.moment.traffic(at).into();
+                return Some(Frame { at, sentence: self.moment.event_log.caption(), view, motion });
             };
-            self.moment.take(event);
-            self.played += 1;
+            self.moment.apply(event);
+            self.replayed_count += 1;
         }
         None
     }
@@ -117,19 +128,24 @@ impl FrameSource for TraceReplay {
 }
 
 impl Moment {
-    /// The message that has arrived with the last event. If a client gives up, nothing was seen to
-    /// arrive.
-    fn received(&self) -> Option<&Flight> {
-        let gives_up = |fact: &Fact| match &fact.what {
+    /// Returns the message that arrived in the last event, if any.
+    fn received_message(&self) -> Option<&Flight> {
+        let (flight, fate) = self.cluster.ended.as_ref()?;
+        if *fate != Fate::Arrived {
+            return None;
+        }
+
+        // If the event was a client giving up, then nothing was actually seen to arrive.
+        let is_client_timeout = |fact: &Fact| match &fact.what {
             FactKind::Answered { answer, .. } => !answer.has_come(),
             _ => false,
         };
-        let (flight, fate) = self.cluster.ended.as_ref()?;
-        (*fate == Fate::Arrived && !self.cluster.facts().iter().any(gives_up)).then_some(flight)
+        if self.cluster.facts().iter().any(is_client_timeout) { None } else { Some(flight) }
     }
 
-    /// The message that `event` sent. It must be the last event applied.
-    fn sent(&self, event: &TraceEvent) -> Option<&Flight> {
+    /// Returns the message, request, or response that `event` sent, if any. The event must be the
+    /// last one that was applied, or else the message may no longer be in flight.
+    fn message_sent_by(&self, event: &TraceEvent) -> Option<&Flight> {
         let id = match &event.what {
             TraceEventKind::Sent(mail) => mail.id,
             TraceEventKind::Duplicated { copy, .. } => *copy,
@@ -141,7 +157,7 @@ impl Moment {
     }
 }
 
-fn mail(flight: &Flight) -> ExportedMessage {
+fn export_message(flight: &Flight) -> ExportedMessage {
     let Flight { id, from, to, .. } = *flight;
     ExportedMessage { id, kind: flight.detail().title().into(), from, to }
 }

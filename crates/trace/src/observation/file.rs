@@ -1,7 +1,7 @@
-//! An observation as a file or a link, and back.
+//! Saves an observation as a file or a link, and opens it again.
 //!
-//! A link is packed like that of a run. Its text is a line with the instant that is shown, followed
-//! by the trace.
+//! A link is packed in the same way as a link to a simulated run. Its text starts with a header
+//! line that gives the shown position as `EVENT_COUNT MICROSECONDS`, followed by the trace.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::formats::packed::{UnpackError, pack, places, unpack};
@@ -13,121 +13,140 @@ use crate::format::{TraceError, TraceEvent};
 use crate::import::Import;
 use crate::{format, import};
 
-/// The beginning of the fragment of a link to a trace.
+/// The prefix of the URL fragment in a link to a trace.
 pub const TRACE_MARK: &str = "trace=";
 
-/// The version of these links; it follows the mark.
+/// The version of the link format, which comes right after [`TRACE_MARK`].
 const VERSION: &str = "1";
 
 impl Observation {
-    /// Opens a trace file, at its beginning.
+    /// Opens a trace file, or a log that Kvorum can import, and starts playing from the beginning.
     pub fn of_file(text: &str) -> Result<Self, TraceError> {
-        let read = |part| {
+        let open = |lines| {
             if format::is_own(text) {
-                format::read(part).and_then(Self::of_events)
+                format::read(lines).and_then(Self::of_events)
             } else {
-                import::read_with_notes(part).and_then(Self::of_import)
+                import::read_with_notes(lines).and_then(Self::of_import)
             }
         };
-        match read(text) {
-            // Play a truncated trace up to its last complete line.
+
+        match open(text) {
+            // If only the last line is invalid, assume that the file was truncated and skip it.
             Err(TraceError::Line(line, _)) if line > 1 && line == text.lines().count() => {
-                read(text.trim_end().rsplit_once('\n').map_or("", |(whole, _)| whole))
+                open(text.trim_end().rsplit_once('\n').map_or("", |(complete, _)| complete))
             }
-            read => read,
+            result => result,
         }
     }
 
-    /// Like [`Self::of_events`], and keeps the notes of the import.
+    /// Opens imported events like [`Self::of_events`], and keeps the importer's notes.
     pub fn of_import(import: Import) -> Result<Self, TraceError> {
         Ok(Self { notes: import.notes, ..Self::of_events(import.events)? })
     }
 
-    /// Sentences about what was chosen, corrected or left out when the logs were read. A trace file
-    /// has none.
+    /// Sentences that describe what the importer chose, corrected, or left out when it read the
+    /// logs. A trace file has no notes.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
 
-    /// Opens these events as a recording, at its beginning. Fails with [`TraceError::Empty`] if
-    /// there are none.
+    /// Opens `events` as a recording, and starts playing from the beginning. Fails with
+    /// [`TraceError::Empty`] if there are none.
     pub fn of_events(events: Vec<TraceEvent>) -> Result<Self, TraceError> {
         if events.is_empty() {
             return Err(TraceError::Empty);
         }
+
         let mut observation = Self::new(Source::File);
         observation.hear(events);
-        observation.go_to(Time::ZERO);
-        observation.playing = true;
+        observation.seek_to_time(Time::ZERO);
+        observation.is_playing = true;
         Ok(observation)
     }
 
-    /// The same observation, after its last event.
+    /// Moves to the state after the last event.
     #[must_use]
     pub fn at_end(mut self) -> Self {
-        self.go_to_end();
+        self.seek_to_end();
         self
     }
 
-    /// The trace as the text of a file.
+    /// Serializes the whole trace as the contents of a trace file.
     pub fn text(&self) -> String {
         self.file_lines().collect()
     }
 
+    /// Serializes each event as a line, starting with a summary of any events that were dropped.
     fn file_lines(&self) -> impl Iterator<Item = String> + '_ {
-        let retold = self.retold().into_iter().map(|event| format::write(&event));
-        retold.chain(self.events.iter().map(|event| format::write(event)))
+        let summary =
+            self.summarize_dropped_events().into_iter().map(|event| format::write(&event));
+        summary.chain(self.events.iter().map(|event| format::write(event)))
     }
 
-    /// The events that replace those that were forgotten: they describe the state before the first
-    /// one that is kept.
-    fn retold(&self) -> Vec<TraceEvent> {
-        let Some(first) = self.keyframes.first().filter(|first| first.taken() > 0) else {
+    /// Makes up events that recreate the cluster's state just before the oldest event that we still
+    /// have, so that a saved trace makes sense on its own. Returns none if nothing was dropped.
+    fn summarize_dropped_events(&self) -> Vec<TraceEvent> {
+        let Some(oldest) = self.keyframes.first() else { return Vec::new() };
+        if oldest.event_count() == 0 {
             return Vec::new();
-        };
-        let at = first.cluster.now();
-        first.cluster.retell().into_iter().map(|what| TraceEvent { at, what }).collect()
+        }
+
+        let at = oldest.cluster.now();
+        oldest.cluster.retell().into_iter().map(|what| TraceEvent { at, what }).collect()
     }
 
-    /// The fragment of a link, without the `#`, that contains the trace and the instant that is
-    /// shown. `None` if the trace is too long for a link.
+    /// Packs the trace and the shown position into a URL fragment, without the `#`. Returns `None`
+    /// if the trace is too long for a link.
     pub fn to_fragment(&self) -> Option<String> {
-        let shown = self.retold().len() + self.shown().taken() - self.first();
-        let mut text = format!("{shown} {}\n", self.now.as_micros());
+        // In the link, a summary takes the place of the dropped events, which shifts the position.
+        let summary_len = self.summarize_dropped_events().len();
+        let event_count = summary_len + self.shown().event_count() - self.dropped_event_count();
+
+        let mut text = format!("{event_count} {}\n", self.now.as_micros());
         for line in self.file_lines() {
             text += &line;
             if text.len() > LIMITS.branch_bytes {
                 return None;
             }
         }
-        Some(pack(TRACE_MARK, VERSION, &text)).filter(|link| link.len() < LIMITS.link)
+
+        let fragment = pack(TRACE_MARK, VERSION, &text);
+        if fragment.len() < LIMITS.link { Some(fragment) } else { None }
     }
 
-    /// Whether a text contains a link to a trace.
+    /// Whether `text` contains a link to a trace.
     pub fn has_link(text: &str) -> bool {
         places(text, TRACE_MARK).next().is_some()
     }
 
-    /// Opens the trace in a link, paused at the instant that was shared. The error is a sentence
+    /// Opens the trace in a link, paused at the position that was shared. The error is a message
     /// for the user.
     pub fn of_link(link: &str) -> Result<Self, String> {
-        let text = unpack(TRACE_MARK, VERSION, link).map_err(|why| match why {
+        let text = unpack(TRACE_MARK, VERSION, link).map_err(|error| match error {
             UnpackError::NoMark => "this is not a link to a trace".to_string(),
             UnpackError::TooLong => "this link is too long for a trace".to_string(),
             UnpackError::Version(version) => BadLink::Version(version).to_string(),
             UnpackError::Damaged => BadLink::Damaged.to_string(),
         })?;
-        let (head, lines) = text.split_once('\n').unwrap_or((&text, ""));
-        let instant = head.split_once(' ');
-        let instant = instant.and_then(|(taken, at)| Some((taken.parse().ok()?, at.parse().ok()?)));
-        let (taken, at) =
-            instant.ok_or("this link is damaged: it does not begin with an instant")?;
-        let observation = format::read(lines).and_then(Self::of_events);
-        let mut observation = observation.map_err(|why| format!("this link is damaged: {why}"))?;
-        observation.go_to_event(taken);
-        // The instant lies between the last event that is shown and the next one.
-        let latest = observation.next().map_or(observation.end(), |next| next.at);
-        observation.now = Time::from_micros(at).min(latest).max(observation.now);
+
+        let (header, trace) = text.split_once('\n').unwrap_or((&text, ""));
+        let (event_count, shared_time) = parse_link_header(header)
+            .ok_or("this link is damaged: it does not begin with an instant")?;
+        let mut observation = format::read(trace)
+            .and_then(Self::of_events)
+            .map_err(|error| format!("this link is damaged: {error}"))?;
+
+        // Whatever the link says, keep the clock between the last shown event and the next one.
+        observation.seek_to_event(event_count);
+        let earliest = observation.now;
+        let latest = observation.next_event().map_or(observation.end(), |next| next.at);
+        observation.now = shared_time.min(latest).max(earliest);
         Ok(observation)
     }
+}
+
+/// Parses the first line of a link's text, which gives the event count and the time to show.
+fn parse_link_header(header: &str) -> Option<(usize, Time)> {
+    let (event_count, micros) = header.split_once(' ')?;
+    Some((event_count.parse().ok()?, Time::from_micros(micros.parse().ok()?)))
 }

@@ -1,4 +1,4 @@
-//! The changes of leader up to the instant that an observation shows.
+//! Lists the leader changes up to the moment that an observation shows.
 
 use super::Observation;
 use crate::format::System;
@@ -6,24 +6,29 @@ use crate::format::time_precision::Resolution;
 use crate::leadership::beliefs::Phases;
 use crate::leadership::{self, LeaderChange};
 
+/// The leader changes in a trace, along with what's needed to display their times.
 #[derive(Clone, Debug)]
 pub struct LeaderHistory {
-    /// When the trace began, in milliseconds since 1970; 0 if that is unknown.
+    /// The trace's start time in milliseconds since the Unix epoch, or 0 if it's unknown.
     pub began_ms: u64,
     pub resolution: Resolution,
-    /// The oldest first. Empty unless the trace comes from logs.
+    /// The changes, oldest first.
     pub changes: Vec<LeaderChange>,
     pub phases: Phases,
 }
 
 impl LeaderHistory {
+    /// Finds the leader changes up to the shown moment. The history is empty unless the trace was
+    /// imported from logs.
     pub fn of(trace: &Observation) -> Self {
-        let shown = trace.events.iter().take(trace.shown().taken() - trace.first());
+        let shown_count = trace.shown().event_count() - trace.dropped_event_count();
+        let shown_events = trace.events.iter().take(shown_count);
         let (changes, phases) = match trace.system() {
-            System::Logs => leadership::history(shown.map(|event| &**event)),
+            System::Logs => leadership::history(shown_events.map(|event| &**event)),
             _ => Default::default(),
         };
-        let about = &trace.last.cluster.about;
-        Self { began_ms: about.began_ms, resolution: Resolution::of(about), changes, phases }
+
+        let info = &trace.latest.cluster.about;
+        Self { began_ms: info.began_ms, resolution: Resolution::of(info), changes, phases }
     }
 }

@@ -1,12 +1,19 @@
-//! A trace as the page shows it: live, or at an instant in the past.
+//! Presents a trace to the app, either live or at a moment in the past.
 //!
-//! Every event is applied as it arrives. A past instant is replayed from the last keyframe before
-//! it; looking at the past does not stop the cluster.
+//! A real cluster keeps running while you look at its past, so an [`Observation`] tracks two
+//! moments. Every event is applied to the latest one as soon as it arrives. The past one is rebuilt
+//! on demand from a keyframe, which is a copy of the state that we save at regular intervals. For
+//! example, to show event 9,000, we copy the keyframe at event 8,000 and replay the next 1,000.
+//!
+//! Positions are given as an *event count*, which is the number of events since the trace began. A
+//! long-running cluster's oldest events are dropped, so subtract `dropped_event_count` to get an
+//! index into `events`.
 
 mod console;
 mod export;
 mod file;
 mod leader_history;
+mod playback;
 mod view_source;
 mod why;
 
@@ -15,17 +22,16 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_playground::director::{Director, Scene};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::director::Director;
 use kvorum_playground::history::event_index::EventIndex;
 use kvorum_playground::history::event_log::EventLog;
 use kvorum_playground::history::message_trace::MessageTraces;
 use kvorum_playground::history::operation_history::OperationHistory;
 use kvorum_playground::view::{
-    ConsoleLine, ContraryFact, Explanation, Landmark, MessageFacts, RequestFacts, Speed, TimeScale,
-    Traffic,
+    ConsoleLine, ContraryFact, Explanation, Landmark, MessageFacts, RequestFacts, Speed, Traffic,
 };
-use kvorum_playground::{Input, Permission, ViewSource};
+use kvorum_playground::{Input, Permission};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Action, Fact};
 
@@ -41,48 +47,49 @@ pub use leader_history::LeaderHistory;
 /// The number of events between two keyframes.
 const KEYFRAME_INTERVAL: usize = 4_000;
 
-/// How many events of a live cluster are kept. An hour at a speed that people can follow has a
-/// fifth as many.
+/// How many of a live cluster's events we keep. That's about five hours of a cluster that runs
+/// slowly enough to watch.
 const MAX_LIVE_EVENTS: usize = 500_000;
 
-/// A message is drawn for at least this long.
+/// Each message is drawn for at least this long.
 const MIN_VISIBLE_TIME: Duration = Duration::from_millis(150);
 
-/// Limits the real time of one step, so that a suspended page resumes where it was.
-const MAX_STEP: RealTime = RealTime::from_millis(100);
+/// The time scale that plays a trace in real time, in microseconds per real millisecond.
+const REAL_TIME_SCALE: u32 = 1_000;
+
+const READ_ONLY_MESSAGE: &str = "this is a recording, so you can't change it";
 
 /// Where a trace comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
     /// A running cluster that accepts commands.
     Live,
+    /// A recording, which can't be changed.
     File,
 }
 
-const IS_RECORDING: &str = "this is a recording, so you can't change it";
-
 impl Source {
-    /// The actions that the page offers for a system from this source.
+    /// Determines which actions the app offers for this kind of source and system.
     fn permission(self, system: System) -> Permission {
         match self {
             Self::Live => system.permission(),
-            Self::File => crate::capabilities::permit_nothing(IS_RECORDING),
+            Self::File => crate::capabilities::permit_nothing(READ_ONLY_MESSAGE),
         }
     }
 }
 
-/// A request that must be passed on to the hub, which runs the cluster.
+/// A command that the app must forward to the Kvorum server, which runs the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HubCommand {
-    /// Script lines that come from the page's controls.
+    /// Script lines that come from the app's controls.
     Do(Vec<String>),
-    /// A line whose failure is ignored, because it may come too late.
+    /// A script line that may arrive too late to work, so its failure is ignored.
     Try(String),
-    /// A line that was typed into the console.
+    /// Text that was typed into the console.
     Type(String),
 }
 
-/// The complete state at one instant.
+/// The state of the cluster and its history after a certain number of events.
 #[derive(Clone, Debug, Default)]
 struct Moment {
     cluster: Cluster,
@@ -92,42 +99,43 @@ struct Moment {
     causes: Causes,
 }
 
-/// A trace, and the instant of it that is shown.
+/// A trace, along with the state of its playback in the app.
 #[derive(Debug)]
 pub struct Observation {
     source: Source,
     events: Vec<Arc<TraceEvent>>,
     keyframes: Vec<Moment>,
-    /// As of the last event.
-    last: Moment,
-    /// An earlier instant, if that is shown.
+    /// The state after the most recent event.
+    latest: Moment,
+    /// The moment that's shown instead of `latest`, if the user has paused or gone back.
     past: Option<Moment>,
-    index: EventIndex,
+    event_index: EventIndex,
+    /// The time that's shown, which may be between two events.
     now: Time,
-    playing: bool,
-    /// Whether `past` is shown because the user paused, rather than rewound.
-    is_pause: bool,
-    /// Whether the connection to the observer is lost.
-    is_lost: bool,
+    is_playing: bool,
+    /// Whether `past` is only shown because the user paused, rather than because they went back.
+    is_paused_at_present: bool,
+    /// Whether the connection to the server has been lost.
+    is_disconnected: bool,
     speed: Speed,
     revision: u64,
     jumps: u64,
-    /// Added to the event log's line numbers, so that they keep growing after a jump.
-    numbers: u64,
+    /// Added to the event log's line numbers, so that line IDs keep growing after a jump.
+    line_id_offset: u64,
     console: VecDeque<ConsoleLine>,
-    printed: u64,
+    next_console_line_id: u64,
     permission: Permission,
     explanation: Option<Rc<Explanation>>,
-    /// Caches the operation that contradicts the first non-linearizable answer.
-    contradicted: OnceCell<Option<ContraryFact>>,
-    /// The log readers' notes on their choices, corrections and omissions.
+    /// Caches the operation that contradicts the first non-linearizable response.
+    contradicting_operation: OnceCell<Option<ContraryFact>>,
+    /// What the importer chose, corrected, or left out when it read the logs.
     notes: Vec<String>,
     director: Director,
 }
 
 impl Moment {
-    /// How many events were applied.
-    fn taken(&self) -> usize {
+    /// The number of events that have been applied since the trace began.
+    fn event_count(&self) -> usize {
         self.cluster.taken
     }
 
@@ -135,49 +143,64 @@ impl Moment {
         self.cluster.when().position()
     }
 
-    /// The moving parts at an instant before the next event.
+    /// Collects what's in flight at `now`, which must be before the next event.
     fn traffic(&self, now: Time) -> Traffic {
         let mut traffic = self.cluster.traffic(now);
-        // A message without latency would arrive before anyone sees it.
+        // Include messages that have just ended if they were too fast for anyone to see.
         traffic.messages.extend(self.traces.brief(now, MIN_VISIBLE_TIME).map(MessageFacts::plain));
         traffic
     }
 
-    /// Applies an event, and marks it on the timeline.
-    fn take_and_mark(&mut self, event: &TraceEvent, index: &mut EventIndex) {
-        let violations = self.event_log.broken();
-        self.take(event);
+    /// Applies an event, and marks its effects and any new violation on the timeline.
+    fn apply_and_mark(&mut self, event: &TraceEvent, event_index: &mut EventIndex) {
+        let violations_before = self.event_log.broken();
+        self.apply(event);
+
         for fact in self.cluster.facts() {
-            index.note(self.position(), fact);
+            event_index.note(self.position(), fact);
         }
-        if self.event_log.broken() > violations {
-            index.violated(self.position());
+        if self.event_log.broken() > violations_before {
+            event_index.violated(self.position());
         }
     }
 
-    fn take(&mut self, event: &TraceEvent) {
+    /// Applies an event to the cluster, and then brings each kind of history up to date.
+    fn apply(&mut self, event: &TraceEvent) {
         self.cluster.apply(event);
         self.causes.take(event, &self.cluster, self.position());
-        let (cluster, now) = (&self.cluster, self.cluster.now());
-        self.event_log.has_programs = cluster.system() == System::Program;
-        for fact in cluster.facts() {
-            self.event_log.note_observed(fact.clone());
-        }
-        if let Some(what) = self.causes.leadership.news() {
-            self.event_log.note_observed(Fact { at: now, what });
-        }
-        let known = self.event_log.broken();
-        for broken in cluster.judges.violations.get(known..).unwrap_or_default() {
-            self.event_log.violated_as(broken.when.at, broken.property, &broken.sentence);
-        }
+        self.update_event_log();
+
+        let cluster = &self.cluster;
+        let now = cluster.now();
         if let Some((flight, fate)) = &cluster.ended {
             self.traces.end(trace(flight, Some((now, *fate))));
         }
         self.traces.take_lines(now, cluster.servers().map(|(node, _)| (node, cluster.line(node))));
+
         self.operations.record(now, cluster.calls(), &cluster.judges.linearizability);
-        // An existing cluster may have other clients, whose writes would make reads look stale.
+        // A cluster that we didn't start may have other clients, whose writes would make reads look
+        // stale.
         if !cluster.system().is_endpoints() {
             self.operations.infer_stale_reads(cluster.calls());
+        }
+    }
+
+    /// Logs the effects of the last event, including any leader change or violation that it
+    /// revealed.
+    fn update_event_log(&mut self) {
+        let cluster = &self.cluster;
+        self.event_log.has_programs = cluster.system() == System::Program;
+        for fact in cluster.facts() {
+            self.event_log.note_observed(fact.clone());
+        }
+
+        if let Some(what) = self.causes.leadership.news() {
+            self.event_log.note_observed(Fact { at: cluster.now(), what });
+        }
+
+        let already_logged = self.event_log.broken();
+        for violation in cluster.judges.violations.get(already_logged..).unwrap_or_default() {
+            self.event_log.violated_as(violation.when.at, violation.property, &violation.sentence);
         }
     }
 
@@ -187,25 +210,26 @@ impl Moment {
 }
 
 impl Observation {
+    /// Creates an observation that has no events yet and plays in real time.
     pub fn new(source: Source) -> Self {
         Self {
             source,
             events: Vec::new(),
             keyframes: Vec::new(),
-            last: Moment::default(),
+            latest: Moment::default(),
             past: None,
-            index: EventIndex::default(),
+            event_index: EventIndex::default(),
             now: Time::ZERO,
-            playing: true,
-            is_pause: false,
-            is_lost: false,
-            speed: Speed::new(1_000),
+            is_playing: true,
+            is_paused_at_present: false,
+            is_disconnected: false,
+            speed: Speed::new(REAL_TIME_SCALE),
             revision: 0,
             jumps: 0,
-            numbers: 0,
+            line_id_offset: 0,
             console: VecDeque::new(),
-            printed: 0,
-            contradicted: OnceCell::new(),
+            next_console_line_id: 0,
+            contradicting_operation: OnceCell::new(),
             explanation: None,
             notes: Vec::new(),
             director: Director::default(),
@@ -217,166 +241,134 @@ impl Observation {
         self.source
     }
 
-    /// The name of the observed system: `etcd 3.5.1`.
+    /// The name and version of the observed system, such as `etcd 3.5.1`.
     pub fn engine(&self) -> &str {
-        &self.last.cluster.about.engine
+        &self.latest.cluster.about.engine
     }
 
     pub fn system(&self) -> System {
-        self.last.cluster.system()
+        self.latest.cluster.system()
     }
 
-    /// How long messages are held while they are listed.
+    /// How long the app may hold messages in flight while it shows the user a list of them.
     pub fn glance(&self) -> Duration {
-        self.last.cluster.glance()
+        self.latest.cluster.glance()
     }
 
-    /// Records that the connection to the observer was lost or is back. Time stops meanwhile, and
-    /// resumes afterward unless it was paused.
+    /// Records that the connection to the server was lost or restored. Playback stops while it's
+    /// lost, and resumes afterward if the app is showing the present.
     pub fn set_lost(&mut self, is_lost: bool) {
-        (self.is_lost, self.playing) = (is_lost, !is_lost && self.past.is_none());
+        self.is_disconnected = is_lost;
+        self.is_playing = !is_lost && self.past.is_none();
         self.revision += 1;
     }
 
+    /// Whether the connection to the server has been lost.
     pub fn is_lost(&self) -> bool {
-        self.is_lost
+        self.is_disconnected
     }
 
-    /// Appends newly observed events.
+    /// Appends newly observed events. If the app is showing the past, it stays there.
     pub fn hear(&mut self, events: Vec<TraceEvent>) {
-        // A page that connects late jumps to now, without a report of every earlier event.
-        self.jumps += u64::from(self.events.is_empty());
-        for event in draining(events) {
-            // A new cluster has replaced the observed one.
-            if matches!(event.what, TraceEventKind::Begun(_)) && !self.events.is_empty() {
-                let console = std::mem::take(&mut self.console);
-                let (jumps, printed) = (self.jumps + 1, self.printed);
-                let revision = self.revision;
-                *self = Self { console, jumps, printed, revision, ..Self::new(self.source) };
-            }
-            if self.events.len() == MAX_LIVE_EVENTS && self.source == Source::Live {
-                self.forget_half();
-            }
-            if self.last.taken().is_multiple_of(KEYFRAME_INTERVAL) {
-                self.keyframes.push(self.last.clone());
-            }
-            self.last.take_and_mark(&event, &mut self.index);
-            self.events.push(Arc::new(event));
+        // The first batch contains everything that happened before the app connected. Treat it as a
+        // jump, so that the app doesn't announce each of those events.
+        if self.events.is_empty() {
+            self.jumps += 1;
         }
+
+        for event in draining(events) {
+            self.append_event(event);
+        }
+
         self.permission = self.source.permission(self.system());
         if self.past.is_none() {
-            self.now = self.now.max(self.last.cluster.now());
+            self.now = self.now.max(self.latest.cluster.now());
         }
         self.revision += 1;
     }
 
-    /// Drops the older half of the events.
-    fn forget_half(&mut self) {
-        let Some(middle) = self.keyframes.get(self.keyframes.len() / 2).map(Moment::taken) else {
-            return;
+    /// Applies an event to the latest moment, and stores it so that it can be replayed.
+    fn append_event(&mut self, event: TraceEvent) {
+        let starts_new_cluster =
+            matches!(event.what, TraceEventKind::Begun(_)) && !self.events.is_empty();
+        if starts_new_cluster {
+            self.reset_for_new_cluster();
+        }
+
+        if self.events.len() == MAX_LIVE_EVENTS && self.source == Source::Live {
+            self.drop_older_half();
+        }
+        if self.latest.event_count().is_multiple_of(KEYFRAME_INTERVAL) {
+            self.keyframes.push(self.latest.clone());
+        }
+
+        self.latest.apply_and_mark(&event, &mut self.event_index);
+        self.events.push(Arc::new(event));
+    }
+
+    /// Discards everything except the console and the counters that the app watches for changes.
+    fn reset_for_new_cluster(&mut self) {
+        *self = Self {
+            console: std::mem::take(&mut self.console),
+            next_console_line_id: self.next_console_line_id,
+            jumps: self.jumps + 1,
+            revision: self.revision,
+            ..Self::new(self.source)
         };
-        let first = self.first();
-        self.events.drain(..middle - first);
-        self.keyframes.retain(|keyframe| keyframe.taken() >= middle);
-        self.past = self.past.take().filter(|past| past.taken() >= middle);
     }
 
-    /// The number of the first event that is kept.
-    fn first(&self) -> usize {
-        self.last.taken() - self.events.len()
+    /// Frees memory by dropping everything before the middle keyframe. Cutting at a keyframe
+    /// ensures that all remaining events can still be replayed.
+    fn drop_older_half(&mut self) {
+        let Some(middle_keyframe) = self.keyframes.get(self.keyframes.len() / 2) else { return };
+        let cutoff = middle_keyframe.event_count();
+
+        let already_dropped = self.dropped_event_count();
+        self.events.drain(..cutoff - already_dropped);
+        self.keyframes.retain(|keyframe| keyframe.event_count() >= cutoff);
+        self.past = self.past.take().filter(|past| past.event_count() >= cutoff);
     }
 
+    /// The number of old events that have been dropped from the front of `events` to save memory.
+    fn dropped_event_count(&self) -> usize {
+        self.latest.event_count() - self.events.len()
+    }
+
+    /// The moment that the app is displaying.
     fn shown(&self) -> &Moment {
-        self.past.as_ref().unwrap_or(&self.last)
+        self.past.as_ref().unwrap_or(&self.latest)
     }
 
-    /// The next event after the instant that is shown.
-    fn next(&self) -> Option<&Arc<TraceEvent>> {
-        self.events.get(self.past.as_ref()?.taken() - self.first())
-    }
-
-    /// Lets real time pass.
-    pub fn advance(&mut self, real: RealTime) {
-        self.play(real);
-        let moment = self.past.as_ref().unwrap_or(&self.last);
-        let scene = Scene {
-            log: &moment.event_log,
-            stale_reads: &moment.operations.stale_reads,
-            cluster: None,
-            jumps: self.jumps,
-            is_playing: self.playing,
-            compared: None,
-        };
-        self.revision += u64::from(self.director.follow(scene, real.min(MAX_STEP)));
-    }
-
-    fn play(&mut self, real: RealTime) {
-        if !self.playing {
-            return;
-        }
-        let real = real.min(MAX_STEP);
-        if self.past.is_none() {
-            if self.source == Source::Live {
-                self.now += TimeScale::new(1_000).covers(real);
-            }
-            return;
-        }
-        self.now += self.time_scale().covers(real);
-        while let Some(event) = self.next().filter(|event| event.at <= self.now).cloned() {
-            let violations = self.shown().event_log.broken();
-            if let Some(past) = &mut self.past {
-                past.take(&event);
-            }
-            self.revision += 1;
-            if self.source == Source::File && self.shown().event_log.broken() > violations {
-                // Stop at a violation, as a simulated run does.
-                (self.playing, self.now) = (false, self.shown().cluster.now());
-                return;
-            }
-        }
-        if self.next().is_none() {
-            self.go_to_end();
-        }
-    }
-
-    /// Handles a user's input, or returns it for the hub. The error is a sentence for the user.
+    /// Handles an input from the user. If it affects the cluster, this returns a command that the
+    /// caller must send to the server. The error is a message for the user.
     #[inline(never)]
     pub fn apply(&mut self, input: Input) -> Result<Option<HubCommand>, String> {
         self.revision += 1;
         match input {
-            Input::Advance(real) => self.advance(real),
-            Input::Act(action) => return self.pass_on(&[action]),
-            Input::Together(actions) => return self.pass_on(&actions),
-            Input::Console(text) => return self.type_text(text),
-            Input::Play => {
-                self.playing = !self.is_lost;
-                if self.is_pause && self.source == Source::Live {
-                    self.go_to_end();
-                }
-            }
-            Input::Pause => {
-                self.playing = false;
-                if self.past.is_none() {
-                    (self.past, self.is_pause) = (Some(self.last.clone()), true);
-                }
-            }
+            Input::Advance(elapsed) => self.advance(elapsed),
+            Input::Act(action) => return self.forward_actions(&[action]),
+            Input::Together(actions) => return self.forward_actions(&actions),
+            Input::Console(text) => return self.handle_console_input(text),
+            Input::Play => self.resume(),
+            Input::Pause => self.pause(),
             Input::Speed(speed) => self.speed = speed,
             Input::Seek(at) => {
-                self.playing = false;
-                self.go_to(at);
+                self.is_playing = false;
+                self.seek_to_time(at);
             }
             Input::SeekEnd => {
-                self.go_to_end();
-                self.playing = true;
+                self.seek_to_end();
+                self.is_playing = true;
             }
-            Input::Step => self.step()?,
+            Input::Step => self.step_forward()?,
             Input::Return(spot) => {
-                let events = spot.position.instant.events;
-                self.go_to_event(usize::try_from(events).unwrap_or(usize::MAX));
+                let event_count = spot.position.instant.events;
+                self.seek_to_event(usize::try_from(event_count).unwrap_or(usize::MAX));
             }
-            Input::StepBack => self.go_to_event(self.shown().taken().saturating_sub(1)),
-            Input::Next(landmark) => self.go_to_landmark(landmark, true)?,
-            Input::Previous(landmark) => self.go_to_landmark(landmark, false)?,
+            Input::StepBack => self.seek_to_event(self.shown().event_count().saturating_sub(1)),
+            Input::Next(landmark) => self.seek_to_landmark(landmark, Direction::Forward)?,
+            Input::Previous(landmark) => self.seek_to_landmark(landmark, Direction::Backward)?,
+            // These cancel things that are never active for a real cluster.
             Input::GiveUp | Input::Permit(None) | Input::Compare(None) | Input::Pin(false) => {}
             Input::Why(question) => {
                 self.explain(question);
@@ -386,111 +378,87 @@ impl Observation {
         Ok(None)
     }
 
-    fn pass_on(&mut self, actions: &[Action]) -> Result<Option<HubCommand>, String> {
-        self.check_present()?;
-        for action in actions {
-            self.system().check_action(action).map_err(|unable| unable.to_string())?;
+    /// Freezes the display. The cluster itself keeps running, so we show a copy of its state.
+    fn pause(&mut self) {
+        self.is_playing = false;
+        if self.past.is_none() {
+            self.past = Some(self.latest.clone());
+            self.is_paused_at_present = true;
         }
-        if self.is_pause {
-            // The action's effects happen in the present, so return there.
-            self.playing = true;
-            self.go_to_end();
+    }
+
+    /// Resumes playback. If the user only paused a live cluster, this skips ahead to its present.
+    fn resume(&mut self) {
+        self.is_playing = !self.is_disconnected;
+        if self.is_paused_at_present && self.source == Source::Live {
+            self.seek_to_end();
+        }
+    }
+
+    /// Turns `actions` into a command for the server, or explains why they can't be performed.
+    fn forward_actions(&mut self, actions: &[Action]) -> Result<Option<HubCommand>, String> {
+        self.check_can_send_commands()?;
+        for action in actions {
+            self.system().check_action(action).map_err(|unsupported| unsupported.to_string())?;
+        }
+
+        // The actions take effect in the present, so the user wouldn't see them while paused.
+        if self.is_paused_at_present {
+            self.is_playing = true;
+            self.seek_to_end();
         }
         Ok(Some(HubCommand::Do(actions.iter().map(ToString::to_string).collect())))
     }
 
-    /// Fails unless the page shows the present of a live cluster: the past can't be changed.
-    fn check_present(&self) -> Result<(), String> {
-        Err(match self.source {
-            Source::File => IS_RECORDING,
-            Source::Live if self.is_lost => "the program that runs the real cluster has ended",
-            Source::Live if self.past.is_some() && !self.is_pause => {
+    /// Fails unless the app is showing the present of a live cluster, since the past can't be
+    /// changed.
+    fn check_can_send_commands(&self) -> Result<(), String> {
+        let reason = match self.source {
+            Source::File => READ_ONLY_MESSAGE,
+            Source::Live if self.is_disconnected => {
+                "the program that runs the real cluster has ended"
+            }
+            Source::Live if self.past.is_some() && !self.is_paused_at_present => {
                 "the page shows the past: go back to now (n), then try again"
             }
             Source::Live => return Ok(()),
-        }
-        .to_string())
-    }
-
-    /// Shows the state as of an instant, and pauses there.
-    fn go_to(&mut self, at: Time) {
-        self.go_to_event(self.taken_at(at));
-        self.now = at.min(self.end());
-    }
-
-    /// The number of events up to an instant.
-    fn taken_at(&self, at: Time) -> usize {
-        self.first() + self.events.partition_point(|event| event.at <= at)
-    }
-
-    /// Shows the state after `taken` events, and pauses there.
-    fn go_to_event(&mut self, taken: usize) {
-        let Some(moment) = self.moment(taken.clamp(self.first(), self.last.taken())) else {
-            return;
         };
-        self.playing = false;
-        self.now = moment.cluster.now();
-        self.switch_to(Some(moment));
+        Err(reason.to_string())
     }
 
-    /// The state after `taken` events, unless those were dropped.
-    fn moment(&self, taken: usize) -> Option<Moment> {
-        let before = self.keyframes.partition_point(|keyframe| keyframe.taken() <= taken);
-        let mut moment = self.keyframes.get(before.checked_sub(1)?)?.clone();
-        let first = self.first();
-        for event in self.events.get(moment.taken() - first..taken - first)? {
-            moment.take(event);
-        }
-        Some(moment)
-    }
-
-    fn go_to_end(&mut self) {
-        if self.past.is_none() {
-            return;
-        }
-        self.now = self.last.cluster.now();
-        match self.source {
-            Source::Live => self.switch_to(None),
-            Source::File => {
-                self.playing = false;
-                self.go_to_event(self.last.taken());
-            }
-        }
-    }
-
-    /// Switches to another instant. Its event log gets new line numbers.
-    fn switch_to(&mut self, past: Option<Moment>) {
-        let next = self.numbers + self.shown().event_log.numbers().end;
-        (self.past, self.is_pause) = (past, false);
-        self.numbers = next - self.shown().event_log.numbers().start.min(next);
-        self.jumps += 1;
-        self.revision += 1;
-    }
-
-    fn step(&mut self) -> Result<(), String> {
-        if self.next().is_none() {
+    /// Pauses after the next event, or fails if that event hasn't happened yet.
+    fn step_forward(&mut self) -> Result<(), String> {
+        if self.next_event().is_none() {
             return Err(
                 "a real cluster can't be stepped event by event: go back in time first".to_string()
             );
         }
-        self.go_to_event(self.shown().taken() + 1);
+        self.seek_to_event(self.shown().event_count() + 1);
         Ok(())
     }
 
-    fn go_to_landmark(&mut self, landmark: Landmark, is_next: bool) -> Result<(), String> {
-        let here = self.shown().position().instant;
-        let includes = |kind| landmark.includes(kind);
-        let (found, side) = if is_next {
-            (self.index.next(includes, here), "after")
-        } else {
-            (self.index.previous(includes, here), "before")
+    /// Pauses at the nearest `landmark` in the given direction, or fails if there isn't one.
+    fn seek_to_landmark(&mut self, landmark: Landmark, direction: Direction) -> Result<(), String> {
+        let current = self.shown().position().instant;
+        let is_landmark = |kind| landmark.includes(kind);
+        let (target, side) = match direction {
+            Direction::Forward => (self.event_index.next(is_landmark, current), "after"),
+            Direction::Backward => (self.event_index.previous(is_landmark, current), "before"),
         };
-        let found = found.ok_or_else(|| format!("there was no {landmark} {side} this point"))?;
-        self.go_to_event(usize::try_from(found.events).unwrap_or(usize::MAX));
+
+        let target = target.ok_or_else(|| format!("there was no {landmark} {side} this point"))?;
+        self.seek_to_event(usize::try_from(target.events).unwrap_or(usize::MAX));
         Ok(())
     }
 }
 
+#[derive(Clone, Copy)]
+enum Direction {
+    Forward,
+    Backward,
+}
+
+/// Explains to the user why an input that works in a simulated cluster doesn't work in a real one.
 fn why_unsupported(input: &Input) -> &'static str {
     match input {
         Input::Undo => "actions on a real cluster can't be undone",

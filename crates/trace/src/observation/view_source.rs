@@ -1,4 +1,4 @@
-//! An observation as a source for the page's views.
+//! Implements [`ViewSource`], so that the app can draw a real cluster just like a simulated one.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::director::Director;
@@ -17,32 +17,36 @@ use kvorum_script::complete;
 use kvorum_sim::check::Judgments;
 use kvorum_sim::cluster::{Action, RequestTrace, Status};
 
-use super::Observation;
+use super::{Observation, REAL_TIME_SCALE};
 use crate::cluster::in_flight::Flight;
 use crate::cluster::projection::trace;
 use crate::format::{Fate, TraceEventKind};
 
-/// A message's card can be opened for this many events after it was sent.
+/// How many events we search backward to find a message that's no longer in flight.
 const MAX_LOOKBACK_EVENTS: usize = 20_000;
 
 impl Observation {
-    /// The card of a message that ended before a click could hold it. `None` for held or dropped
-    /// messages: the user saw those end.
-    fn just_ended(&self, id: u64) -> Option<MessageDetail> {
-        let before = self.events.get(..self.shown().taken() - self.first())?;
-        let mut end = "it has ended";
-        for event in before.iter().rev().take(MAX_LOOKBACK_EVENTS) {
+    /// Describes a message that's no longer in flight, so that its card can open even if it ended
+    /// before the user's click could hold it. Returns `None` if the message was held or dropped,
+    /// because in that case the user has already seen it end.
+    fn ended_message_detail(&self, id: u64) -> Option<MessageDetail> {
+        let shown_count = self.shown().event_count() - self.dropped_event_count();
+        let shown_events = self.events.get(..shown_count)?;
+
+        // We search backward, so we learn how the message ended before we find where it was sent.
+        let mut outcome = "it has ended";
+        for event in shown_events.iter().rev().take(MAX_LOOKBACK_EVENTS) {
             match &event.what {
-                TraceEventKind::Held { id: held } if *held == id => return None,
-                TraceEventKind::Over { id: over, fate } if *over == id => match fate {
+                TraceEventKind::Held { id: held_id } if *held_id == id => return None,
+                TraceEventKind::Over { id: ended_id, fate } if *ended_id == id => match fate {
                     Fate::Dropped => return None,
-                    Fate::Arrived => end = "it has arrived",
-                    Fate::Cut | Fate::Unreachable => end = "it was lost",
+                    Fate::Arrived => outcome = "it has arrived",
+                    Fate::Cut | Fate::Unreachable => outcome = "it was lost",
                     Fate::Unknown => {}
                 },
                 TraceEventKind::Sent(mail) if mail.id == id => {
                     let mut detail = self.shown().cluster.detail(&Flight::of(mail, event.at));
-                    detail.fields.push((MessageDetail::ENDED, end.to_string()));
+                    detail.fields.push((MessageDetail::ENDED, outcome.to_string()));
                     return Some(detail);
                 }
                 _ => {}
@@ -56,11 +60,11 @@ impl ViewSource for Observation {
     fn view(&self) -> View {
         let clock = ClockView {
             now: self.now,
-            playing: self.playing,
+            playing: self.is_playing,
             speed: self.speed,
-            events: self.shown().taken() as u64,
+            events: self.shown().event_count() as u64,
             end: self.end(),
-            past: self.past.is_some() && self.shown().taken() < self.last.taken(),
+            past: self.past.is_some() && self.shown().event_count() < self.latest.event_count(),
         };
 
         let mut view = View { clock, ..self.shown().cluster.view(self.now) };
@@ -95,16 +99,18 @@ impl ViewSource for Observation {
     }
 
     fn end(&self) -> Time {
-        self.last.cluster.now().max(if self.past.is_none() { self.now } else { Time::ZERO })
+        // While we're showing the present, the clock keeps running between events.
+        let last_event_time = self.latest.cluster.now();
+        if self.past.is_none() { last_event_time.max(self.now) } else { last_event_time }
     }
 
     fn is_playing(&self) -> bool {
-        self.playing
+        self.is_playing
     }
 
     fn time_scale(&self) -> TimeScale {
         match self.speed {
-            Speed::Automatic => TimeScale::new(1_000),
+            Speed::Automatic => TimeScale::new(REAL_TIME_SCALE),
             Speed::Fixed(scale) => scale.min(TimeScale::FASTEST),
         }
     }
@@ -127,15 +133,16 @@ impl ViewSource for Observation {
         Some(&self.director)
     }
 
+    /// Lists the actions that would heal the network and bring back every paused or stopped node.
     fn repairs(&self) -> Vec<Action> {
         let cluster = &self.shown().cluster;
         let heal = (!cluster.cuts.is_empty()).then_some(Action::Heal);
-        let mend = |(node, status)| match status {
+        let restore_node = |(node, status)| match status {
             Status::Running => None,
             Status::Paused => Some(Action::Resume(node)),
             Status::Down => Some(Action::Restart(node)),
         };
-        heal.into_iter().chain(cluster.servers().filter_map(mend)).collect()
+        heal.into_iter().chain(cluster.servers().filter_map(restore_node)).collect()
     }
 
     fn permission(&self) -> Option<&Permission> {
@@ -143,55 +150,60 @@ impl ViewSource for Observation {
     }
 
     fn parts(&self) -> Parts {
-        self.last.cluster.parts()
+        self.latest.cluster.parts()
     }
 
     fn next_node(&self) -> NodeId {
-        self.last.cluster.next_node()
+        self.latest.cluster.next_node()
     }
 
     fn lines(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = LogLine<'_>> + '_> {
-        Box::new(self.shown().event_log.lines(from, self.numbers))
+        Box::new(self.shown().event_log.lines(from, self.line_id_offset))
     }
 
     fn console(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = &ConsoleLine> + '_> {
         Box::new(self.console.iter().filter(move |line| line.id >= from))
     }
 
+    /// Suggests ways to complete a console line, using the nodes and keys that exist at present.
     fn completions(&self, line: &str) -> Vec<String> {
-        let cluster = &self.last.cluster;
+        let cluster = &self.latest.cluster;
         let nodes: Vec<_> = cluster.servers().map(|(node, _)| node.to_string()).collect();
-        let stores = cluster.members.values().flat_map(|member| &member.store.entries);
-        let mut keys: Vec<_> = stores.map(|(key, _)| key.clone()).collect();
+
+        let entries = cluster.members.values().flat_map(|member| &member.store.entries);
+        let mut keys: Vec<_> = entries.map(|(key, _)| key.clone()).collect();
         keys.sort_unstable();
         keys.dedup();
+
         complete(line, &nodes, &keys)
     }
 
     fn timeline(&self) -> &Timeline {
-        self.index.timeline()
+        self.event_index.timeline()
     }
 
     fn charts(&self) -> Charts {
-        self.index.charts(self.end())
+        self.event_index.charts(self.end())
     }
 
-    /// Lists all properties judged in the whole trace, even those without relevant events before
-    /// the shown instant.
+    /// Lists every property that has a verdict by the end of the trace, even if its evidence comes
+    /// later than the shown moment. However, a violation only appears once it has happened.
     fn verdicts(&self) -> Vec<Verdict> {
-        let broken = self.shown().cluster.broken();
-        let as_of_now = |verdict: Verdict| Verdict {
-            broken: verdict.broken.filter(|_| broken.contains(&verdict.property)),
-            ..verdict
-        };
-        self.last.cluster.verdicts().into_iter().map(as_of_now).collect()
+        let violated_so_far = self.shown().cluster.broken();
+        let mut verdicts = self.latest.cluster.verdicts();
+        for verdict in &mut verdicts {
+            if !violated_so_far.contains(&verdict.property) {
+                verdict.broken = None;
+            }
+        }
+        verdicts
     }
 
     fn judgments(&self) -> Judgments {
         self.shown().cluster.judges.judgments(self.system())
     }
 
-    /// Includes violations after the shown instant.
+    /// Covers the whole trace, including violations after the shown moment.
     fn contradictions(&self) -> Vec<Contradiction> {
         self.all_contradictions()
     }
@@ -213,15 +225,16 @@ impl ViewSource for Observation {
 
     fn message(&self, id: u64) -> Option<MessageDetail> {
         let cluster = &self.shown().cluster;
-        let flying = cluster.flights.get(&id).map(|flight| cluster.detail(flight));
-        flying.or_else(|| self.just_ended(id))
+        let in_flight = cluster.flights.get(&id).map(|flight| cluster.detail(flight));
+        in_flight.or_else(|| self.ended_message_detail(id))
     }
 
+    /// Returns the oldest `max` messages in flight, along with the total number in flight.
     fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize) {
-        let mut all: Vec<_> = self.shown().cluster.messages().collect();
-        let count = all.len();
-        all.sort_by_key(|message| (message.sent_at, message.id));
-        all.truncate(max);
-        (all, count)
+        let mut messages: Vec<_> = self.shown().cluster.messages().collect();
+        let total = messages.len();
+        messages.sort_by_key(|message| (message.sent_at, message.id));
+        messages.truncate(max);
+        (messages, total)
     }
 }

@@ -1,0 +1,77 @@
+//! Decides which of the responses that clients receive count as linearizability violations.
+//!
+//! [`Linearizability`] searches for an order of operations that explains each response. It assumes
+//! that the store starts out empty, but a real cluster may have data from an earlier run. For
+//! example, `get color` may return `blue` even though nothing in the trace wrote that value. So if
+//! a request began before any write to its key had completed, and its response can't be explained,
+//! we assume that it saw old data and stop reporting violations for that key.
+
+use std::fmt::Display;
+
+use kvorum_raft::store::Key;
+use kvorum_sim::check::{Evidence, Linearizability, Property, Violation};
+use kvorum_sim::cluster::{Answer, RequestId};
+
+use super::{ConflictingFact, EventStamp, Judges, MAX_REMEMBERED};
+
+impl Judges {
+    /// Stops checking linearizability for the rest of the trace, and frees the memory that it used.
+    pub(crate) fn leave_clients(&mut self) {
+        self.has_left_clients = true;
+        self.linearizability = Linearizability::default();
+        self.last_writes.clear();
+        self.requests_before_first_write.clear();
+        self.keys_with_old_data.clear();
+    }
+
+    /// Records that a request has begun in a cluster that has data from an earlier run. Until a
+    /// write to the key completes, the request could find any value there.
+    pub(crate) fn may_find_old_data(&mut self, request: RequestId, key: Option<&Key>) {
+        if key.is_some_and(|key| !self.last_writes.contains_key(key)) {
+            self.requests_before_first_write.insert(request);
+        }
+    }
+
+    /// Records the response to `operation`, which is written in script syntax. A response that
+    /// isn't linearizable is a violation, unless data from before the trace could explain it.
+    pub(crate) fn record_answer(
+        &mut self,
+        when: EventStamp,
+        request: RequestId,
+        (key, operation): (Option<&Key>, &str),
+        response: &Answer,
+        is_linearizable: bool,
+    ) {
+        let fact = ConflictingFact::from_response(when, operation, response);
+
+        let may_have_seen_old_data = self.requests_before_first_write.remove(&request);
+        if may_have_seen_old_data && !is_linearizable {
+            self.keys_with_old_data.extend(key.cloned());
+        }
+
+        if !is_linearizable && key.is_none_or(|key| !self.keys_with_old_data.contains(key)) {
+            let last_write = key.and_then(|key| self.last_writes.get(key)).cloned();
+            let facts = last_write.into_iter().chain([fact.clone()]).collect();
+            let evidence = Evidence::NoOrder { request };
+            let violation = Violation { property: Property::Linearizability, evidence };
+            self.record_violation(when, violation, facts);
+        }
+
+        // Only writes have an outcome.
+        if let (Some(key), Answer::Outcome(_)) = (key, response) {
+            if self.last_writes.len() == MAX_REMEMBERED && !self.last_writes.contains_key(key) {
+                self.last_writes.pop_first();
+            }
+            self.last_writes.insert(key.clone(), fact);
+        }
+    }
+}
+
+impl ConflictingFact {
+    /// States that a client received `response` for `operation`, which is written in script syntax.
+    pub(crate) fn from_response(when: EventStamp, operation: &str, response: &dyn Display) -> Self {
+        let title = format!("`{operation}` returns: {response}");
+        let text = "A client received this response.".to_string();
+        Self { when, node: None, title, text }
+    }
+}
