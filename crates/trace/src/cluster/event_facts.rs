@@ -1,4 +1,4 @@
-//! The facts that one event of a trace produces, for the event log.
+//! Collects the facts that one trace event contributes to the event log.
 
 use std::sync::Arc;
 
@@ -7,38 +7,40 @@ use kvorum_playground::view::excerpt;
 use kvorum_raft::{NodeId, Note};
 use kvorum_sim::cluster::{Fact, FactKind, RaftChange};
 
-/// The longest line of a process that is shown, in characters.
+/// Lines that a process prints are shortened to this many characters.
 const MAX_LINE_CHARS: usize = 500;
 
-/// The time and the facts of the last event.
+/// The time of the latest trace event, and the facts that it adds to the event log.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Journal {
+pub(crate) struct EventLog {
     pub(crate) now: Time,
     pub(crate) facts: Vec<Fact>,
 }
 
-impl Journal {
+impl EventLog {
+    /// Reports a fact at the time of the current event.
     pub(crate) fn add(&mut self, what: FactKind) {
         self.facts.push(Fact { at: self.now, what });
     }
 
+    /// Reports a step that a node took, in the same terms that a simulated node would use.
     pub(crate) fn note(&mut self, node: NodeId, note: Note) {
         self.add(FactKind::Server(node, note));
     }
 
-    /// Reports a change in a node whose reason was not observed.
-    pub(crate) fn shift(&mut self, node: NodeId, shift: RaftChange) {
-        self.add(FactKind::Shifted(node, shift));
+    /// Reports a change in a node's state when we didn't observe the reason for it.
+    pub(crate) fn change(&mut self, node: NodeId, change: RaftChange) {
+        self.add(FactKind::Shifted(node, change));
     }
 
-    /// Reports a remark about a node among the faults. The sentence follows the node's name and a
-    /// colon.
+    /// Reports a sentence about a node, which is listed as a problem. It's displayed after the
+    /// node's name and a colon.
     pub(crate) fn remark(&mut self, node: NodeId, sentence: &str) {
         self.add(FactKind::Printed { node, words: shorten(sentence), is_problem: true });
     }
 }
 
-/// Cuts a line to the length that is shown.
+/// Shortens a line for display, if it's too long.
 pub(crate) fn shorten(line: &str) -> Arc<str> {
     excerpt(&line, MAX_LINE_CHARS).into()
 }

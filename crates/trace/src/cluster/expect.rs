@@ -14,30 +14,35 @@ use crate::checks::TraceViolation;
 use crate::format::Role;
 
 impl Cluster {
-    /// Checks a condition that a script waits for; `answer` is the answer to the last request. The
-    /// error describes the actual state.
+    /// Checks a condition that a script is waiting for. `answer` is the response to the script's
+    /// last request. If the condition isn't met, the error describes the actual state.
     pub fn check(
         &self,
         condition: &Condition,
         answer: Option<&Answer>,
     ) -> Result<(), UnmetExpectation> {
         match condition {
-            Condition::Met(expect) => self.meets(expect, answer),
+            Condition::Met(expect) => self.check_expectation(expect, answer),
             Condition::Leader if self.leader().is_some() => Ok(()),
-            Condition::Leader => Err(self.nobody_leads()),
+            Condition::Leader => Err(self.no_leader_error()),
             Condition::Idle if self.requests.pending.is_empty() => Ok(()),
             Condition::Idle => unmet("a request is still waiting for a response"),
-            Condition::Agree => self.agree(&[]),
+            Condition::Agree => self.check_stores_agree(&[]),
             Condition::Commit { .. } => unmet("that is not known"),
         }
     }
 
-    fn meets(&self, expect: &Expect, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
+    /// Checks an `expect` command. `answer` is the response to the script's last request.
+    fn check_expectation(
+        &self,
+        expect: &Expect,
+        answer: Option<&Answer>,
+    ) -> Result<(), UnmetExpectation> {
         match expect {
             Expect::Leader(node) => match self.leader() {
                 Some(leader) if leader == *node => Ok(()),
                 Some(leader) => unmet(format!("the leader is {leader}, not {node}")),
-                None => Err(self.nobody_leads()),
+                None => Err(self.no_leader_error()),
             },
             Expect::NotLeader(node) if self.leader() == Some(*node) => {
                 unmet(format!("{node} is the leader"))
@@ -47,15 +52,12 @@ impl Cluster {
                 Some(leader) => unmet(format!("{leader} is the leader")),
                 None => Ok(()),
             },
-            Expect::Standing { node, standing } => self.check_standing(*node, *standing),
-            Expect::Value { key, value, on } => self.each(*on, |node, member| {
-                let known = member.store.entries.iter().find(|(of, _)| of == key.as_str());
-                let held = known.map(|(_, value)| value.as_str());
-                let words = |value: Option<&str>| {
-                    value.map_or("unset".to_string(), |value| format!("`{value}`"))
-                };
-                let expected = words(value.as_ref().map(|value| value.as_str()));
-                check_equal(&format!("{key} on {node}"), expected, words(held))
+            Expect::Standing { node, standing } => self.check_node_condition(*node, *standing),
+            Expect::Value { key, value, on } => self.check_each(*on, |node, member| {
+                let expected = describe_value(value.as_ref().map(|value| value.as_str()));
+                let entry = member.store.entries.iter().find(|(name, _)| name == key.as_str());
+                let actual = describe_value(entry.map(|(_, value)| value.as_str()));
+                check_equal(&format!("{key} on {node}"), expected, actual)
             }),
             Expect::Members { voters, .. } => {
                 check_equal("the members", join_or_none(voters), join_or_none(&self.voters))
@@ -63,21 +65,23 @@ impl Cluster {
             Expect::Learners { learners, .. } => {
                 check_equal("the learners", join_or_none(learners), join_or_none(&self.learners))
             }
-            Expect::Agree(nodes) => self.agree(nodes),
+            Expect::Agree(nodes) => self.check_stores_agree(nodes),
             Expect::Answer(expected) => check_answer(expected, answer),
-            Expect::Holds => {
-                self.judges.violations.first().map_or(Ok(()), |violation| Err(broke(violation)))
-            }
+            Expect::Holds => self
+                .judges
+                .violations
+                .first()
+                .map_or(Ok(()), |violation| Err(violation_error(violation))),
             Expect::Linearizable => match self.violation_of(Property::Linearizability) {
-                Some(violation) => Err(broke(violation)),
+                Some(violation) => Err(violation_error(violation)),
                 None => check_decided(&self.judges.linearizability),
             },
             Expect::Violates(property) if self.violation_of(*property).is_some() => Ok(()),
             Expect::Violates(_) => Err(match self.judges.violations.first() {
-                Some(other) => broke(other),
+                Some(other) => violation_error(other),
                 None => UnmetExpectation("no checked property is violated".to_string()),
             }),
-            // `check_command` has refused these.
+            // `check_command` rejects these for real clusters.
             Expect::Term { .. }
             | Expect::Vote { .. }
             | Expect::NoVote { .. }
@@ -90,15 +94,21 @@ impl Cluster {
         }
     }
 
+    /// The first recorded violation of `property`, if any.
     fn violation_of(&self, property: Property) -> Option<&TraceViolation> {
         self.judges.violations.iter().find(|violation| violation.property == property.name())
     }
 
-    fn check_standing(&self, node: NodeId, wanted: NodeCondition) -> Result<(), UnmetExpectation> {
+    /// Checks that `node` has the wanted role or status. The error says what state it's in instead.
+    fn check_node_condition(
+        &self,
+        node: NodeId,
+        wanted: NodeCondition,
+    ) -> Result<(), UnmetExpectation> {
         let member = self.members.get(&node);
-        let (status, role) =
-            (member.map(|member| member.status), member.and_then(|member| member.role));
-        let is_so = match wanted {
+        let status = member.map(|member| member.status);
+        let role = member.and_then(|member| member.role);
+        let is_met = match wanted {
             NodeCondition::Leads => role == Some(Role::Leader),
             NodeCondition::Follows => role == Some(Role::Follower),
             NodeCondition::Candidate => role == Some(Role::Candidate),
@@ -106,10 +116,11 @@ impl Cluster {
             NodeCondition::Paused => status == Some(Status::Paused),
             NodeCondition::Removed => self.is_removed(node),
         };
-        if is_so {
+        if is_met {
             return Ok(());
         }
-        let held = match member {
+
+        let actual = match member {
             None if self.is_removed(node) => "was removed",
             None => return unmet(format!("there is no node {node}")),
             Some(Member { status: Status::Running, role: Some(Role::PreCandidate), .. }) => {
@@ -121,10 +132,11 @@ impl Cluster {
             }
             Some(member) => self.describe(member),
         };
-        unmet(format!("{node} {held}"))
+        unmet(format!("{node} {actual}"))
     }
 
-    fn each(
+    /// Runs `check` on one node, which must not be down, or on all of the nodes that aren't down.
+    fn check_each(
         &self,
         scope: Scope,
         check: impl Fn(NodeId, &Member) -> Result<(), UnmetExpectation>,
@@ -140,40 +152,50 @@ impl Cluster {
         }
     }
 
-    /// Checks that these nodes (if empty: all running nodes) have equal stores, by etcd's own
-    /// digest.
-    fn agree(&self, nodes: &[NodeId]) -> Result<(), UnmetExpectation> {
+    /// Checks that the running nodes among `nodes` have identical stores, by comparing the digests
+    /// that etcd reports. An empty list selects all nodes.
+    fn check_stores_agree(&self, nodes: &[NodeId]) -> Result<(), UnmetExpectation> {
+        // A node that was named explicitly must exist and must not be down.
         for node in nodes {
-            self.each(Scope::Node(*node), |_, _| Ok(()))?;
+            self.check_each(Scope::Node(*node), |_, _| Ok(()))?;
         }
-        let is_asked = |node: &NodeId| nodes.is_empty() || nodes.contains(node);
-        let asked = self.members.iter().filter(|(node, _)| is_asked(node));
+
+        let is_selected = |node: &NodeId| nodes.is_empty() || nodes.contains(node);
+        let selected = self.members.iter().filter(|(node, _)| is_selected(node));
         let running: Vec<_> =
-            asked.filter(|(_, member)| member.status == Status::Running).collect();
+            selected.filter(|(_, member)| member.status == Status::Running).collect();
         if let Some((node, _)) = running.iter().find(|(_, member)| member.store.digest.is_empty()) {
             return unmet(format!("{node} has not reported its store yet"));
         }
+
         let digests: Vec<_> =
             running.iter().map(|(_, member)| member.store.digest.as_str()).collect();
         if digests.windows(2).all(|pair| pair[0] == pair[1]) {
             return Ok(());
         }
-        let words =
+        let descriptions =
             running.iter().map(|(node, member)| format!("{node} has {}", member.store.digest));
-        unmet(format!("the stores differ: {}", words.collect::<Vec<_>>().join(", ")))
+        unmet(format!("the stores differ: {}", descriptions.collect::<Vec<_>>().join(", ")))
     }
 
-    fn nobody_leads(&self) -> UnmetExpectation {
-        let words = if self.speaks_raft() {
+    /// Explains that there's no leader, or that we can't tell because the program doesn't seem to
+    /// run Raft.
+    fn no_leader_error(&self) -> UnmetExpectation {
+        let reason = if self.speaks_raft() {
             "there is no leader"
         } else {
             "the leader is unknown because none of the program's messages look like Raft"
         };
-        UnmetExpectation(words.to_string())
+        UnmetExpectation(reason.to_string())
     }
 }
 
-fn broke(violation: &TraceViolation) -> UnmetExpectation {
+fn describe_value(value: Option<&str>) -> String {
+    value.map_or("unset".to_string(), |value| format!("`{value}`"))
+}
+
+/// Reports a violated property as the reason that an expectation failed.
+fn violation_error(violation: &TraceViolation) -> UnmetExpectation {
     UnmetExpectation(format!(
         "at {}, the cluster violated {}",
         violation.when.at,

@@ -1,4 +1,4 @@
-//! Everything in flight: messages between members, requests and their answers.
+//! The messages, requests, and responses that are in flight, and how the app displays them.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{
@@ -14,7 +14,7 @@ use crate::format::message::{Entry, Kind, RaftMessage};
 /// How long a message is held while the user reads its card.
 pub const HELD: Duration = Duration::from_secs(60);
 
-/// Limits the messages in flight, since a trace may never report that a message arrived or was
+/// We track at most this many messages, since a trace may never report that one arrived or was
 /// lost.
 pub(crate) const MAX_FLIGHTS: usize = 5_000;
 
@@ -34,28 +34,27 @@ pub(crate) struct Flight {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Body {
     Raft(RaftMessage),
-    /// A client's request, as the script language writes it.
+    /// A client's request, in script syntax.
     Request(String),
+    /// A response to a client, with the text of the request that it responds to.
     Answer(String),
 }
 
 impl Flight {
-    pub(crate) fn new(
-        id: u64,
-        (from, to): (MessageEnd, MessageEnd),
-        (sent_at, arrives_at): (Time, Time),
-        body: Body,
-    ) -> Self {
-        Self { id, from, to, sent_at, arrives_at, is_held: false, body }
-    }
-
-    /// A message between nodes that was sent at this time.
+    /// Creates the flight for a message that one node sent to another at `sent_at`.
     pub(crate) fn of(mail: &Mail, sent_at: Time) -> Self {
-        let ends = (MessageEnd::Node(NodeId(mail.from)), MessageEnd::Node(NodeId(mail.to)));
-        Self::new(mail.id, ends, (sent_at, mail.arrives_at), Body::Raft(mail.message.clone()))
+        Self {
+            id: mail.id,
+            from: MessageEnd::Node(NodeId(mail.from)),
+            to: MessageEnd::Node(NodeId(mail.to)),
+            sent_at,
+            arrives_at: mail.arrives_at,
+            is_held: false,
+            body: Body::Raft(mail.message.clone()),
+        }
     }
 
-    /// The sender, the receiver and the content of a message between nodes.
+    /// Returns the sender, the receiver, and the message, or `None` if a client is involved.
     pub(crate) fn between_nodes(&self) -> Option<(NodeId, NodeId, &RaftMessage)> {
         match (self.from, self.to, &self.body) {
             (MessageEnd::Node(from), MessageEnd::Node(to), Body::Raft(message)) => {
@@ -73,6 +72,8 @@ impl Flight {
         }
     }
 
+    /// Maps the message to the closest kind that a simulated cluster has. Everything to or from a
+    /// client counts as a request.
     pub(crate) fn kind(&self) -> MailKind {
         let Body::Raft(message) = &self.body else { return MailKind::Request };
         match message.kind {
@@ -92,6 +93,7 @@ impl Flight {
         }
     }
 
+    /// The term that the message carries, or 0 for a client's request or its response.
     pub(crate) fn term(&self) -> u64 {
         match &self.body {
             Body::Raft(message) => message.term,
@@ -99,53 +101,63 @@ impl Flight {
         }
     }
 
-    /// The message as drawn at this instant. A held message waits halfway.
+    /// Describes the message for the cluster view, which draws it at its position at `now`.
     pub(crate) fn facts(&self, now: Time, is_etcd: bool) -> MessageFacts {
-        let whole = self.arrives_at.since(self.sent_at).as_micros();
-        let passed = now.since(self.sent_at).as_micros();
-        let progress = if whole == 0 { 1.0 } else { passed.min(whole) as f32 / whole as f32 };
         let view = MessageView {
             id: self.id,
             shape: self.shape(),
             from: self.from,
             to: self.to,
-            progress: if self.is_held { progress.min(0.5) } else { progress },
+            progress: self.progress(now),
             lost: false,
             term: self.term(),
             label: String::new(),
         };
+
         let kind = if let MailKind::Raft(kind) = self.kind() { Some(kind) } else { None };
         let content = match &self.body {
-            Body::Raft(message) => content(message, is_etcd),
+            Body::Raft(message) => message_content(message, is_etcd),
             Body::Request(_) | Body::Answer(_) => MessageContent::Empty,
         };
         MessageFacts { kind, content, ..MessageFacts::plain(view) }
     }
 
+    /// How far the message has traveled, from 0 to 1. A held message waits halfway.
+    fn progress(&self, now: Time) -> f32 {
+        let total = self.arrives_at.since(self.sent_at).as_micros();
+        let elapsed = now.since(self.sent_at).as_micros();
+        let progress = if total == 0 { 1.0 } else { elapsed.min(total) as f32 / total as f32 };
+        if self.is_held { progress.min(0.5) } else { progress }
+    }
+
+    /// Builds the card that the app shows when you open this message.
     pub(crate) fn detail(&self) -> MessageDetail {
         let (kind, mut fields) = match &self.body {
             Body::Raft(message) => (message.kind.name(), message.fields()),
             Body::Request(text) => ("request", vec![("request", text.clone())]),
             Body::Answer(text) => ("answer", vec![("answer", text.clone())]),
         };
+
         let mut arrives_at = self.arrives_at;
         if self.is_held {
             arrives_at = self.sent_at + HELD;
             fields.push((MessageDetail::HELD, "until it is delivered or dropped".to_string()));
         }
-        let sent_at = self.sent_at;
+
+        // Only a custom program's messages come with their original name and JSON.
         let text = match &self.body {
             Body::Raft(RaftMessage { name, json, .. }) if !name.is_empty() || !json.is_empty() => {
                 Some(WireText { name: name.clone(), json: json.clone() })
             }
             _ => None,
         };
+
         MessageDetail {
             id: self.id,
             kind,
             from: self.from,
             to: self.to,
-            sent_at,
+            sent_at: self.sent_at,
             arrives_at,
             lost: None,
             fields,
@@ -155,9 +167,10 @@ impl Flight {
     }
 }
 
-fn content(message: &RaftMessage, is_etcd: bool) -> MessageContent {
+/// Extracts the part of a message that its label in the cluster view is based on.
+fn message_content(message: &RaftMessage, is_etcd: bool) -> MessageContent {
     let position = LogPosition { index: message.index, term: message.log_term };
-    let describe = |entry: &Entry| {
+    let describe_entry = |entry: &Entry| {
         let text = if entry.is_noop() {
             EntryText::Payload(Payload::Noop)
         } else {
@@ -165,6 +178,7 @@ fn content(message: &RaftMessage, is_etcd: bool) -> MessageContent {
         };
         (entry.term, text)
     };
+
     match message.kind {
         Kind::PreVote | Kind::Vote => MessageContent::VoteRequest { last: position },
         Kind::App => {
@@ -172,11 +186,16 @@ fn content(message: &RaftMessage, is_etcd: bool) -> MessageContent {
             MessageContent::Append {
                 prev: LogPosition { index: before_first.unwrap_or(position.index), ..position },
                 count: message.entries.len() as u64,
-                entries: message.entries.iter().take(MAX_DESCRIBED_ENTRIES).map(describe).collect(),
+                entries: message
+                    .entries
+                    .iter()
+                    .take(MAX_DESCRIBED_ENTRIES)
+                    .map(describe_entry)
+                    .collect(),
                 leader_commit: message.commit,
             }
         }
-        // Only etcd is known to repeat the rejected `prevLogIndex` in its reply.
+        // Only etcd is known to repeat the rejected `prevLogIndex` in its response.
         Kind::AppResp if message.reject && is_etcd && message.index > 0 => {
             MessageContent::Rejection(Rejection::Mismatch(message.index))
         }

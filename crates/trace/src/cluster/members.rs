@@ -1,4 +1,4 @@
-//! The members of an observed cluster, as a client needs them: who leads, who answers, and where.
+//! Tells a client which members of an observed cluster it can reach, and which is the leader.
 
 pub use kvorum_playground::view::NO_ENDPOINT;
 use kvorum_raft::NodeId;
@@ -7,46 +7,52 @@ use kvorum_sim::cluster::Status;
 use crate::cluster::Cluster;
 use crate::format::Health;
 
+/// What a client needs to know to decide whether to contact a member.
 #[derive(Clone, Copy, Debug)]
 pub struct MemberState<'a> {
     pub node: NodeId,
-    /// The leader that it knows.
+    /// The leader according to this member.
     pub leader: Option<NodeId>,
-    /// Whether it runs and can be reached.
+    /// Whether the member is running and reachable.
     pub answers: bool,
     pub health: Option<&'a Health>,
 }
 
 impl<'a> MemberState<'a> {
-    /// Its address, unless only the other members have named that.
+    /// The member's URL, if it's one of the endpoints that Kvorum polls.
     pub fn endpoint(&self) -> Option<&'a str> {
-        let health = self.health.filter(|health| !health.is_unasked())?;
+        let health = self.health.filter(|health| !health.is_unpolled())?;
         Some(&health.url)
     }
 }
 
 impl Health {
-    /// Version 1 of traces has no field for a member that Kvorum does not ask, only this text.
-    pub(crate) fn is_unasked(&self) -> bool {
+    /// Whether Kvorum doesn't poll this member. Version 1 of the trace format has no field for
+    /// this, so it's recorded as a problem with a fixed text.
+    pub(crate) fn is_unpolled(&self) -> bool {
         self.problem.as_deref() == Some(NO_ENDPOINT)
     }
 }
 
+/// Returns the state of `node`, or `None` if it isn't a member.
 pub fn one(cluster: &Cluster, node: NodeId) -> Option<MemberState<'_>> {
     let member = cluster.members.get(&node)?;
-    let answers = member.status == Status::Running && !member.is_silent();
+    let answers = member.status == Status::Running && !member.is_unreachable();
     Some(MemberState { node, leader: member.leader, answers, health: member.health.as_deref() })
 }
 
+/// Returns the state of every member, in order of ID.
 pub fn all(cluster: &Cluster) -> impl Iterator<Item = MemberState<'_>> {
     cluster.members.keys().filter_map(|node| one(cluster, *node))
 }
 
-/// The leader. Among endpoints it may be one that only its followers tell of.
+/// Returns the current leader. In a cluster that's observed through its API, the leader may not be
+/// one of the polled endpoints, so we go by the member with the highest term that names one.
 pub fn leader(cluster: &Cluster) -> Option<NodeId> {
     if !cluster.system().is_endpoints() {
         return cluster.leader();
     }
-    let informed = cluster.members.values().filter(|member| member.leader.is_some());
-    informed.max_by_key(|member| (member.term, member.is_leader()))?.leader
+
+    let members_with_leader = cluster.members.values().filter(|member| member.leader.is_some());
+    members_with_leader.max_by_key(|member| (member.term, member.is_leader()))?.leader
 }

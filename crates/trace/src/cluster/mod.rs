@@ -1,7 +1,9 @@
 //! The state of an observed cluster, as far as its trace reveals it.
 //!
-//! `events.rs` applies each event, `inference.rs` works out a node's state from its messages, and
-//! `projection.rs` builds the app's view.
+//! [`Cluster::apply`] takes one event at a time (`events.rs` and `traffic.rs`). We learn a member's
+//! state from the messages that it sends (`inference/`) and from what it says about itself
+//! (`status.rs`). `projection.rs` turns the result into the app's view, and `expect.rs` checks a
+//! script's expectations against it.
 
 mod event_facts;
 pub(crate) mod events;
@@ -13,6 +15,7 @@ pub mod members;
 pub(crate) mod projection;
 pub(crate) mod requests;
 mod status;
+mod traffic;
 mod visible_writes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,20 +26,20 @@ use kvorum_raft::{MessageKind, NodeId};
 use kvorum_sim::check::MissingEvidence;
 use kvorum_sim::cluster::{Action, CallEvent, Fact, MailKind, Status as Process};
 
-use self::event_facts::Journal;
+use self::event_facts::EventLog;
 use self::in_flight::Flight;
-use self::member::Member;
+use self::member::{Member, StoreContents};
 use self::requests::{Request, Requests};
 use super::checks::{EventStamp, Judges};
 use super::format::{Fate, Role, Status, System, SystemInfo, TraceEventKind};
 
-/// The delay that releases a message that was held for inspection.
+/// Delaying a held message by this tiny amount releases it.
 pub const RELEASE_DELAY: Duration = Duration::from_micros(1);
 
 /// The known state of an observed cluster at one instant.
 #[derive(Clone, Debug, Default)]
 pub struct Cluster {
-    /// How many events of the trace were applied.
+    /// The number of trace events that have been applied.
     pub(super) taken: usize,
     pub(super) about: SystemInfo,
     pub(super) members: BTreeMap<NodeId, Member>,
@@ -47,15 +50,15 @@ pub struct Cluster {
     pub(super) flights: BTreeMap<u64, Flight>,
     pub(super) requests: Requests,
     pub(super) judges: Judges,
-    /// Whether a node was seen in a role of Raft.
+    /// Whether any node has ever been seen in a Raft role.
     pub(super) has_roles: bool,
-    pub(super) journal: Journal,
-    /// The message that arrived or was lost with the last event, and its fate.
+    pub(super) event_log: EventLog,
+    /// The message that arrived or was lost in the latest event, if any.
     pub(super) ended: Option<(Flight, Fate)>,
 }
 
 impl Cluster {
-    /// The kind of system that is observed.
+    /// The kind of system that's being observed.
     pub fn system(&self) -> System {
         self.about.system
     }
@@ -65,22 +68,23 @@ impl Cluster {
         self.about.has_old_data
     }
 
-    /// Whether it has roles and terms. A program has them once one of its messages was understood.
+    /// Whether the nodes are known to run Raft. For a custom program, that's only the case once one
+    /// of its nodes has revealed a role.
     pub fn speaks_raft(&self) -> bool {
         self.system() != System::Program || self.has_roles
     }
 
-    /// The first node whose disk was wiped. Raft does not provide for that: a correct program may
-    /// break a property afterwards.
+    /// The first node whose disk was wiped. Raft assumes that disks keep their data, so even a
+    /// correct program may violate a property afterward.
     pub fn wiped(&self) -> Option<NodeId> {
         self.judges.wiped
     }
 
-    /// How long messages are held while they are listed: short enough that no leader loses its
-    /// followers.
+    /// How long the app holds messages while it lists them. The delay is well below the election
+    /// timeout, or else harmless, so that it doesn't cost a leader its followers.
     pub fn glance(&self) -> Duration {
         match self.system() {
-            // Later messages overtake them.
+            // Later messages overtake the held ones, so a long delay is harmless.
             System::Program => Duration::from_secs(59),
             _ => Duration::from_micros(self.about.election_timeout.as_micros() * 2 / 5),
         }
@@ -88,19 +92,19 @@ impl Cluster {
 
     /// The time of the last event.
     pub fn now(&self) -> Time {
-        self.journal.now
+        self.event_log.now
     }
 
     /// The time and number of the last event.
     pub(super) fn when(&self) -> EventStamp {
-        EventStamp { at: self.journal.now, taken: self.taken }
+        EventStamp { at: self.event_log.now, taken: self.taken }
     }
 
     /// The running leader with the highest term.
     pub fn leader(&self) -> Option<NodeId> {
         let running = self.members.iter().filter(|(_, member)| member.status == Process::Running);
-        let leading = running.filter(|(_, member)| member.is_leader());
-        leading.max_by_key(|(_, member)| member.term).map(|(node, _)| *node)
+        let leaders = running.filter(|(_, member)| member.is_leader());
+        leaders.max_by_key(|(_, member)| member.term).map(|(node, _)| *node)
     }
 
     /// All nodes with the status of their processes.
@@ -113,7 +117,7 @@ impl Cluster {
         self.removed.contains(&node)
     }
 
-    /// The name for the next new node.
+    /// The ID for the next new node. The IDs of removed nodes aren't reused.
     pub fn next_node(&self) -> NodeId {
         let known = self.servers().map(|(node, _)| node).chain(self.removed.iter().copied());
         NodeId(known.max().map_or(1, |node| node.0 + 1))
@@ -128,17 +132,17 @@ impl Cluster {
         self.cuts.iter().copied()
     }
 
-    /// The oldest message of a kind on a link.
+    /// The ID of the oldest message of this kind that's in flight from `from` to `to`.
     pub fn oldest_message(&self, kind: MessageKind, from: NodeId, to: NodeId) -> Option<u64> {
         let ends = (MessageEnd::Node(from), MessageEnd::Node(to));
         let mut flights = self.flights.values();
-        let is_meant = |flight: &&Flight| {
+        let is_match = |flight: &&Flight| {
             (flight.from, flight.to) == ends && flight.kind() == MailKind::Raft(kind)
         };
-        flights.find(is_meant).map(|flight| flight.id)
+        flights.find(is_match).map(|flight| flight.id)
     }
 
-    /// The keys of the member that has applied most.
+    /// The keys in the most up-to-date store. The leader's store is preferred in a tie.
     pub fn keys(&self) -> Vec<&str> {
         let newest =
             self.members.values().max_by_key(|member| (member.last_applied, member.is_leader()));
@@ -146,27 +150,32 @@ impl Cluster {
         entries.map(|(key, _)| key.as_str()).collect()
     }
 
-    /// Each member with its role or process status in one word, and its term.
+    /// Lists each member's ID, a one-word state such as `leader` or `down`, and its term.
     pub fn states(&self) -> impl Iterator<Item = (NodeId, String, u64)> + '_ {
         self.members.iter().map(|(node, member)| {
             let state = match (member.status, self.role_of(*node, member)) {
                 (Process::Running, Some(role)) => format!("{role:?}").to_lowercase(),
-                _ if member.is_unasked() => "unknown".to_string(),
-                _ if member.is_silent() => "unreachable".to_string(),
+                _ if member.is_unpolled() => "unknown".to_string(),
+                _ if member.is_unreachable() => "unreachable".to_string(),
                 (status, _) => format!("{status:?}").to_lowercase(),
             };
-            // The followers of a leader that is not asked know its term.
-            let followers = self.members.values().filter(|other| other.leader == Some(*node));
-            let told =
-                followers.map(|follower| follower.term).max().filter(|_| member.is_unasked());
-            (*node, state, told.unwrap_or(member.term))
+            (*node, state, self.term_of(*node, member))
         })
     }
 
-    /// The role that a member has shown. Of one that is not asked, the others can tell that it
-    /// leads.
+    /// A member's term. For a leader that Kvorum doesn't poll, we use the term of its followers.
+    fn term_of(&self, node: NodeId, member: &Member) -> u64 {
+        if !member.is_unpolled() {
+            return member.term;
+        }
+        let followers = self.members.values().filter(|other| other.leader == Some(node));
+        followers.map(|follower| follower.term).max().unwrap_or(member.term)
+    }
+
+    /// A member's role, if it's known. Even if Kvorum doesn't poll a member, the others may report
+    /// that it's the leader.
     pub(super) fn role_of(&self, node: NodeId, member: &Member) -> Option<Role> {
-        if member.is_unasked() && self::members::leader(self) == Some(node) {
+        if member.is_unpolled() && self::members::leader(self) == Some(node) {
             return Some(Role::Leader);
         }
         member.role
@@ -178,12 +187,12 @@ impl Cluster {
         broken.map(|verdict| verdict.property).collect()
     }
 
-    /// Why the clients' history is not known to be linearizable, if its judge gave up.
+    /// The reason that the linearizability checker gave up, if it did.
     pub fn undecided(&self) -> Option<MissingEvidence> {
         self.judges.gave_up()
     }
 
-    /// A short description of each member: `n1 leads`.
+    /// A short description of each member, such as `n1 is down`.
     pub fn words(&self) -> Vec<String> {
         self.members
             .iter()
@@ -191,7 +200,7 @@ impl Cluster {
             .collect()
     }
 
-    /// The status or the role of a member, as the words after its name.
+    /// Describes a member's status or role in a phrase that follows its name, such as `is paused`.
     pub(super) fn describe(&self, member: &Member) -> &'static str {
         match (member.status, member.role) {
             (Process::Down, _) => "is down",
@@ -199,7 +208,7 @@ impl Cluster {
             (_, Some(Role::Leader)) => "leads",
             (_, Some(Role::Follower)) => "follows",
             (_, Some(Role::Candidate | Role::PreCandidate)) => "is a candidate",
-            _ if member.is_silent() => "does not answer",
+            _ if member.is_unreachable() => "does not answer",
             _ if self.system() != System::Program => "has not reported yet",
             _ if self.has_roles => "has shown no role yet",
             _ => "runs",
@@ -208,6 +217,7 @@ impl Cluster {
 
     /// The current membership, as a trace event.
     pub fn members(&self) -> TraceEventKind {
+        // Nodes are numbered from 1, so this leaves nobody out.
         self.members_without(NodeId(0))
     }
 
@@ -219,50 +229,61 @@ impl Cluster {
         TraceEventKind::Members { voters: others(&self.voters), learners: others(&self.learners) }
     }
 
-    /// The first events of a trace that starts at this instant: they describe the current state of
-    /// the cluster.
+    /// Summarizes the current state as a list of events. They can replace everything up to this
+    /// point, so that a long trace can drop its beginning.
     pub fn retell(&self) -> Vec<TraceEventKind> {
+        let pending = self.requests.pending.values().filter_map(Request::as_write);
+        let writes = self.requests.visible_writes.summarize(pending, self.event_log.now);
+
+        // Any write that the summary leaves out will look like data from an earlier run.
+        let has_old_data =
+            self.about.has_old_data || writes.is_incomplete || self.judges.has_left_clients;
+        let about = SystemInfo { has_old_data, ..self.about.clone() };
+
         let numbers = |list: &[NodeId]| list.iter().map(|node| node.0).collect::<Vec<_>>();
         let members = TraceEventKind::Members {
             voters: numbers(&self.voters),
             learners: numbers(&self.learners),
         };
-        let pending = self.requests.pending.values().filter_map(Request::as_write);
-        let (writes, has_more) = self.requests.visible_writes.retell(pending, self.journal.now);
-        let has_old_data = self.about.has_old_data || has_more || self.judges.has_left_clients;
-        let about = SystemInfo { has_old_data, ..self.about.clone() };
+
         let mut events = vec![TraceEventKind::Begun(about), members];
         for (node, member) in &self.members {
-            let store = member.store.as_ref().clone();
-            let (entries, len, digest) = (store.entries, store.len, store.digest);
-            // The next messages of a program show its state again.
-            if self.system() != System::Program {
-                events.push(TraceEventKind::Status(Status {
-                    node: node.0,
-                    term: member.term,
-                    leader: member.leader.map(|leader| leader.0),
-                    commit_index: member.commit_index,
-                    last_applied: member.last_applied,
-                }));
-                events.push(TraceEventKind::Stored { node: node.0, entries, len, digest });
-            }
-            events.extend(member.health.as_deref().cloned().map(TraceEventKind::Health));
-            let action = match member.status {
-                Process::Running => continue,
-                Process::Paused => Action::Pause(*node),
-                Process::Down => Action::Kill(*node),
-            };
-            events.push(TraceEventKind::Done { action: action.to_string() });
+            self.summarize_member(*node, member, &mut events);
         }
         let cuts = self.cuts.iter().map(|(from, to)| Action::Cut { from: *from, to: *to });
         events.extend(cuts.map(|action| TraceEventKind::Done { action: action.to_string() }));
-        events.extend(writes);
+        events.extend(writes.events);
         events
+    }
+
+    /// Appends the events that recreate a member's Raft state, store, health, and process status.
+    fn summarize_member(&self, node: NodeId, member: &Member, events: &mut Vec<TraceEventKind>) {
+        // A program's next messages will reveal its state again.
+        if self.system() != System::Program {
+            events.push(TraceEventKind::Status(Status {
+                node: node.0,
+                term: member.term,
+                leader: member.leader.map(|leader| leader.0),
+                commit_index: member.commit_index,
+                last_applied: member.last_applied,
+            }));
+            let StoreContents { entries, len, digest } = member.store.as_ref().clone();
+            events.push(TraceEventKind::Stored { node: node.0, entries, len, digest });
+        }
+
+        events.extend(member.health.as_deref().cloned().map(TraceEventKind::Health));
+
+        let fault = match member.status {
+            Process::Running => return,
+            Process::Paused => Action::Pause(node),
+            Process::Down => Action::Kill(node),
+        };
+        events.push(TraceEventKind::Done { action: fault.to_string() });
     }
 
     /// The facts that the last event produced.
     pub fn facts(&self) -> &[Fact] {
-        &self.journal.facts
+        &self.event_log.facts
     }
 
     /// The client operations that began or ended with the last event.
@@ -270,8 +291,8 @@ impl Cluster {
         &self.requests.calls
     }
 
-    /// Whether the voters are known, and with them the size of a majority. Logs may name only some
-    /// members.
+    /// Whether we know the voters, and therefore the size of a majority. Log files may mention only
+    /// some of the members.
     pub(super) fn knows_voters(&self) -> bool {
         self.system() != System::Logs || !self.voters.is_empty()
     }

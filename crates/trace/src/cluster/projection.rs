@@ -1,4 +1,4 @@
-//! Builds the page's view of an observed cluster.
+//! Builds the app's view of an observed cluster.
 
 use std::sync::Arc;
 
@@ -23,27 +23,39 @@ use super::{Cluster, members};
 use crate::format::message::{Entry, IN_ETCD};
 use crate::format::{Fate, Role, System};
 
-/// How many of a log's last entries a card gets.
-const LOG_TAIL: usize = 64;
+/// A node's card shows at most this many entries from the end of its log.
+const MAX_SHOWN_ENTRIES: usize = 64;
+
+/// The app shows the paths of at most this many requests.
+const MAX_SHOWN_REQUESTS: usize = 8;
 
 impl Cluster {
-    /// The whole view, except for animation and the playback state.
+    /// Builds the app's view of the cluster, apart from the animation and the playback state.
     pub(crate) fn view(&self, now: Time) -> View {
-        let copies = |leader: NodeId, index| self.copies(leader, index);
-        // Otherwise a request's entry and its copies can't be observed.
+        let count_replicas = |leader: NodeId, index| self.count_replicas(leader, index);
+        // We can only follow a request's entry if we see and understand the nodes' messages.
         let sees_entries = self.speaks_raft() && !self.system().is_endpoints();
+
         View {
             summary: self.summary(),
-            nodes: self.members.iter().map(|(node, member)| self.node(*node, member)).collect(),
+            nodes: self
+                .members
+                .iter()
+                .map(|(node, member)| self.node_view(*node, member))
+                .collect(),
             cuts: self.cuts.iter().copied().collect(),
             sides: cut_sides(self.members.keys().copied(), |from, to| {
                 self.cuts.contains(&(from, to))
             }),
-            committed: self.committed(),
+            committed: self.committed_data(),
             request_traces: self
                 .latest_requests()
                 .map(|trace| {
-                    request_trace::request_trace(trace, now, sees_entries.then_some(&copies))
+                    request_trace::request_trace(
+                        trace,
+                        now,
+                        sees_entries.then_some(&count_replicas),
+                    )
                 })
                 .collect(),
             network: NetworkView {
@@ -56,10 +68,11 @@ impl Cluster {
         }
     }
 
-    /// The latest requests, the newest first.
+    /// The requests to display. Pending ones come before finished ones, and each group is ordered
+    /// newest first.
     fn latest_requests(&self) -> impl Iterator<Item = &RequestTrace> {
         let pending = self.requests.pending.values().rev().map(|request| &request.trace);
-        pending.chain(&self.requests.ended).take(8)
+        pending.chain(&self.requests.ended).take(MAX_SHOWN_REQUESTS)
     }
 
     pub(crate) fn request_facts(&self, stale_reads: &StaleReads) -> Vec<RequestFacts> {
@@ -68,10 +81,13 @@ impl Cluster {
             .collect()
     }
 
+    /// Describes all of the messages that are in flight, at their positions at `now`.
     pub(crate) fn traffic(&self, now: Time) -> Traffic {
         let is_etcd = self.system().is_etcd();
         let mut messages: Vec<_> =
             self.flights.values().map(|flight| flight.facts(now, is_etcd)).collect();
+
+        // Requests that the user made are labeled with their operation.
         let pending = self.requests.pending.iter();
         for (number, request) in pending.filter(|(_, request)| request.trace.client.is_by_hand()) {
             let id = request_flight(*number);
@@ -82,6 +98,7 @@ impl Cluster {
         Traffic { messages, ..Traffic::default() }
     }
 
+    /// Lists each member's process status, observed role, and term.
     pub(crate) fn node_roles(&self) -> Vec<NodeRole> {
         let role_view = |role| match role {
             Role::Leader => RoleView::Leader,
@@ -98,11 +115,12 @@ impl Cluster {
         self.members.iter().map(node_role).collect()
     }
 
+    /// Builds the card of every message in flight.
     pub(crate) fn messages(&self) -> impl Iterator<Item = MessageDetail> + '_ {
         self.flights.values().map(|flight| self.detail(flight))
     }
 
-    /// The card of a message.
+    /// Builds a message's card. It only includes etcd's name for the message if the nodes run etcd.
     pub(crate) fn detail(&self, flight: &Flight) -> MessageDetail {
         let mut detail = flight.detail();
         detail.fields.retain(|(name, _)| *name != IN_ETCD || self.system().is_etcd());
@@ -113,7 +131,7 @@ impl Cluster {
         self.judges.verdicts(self.system())
     }
 
-    /// The parts of Raft's state that are shown.
+    /// The parts of a node's state that we can show for this kind of system.
     pub(crate) fn parts(&self) -> Parts {
         Parts::of(|part| match part {
             Part::Store => self.system().is_etcd(),
@@ -121,38 +139,46 @@ impl Cluster {
         })
     }
 
+    /// Summarizes the cluster's leader, term, availability, and latest violation.
     fn summary(&self) -> Summary {
-        let is_old = |node: &NodeId| self.members.get(node).is_some_and(Member::is_old_leader);
-        let leader = members::leader(self).filter(|node| !is_old(node));
+        let is_old_leader =
+            |node: &NodeId| self.members.get(node).is_some_and(Member::is_old_leader);
+        let leader = members::leader(self).filter(|node| !is_old_leader(node));
         let term_of = |node: &NodeId| self.members.get(node).map(|member| member.term);
-        let highest = || self.members.values().map(|member| member.term).max().unwrap_or_default();
+
+        // Show the leader's term if we see it running as the leader, or else the highest term.
+        let highest_term =
+            || self.members.values().map(|member| member.term).max().unwrap_or_default();
+        let running_leader = self.leader().filter(|node| Some(*node) == leader);
+        let term = running_leader.and_then(|leader| term_of(&leader)).unwrap_or_else(highest_term);
+
+        // A rival claims to be the leader of the same term. We don't look for rivals among
+        // endpoints, because a new leader may still report its predecessor's term.
         let is_rival = |(node, member): &(&NodeId, &Member)| {
             member.is_leader()
                 && !self.system().is_endpoints()
                 && Some(**node) != leader
                 && Some(member.term) == leader.and_then(|leader| term_of(&leader))
         };
-        let runs = |node: &&NodeId| {
+
+        let is_available = |node: &&NodeId| {
             self.members
                 .get(node)
-                .is_some_and(|member| member.status == Status::Running && !member.is_silent())
+                .is_some_and(|member| member.status == Status::Running && !member.is_unreachable())
         };
-        let broken = self.judges.violations.last().map(|violation| ViolationSummary {
+        let violation = self.judges.violations.last().map(|violation| ViolationSummary {
             what: violation.property.to_string(),
             sentence: format!("An observed property was violated. {}.", violation.words()),
         });
+
         Summary {
             leader,
             rivals: self.members.iter().filter(is_rival).map(|(node, _)| *node).collect(),
-            term: self
-                .leader()
-                .filter(|node| Some(*node) == leader)
-                .and_then(|leader| term_of(&leader))
-                .unwrap_or_else(highest),
+            term,
             quorum: majority(&self.voters),
             members: self.voters.len(),
-            running: self.voters.iter().filter(runs).count(),
-            violation: broken,
+            running: self.voters.iter().filter(is_available).count(),
+            violation,
             parts: self.parts(),
             has_programs: self.system() == System::Program,
             is_only_asked: self.system().is_endpoints(),
@@ -161,45 +187,45 @@ impl Cluster {
         }
     }
 
-    fn node(&self, node: NodeId, member: &Member) -> NodeView {
+    /// Builds the data for a member's card, leaving out whatever we haven't observed.
+    fn node_view(&self, node: NodeId, member: &Member) -> NodeView {
         let is_learner = self.learners.contains(&node);
-        let role = match self.role_of(node, member) {
-            Some(Role::Leader) if member.is_old_leader() => RoleView::OldLeader,
-            Some(Role::Leader) => RoleView::Leader,
-            Some(Role::PreCandidate) => RoleView::PreCandidate,
-            Some(Role::Candidate) => RoleView::Candidate,
-            _ if is_learner => RoleView::Learner,
-            Some(Role::Follower) => RoleView::Follower,
-            None if self.speaks_raft() => RoleView::Unknown,
-            None => RoleView::Running,
-        };
-        let stands = matches!(member.role, Some(Role::Candidate | Role::PreCandidate))
+        let role = self.role_view(node, member, is_learner);
+        let shows_votes = matches!(member.role, Some(Role::Candidate | Role::PreCandidate))
             && self.knows_voters();
-        let committed = member.commit_index;
-        let open = if self.system().is_etcd() { Safety::OnDisk } else { Safety::Seen };
-        let entry = |entry: &Arc<Entry>| EntryView {
+
+        // We only know that an uncommitted entry is on disk if the node runs etcd.
+        let uncommitted_safety =
+            if self.system().is_etcd() { Safety::OnDisk } else { Safety::Seen };
+        let entry_view = |entry: &Arc<Entry>| EntryView {
             index: entry.index,
             term: entry.term,
-            safety: if entry.index <= committed { Safety::Committed } else { open },
+            safety: if entry.index <= member.commit_index {
+                Safety::Committed
+            } else {
+                uncommitted_safety
+            },
             what: EntryText::Told(entry.words().into()),
         };
-        let followers = member.matched.iter().map(|(id, matched)| FollowerView {
+
+        let followers = member.match_indexes.iter().map(|(id, match_index)| FollowerView {
             id: *id,
-            match_index: *matched,
-            next_index: matched + 1,
+            match_index: *match_index,
+            next_index: match_index + 1,
             pace: ProgressStateView::Streaming,
         });
         let voters = self.voters.iter().copied();
+
         NodeView {
             role: (member.status != Status::Down).then_some(role),
             is_learner,
             term: member.term,
             voted_for: member.voted_for,
-            votes: stands.then(|| (member.votes.len(), majority(&self.voters))),
+            votes: shows_votes.then(|| (member.votes.len(), majority(&self.voters))),
             leader: member.leader,
-            log: member.log.tail(LOG_TAIL).map(entry).collect(),
+            log: member.log.tail(MAX_SHOWN_ENTRIES).map(entry_view).collect(),
             log_len: member.log.last(),
-            commit_index: committed,
+            commit_index: member.commit_index,
             last_applied: member.last_applied,
             snapshot: member.snapshot,
             config: (self.speaks_raft() && self.knows_voters())
@@ -209,27 +235,46 @@ impl Cluster {
             store: member.store.entries.as_slice().into(),
             store_len: member.store.len,
             waiting: member.waiting,
-            failure: failure(member),
-            process: Some(Arc::new(self.process(member))),
+            failure: describe_failure(member),
+            process: Some(Arc::new(self.process_view(member))),
             ..NodeView::blank(node, member.status)
         }
     }
 
-    fn process(&self, member: &Member) -> ProcessView {
-        let (system, all) = (self.system(), self.parts());
+    /// The role to display for a member. If it hasn't revealed one, it's shown as unknown, or just
+    /// as running if its program doesn't seem to use Raft.
+    fn role_view(&self, node: NodeId, member: &Member, is_learner: bool) -> RoleView {
+        match self.role_of(node, member) {
+            Some(Role::Leader) if member.is_old_leader() => RoleView::OldLeader,
+            Some(Role::Leader) => RoleView::Leader,
+            Some(Role::PreCandidate) => RoleView::PreCandidate,
+            Some(Role::Candidate) => RoleView::Candidate,
+            _ if is_learner => RoleView::Learner,
+            Some(Role::Follower) => RoleView::Follower,
+            None if self.speaks_raft() => RoleView::Unknown,
+            None => RoleView::Running,
+        }
+    }
+
+    /// Describes a member's process, including its output, its problems, and which parts of its
+    /// Raft state we know well enough to display.
+    fn process_view(&self, member: &Member) -> ProcessView {
+        let system = self.system();
+        let cluster_parts = self.parts();
         let has_term = system.is_etcd() || member.term > 0;
         let health = member.health.as_deref().cloned().unwrap_or_default();
         let errors = health.errors.iter().map(|error| error.as_str().into());
+
         ProcessView {
             parts: Parts::of(|part| {
                 let is_known = match part {
                     Part::Term | Part::Vote => has_term,
-                    // Many logs name no index.
+                    // Many log files never mention an index.
                     Part::Log => system != System::Logs || member.log.last() > 0,
                     Part::Commit => system != System::Logs || member.commit_index > 0,
                     _ => true,
                 };
-                all.has(part) && is_known
+                cluster_parts.has(part) && is_known
             }),
             has_wire: !system.is_endpoints(),
             reports: system.is_etcd() || system.is_endpoints(),
@@ -240,29 +285,34 @@ impl Cluster {
         }
     }
 
-    /// The store of the running member that has applied most entries.
-    fn committed(&self) -> Option<CommittedData> {
+    /// Returns the store of the running member that has applied the most entries, preferring the
+    /// leader in a tie. Returns `None` if we can't see the stores or no member is running.
+    fn committed_data(&self) -> Option<CommittedData> {
         if !self.parts().has(Part::Store) {
             return None;
         }
+
         let running = || self.members.iter().filter(|(_, member)| member.status == Status::Running);
         let leader = self.leader();
-        let (_, newest) =
+        let (_, most_applied) =
             running().max_by_key(|(node, member)| (member.last_applied, Some(**node) == leader))?;
-        let lagging = running().filter(|(_, member)| member.last_applied < newest.last_applied);
+        let lagging =
+            running().filter(|(_, member)| member.last_applied < most_applied.last_applied);
         Some(CommittedData {
             lagging: lagging.map(|(node, _)| *node).collect(),
             // A store is read a moment after its index, so a difference may be due to timing.
             differing: Vec::new(),
-            entries: newest.store.entries.as_slice().into(),
-            len: newest.store.len,
+            entries: most_applied.store.entries.as_slice().into(),
+            len: most_applied.store.len,
         })
     }
 
-    /// How many members are known to have an entry, and how many are needed.
-    fn copies(&self, leader: NodeId, index: u64) -> Option<(usize, usize)> {
+    /// Returns how many members are known to have the entry at `index`, and how many are needed to
+    /// commit it. Returns `None` if `leader` is no longer a leader.
+    fn count_replicas(&self, leader: NodeId, index: u64) -> Option<(usize, usize)> {
         let member = self.members.get(&leader).filter(|member| member.is_leader())?;
-        let others = member.matched.values().filter(|matched| **matched >= index).count();
+        let others =
+            member.match_indexes.values().filter(|match_index| **match_index >= index).count();
         Some((1 + others, majority(&self.voters)))
     }
 
@@ -279,16 +329,17 @@ impl Cluster {
     }
 }
 
-/// Why a process has ended by itself, or why nothing is known of it.
-fn failure(member: &Member) -> Option<String> {
-    match member.last_words.as_deref() {
+/// Explains why a member's process exited, or why we can't get its status.
+fn describe_failure(member: &Member) -> Option<String> {
+    match member.exit_message.as_deref() {
         Some("") => Some("its process has ended".to_string()),
         Some(said) => Some(format!("ended: {said}")),
         None => member.health.as_ref()?.problem.clone(),
     }
 }
 
-/// The path of a message, with how it ended if it has.
+/// Builds a message's arrow for the space-time diagram. `ended` says when and how its flight ended,
+/// and is `None` while it's still in flight.
 pub(crate) fn trace(flight: &Flight, ended: Option<(Time, Fate)>) -> MessageTrace {
     MessageTrace {
         id: flight.id,

@@ -1,23 +1,31 @@
-//! Tracks clients' requests along the observed part of their path.
+//! Follows each client's request from the moment it's sent until it ends.
+//!
+//! A trace doesn't say which log entry belongs to which request, so we match them by their text.
+//! When a leader sends a new entry `set color blue`, we assign it to the oldest pending
+//! `set color blue` that has no entry yet. The request is committed once that entry is.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use kvorum_raft::{NodeId, Position};
 use kvorum_sim::cluster::{Answer, CallEvent, FactKind, Hop, Operation, RequestTrace};
 
-use super::event_facts::Journal;
+use super::event_facts::EventLog;
 use super::visible_writes::{VisibleWrites, Write};
 use crate::format::message::brief;
 
-/// How many ended requests are kept.
+/// We keep this many finished requests for display.
 const MAX_ENDED: usize = 8;
 
-/// The id of the message with a client's request. It is far above those of the messages between
-/// nodes.
+/// The IDs for requests and responses start here, far above those of messages between nodes.
+const FIRST_CLIENT_FLIGHT_ID: u64 = 1 << 48;
+
+/// The ID of the message that carries a request. Each request also reserves the next ID for its
+/// response.
 pub(crate) fn request_flight(request: u64) -> u64 {
-    (1 << 48) + 2 * request
+    FIRST_CLIENT_FLIGHT_ID + 2 * request
 }
 
+/// The ID of the message that carries the response to a request.
 pub(crate) fn answer_flight(request: u64) -> u64 {
     request_flight(request) + 1
 }
@@ -25,7 +33,7 @@ pub(crate) fn answer_flight(request: u64) -> u64 {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
     pub(crate) pending: BTreeMap<u64, Request>,
-    /// The latest, the newest first.
+    /// The most recently finished requests, newest first.
     pub(crate) ended: VecDeque<RequestTrace>,
     /// The requests that began or ended with the last event.
     pub(crate) calls: Vec<CallEvent>,
@@ -36,9 +44,9 @@ pub(crate) struct Requests {
 pub(crate) struct Request {
     pub(crate) trace: RequestTrace,
     pub(crate) to: NodeId,
-    /// The number of the event with which it began.
+    /// The number of the trace event that started the request.
     began: usize,
-    /// Where the leader has put it into its log.
+    /// The position of the request's entry in the leader's log, once we've seen it.
     position: Option<Position>,
     is_committed: bool,
 }
@@ -48,81 +56,102 @@ impl Request {
         Self { trace, to, began, position: None, is_committed: false }
     }
 
-    /// The request as a write without an answer; `None` if it is no write.
+    /// Describes this request as a write whose outcome is unknown, or returns `None` if it isn't a
+    /// write.
     pub(crate) fn as_write(&self) -> Option<Write> {
         let RequestTrace { id, client, operation: Operation::Write(command), .. } = &self.trace
         else {
             return None;
         };
-        let (to, began, command) = (self.to, self.began, command.clone());
-        Some(Write { request: id.0, client: *client, to, command, began, succeeded: None })
+        Some(Write {
+            request: id.0,
+            client: *client,
+            to: self.to,
+            command: command.clone(),
+            began: self.began,
+            succeeded: None,
+        })
     }
 }
 
 impl Requests {
-    /// Assigns a leader's new entry to the oldest pending request with the same content.
+    /// Assigns a leader's new entry to the oldest pending write that matches its text and doesn't
+    /// have an entry yet.
     pub(crate) fn mark_appended(
         &mut self,
         leader: NodeId,
         position: Position,
-        what: &str,
-        journal: &mut Journal,
+        entry_text: &str,
+        event_log: &mut EventLog,
     ) {
-        let is_meant = |request: &&mut Request| {
-            let writes = matches!(request.trace.operation, Operation::Write(_));
-            writes && request.position.is_none() && same(&request.trace.operation, what)
+        let is_match = |request: &&mut Request| {
+            let is_write = matches!(request.trace.operation, Operation::Write(_));
+            is_write
+                && request.position.is_none()
+                && matches_entry(&request.trace.operation, entry_text)
         };
-        let Some(request) = self.pending.values_mut().find(is_meant) else { return };
+        let Some(request) = self.pending.values_mut().find(is_match) else { return };
+
         request.position = Some(position);
         let number = request.trace.id.0;
-        self.hop(number, Hop::Appended { by: leader, position }, journal);
+        self.record_hop(number, Hop::Appended { by: leader, position }, event_log);
     }
 
-    /// Marks the requests up to the leader's commit index as committed.
+    /// Marks the pending requests whose entries are at or below `commit_index` as committed.
     pub(crate) fn mark_committed(
         &mut self,
         leader: NodeId,
         commit_index: u64,
-        journal: &mut Journal,
+        event_log: &mut EventLog,
     ) {
-        let commit = |request: &mut Request| {
-            let position =
-                request.position.filter(|position| position.index.get() <= commit_index)?;
-            let was_committed = std::mem::replace(&mut request.is_committed, true);
-            (!was_committed).then_some((request.trace.id.0, position))
-        };
-        let committed: Vec<_> = self.pending.values_mut().filter_map(commit).collect();
-        for (number, position) in committed {
-            self.hop(number, Hop::Committed { by: leader, position }, journal);
+        let mut newly_committed = Vec::new();
+        for request in self.pending.values_mut() {
+            if let Some(position) = request.position
+                && position.index.get() <= commit_index
+                && !request.is_committed
+            {
+                request.is_committed = true;
+                newly_committed.push((request.trace.id.0, position));
+            }
+        }
+
+        for (number, position) in newly_committed {
+            self.record_hop(number, Hop::Committed { by: leader, position }, event_log);
         }
     }
 
-    pub(crate) fn hop(&mut self, number: u64, hop: Hop, journal: &mut Journal) {
+    /// Adds a step to the path of the pending request `number`, and reports it in the event log.
+    pub(crate) fn record_hop(&mut self, number: u64, hop: Hop, event_log: &mut EventLog) {
         let Some(request) = self.pending.get_mut(&number) else { return };
         let trace = &mut request.trace;
-        trace.hops.push((journal.now, hop));
-        let (id, client, operation) = (trace.id, trace.client, trace.operation.clone());
-        journal.add(FactKind::Request { id, client, operation, hop });
+        trace.hops.push((event_log.now, hop));
+
+        let operation = trace.operation.clone();
+        event_log.add(FactKind::Request { id: trace.id, client: trace.client, operation, hop });
     }
 
-    /// Keeps the trace of a request that has ended, and reports its answer.
+    /// Reports a request's result, and keeps its path among the recently finished requests.
     pub(crate) fn finish(
         &mut self,
         mut trace: RequestTrace,
         answer: Answer,
-        journal: &mut Journal,
+        event_log: &mut EventLog,
     ) {
-        let (id, client, operation) = (trace.id, trace.client, trace.operation.clone());
-        trace.answer = Some((journal.now, answer.clone()));
+        trace.answer = Some((event_log.now, answer.clone()));
+        let operation = trace.operation.clone();
+        event_log.add(FactKind::Answered { id: trace.id, client: trace.client, operation, answer });
+
         self.ended.push_front(trace);
         self.ended.truncate(MAX_ENDED);
-        journal.add(FactKind::Answered { id, client, operation, answer });
     }
 }
 
-/// Whether an entry is what this operation proposes. A compare-and-set is a transaction, which
-/// names its key alone.
-fn same(operation: &Operation, what: &str) -> bool {
-    let key = operation.key().map(|key| format!("transaction on {key}"));
-    brief(operation.to_string()) == what || key.map(brief).as_deref() == Some(what)
+/// Whether `entry_text` describes the log entry that `operation` would create.
+fn matches_entry(operation: &Operation, entry_text: &str) -> bool {
+    if brief(operation.to_string()) == entry_text {
+        return true;
+    }
+
+    // A compare-and-set appears in the log as a transaction, which names only its key.
+    operation.key().is_some_and(|key| brief(format!("transaction on {key}")) == entry_text)
 }

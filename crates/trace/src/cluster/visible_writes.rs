@@ -1,7 +1,9 @@
-//! The writes whose values a later read may still find.
+//! Tracks the writes whose values a later read could still return.
 //!
-//! A long live trace drops its first half. Its summary repeats these writes, so that the judge of
-//! linearizability can explain the answers in the second half.
+//! A long live trace replaces its first half with a summary. If `set x 1` was in that half, a later
+//! read that returns 1 would seem to violate linearizability, so the summary has to repeat the
+//! write. We can forget it once another write to `x` succeeds, but only if that write began after
+//! this one had succeeded. Overlapping writes may take effect in either order, so we keep both.
 
 use std::collections::BTreeMap;
 
@@ -12,23 +14,24 @@ use kvorum_sim::cluster::{Action, Answer, Operation};
 
 use crate::format::{TraceAnswer, TraceEventKind};
 
-/// How many writes a summary repeats. It must be much shorter than the events that it replaces.
-const MAX_RETOLD: usize = 10_000;
+/// A summary repeats at most this many writes, because it must be much shorter than the events that
+/// it replaces.
+const MAX_SUMMARY_WRITES: usize = 10_000;
 
-/// The size at which the clients of an etcd are no longer judged, so that it can serve for months.
+/// Beyond this size, we stop checking etcd's clients, so that the cluster can run for months.
 const MAX_BYTES: usize = 4_000_000;
 
-/// The size of a key or a write, without its text.
-const ITEM_BYTES: usize = 100;
+/// The estimated size of a key or a write, not counting its text.
+const ITEM_OVERHEAD_BYTES: usize = 100;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct VisibleWrites {
-    /// For each key that was used, the writes that have ended and were not certainly overwritten.
+    /// For each key that has been used, the finished writes that may not have been overwritten.
     by_key: BTreeMap<Key, Vec<Write>>,
     bytes: usize,
 }
 
-/// A client's write. `began` and `succeeded` count the events of the trace.
+/// A client's write. `began` and `succeeded` are the numbers of trace events.
 #[derive(Clone, Debug)]
 pub(crate) struct Write {
     pub(crate) request: u64,
@@ -40,12 +43,20 @@ pub(crate) struct Write {
     pub(crate) succeeded: Option<usize>,
 }
 
+/// The part of a trace's summary that repeats the visible writes.
+pub(crate) struct WriteSummary {
+    pub(crate) events: Vec<TraceEventKind>,
+    /// Whether the oldest writes were left out because there were too many.
+    pub(crate) is_incomplete: bool,
+}
+
 impl VisibleWrites {
-    /// Counts a key even if it is only read, since the judge remembers it too.
+    /// Counts a key toward the size limit. Even a key that's only read takes up memory in the
+    /// linearizability checker.
     pub(crate) fn record_key(&mut self, key: &Key) {
         if !self.by_key.contains_key(key) {
             self.by_key.insert(key.clone(), Vec::new());
-            self.bytes += ITEM_BYTES + key.as_str().len();
+            self.bytes += ITEM_OVERHEAD_BYTES + key.as_str().len();
         }
     }
 
@@ -53,60 +64,74 @@ impl VisibleWrites {
         self.bytes > MAX_BYTES
     }
 
-    /// Takes note of a write that has ended with the event `now`.
-    pub(crate) fn record_answer(&mut self, write: Write, answer: &Answer, now: usize) {
+    /// Records a write that ended with `answer`, and forgets the writes that it has overwritten.
+    pub(crate) fn record_answer(&mut self, write: Write, answer: &Answer, event_number: usize) {
         let succeeded = match answer {
-            Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound) => Some(now),
+            Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound) => {
+                Some(event_number)
+            }
+            // These writes definitely had no effect.
             Answer::Outcome(Outcome::Mismatch(_)) | Answer::Differed | Answer::Failed(_) => return,
             _ => None,
         };
+
         let others = self.by_key.entry(write.command.key().clone()).or_default();
         if succeeded.is_some() {
+            // This write has overwritten those that had already succeeded when it began.
             let overwritten = others
                 .extract_if(.., |other| other.succeeded.is_some_and(|end| end <= write.began));
             self.bytes -= overwritten.map(|other| other.bytes()).sum::<usize>();
         }
+
         self.bytes += write.bytes();
         others.push(Write { succeeded, ..write });
     }
 
-    /// The events that repeat these writes and the pending ones, and whether some were left out.
-    /// All begin before the first ends, so they may take effect in any order.
-    pub(crate) fn retell(
+    /// Returns the events that repeat the visible writes and the `pending` ones. If there are too
+    /// many, only the newest are included.
+    pub(crate) fn summarize(
         &self,
         pending: impl Iterator<Item = Write>,
         now: Time,
-    ) -> (Vec<TraceEventKind>, bool) {
-        let all = self.by_key.values().flatten().cloned().chain(pending);
-        let all: BTreeMap<usize, Write> = all.map(|write| (write.began, write)).collect();
-        let left_out = all.len().saturating_sub(MAX_RETOLD);
-        let (mut asked, answered): (Vec<_>, Vec<_>) =
-            all.into_values().skip(left_out).map(|write| write.retell(now)).unzip();
-        asked.extend(answered);
-        (asked, left_out > 0)
+    ) -> WriteSummary {
+        let writes = self.by_key.values().flatten().cloned().chain(pending);
+        let by_start: BTreeMap<usize, Write> = writes.map(|write| (write.began, write)).collect();
+        let omitted = by_start.len().saturating_sub(MAX_SUMMARY_WRITES);
+
+        // All of the requests come before the first response, so the checker allows the writes to
+        // take effect in any order.
+        let (mut events, responses): (Vec<_>, Vec<_>) =
+            by_start.into_values().skip(omitted).map(|write| write.into_events(now)).unzip();
+        events.extend(responses);
+        WriteSummary { events, is_incomplete: omitted > 0 }
     }
 }
 
 impl Write {
+    /// Estimates how much memory this write takes up.
     fn bytes(&self) -> usize {
-        ITEM_BYTES
-            + match &self.command {
-                Command::Set { value, .. } => value.as_str().len(),
-                Command::Cas { old, new, .. } => old.as_str().len() + new.as_str().len(),
-                Command::Delete { .. } => 0,
-            }
+        let value_bytes = match &self.command {
+            Command::Set { value, .. } => value.as_str().len(),
+            Command::Cas { old, new, .. } => old.as_str().len() + new.as_str().len(),
+            Command::Delete { .. } => 0,
+        };
+        ITEM_OVERHEAD_BYTES + value_bytes
     }
 
-    /// The request and its answer, in a form that needs no earlier value of the key. A pending
-    /// write is given up, because it may have taken effect already.
-    fn retell(self, now: Time) -> (TraceEventKind, TraceEventKind) {
+    /// Converts this write to a request event and a response event, in a form that doesn't depend
+    /// on the key's earlier value.
+    fn into_events(self, now: Time) -> (TraceEventKind, TraceEventKind) {
         let (command, answer) = match (self.command, self.succeeded) {
+            // A successful compare-and-set becomes a `set`, since the summary omits the old value.
             (Command::Set { key, value } | Command::Cas { key, new: value, .. }, Some(_)) => {
                 (Command::Set { key, value }, TraceAnswer::Written)
             }
+            // With an unknown result, the checker accepts a write whether or not it took effect.
             (command, _) => (command, TraceAnswer::Unknown),
         };
-        let (request, operation) = (self.request, Operation::Write(command));
+
+        let request = self.request;
+        let operation = Operation::Write(command);
         let action = Action::Request { client: self.client, operation, via: None }.to_string();
         (
             TraceEventKind::Asked { request, action, to: self.to.0, arrives_at: now },

@@ -1,0 +1,215 @@
+//! Applies the trace events about messages between nodes and about clients' requests.
+
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::MessageEnd;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_sim::cluster::{
+    Action, Answer, CallEvent, Endpoint, FactKind, Hop, Loss, MessageAction, RequestId,
+    RequestTrace,
+};
+
+use super::events::action_of;
+use super::in_flight::{Body, Flight, HELD, MAX_FLIGHTS};
+use super::inference::Inference;
+use super::requests::{Request, answer_flight, request_flight};
+use super::visible_writes::VisibleWrites;
+use super::{Cluster, RELEASE_DELAY};
+use crate::format::{Fate, Mail};
+
+/// Messages between nodes.
+impl Cluster {
+    /// Checks a message that a node has sent, infers the sender's state, and puts it in flight.
+    pub(super) fn send_message(&mut self, mail: &Mail) {
+        let from = NodeId(mail.from);
+        let to = NodeId(mail.to);
+        self.judges.record_message(self.when(), from, to, &mail.message);
+        self.inference().on_send(from, to, &mail.message);
+        self.add_flight(Flight::of(mail, self.event_log.now));
+    }
+
+    /// Puts a copy of the message `id` in flight, with the new ID `copy_id`.
+    pub(super) fn duplicate_message(&mut self, id: u64, copy_id: u64, arrives_at: Time) {
+        let Some(original) = self.flights.get(&id).cloned() else { return };
+        let sent_at = self.event_log.now;
+        self.add_flight(Flight { id: copy_id, sent_at, arrives_at, is_held: false, ..original });
+    }
+
+    /// Puts a message in flight. If there are too many, the one with the lowest ID is forgotten.
+    fn add_flight(&mut self, flight: Flight) {
+        if self.flights.len() >= MAX_FLIGHTS {
+            self.flights.pop_first();
+        }
+        self.flights.insert(flight.id, flight);
+    }
+
+    /// Records that the user delayed, delivered, duplicated, or dropped a message.
+    pub(super) fn apply_message_action(&mut self, id: u64, handling: MessageAction) {
+        let Some(flight) = self.flights.get_mut(&id) else { return };
+        let kind = flight.kind();
+        let from = to_endpoint(flight.from);
+        let to = to_endpoint(flight.to);
+
+        match handling {
+            MessageAction::Deliver => {
+                flight.is_held = false;
+                flight.arrives_at = self.event_log.now;
+            }
+            MessageAction::Delay(delay) => {
+                // The app uses these delays to hold and release a message that the user is only
+                // looking at, which doesn't belong in the event log.
+                if [HELD, RELEASE_DELAY, self.glance()].contains(&delay) {
+                    return;
+                }
+            }
+            // `end_message` reports the drop.
+            MessageAction::Drop => return,
+            MessageAction::Duplicate => {}
+        }
+        self.event_log.add(FactKind::Handled { kind, from, to, handling });
+    }
+
+    /// Takes a message out of flight, and either delivers it or reports how it was lost.
+    pub(super) fn end_message(&mut self, id: u64, fate: Fate) {
+        let Some(flight) = self.flights.remove(&id) else { return };
+        if let Some((from, to, message)) = flight.between_nodes() {
+            let lost = |loss| FactKind::Lost {
+                kind: flight.kind(),
+                from: Endpoint::Node(from),
+                to: Endpoint::Node(to),
+                loss,
+            };
+            match fate {
+                Fate::Arrived => self.inference().on_arrival(from, to, message),
+                Fate::Dropped => self.event_log.add(lost(Loss::Dropped)),
+                Fate::Cut => self.event_log.add(lost(Loss::Cut)),
+                Fate::Unreachable => self.event_log.add(lost(Loss::Unreachable)),
+                Fate::Unknown => {}
+            }
+        }
+        self.ended = Some((flight, fate));
+    }
+
+    /// Borrows the parts of the cluster that are needed to infer state from a message.
+    fn inference(&mut self) -> Inference<'_> {
+        let knows_voters = self.knows_voters();
+        let Self { about, voters, members, requests, event_log, .. } = self;
+        Inference { about, voters, knows_voters, members, requests, event_log }
+    }
+}
+
+/// Clients' requests, which are identified by their `number` in the trace.
+impl Cluster {
+    /// Starts tracking a request that a client has sent, which `line` describes in script syntax.
+    pub(super) fn begin_request(&mut self, number: u64, line: &str, to: NodeId, arrives_at: Time) {
+        let Some(Action::Request { client, operation, .. }) = action_of(line) else { return };
+        let id = RequestId(number);
+
+        let flight = Flight {
+            id: request_flight(number),
+            from: client.into(),
+            to: MessageEnd::Node(to),
+            sent_at: self.event_log.now,
+            arrives_at,
+            is_held: false,
+            body: Body::Request(operation.to_string()),
+        };
+        self.flights.insert(flight.id, flight);
+
+        // An etcd cluster may run for months, so stop checking linearizability before the history
+        // takes up too much memory.
+        if self.system().is_etcd() && self.requests.visible_writes.is_too_large() {
+            self.judges.leave_clients();
+            self.requests.visible_writes = VisibleWrites::default();
+        }
+
+        if self.checks_linearizability() {
+            if let Some(key) = operation.key() {
+                self.requests.visible_writes.record_key(key);
+            }
+            self.requests.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
+            self.judges.linearizability.began(id, &operation);
+            if self.about.has_old_data {
+                self.judges.may_find_old_data(id, operation.key());
+            }
+        }
+
+        let trace = RequestTrace { id, client, operation, hops: Vec::new(), answer: None };
+        self.requests.pending.insert(number, Request::new(trace, to, self.taken));
+        self.requests.record_hop(number, Hop::Sent { to, attempt: 1 }, &mut self.event_log);
+    }
+
+    /// Puts a node's response in flight. The response implies that the request has arrived.
+    pub(super) fn send_response(&mut self, number: u64, arrives_at: Time) {
+        self.mark_arrived(request_flight(number));
+        let Some(request) = self.requests.pending.get(&number) else { return };
+        let node = request.to;
+
+        let flight = Flight {
+            id: answer_flight(number),
+            from: MessageEnd::Node(node),
+            to: request.trace.client.into(),
+            sent_at: self.event_log.now,
+            arrives_at,
+            is_held: false,
+            body: Body::Answer(request.trace.operation.to_string()),
+        };
+        self.flights.insert(flight.id, flight);
+        self.requests.record_hop(number, Hop::Answered { by: node }, &mut self.event_log);
+    }
+
+    /// Ends a request whose client has received a response or given up, and checks the result.
+    pub(super) fn finish_request(&mut self, number: u64, answer: &Answer) {
+        self.mark_arrived(request_flight(number));
+        self.mark_arrived(answer_flight(number));
+        if !answer.has_come() {
+            self.requests.record_hop(number, Hop::GaveUp, &mut self.event_log);
+        }
+
+        let Some(request) = self.requests.pending.remove(&number) else { return };
+        if self.checks_linearizability() {
+            self.check_response(&request, answer);
+        }
+        self.requests.finish(request.trace, answer.clone(), &mut self.event_log);
+    }
+
+    /// Checks that a request's result is linearizable, and adds it to the clients' history.
+    fn check_response(&mut self, request: &Request, answer: &Answer) {
+        let id = request.trace.id;
+        let is_linearizable = self.judges.linearizability.ended(id, answer).is_ok();
+
+        let when = self.when();
+        let key = request.trace.operation.key();
+        let description = request.trace.operation.to_string();
+        self.judges.record_answer(when, id, (key, description.as_str()), answer, is_linearizable);
+
+        self.requests.calls.push(CallEvent::Ended { id, answer: answer.clone(), wrote: None });
+        if let Some(write) = request.as_write() {
+            self.requests.visible_writes.record_answer(write, answer, self.taken);
+        }
+    }
+
+    /// Records that a request or response has arrived, if it was still in flight.
+    fn mark_arrived(&mut self, flight_id: u64) {
+        if let Some(flight) = self.flights.remove(&flight_id) {
+            self.ended = Some((flight, Fate::Arrived));
+        }
+    }
+
+    /// Whether the clients' history is being checked. That's impossible for a cluster that Kvorum
+    /// didn't start, which has older data and other clients, and it stops if the history gets too
+    /// large.
+    fn checks_linearizability(&self) -> bool {
+        !self.system().is_endpoints() && !self.judges.has_left_clients
+    }
+}
+
+fn to_endpoint(end: MessageEnd) -> Endpoint {
+    match end {
+        MessageEnd::Node(node) => Endpoint::Node(node),
+        MessageEnd::You => Endpoint::Client(ClientId::YOU),
+        MessageEnd::Named(client) | MessageEnd::Client(client) => {
+            Endpoint::Client(ClientId(client))
+        }
+    }
+}
