@@ -1,5 +1,5 @@
-//! The commands that work on each kind of real system, and for every other command the reason why
-//! it does not.
+//! Defines which commands each kind of real system supports, and explains why it can't run the
+//! others. The same tables decide which of the app's controls are disabled.
 
 use std::fmt;
 
@@ -21,11 +21,12 @@ impl fmt::Display for UnsupportedCommand {
 
 impl std::error::Error for UnsupportedCommand {}
 
-/// Unsupported actions: the first words of their script lines, and the reason.
-type Refusals = &'static [(&'static str, &'static str)];
+/// A table of unsupported actions. Each row has the first words of their script lines, separated by
+/// spaces, and the reason that they're unsupported.
+type UnsupportedActions = &'static [(&'static str, &'static str)];
 
-/// For all processes that Kvorum has started.
-const PROCESSES: Refusals = &[
+/// What's unsupported in any cluster whose processes Kvorum started.
+const PROCESSES: UnsupportedActions = &[
     ("clock", "all of the processes share this machine's clock"),
     ("cpu", "all of the processes share this machine's CPU"),
     ("disk", "all of the processes share this machine's disk"),
@@ -35,15 +36,15 @@ const PROCESSES: Refusals = &[
     ("chaos", "to inject random faults into a real cluster, start it with `--storm`"),
 ];
 
-/// For every etcd, whether or not Kvorum started it.
-const ETCD: Refusals = &[
+/// What's unsupported in any etcd cluster, whether or not Kvorum started it.
+const ETCD: UnsupportedActions = &[
     ("rule", "you can't turn off Raft's rules in a real etcd cluster"),
     ("snapshot", "etcd itself decides when to take a snapshot"),
     ("timing hold", "etcd's timers can only be set when it starts"),
     ("program", "the nodes in this cluster can only run etcd"),
 ];
 
-const STARTED_ETCD: Refusals = &[
+const STARTED_ETCD: UnsupportedActions = &[
     (
         "timeout",
         "you can't force a real election timer to fire; pause or kill the leader and wait instead",
@@ -53,7 +54,7 @@ const STARTED_ETCD: Refusals = &[
     ("members", "etcd changes one member at a time, so use `add` and `remove`"),
 ];
 
-const PROGRAM: Refusals = &[
+const PROGRAM: UnsupportedActions = &[
     ("rule", "the nodes run a custom program, so edit its code to change the rules"),
     ("timeout timing hold", "the program manages its own timers"),
     ("snapshot", "Maelstrom's protocol doesn't support snapshot requests"),
@@ -63,7 +64,7 @@ const PROGRAM: Refusals = &[
     ("program", "you can't change the program after the cluster has started"),
 ];
 
-const ENDPOINTS: Refusals = &[
+const ENDPOINTS: UnsupportedActions = &[
     (
         "kill wipe restart pause resume timeout clock cpu disk",
         "Kvorum didn't start this cluster, so it doesn't control its processes or machines",
@@ -82,23 +83,24 @@ const ENDPOINTS: Refusals = &[
     ),
 ];
 
-const READ_ONLY: Refusals = &[(
+const READ_ONLY: UnsupportedActions = &[(
     "set cas delete transfer",
     "Kvorum only reads this cluster: to change it, start Kvorum with `--write`",
 )];
 
 const RECORDING: &str = "this run was imported from logs, so you can't change it";
 
-/// Tells the page to disable every action, since a past run can't be changed.
+/// Tells the app to disable every action, and to give `why` as the reason.
 pub(super) fn permit_nothing(why: &str) -> Permission {
-    // A cluster that Kvorum only reads refuses everything but `get`.
-    let words = System::Endpoints.refusals().map(|(word, _)| word).chain(["get"]);
+    // A read-only cluster already rejects everything except `get`.
+    let words = System::Endpoints.unsupported_actions().map(|(word, _)| word).chain(["get"]);
     Permission::Impossible { words: words.map(String::from).collect(), why: why.to_string() }
 }
 
 impl System {
-    fn refusals(self) -> impl Iterator<Item = (&'static str, &'static str)> {
-        let tables: &[Refusals] = match self {
+    /// Lists the first word of each action that this system doesn't support, along with the reason.
+    fn unsupported_actions(self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        let tables: &[UnsupportedActions] = match self {
             Self::Etcd => &[PROCESSES, ETCD, STARTED_ETCD],
             Self::Program => &[PROCESSES, PROGRAM],
             Self::Endpoints => &[ETCD, ENDPOINTS, READ_ONLY],
@@ -109,7 +111,7 @@ impl System {
         rows.flat_map(|(words, why)| words.split(' ').map(move |word| (word, *why)))
     }
 
-    /// Tells the page which actions to disable.
+    /// Tells the app which actions to disable for this system, and why.
     pub(super) fn permission(self) -> Permission {
         let why = match self {
             Self::Etcd => "a real etcd cluster can't do this",
@@ -124,16 +126,18 @@ impl System {
             }
             Self::Logs => return permit_nothing(RECORDING),
         };
-        let words = self.refusals().map(|(word, _)| word.to_string()).collect();
+        let words = self.unsupported_actions().map(|(word, _)| word.to_string()).collect();
         Permission::Impossible { words, why: why.to_string() }
     }
 
-    /// Fails with the reason if this system does not support the action.
+    /// Checks that this system supports an action. The error explains why it doesn't.
     pub fn check_action(self, action: &Action) -> Result<(), UnsupportedCommand> {
         if let Action::Request { operation, .. } = action {
             return self.check_operation(operation);
         }
         self.check_line(&action.to_string())?;
+
+        // The tables only look at the first word, so they can't tell this from an ordinary kill.
         match action {
             Action::KillTorn(_) => Err(UnsupportedCommand(
                 "a real process can't be killed exactly in the middle of a write",
@@ -142,15 +146,20 @@ impl System {
         }
     }
 
+    /// Checks that this system supports the action on a script line, based on its first word.
     fn check_line(self, line: &str) -> Result<(), UnsupportedCommand> {
         if self == Self::Logs {
             return Err(UnsupportedCommand(RECORDING));
         }
-        let word = line.split(' ').next().unwrap_or_default();
-        let unable = self.refusals().find(|(unable, _)| *unable == word);
-        unable.map_or(Ok(()), |(_, why)| Err(UnsupportedCommand(why)))
+
+        let first_word = line.split(' ').next().unwrap_or_default();
+        match self.unsupported_actions().find(|(word, _)| *word == first_word) {
+            Some((_, why)) => Err(UnsupportedCommand(why)),
+            None => Ok(()),
+        }
     }
 
+    /// Checks that this system supports a client's operation, including a read's consistency level.
     fn check_operation(self, operation: &Operation) -> Result<(), UnsupportedCommand> {
         match operation {
             Operation::Read { consistency, .. } if !self.reads(*consistency) => {
@@ -160,6 +169,7 @@ impl System {
                     _ => "etcd only offers `linearizable` and `stale` reads",
                 }))
             }
+            // A system supports membership changes if it supports `add`.
             Operation::Change(_) => self.check_line("add"),
             _ => self.check_line(&operation.to_string()),
         }
@@ -174,7 +184,7 @@ impl System {
         }
     }
 
-    /// Fails with the reason if this system does not support the script command.
+    /// Checks that this system supports a script command, including any commands nested in it.
     pub fn check_command(self, command: &Command) -> Result<(), UnsupportedCommand> {
         match command {
             Command::Act { action, .. } => self.check_action(action),
@@ -191,7 +201,7 @@ impl System {
             Command::Wait(Wait::Until { condition, .. }) => match condition {
                 Condition::Met(expect) => self.check_expect(expect),
                 Condition::Commit { .. } => Err(UNPREDICTABLE_NUMBERS),
-                Condition::Agree => self.check_stores(),
+                Condition::Agree => self.check_stores_visible(),
                 Condition::Leader | Condition::Idle => Ok(()),
             },
             Command::At { .. } => {
@@ -206,6 +216,7 @@ impl System {
         }
     }
 
+    /// Checks that Kvorum can see enough of this system to evaluate an `expect` command.
     fn check_expect(self, expect: &Expect) -> Result<(), UnsupportedCommand> {
         match expect {
             Expect::Term { .. }
@@ -226,7 +237,7 @@ impl System {
                     "a real cluster reports one member list for all nodes, so leave out `on`",
                 ))
             }
-            Expect::Value { .. } | Expect::Agree(_) => self.check_stores(),
+            Expect::Value { .. } | Expect::Agree(_) => self.check_stores_visible(),
             Expect::Holds | Expect::Linearizable | Expect::Violates(_) if self.is_endpoints() => {
                 Err(UnsupportedCommand(
                     "Kvorum can't check properties because it can't see this cluster's messages or \
@@ -237,7 +248,8 @@ impl System {
         }
     }
 
-    fn check_stores(self) -> Result<(), UnsupportedCommand> {
+    /// Checks that Kvorum can read the nodes' stores, which it only can if it started etcd itself.
+    fn check_stores_visible(self) -> Result<(), UnsupportedCommand> {
         match self {
             Self::Etcd => Ok(()),
             _ => Err(UnsupportedCommand(
@@ -253,12 +265,12 @@ const UNPREDICTABLE_NUMBERS: UnsupportedCommand = UnsupportedCommand(
      response instead",
 );
 
-/// [`System::check_action`] for an etcd that Kvorum has started.
+/// Checks that an etcd cluster that Kvorum started supports `action`.
 pub fn check_action(action: &Action) -> Result<(), UnsupportedCommand> {
     System::Etcd.check_action(action)
 }
 
-/// [`System::check_command`] for an etcd that Kvorum has started.
+/// Checks that an etcd cluster that Kvorum started supports `command`.
 pub fn check_command(command: &Command) -> Result<(), UnsupportedCommand> {
     System::Etcd.check_command(command)
 }

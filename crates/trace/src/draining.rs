@@ -1,16 +1,18 @@
-//! Moves the items out of a large vector without holding them twice.
+//! Moves the items out of a large vector, freeing its memory along the way.
 //!
-//! An import turns lines into statements, steps and events. `Vec::into_iter` frees its memory only
+//! An import turns lines into statements, steps, and events. `Vec::into_iter` frees its memory only
 //! at the end, so each stage would need room for both its input and its output.
 
-/// Memory is given back in pieces of this many bytes.
-const PIECE_BYTES: usize = 256 << 10;
+/// The vector shrinks only when that frees at least this many bytes.
+const MIN_SHRINK_BYTES: usize = 256 << 10;
 
-/// The items of a vector in their order. The vector shrinks while they are taken.
+/// An iterator over a vector's items that shrinks the vector as it goes.
 pub(crate) struct Draining<T> {
+    /// The remaining items in reverse order, because a vector can only shrink at its end.
     reversed: Vec<T>,
 }
 
+/// Iterates over `items` in order, gradually freeing their memory.
 pub(crate) fn draining<T>(mut items: Vec<T>) -> Draining<T> {
     items.reverse();
     Draining { reversed: items }
@@ -20,9 +22,11 @@ impl<T> Iterator for Draining<T> {
     type Item = T;
 
     fn next(&mut self) -> Option<T> {
-        let (len, capacity) = (self.reversed.len(), self.reversed.capacity());
-        // An allocator may copy the rest, so the pieces of a larger vector are larger.
-        if (capacity - len) * size_of::<T>() >= PIECE_BYTES && capacity - len >= capacity / 16 {
+        let capacity = self.reversed.capacity();
+        let unused = capacity - self.reversed.len();
+
+        // Shrinking may copy the remaining items, so a larger vector shrinks in larger steps.
+        if unused * size_of::<T>() >= MIN_SHRINK_BYTES && unused >= capacity / 16 {
             self.reversed.shrink_to_fit();
         }
         self.reversed.pop()

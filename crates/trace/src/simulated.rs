@@ -1,5 +1,8 @@
-//! Converts a simulated run of processes or of a module to a trace, which the page can open without
-//! the program.
+//! Converts a simulated run of a program to a trace, so that the app can open the run without
+//! having the program.
+//!
+//! We replay the run one step at a time. After each step, we write down what an outside observer
+//! would have seen, such as the messages that were sent or delivered and the faults that occurred.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,69 +24,87 @@ use crate::format::{
     Fate, Mail, System, SystemInfo, TraceAnswer, TraceEvent, TraceEventKind, write,
 };
 
-/// A saved run contains its trace only up to this size, which is several minutes of a lab.
+/// A saved run's trace stops at about this size, which is enough for several minutes of a lab.
 const MAX_EMBEDDED_BYTES: usize = 16 << 20;
 
-/// The prefix of each line of a trace in a saved run. It makes the line a comment.
-const COMMENT: &str = "#+ ";
+/// In a saved run, each line of the trace starts with this prefix, which makes it a comment.
+const COMMENT_PREFIX: &str = "#+ ";
 
-/// The program of a run that is traced.
+/// Describes the program whose run is being converted to a trace.
 pub struct TracedProgram {
     pub title: String,
     pub dialect: Dialect,
-    /// The JSON of one of its messages.
+    /// Converts one of the program's messages to JSON.
     pub body: fn(&ProgramValue) -> Option<Value>,
+    /// The trace stops once it reaches this size.
     pub max_bytes: usize,
 }
 
-/// Appends the trace of a module's run to the text of its file, so that the file opens without the
-/// module.
+/// Appends the trace of a Go module's run to the saved run in `file`, so that the file can be
+/// opened without the module.
 pub fn with_trace(file: String, recording: &Recording, behavior: Behavior, end: Instant) -> String {
-    let (title, dialect) = ("A program in Go".to_owned(), Dialect::default());
-    let program =
-        TracedProgram { title, dialect, body: body_of_module, max_bytes: MAX_EMBEDDED_BYTES };
+    let program = TracedProgram {
+        title: "A program in Go".to_owned(),
+        dialect: Dialect::default(),
+        body: module_message_to_json,
+        max_bytes: MAX_EMBEDDED_BYTES,
+    };
     let trace = trace(program, recording, behavior, end);
-    trace.lines().fold(file + &TRACE_SECTION[1..], |file, line| file + COMMENT + line + "\n")
+
+    // The file already ends with the newline that `TRACE_SECTION` starts with.
+    let mut file = file + &TRACE_SECTION[1..];
+    for line in trace.lines() {
+        file.push_str(COMMENT_PREFIX);
+        file.push_str(line);
+        file.push('\n');
+    }
+    file
 }
 
-/// The trace that [`with_trace`] has appended to a file.
+/// Extracts the trace that [`with_trace`] appended to a saved run, if there is one.
 pub fn embedded_trace(file: &str) -> Option<String> {
     let (_, section) = file.split_once(TRACE_SECTION.trim_end())?;
-    let lines = section.lines().filter_map(|line| line.strip_prefix(COMMENT));
+    let lines = section.lines().filter_map(|line| line.strip_prefix(COMMENT_PREFIX));
     Some(lines.flat_map(|line| [line, "\n"]).collect())
 }
 
-/// A reply names its request. If it says yes, it is about the term of its request, whatever term it
-/// has.
-fn body_of_module(message: &ProgramValue) -> Option<Value> {
-    let mut body = Some(json(message)).filter(Value::is_object)?;
+/// Converts a Go module's message to the JSON that the interpreter reads, with IDs that link each
+/// response to its request. Returns `None` if the message isn't an object.
+fn module_message_to_json(message: &ProgramValue) -> Option<Value> {
+    let mut body = Some(to_json(message)).filter(Value::is_object)?;
     match module::rpc_of(message) {
         Some(Rpc::Call(id)) => body["msg_id"] = id.into(),
         Some(Rpc::Reply(id)) => body["in_reply_to"] = id.into(),
         None => {}
     }
-    let asked = body.as_object_mut()?.remove("requestTerm");
-    if let Some(term) = asked.filter(|_| body["voteGranted"] == true || body["success"] == true) {
+
+    // Many handlers respond with the term that they had before the request, or with none at all.
+    // A positive response is always about the request's term, so use that instead.
+    let request_term = body.as_object_mut()?.remove("requestTerm");
+    let is_positive = body["voteGranted"] == true || body["success"] == true;
+    if is_positive && let Some(term) = request_term {
         body["term"] = term;
     }
     Some(body)
 }
 
-fn json(value: &ProgramValue) -> Value {
+/// Converts a program's value to JSON. Whole numbers become integers, and maps and sets become
+/// `null`.
+fn to_json(value: &ProgramValue) -> Value {
     match value {
-        ProgramValue::Bool(is) => Value::from(*is),
+        ProgramValue::Bool(flag) => Value::from(*flag),
         ProgramValue::Number(number) if number.fract() == 0.0 => Value::from(*number as i64),
         ProgramValue::Number(number) => Value::from(*number),
         ProgramValue::Text(text) => Value::from(&**text),
-        ProgramValue::List(items) => items.iter().map(json).collect(),
+        ProgramValue::List(items) => items.iter().map(to_json).collect(),
         ProgramValue::Record(_) => {
-            value.visible_fields().iter().map(|(name, value)| (&**name, json(value))).collect()
+            value.visible_fields().iter().map(|(name, value)| (&**name, to_json(value))).collect()
         }
         ProgramValue::Null | ProgramValue::Map(_) | ProgramValue::Set(_) => Value::Null,
     }
 }
 
-/// Plays a run of a program up to `end`, and returns its trace.
+/// Replays a program's run up to `end`, and returns the text of its trace.
 pub fn trace(
     program: TracedProgram,
     recording: &Recording,
@@ -97,10 +118,11 @@ pub fn trace(
         body,
         max_bytes,
         flights: BTreeSet::new(),
-        sent: 0,
-        violations: 0,
+        last_message_id: 0,
+        recorded_violations: 0,
         text: String::new(),
     };
+
     let engine = format!("{title} in simulated time");
     let about = SystemInfo { engine, system: System::Program, ..SystemInfo::default() };
     tracer.record(TraceEventKind::Begun(about));
@@ -109,14 +131,16 @@ pub fn trace(
     for node in voters {
         tracer.record(TraceEventKind::Started { node });
     }
+
     for timed in &recording.actions {
-        tracer.pass_to(timed.when);
+        tracer.run_until(timed.when);
         tracer.act(&timed.action);
     }
-    tracer.pass_to(end);
+    tracer.run_until(end);
     tracer.text
 }
 
+/// Replays a run and writes its trace along the way.
 struct Tracer {
     run: Run,
     interpreter: Interpreter,
@@ -124,98 +148,122 @@ struct Tracer {
     max_bytes: usize,
     /// The messages in flight between nodes.
     flights: BTreeSet<MessageId>,
-    /// The number of the last message that was seen.
-    sent: u64,
+    /// The ID of the last message that had been sent as of the previous step.
+    last_message_id: u64,
     /// How many of the run's violations are in the trace.
-    violations: usize,
+    recorded_violations: usize,
     text: String,
 }
 
 impl Tracer {
+    /// Appends an event to the trace, at the current simulated time.
     fn record(&mut self, what: TraceEventKind) {
         self.text += &write(&TraceEvent { at: self.run.cluster().now(), what });
     }
 
-    fn pass_to(&mut self, when: Instant) {
+    /// Runs and records the simulation until `when`, or until the trace is full.
+    fn run_until(&mut self, when: Instant) {
         while self.text.len() < self.max_bytes && step_to_instant(&mut self.run, when) {
-            self.look();
+            self.record_step();
         }
     }
 
+    /// Applies a recorded action and records its effects, unless the trace is already full.
     fn act(&mut self, action: &Action) {
         if self.text.len() >= self.max_bytes || self.run.apply(action).is_err() {
             return;
         }
-        // Faults are written from their facts, since `chaos` causes them, too.
-        let is_setting = matches!(
+
+        // Faults aren't listed here. `chaos` can cause them too, so they're recorded from facts.
+        let needs_own_event = matches!(
             action,
             Action::Network(_) | Action::Link { .. } | Action::Timeout(_) | Action::Mail { .. }
         );
-        if is_setting {
+        if needs_own_event {
             self.record(TraceEventKind::Done { action: action.to_string() });
         }
-        self.look();
+        self.record_step();
     }
 
-    /// Records the effects of the last event or action.
-    fn look(&mut self) {
+    /// Records everything that the latest simulation step or action caused.
+    fn record_step(&mut self) {
         let flights = self.run.cluster().network().flights();
-        let mut now: BTreeMap<_, _> = flights.map(|flight| (flight.id, flight.clone())).collect();
+        let mut in_flight: BTreeMap<_, _> =
+            flights.map(|flight| (flight.id, flight.clone())).collect();
         let facts: Vec<Fact> = self.run.cluster_mut().take_facts().collect();
-        let ended: Vec<_> = self.flights.extract_if(.., |id| !now.contains_key(id)).collect();
+
+        // A message that's no longer in flight has either arrived or been lost.
+        let ended: Vec<_> = self.flights.extract_if(.., |id| !in_flight.contains_key(id)).collect();
         for id in ended {
-            self.record(TraceEventKind::Over { id: id.0, fate: fate(&facts) });
+            self.record(TraceEventKind::Over { id: id.0, fate: message_fate(&facts) });
         }
-        let new = now.split_off(&MessageId(self.sent + 1));
-        self.sent = self.run.cluster().network().sent();
+
+        // Message IDs increase, so the new messages are those after the last one that we saw.
+        let new_flights = in_flight.split_off(&MessageId(self.last_message_id + 1));
+        self.last_message_id = self.run.cluster().network().sent();
+
         for call in self.run.cluster().calls().to_vec() {
-            self.call(call, &new);
+            self.record_call(call, &new_flights);
         }
-        for what in facts.into_iter().filter_map(|fact| trace_event(fact.what)) {
-            self.record(what);
+        for event in facts.into_iter().filter_map(|fact| event_for_fact(fact.what)) {
+            self.record(event);
         }
-        for flight in new.into_values() {
-            self.sent(flight);
+        for flight in new_flights.into_values() {
+            self.record_sent(flight);
         }
-        // Record violations explicitly: the simulation's judges also see the nodes' memories, so
-        // the messages alone may not show them.
-        while let Some((_, violation)) = self.run.violations().get(self.violations).copied() {
-            self.violations += 1;
-            if let Some(step) = self.run.wrong_step().filter(|_| self.violations == 1) {
+        self.record_new_violations();
+    }
+
+    /// Records the violations that were found since the last step. The simulation's checkers can
+    /// see the nodes' memory, so a reader of the trace may not find them from the messages alone.
+    fn record_new_violations(&mut self) {
+        while let Some((_, violation)) =
+            self.run.violations().get(self.recorded_violations).copied()
+        {
+            let is_first = self.recorded_violations == 0;
+            self.recorded_violations += 1;
+
+            if is_first && let Some(step) = self.run.wrong_step() {
                 let sentence = format!("its first wrong step was at {}: it {}", step.at, step.what);
                 self.record(TraceEventKind::Problem { node: step.node.0, sentence });
             }
-            let (property, sentence) =
-                (violation.property.to_string(), violation.evidence.to_string());
+
+            let property = violation.property.to_string();
+            let sentence = violation.evidence.to_string();
             self.record(TraceEventKind::Violated { property, sentence });
         }
     }
 
-    fn call(&mut self, call: CallEvent, new: &BTreeMap<MessageId, Flight>) {
+    /// Records that a client's operation began or ended. To find out where a new request is going
+    /// and when it will arrive, this looks for its message among `new_flights`.
+    fn record_call(&mut self, call: CallEvent, new_flights: &BTreeMap<MessageId, Flight>) {
         match call {
             CallEvent::Began { id, client, operation } => {
-                let is_it = |flight: &&Flight| match &flight.body {
+                let carries_request = |flight: &&Flight| match &flight.body {
                     Body::Request(request) => request.id == id,
                     _ => false,
                 };
                 let Some(&Flight { to: Endpoint::Node(NodeId(to)), arrives_at, .. }) =
-                    new.values().find(is_it)
+                    new_flights.values().find(carries_request)
                 else {
                     return;
                 };
+
                 // The script language has no names for the clients of a workload.
                 let client = ClientId::named(client.0).unwrap_or(client);
                 let action = Action::Request { client, operation, via: None }.to_string();
                 self.record(TraceEventKind::Asked { request: id.0, action, to, arrives_at });
             }
             CallEvent::Ended { id, answer, .. } => {
-                let answer = observed_answer(&answer);
+                let answer = to_trace_answer(&answer);
                 self.record(TraceEventKind::Answered { request: id.0, answer });
             }
         }
     }
 
-    fn sent(&mut self, flight: Flight) {
+    /// Records a new message between nodes, or a response that will reach its client. Redirects are
+    /// left out, and `record_call` handles requests.
+    fn record_sent(&mut self, flight: Flight) {
         let arrives_at = flight.arrives_at;
         match (&flight.body, flight.from, flight.to) {
             (Body::Program(message), Endpoint::Node(NodeId(from)), Endpoint::Node(NodeId(to))) => {
@@ -233,8 +281,9 @@ impl Tracer {
     }
 }
 
-/// The fate of a message, from the facts of the event that ended its flight.
-fn fate(facts: &[Fact]) -> Fate {
+/// Works out what happened to a message from the facts of the step that ended its flight. If they
+/// don't mention a loss, it arrived.
+fn message_fate(facts: &[Fact]) -> Fate {
     let loss = facts.iter().find_map(|fact| match fact.what {
         FactKind::Lost { loss, .. } => Some(loss),
         _ => None,
@@ -247,8 +296,9 @@ fn fate(facts: &[Fact]) -> Fate {
     }
 }
 
-/// The event of a trace for a fact that the messages don't show.
-fn trace_event(what: FactKind) -> Option<TraceEventKind> {
+/// Converts a fact about a node's output, a crash, or a fault to a trace event. Returns `None` for
+/// the facts that a trace doesn't record directly.
+fn event_for_fact(what: FactKind) -> Option<TraceEventKind> {
     let fault = match what {
         FactKind::Said { node, words, .. } | FactKind::Printed { node, words, .. } => {
             return Some(TraceEventKind::Printed { node: node.0, line: words.to_string() });
@@ -259,6 +309,7 @@ fn trace_event(what: FactKind) -> Option<TraceEventKind> {
         FactKind::Fault(fault) => fault,
         _ => return None,
     };
+
     let action = match fault {
         Fault::Killed { node, .. } => Action::Kill(node),
         Fault::Wiped(node) => Action::Wipe(node),
@@ -278,7 +329,9 @@ fn trace_event(what: FactKind) -> Option<TraceEventKind> {
     Some(TraceEventKind::Done { action: action.to_string() })
 }
 
-fn observed_answer(answer: &Answer) -> TraceAnswer {
+/// Converts a request's result to the trace format. Anything that isn't listed here is recorded as
+/// an unknown outcome.
+fn to_trace_answer(answer: &Answer) -> TraceAnswer {
     match answer {
         Answer::Outcome(Outcome::Written) => TraceAnswer::Written,
         Answer::Outcome(Outcome::Mismatch(found)) => {
