@@ -47,14 +47,14 @@ fn main() {
     if browser::dom::window().is_none() {
         return features::search::worker::serve();
     }
-    browser::preferences::recall();
+    browser::preferences::apply_saved();
     let Some(document) = browser::dom::document() else { return };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
     let Some(root) = root else { return };
     if !app::runtime::startup::starts_without_deferred() {
         browser::deferred::on_failure(browser::deferred::show_load_failure);
-        browser::deferred_styles::need();
-        browser::deferred::ask();
+        browser::deferred_styles::require();
+        browser::deferred::request();
         return browser::deferred::when_loaded(|| mount(root));
     }
     mount(root);

@@ -108,7 +108,7 @@ impl Component for App {
         let styles = runtime.styles.clone();
         let on_settings_change = ctx.link().callback(move |()| {
             // The setting may have changed the theme, so the painter has to reread its colors.
-            styles.note();
+            styles.mark_changed();
             Message::Refresh
         });
 
@@ -231,7 +231,7 @@ impl App {
         // Even if nothing needs the module yet, start loading it once the first election is over.
         let shows_other_view = !state.main_view.view_mode.is_cluster();
         if self.has_panels || shows_other_view || self.view_cache.leader().is_some() {
-            deferred::ask();
+            deferred::request();
         }
     }
 

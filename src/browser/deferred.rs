@@ -1,27 +1,26 @@
-//! Loads the *deferred module*: the part of the page's code that is not needed at the start.
+//! Loads the *deferred module*, which contains the code that the app doesn't need at startup.
 //!
-//! A release is split into two WebAssembly modules (`xtask/release/src/split`). The first draws the first
-//! cards. The page loads the deferred one once a leader is elected, or when the user needs it. A
-//! link element in the page, or `assets/workers/searcher.js`, names its file. Without one, as under
-//! `trunk serve`, the first module contains everything.
+//! A release is split into two WebAssembly modules (`xtask/release/src/split`). The first one is
+//! enough to show a new cluster. The app loads the deferred one once a leader is elected, or when
+//! the user needs it. The file is named by a `<link>` element or, in a worker, by
+//! `assets/workers/searcher.js`. If no file is named, as under `trunk serve`, the first module
+//! contains everything.
 //!
-//! # Design
-//!
-//! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts
-//! with both modules (`starts_without_deferred` in `src/app/runtime/startup.rs`). If the first
-//! module calls a function that is not loaded yet, [`load_now`] loads the deferred one
-//! synchronously, which blocks the page. This is a safety net: a test checks that the page does not
-//! need it.
+//! If the URL, the server, or the tab's saved state calls for more than a new cluster to watch, the
+//! app waits for both modules before it starts (`starts_without_deferred` in
+//! `src/app/runtime/startup.rs`). If the first module calls a function that isn't loaded yet,
+//! [`load_now`] loads the deferred module synchronously, which freezes the app. That's only a
+//! safety net, and a test checks that the app doesn't rely on it.
 
 use std::cell::{Cell, RefCell};
 
 use gloo_timers::callback::Timeout;
 use js_sys::{Object, Reflect, Uint8Array, WebAssembly};
-use wasm_bindgen::{JsCast, JsValue};
-use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{Blob, Response, XmlHttpRequest};
+use wasm_bindgen::JsValue;
+use wasm_bindgen_futures::spawn_local;
+use web_sys::XmlHttpRequest;
 
-use crate::browser::{deferred_styles, dom, handout, load_failure, offline, task};
+use crate::browser::{app_files, deferred_styles, dom, load_failure, offline, task};
 use crate::model::LoadState;
 
 /// The name under which the deferred module imports from the first one; see
@@ -34,6 +33,8 @@ type PendingCalls = Vec<Box<dyn FnOnce()>>;
 
 thread_local! {
     static LOAD_STATE: Cell<Option<LoadState>> = const { Cell::new(None) };
+    /// Unlike `LoadState::Loading`, this also covers automatic retries, during which the state
+    /// stays `Failed`.
     static IS_LOADING: Cell<bool> = const { Cell::new(false) };
     static RETRY: RefCell<Option<Timeout>> = const { RefCell::new(None) };
     /// Callbacks that run once the module is loaded, however many attempts that takes.
@@ -43,6 +44,8 @@ thread_local! {
     static ON_FAILURE: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
 }
 
+/// Returns how far the deferred module has loaded. In a build that isn't split, it counts as loaded
+/// from the start.
 pub(crate) fn load_state() -> LoadState {
     let state = LOAD_STATE.get().unwrap_or_else(|| {
         // Native tests contain all the code.
@@ -53,8 +56,8 @@ pub(crate) fn load_state() -> LoadState {
     state
 }
 
-/// Makes the page render as if the deferred module were not loaded, for a release's prerendered
-/// first picture.
+/// Makes the app render as if the deferred module weren't loaded, which is how a release's first
+/// screen is prerendered.
 #[cfg(all(test, not(target_arch = "wasm32")))]
 pub(crate) fn pretend_not_loaded() {
     LOAD_STATE.set(Some(LoadState::NotRequested));
@@ -65,13 +68,14 @@ pub(crate) fn is_loaded() -> bool {
 }
 
 /// Sets the callback that runs when the deferred module has failed to load.
-pub(crate) fn on_failure(failed: impl Fn() + 'static) {
-    ON_FAILURE.set(Some(Box::new(failed)));
+pub(crate) fn on_failure(callback: impl Fn() + 'static) {
+    ON_FAILURE.set(Some(Box::new(callback)));
 }
 
-/// Replaces the boot message with an error.
+/// Replaces the boot message with an error, for when the app can't start without the deferred
+/// module.
 pub(crate) fn show_load_failure() {
-    let Some(line) = dom::find("#boot") else { return };
+    let Some(boot_message) = dom::find("#boot") else { return };
 
     let message = if load_failure::is_host_reachable() {
         "Kvorum could not be loaded. One of its files is missing from this site or damaged. Reload \
@@ -79,115 +83,112 @@ pub(crate) fn show_load_failure() {
     } else {
         "Kvorum could not be loaded. Check the connection and reload the page."
     };
-    line.set_text_content(Some(message));
+    boot_message.set_text_content(Some(message));
     // Setting this attribute can't fail.
-    let _ = line.set_attribute("role", "alert");
+    let _ = boot_message.set_attribute("role", "alert");
 }
 
-/// Runs `action` once the deferred module is loaded, however many attempts that takes; at once if
-/// it already is.
+/// Runs `action` as soon as the deferred module is loaded, however many attempts that takes. This
+/// doesn't start the download.
 pub(crate) fn when_loaded(action: impl FnOnce() + 'static) {
     if is_loaded() {
         return action();
     }
-    ON_LOAD.with_borrow_mut(|waiting| waiting.push(Box::new(action)));
+    ON_LOAD.with_borrow_mut(|callbacks| callbacks.push(Box::new(action)));
 }
 
 /// Loads the deferred module, and then runs a user's action. If loading fails, the action is
-/// dropped: the user gets a notice and can try again.
+/// dropped, and the user gets a notice and can try again.
 pub(crate) fn load_then(action: impl FnOnce() + 'static) {
     if is_loaded() {
         return action();
     }
-    PENDING_ACTIONS.with_borrow_mut(|asked| asked.push(Box::new(action)));
+    PENDING_ACTIONS.with_borrow_mut(|actions| actions.push(Box::new(action)));
     load_or_retry();
 }
 
-/// Loads the deferred module, unless it was requested before.
-pub(crate) fn ask() {
+/// Starts loading the deferred module, unless it has been requested before.
+pub(crate) fn request() {
     if load_state() == LoadState::NotRequested {
         load_or_retry();
     }
 }
 
-/// Loads the deferred module, even if an earlier attempt has failed.
+/// Starts loading the deferred module, even if an earlier attempt has failed.
 pub(crate) fn load_or_retry() {
     if !is_loaded() && load_state() != LoadState::Loading {
         LOAD_STATE.set(Some(LoadState::Loading));
-        load();
+        start_attempt();
     }
 }
 
-/// Loads the deferred module. After a failure it retries every `RETRY_MS`, unless the host has
-/// replaced the module.
-fn load() {
+/// Tries to load the deferred module and the full stylesheets in the background, unless an attempt
+/// is already in progress.
+fn start_attempt() {
     if is_loaded() || IS_LOADING.get() {
         return;
     }
-    let Some(address) = source().and_then(|source| source.as_string()) else { return };
+    let Some(url) = source().and_then(|source| source.as_string()) else { return };
+
     IS_LOADING.set(true);
     spawn_local(async move {
-        // Yield between the steps: the calling task has to render, and so does the one that
-        // finishes loading.
+        // Yield between the steps, because both the calling task and the one that finishes loading
+        // have to render as well.
         task::yield_to_browser().await;
-        let styles = deferred_styles::ask().await;
-        let module = fetch(&address).await;
-        let module = styles.await.and(module);
+        let styles_loaded = deferred_styles::start_loading().await;
+        let module = app_files::fetch_module(&url).await;
+        let module = styles_loaded.await.and(module);
+
         task::yield_to_browser().await;
         let linked = module.and_then(|module| link(&module));
         if linked.is_err() {
             load_failure::diagnose().await;
         }
+
         task::yield_to_browser().await;
         IS_LOADING.set(false);
+        // `load_now` may have succeeded in the meantime, even if this attempt didn't.
         if linked.is_ok() || is_loaded() {
             LOAD_STATE.set(Some(LoadState::Loaded));
-            return arrived();
-        }
-        drop(PENDING_ACTIONS.take());
-        let is_news = LOAD_STATE.replace(Some(LoadState::Failed)) != Some(LoadState::Failed);
-        if !offline::is_outdated() {
-            RETRY.set(Some(Timeout::new(RETRY_MS, load)));
-        }
-        if is_news {
-            ON_FAILURE.with_borrow(|failed| {
-                if let Some(failed) = failed {
-                    failed();
-                }
-            });
+            run_pending_calls();
+        } else {
+            handle_failed_attempt();
         }
     });
 }
 
-/// Runs everything that waited for the deferred module.
-fn arrived() {
-    let (waiting, asked) = (ON_LOAD.take(), PENDING_ACTIONS.take());
-    for action in waiting.into_iter().chain(asked) {
-        action();
+/// Drops the user's pending actions, schedules a retry, and reports the failure.
+fn handle_failed_attempt() {
+    drop(PENDING_ACTIONS.take());
+    let previous_state = LOAD_STATE.replace(Some(LoadState::Failed));
+
+    // Retrying can't help if the host has replaced the file with a new version.
+    if !offline::is_outdated() {
+        RETRY.set(Some(Timeout::new(RETRY_MS, start_attempt)));
+    }
+
+    // Don't report the failure again after each automatic retry.
+    if previous_state == Some(LoadState::Failed) {
+        return;
+    }
+    ON_FAILURE.with_borrow(|callback| {
+        if let Some(callback) = callback {
+            callback();
+        }
+    });
+}
+
+/// Runs everything that was waiting for the deferred module.
+fn run_pending_calls() {
+    let callbacks = ON_LOAD.take();
+    let user_actions = PENDING_ACTIONS.take();
+    for call in callbacks.into_iter().chain(user_actions) {
+        call();
     }
 }
 
-/// One of the page's files, as an `ArrayBuffer`.
-pub(super) async fn fetch_bytes(address: &str) -> Result<JsValue, JsValue> {
-    let address = handout::resolve(address).await?;
-    let window = dom::window().ok_or(JsValue::NULL)?;
-    let response: Response = JsFuture::from(window.fetch_with_str(&address)).await?.dyn_into()?;
-    if !response.ok() {
-        return Err(JsValue::NULL);
-    }
-    // The browser collects a blob on another thread. A buffer or a stream would block a slow phone
-    // for 100 ms.
-    let blob: Blob = JsFuture::from(response.blob()?).await?.dyn_into()?;
-    JsFuture::from(blob.array_buffer()).await
-}
-
-pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
-    let bytes = fetch_bytes(address).await?;
-    task::yield_to_browser().await;
-    JsFuture::from(WebAssembly::compile(&bytes)).await?.dyn_into()
-}
-
-/// Instantiates the deferred module against the exports of the first one, once.
+/// Instantiates the deferred module with the first module's exports as its imports. Does nothing if
+/// it's already loaded.
 fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
     if !is_loaded() {
         let imports = Object::new();
@@ -197,40 +198,50 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// Loads the deferred module synchronously, for a worker, which has nothing else to do. The first
-/// module also calls this when it needs a function that is not loaded yet (`xtask/release/src/split/cut.rs`
-/// finds it by its name).
+/// Loads the deferred module synchronously. A worker does this because it has nothing else to do.
+/// The first module also calls this when it needs a function that isn't loaded yet, so the splitter
+/// looks it up by name (`xtask/release/src/split`).
 ///
 /// # Panics
 ///
 /// If the module can't be loaded.
 #[inline(never)]
 pub(crate) fn load_now() {
-    let Some(source) = source().filter(|_| !is_loaded()) else { return };
-    let linked = fetch_now(&source).and_then(|module| link(&module));
+    if is_loaded() {
+        return;
+    }
+    let Some(source) = source() else { return };
+
+    let linked = compile_synchronously(&source).and_then(|module| link(&module));
     assert!(linked.is_ok(), "the rest of the program can't be loaded");
     LOAD_STATE.set(Some(LoadState::Loaded));
+
     spawn_local(async {
-        let styles = deferred_styles::ask().await;
-        drop(styles.await);
+        let styles_loaded = deferred_styles::start_loading().await;
+        drop(styles_loaded.await);
     });
-    // Run the callbacks in a later task: the caller is in the middle of its own work.
-    Timeout::new(0, arrived).forget();
+    // The caller is in the middle of its own work, so run the callbacks in a later task.
+    Timeout::new(0, run_pending_calls).forget();
 }
 
-fn fetch_now(source: &JsValue) -> Result<WebAssembly::Module, JsValue> {
-    let Some(address) = source.as_string() else { return WebAssembly::Module::new(source) };
+/// Compiles a module from its bytes, or from its URL with a blocking request.
+fn compile_synchronously(source: &JsValue) -> Result<WebAssembly::Module, JsValue> {
+    let Some(url) = source.as_string() else { return WebAssembly::Module::new(source) };
+
     let request = XmlHttpRequest::new()?;
-    request.open_with_async("GET", &address, false)?;
-    // A page's synchronous request can only return text, so get each byte as a character.
+    request.open_with_async("GET", &url, false)?;
+    // Outside a worker, a synchronous request can only return text. This character set turns each
+    // byte into a character whose low eight bits are that byte.
     request.override_mime_type("text/plain; charset=x-user-defined")?;
     request.send()?;
+
     let text = request.response_text()?.unwrap_or_default();
     let bytes: Vec<u8> = text.chars().map(|character| character as u8).collect();
     WebAssembly::Module::new(&Uint8Array::from(bytes.as_slice()))
 }
 
-/// The URL of the deferred module, if the build has one. The worker of a handout gets its bytes.
+/// Returns the deferred module's URL, or `None` if the build isn't split. A worker in a standalone
+/// HTML file gets the module's bytes instead of a URL.
 fn source() -> Option<JsValue> {
     if dom::window().is_some() {
         return dom::attribute("#kvorum-later", "href").map(JsValue::from);

@@ -1,7 +1,7 @@
-//! The parts that a development server is still building while the page is in use
-//! (`xtask/src/tasks/serve`).
+//! Waits for the parts of the app that the development server (`xtask/src/tasks/serve`) is still
+//! building after it has served the app.
 //!
-//! A release has none of the marker elements, so nothing here waits in a release.
+//! The server marks those parts in the HTML. A release has no such markers, so it never waits here.
 
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::JsCast;
@@ -10,45 +10,53 @@ use web_sys::{RequestInit, Response};
 
 use crate::browser::dom;
 
-/// How often to ask for the engine, in milliseconds.
-const POLL_MS: u32 = 1_000;
+const POLL_INTERVAL_MS: u32 = 1_000;
 
-/// Whether the page was served before its hub was ready.
-pub(crate) fn hub_comes_later() -> bool {
+/// Whether the app was served while the Kvorum server was still being built.
+pub(crate) fn was_backend_building() -> bool {
     dom::exists("meta[name=kvorum-hub-building]")
 }
 
-/// Tells the server that the hub has taken the run of this page. The server holds the requests of
-/// terminals until then.
+/// Tells the development server that the Kvorum server has accepted this tab's run. Until then, the
+/// development server holds back requests from HTTP clients.
 pub(crate) fn report_joined() {
-    // If the report is lost, the terminals only wait a few seconds longer.
-    let _ =
-        dom::window().filter(|_| hub_comes_later()).map(|window| window.fetch_with_str("/.joined"));
+    if !was_backend_building() {
+        return;
+    }
+    if let Some(window) = dom::window() {
+        // If this request is lost, the clients just wait a few seconds longer.
+        let _ = window.fetch_with_str("/.joined");
+    }
 }
 
-/// Waits until the JavaScript engine and the editor are built. Calls `on_missing` once if they are
-/// not there yet.
-pub(crate) async fn await_engine(on_missing: impl FnOnce()) {
-    await_file("#kvorum-engine", on_missing).await;
+/// Waits until the JavaScript engine and the editor have been built. Calls `on_wait` first if they
+/// aren't ready yet.
+pub(crate) async fn wait_for_engine(on_wait: impl FnOnce()) {
+    wait_for_file("#kvorum-engine", on_wait).await;
 }
 
-/// Waits until the file of the link element that matches the selector is built.
-pub(crate) async fn await_file(link: &str, on_missing: impl FnOnce()) {
-    let Some(address) = dom::attribute(&format!("{link}[data-building]"), "href") else { return };
-    if is_missing(&address).await {
-        on_missing();
-        while is_missing(&address).await {
-            TimeoutFuture::new(POLL_MS).await;
+/// Waits until the file that a `<link>` element points to has been built. Calls `on_wait` first if
+/// it isn't ready yet.
+pub(crate) async fn wait_for_file(link_selector: &str, on_wait: impl FnOnce()) {
+    let Some(url) = dom::attribute(&format!("{link_selector}[data-building]"), "href") else {
+        return;
+    };
+
+    if is_missing(&url).await {
+        on_wait();
+        while is_missing(&url).await {
+            TimeoutFuture::new(POLL_INTERVAL_MS).await;
         }
     }
 }
 
-/// Whether the server answers 404. Any other failure is left to the code that loads the file, which
-/// reports it.
-async fn is_missing(address: &str) -> bool {
+/// Whether the server responds with 404. Any other failure is left for the code that loads the file
+/// to report.
+async fn is_missing(url: &str) -> bool {
     let Some(window) = dom::window() else { return false };
-    let head = RequestInit::new();
-    head.set_method("HEAD");
-    let response = JsFuture::from(window.fetch_with_str_and_init(address, &head)).await;
+
+    let options = RequestInit::new();
+    options.set_method("HEAD");
+    let response = JsFuture::from(window.fetch_with_str_and_init(url, &options)).await;
     response.is_ok_and(|response| response.unchecked_into::<Response>().status() == 404)
 }

@@ -1,11 +1,11 @@
-//! The JavaScript engine for programs: a WebAssembly module of its own (`crates/js-wasm`), loaded
-//! when it is first needed.
+//! Runs JavaScript programs. The engine is a separate WebAssembly module (`crates/js-wasm`), which
+//! is loaded when it's first needed.
 //!
-//! A program can crash the engine by using up its memory, its stack or its fuel (`crates/fuel`).
-//! Then only that step fails, and the next one gets a new instance.
+//! A program can crash the engine by exhausting its memory, its stack, or its fuel (`crates/fuel`).
+//! Only that step fails, and the next one gets a new instance.
 //!
-//! The stage runs programs on the page's own thread, because a static page can't wait for a worker.
-//! Only the fuel can end a step there.
+//! The cluster view runs programs on the main thread, because a static site can't block on a
+//! worker. Running out of fuel is the only thing that can interrupt a step there.
 
 use std::cell::{Cell, RefCell};
 
@@ -16,59 +16,59 @@ use kvorum_sim::program::{Failure, Source, install};
 use wasm_bindgen::{JsCast, JsValue};
 
 use crate::browser::engine_adapter::{Backend, CRASHED, Connection, EngineAdapter};
-use crate::browser::{deferred, dom, load_failure, offline};
+use crate::browser::{app_files, dom, load_failure, offline};
 
-const ENDLESS: &str = "a step of the program does not end";
+const OUT_OF_FUEL: &str = "a step of the program does not end";
 
-/// The fuel of one call. It lasts for seconds; a step that reaches the engine's own limits needs
-/// about a sixth of it.
-const FUEL: u32 = 200_000_000;
+/// The fuel for one call, which lasts for seconds. A step that reaches the engine's own limits
+/// needs about a sixth of it.
+const FUEL_PER_CALL: u32 = 200_000_000;
 
-/// The fuel for a program that has run out of it. Its ordinary steps repeat, and its endless ones
-/// no longer block the page.
-const LOW_FUEL: u32 = FUEL / 50;
+/// The fuel for a program that has run out before. Its ordinary steps still finish, but its endless
+/// ones no longer freeze the app.
+const REDUCED_FUEL_PER_CALL: u32 = FUEL_PER_CALL / 50;
 
 static ENGINE: EngineAdapter<JavaScript> = EngineAdapter::new();
 
 thread_local! {
     static MODULE: RefCell<Option<Module>> = const { RefCell::new(None) };
     static CONNECTION: RefCell<Option<Connection>> = const { RefCell::new(None) };
-    /// The fuel for the next call; after a crash, the rest of it.
-    static TANK: Cell<f64> = const { Cell::new(0.0) };
-    /// The programs that have run out of fuel.
-    static ENDLESS_PROGRAMS: RefCell<Vec<Source>> = const { RefCell::new(Vec::new()) };
+    /// The fuel for the next call. After a crash, this is how much was left.
+    static FUEL: Cell<f64> = const { Cell::new(0.0) };
+    static OUT_OF_FUEL_PROGRAMS: RefCell<Vec<Source>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Loads the engine, and resolves to whether that succeeded. Runs with programs can be opened as
-/// soon as this is called, but must not be played until it resolves.
+/// Loads the engine, and resolves to whether that succeeded. You can open runs that use programs as
+/// soon as you've called this, but you must not advance them until it resolves.
 pub(crate) fn load() -> impl Future<Output = bool> {
     install(&ENGINE);
     async {
-        let address = dom::attribute("#kvorum-engine", "href");
-        let Ok(module) = deferred::fetch(&address.unwrap_or_default()).await else {
+        let url = dom::attribute("#kvorum-engine", "href").unwrap_or_default();
+        let Ok(module) = app_files::fetch_module(&url).await else {
             load_failure::diagnose().await;
             return false;
         };
-        take(module);
+
+        install_module(module);
         offline::cache_engine_and_editor();
         true
     }
 }
 
-/// The compiled engine, which a page can pass to its workers.
-pub(crate) fn module() -> Option<Module> {
+/// Returns the compiled engine if it's loaded, so that it can be passed to a worker.
+pub(crate) fn compiled_module() -> Option<Module> {
     MODULE.with_borrow(Clone::clone)
 }
 
-/// Runs programs with this compiled engine.
-pub(crate) fn take(module: Module) {
+/// Makes this thread run JavaScript programs with an engine that's already compiled.
+pub(crate) fn install_module(module: Module) {
     install(&ENGINE);
     MODULE.set(Some(module));
 }
 
-/// Whether a step of this program has had to be ended.
-pub(crate) fn is_endless(source: &Source) -> bool {
-    ENDLESS_PROGRAMS.with_borrow(|all| all.contains(source))
+/// Whether any step of this program has been stopped for running too long.
+pub(crate) fn has_run_out_of_fuel(source: &Source) -> bool {
+    OUT_OF_FUEL_PROGRAMS.with_borrow(|programs| programs.contains(source))
 }
 
 struct JavaScript;
@@ -83,45 +83,60 @@ impl Backend for JavaScript {
         source: &Source,
         function: impl Fn(&mut Connection) -> Option<T>,
     ) -> Result<T, &'static str> {
-        let is_known = is_endless(source);
+        let ran_out_before = has_run_out_of_fuel(source);
+        let fuel = if ran_out_before { REDUCED_FUEL_PER_CALL } else { FUEL_PER_CALL };
+
+        // The instance is kept for the next call only if it doesn't crash.
         let attempt = |mut connection| {
-            TANK.set(if is_known { LOW_FUEL } else { FUEL }.into());
-            let answer = function(&mut connection)
-                .ok_or_else(|| if TANK.get() < 0.0 { ENDLESS } else { CRASHED })?;
+            FUEL.set(fuel.into());
+            let output = function(&mut connection)
+                .ok_or_else(|| if FUEL.get() < 0.0 { OUT_OF_FUEL } else { CRASHED })?;
             CONNECTION.set(Some(connection));
-            Ok(answer)
+            Ok(output)
         };
-        let answer = match CONNECTION.take().map(attempt) {
+
+        // Earlier calls may be to blame for a crash, so a new instance gets another try.
+        let result = match CONNECTION.take().map(attempt) {
             None | Some(Err(CRASHED)) => {
-                attempt(connect().ok_or("the JavaScript engine didn't start")?)
+                attempt(start_instance().ok_or("the JavaScript engine didn't start")?)
             }
-            Some(answer) => answer,
+            Some(result) => result,
         };
-        if !is_known && matches!(answer, Err(ENDLESS)) {
-            ENDLESS_PROGRAMS.with_borrow_mut(|all| all.push(source.clone()));
+
+        if !ran_out_before && matches!(result, Err(OUT_OF_FUEL)) {
+            OUT_OF_FUEL_PROGRAMS.with_borrow_mut(|programs| programs.push(source.clone()));
         }
-        answer
+        result
     }
 }
 
-fn connect() -> Option<Connection> {
-    let exports = Instance::new(&module()?, &Object::new()).ok()?.exports();
+/// Creates an instance of the engine and connects to it.
+///
+/// Each call refuels the instance, writes the request to a buffer in its memory, and calls its
+/// `answer` function, which replaces the request with the response.
+fn start_instance() -> Option<Connection> {
+    let exports = Instance::new(&compiled_module()?, &Object::new()).ok()?.exports();
     let export = |name: &str| Reflect::get(&exports, &name.into()).ok();
     let memory: Memory = export("memory")?.unchecked_into();
-    let buffer: Function = export("buffer")?.unchecked_into();
+    let resize_buffer: Function = export("buffer")?.unchecked_into();
     let answer: Function = export("answer")?.unchecked_into();
-    let (fuel, value) = (export("fuel")?, JsValue::from("value"));
-    let view = move |length: u32| {
-        let address = buffer.call1(&JsValue::NULL, &length.into()).ok()?.as_f64()? as u32;
-        Some(Uint8Array::new_with_byte_offset_and_length(&memory.buffer(), address, length))
+    let fuel_global = export("fuel")?;
+    let value_key = JsValue::from("value");
+
+    let buffer_of_length = move |length: u32| {
+        let offset = resize_buffer.call1(&JsValue::NULL, &length.into()).ok()?.as_f64()? as u32;
+        Some(Uint8Array::new_with_byte_offset_and_length(&memory.buffer(), offset, length))
     };
-    Some(Caller::new(Box::new(move |call| {
-        Reflect::set(&fuel, &value, &TANK.get().into()).ok()?;
-        view(u32::try_from(call.len()).ok()?)?.copy_from(call);
-        let Ok(length) = answer.call0(&JsValue::NULL) else {
-            TANK.set(Reflect::get(&fuel, &value).ok()?.as_f64()?);
+
+    Some(Caller::new(Box::new(move |request| {
+        Reflect::set(&fuel_global, &value_key, &FUEL.get().into()).ok()?;
+        buffer_of_length(u32::try_from(request.len()).ok()?)?.copy_from(request);
+
+        let Ok(response_length) = answer.call0(&JsValue::NULL) else {
+            // The remaining fuel tells the caller why the instance crashed.
+            FUEL.set(Reflect::get(&fuel_global, &value_key).ok()?.as_f64()?);
             return None;
         };
-        Some(view(length.as_f64()? as u32)?.to_vec())
+        Some(buffer_of_length(response_length.as_f64()? as u32)?.to_vec())
     })))
 }

@@ -1,5 +1,5 @@
-//! Makes an [`Engine`] of a WebAssembly module that runs programs: the JavaScript engine, or the
-//! host of Go modules.
+//! Implements [`Engine`] for the two WebAssembly modules that run programs, which are the
+//! JavaScript engine and the host for Go modules.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -17,9 +17,11 @@ pub(super) const CRASHED: &str = "the program needs too much memory";
 /// A connection to an instance of the module. Its calls return `None` if the instance crashes.
 pub(super) type Connection = Caller<Box<dyn FnMut(&[u8]) -> Option<Vec<u8>>>>;
 
+/// The parts of an engine that differ between JavaScript and Go.
 pub(super) trait Backend: Sync {
-    /// Calls the instance that runs this source. A crash is retried in a new one, since earlier
-    /// calls may have caused it.
+    /// Calls `function` with a connection to the instance that runs `source`. If an instance that
+    /// was used before crashes, the call is retried in a new one, because earlier calls may have
+    /// caused the crash.
     fn call<T>(
         source: &Source,
         function: impl Fn(&mut Connection) -> Option<T>,
@@ -33,7 +35,7 @@ pub(super) trait Backend: Sync {
 }
 
 pub(super) struct EngineAdapter<B> {
-    /// The milliseconds that steps have taken.
+    /// The time spent in steps since the last call to `take_time`.
     spent_ms: AtomicU64,
     backend: PhantomData<B>,
 }
@@ -56,10 +58,11 @@ impl<B: Backend> Engine for EngineAdapter<B> {
         context: &Context,
         event: &Event,
     ) -> StepOutput {
-        // Whole milliseconds are right on average, and workers have this clock too.
-        let began = js_sys::Date::now();
+        // `Date` is available in workers too. It only counts whole milliseconds, but the rounding
+        // errors average out.
+        let started_at_ms = js_sys::Date::now();
         let output = B::call(source, |caller| caller.step(source, memory, context, event));
-        self.spent_ms.fetch_add((js_sys::Date::now() - began) as u64, Ordering::Relaxed);
+        self.spent_ms.fetch_add((js_sys::Date::now() - started_at_ms) as u64, Ordering::Relaxed);
         output.unwrap_or_else(StepOutput::failed)
     }
 

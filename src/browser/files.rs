@@ -6,16 +6,16 @@ use yew::TargetCast;
 
 pub(crate) const UNREADABLE: &str = "Couldn't read this file.";
 
-pub(crate) fn files_of(list: Option<FileList>) -> Vec<File> {
+pub(crate) fn files_in(list: Option<FileList>) -> Vec<File> {
     let Some(list) = list else { return Vec::new() };
-    (0..list.length()).filter_map(|place| list.get(place)).collect()
+    (0..list.length()).filter_map(|index| list.get(index)).collect()
 }
 
-/// The files that were chosen in an input. Empties the input, so that the same file can be chosen
-/// again.
+/// Returns the files that the user chose in a file input. Also clears the input, so that choosing
+/// the same file again fires another event.
 pub(crate) fn take_chosen(event: &Event) -> Vec<File> {
     let input = event.target_unchecked_into::<HtmlInputElement>();
-    let files = files_of(input.files());
+    let files = files_in(input.files());
     input.set_value("");
     files
 }

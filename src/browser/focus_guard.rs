@@ -1,6 +1,8 @@
-//! Moves the keyboard focus to the stage, or to an open dialog, when the focused element is removed
-//! or disabled, so that keys keep working. The browser would drop the focus, and for a removed
-//! element it fires no event.
+//! Keeps the keyboard working when the focused element is removed or disabled, by moving the focus
+//! to the open dialog or the cluster view.
+//!
+//! The browser would just drop the focus. It doesn't even fire an event for a removed element, so
+//! we have to observe changes to the DOM as well.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -13,13 +15,13 @@ use web_sys::{Element, FocusEvent, MutationObserver, MutationObserverInit};
 
 use crate::browser::{dom, focus};
 
-/// The element that had the focus last; `None` once nothing has it.
+/// The most recently focused element, or `None` once we've handled its loss of the focus.
 type LastFocus = Rc<RefCell<Option<Element>>>;
 
-/// Watches until it is dropped.
+/// Guards the focus until it's dropped.
 pub(crate) struct FocusGuard {
     observer: MutationObserver,
-    _mutated: Closure<dyn FnMut()>,
+    _on_mutation: Closure<dyn FnMut()>,
     _listeners: [EventListener; 2],
 }
 
@@ -27,31 +29,34 @@ impl FocusGuard {
     /// Watches the whole document. Returns `None` if there is no document.
     pub(crate) fn watch() -> Option<Self> {
         let document = dom::document()?;
-        let last = LastFocus::default();
-        let gained = EventListener::new(&document, "focusin", {
-            let last = Rc::clone(&last);
+        let last_focus = LastFocus::default();
+
+        let on_focus_in = EventListener::new(&document, "focusin", {
+            let last_focus = Rc::clone(&last_focus);
             move |event| {
-                *last.borrow_mut() = event.target().and_then(|target| target.dyn_into().ok());
+                *last_focus.borrow_mut() = event.target().and_then(|target| target.dyn_into().ok());
             }
         });
-        let lost = EventListener::new(&document, "focusout", {
-            let last = Rc::clone(&last);
+        let on_focus_out = EventListener::new(&document, "focusout", {
+            let last_focus = Rc::clone(&last_focus);
             move |event| {
-                let goes_on = event.dyn_ref::<FocusEvent>().and_then(FocusEvent::related_target);
-                if goes_on.is_none() {
-                    // The element still has the focus while the event is dispatched.
-                    let last = Rc::clone(&last);
-                    spawn_local(async move { check(&last) });
+                let next_focus = event.dyn_ref::<FocusEvent>().and_then(FocusEvent::related_target);
+                if next_focus.is_none() {
+                    // Check afterward, because the element still has the focus during this event.
+                    let last_focus = Rc::clone(&last_focus);
+                    spawn_local(async move { recover_lost_focus(&last_focus) });
                 }
             }
         });
-        let mutated = Closure::<dyn FnMut()>::new(move || check(&last));
-        let observer = MutationObserver::new(mutated.as_ref().unchecked_ref()).ok()?;
-        let what = MutationObserverInit::new();
-        what.set_child_list(true);
-        what.set_subtree(true);
-        observer.observe_with_options(&document, &what).ok()?;
-        Some(Self { observer, _mutated: mutated, _listeners: [gained, lost] })
+
+        let on_mutation = Closure::<dyn FnMut()>::new(move || recover_lost_focus(&last_focus));
+        let observer = MutationObserver::new(on_mutation.as_ref().unchecked_ref()).ok()?;
+        let options = MutationObserverInit::new();
+        options.set_child_list(true);
+        options.set_subtree(true);
+        observer.observe_with_options(&document, &options).ok()?;
+
+        Some(Self { observer, _on_mutation: on_mutation, _listeners: [on_focus_in, on_focus_out] })
     }
 }
 
@@ -61,27 +66,31 @@ impl Drop for FocusGuard {
     }
 }
 
-/// Moves the focus to the open dialog or the stage if it was lost because the last element is no
-/// longer focusable.
-fn check(last: &LastFocus) {
+/// Moves the focus to the open dialog or the cluster view if it was lost because the element that
+/// had it is no longer focusable.
+fn recover_lost_focus(last_focus: &LastFocus) {
     if focus::current().is_some() {
         return;
     }
-    let Some(element) = last.take() else { return };
-    if !can_have_focus(&element) && !focus::into_dialog() {
+    let Some(element) = last_focus.take() else { return };
+    if can_have_focus(&element) {
+        return;
+    }
+
+    let is_modal_open = focus::move_into_modal();
+    if !is_modal_open {
         focus::set(focus::FALLBACK);
     }
 }
 
 fn can_have_focus(element: &Element) -> bool {
-    let is_refused = element.matches(":disabled, [inert], [inert] *").unwrap_or(false);
-    element.is_connected()
-        && !is_refused
-        && element.get_client_rects().length() > 0
-        && is_visible(element)
+    let is_disabled = element.matches(":disabled, [inert], [inert] *").unwrap_or(false);
+    let is_laid_out = || element.get_client_rects().length() > 0;
+    element.is_connected() && !is_disabled && is_laid_out() && is_visible(element)
 }
 
-/// Whether CSS shows the element: a closed sheet keeps its place but hides its content.
+/// Checks the element's CSS `visibility`, because the content of a closed sheet is hidden but is
+/// still laid out.
 fn is_visible(element: &Element) -> bool {
     let style = dom::window().and_then(|window| window.get_computed_style(element).ok().flatten());
     style.is_none_or(|style| {

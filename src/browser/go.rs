@@ -1,8 +1,8 @@
-//! The engine for Go modules: their host (`crates/go-wasm`) and its script (`assets/go-glue.js`),
-//! loaded with the first module.
+//! Runs Go modules, which are Go programs compiled to WebAssembly.
 //!
-//! Each module that runs has its own instance of the host. If that crashes, the step is tried once
-//! more in a new instance, and then fails.
+//! This takes a host (`crates/go-wasm`) and a glue script (`assets/go-glue.js`), which are loaded
+//! when the first module is opened. Each running module has its own instance of the host. If that
+//! instance crashes, the step is retried in a new one before it fails.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
 use crate::browser::engine_adapter::{Backend, CRASHED, Connection, EngineAdapter};
-use crate::browser::{deferred, dev_server, dom, load_failure, script};
+use crate::browser::{app_files, dev_server, dom, load_failure, script};
 
 const HOST_LINK: &str = "#kvorum-go-host";
 const GLUE_LINK: &str = "#kvorum-go-glue";
@@ -27,7 +27,7 @@ const NO_HOST: &str = "Couldn't load the Go engine. Check your connection and tr
 /// A host holds about 100 MB. Two are enough to compare a run with its earlier version.
 const MAX_HOSTS: usize = 2;
 
-/// How many of the latest modules stay open although the shown run does not name them.
+/// How many of the most recently opened modules stay open even if no run needs them.
 const MAX_SPARE_MODULES: usize = 3;
 
 static ENGINE: EngineAdapter<GoHost> = EngineAdapter::new();
@@ -35,107 +35,120 @@ static ENGINE: EngineAdapter<GoHost> = EngineAdapter::new();
 #[derive(Clone)]
 struct OpenModule {
     digest: Digest,
-    /// The result of the script's `open`.
-    object: JsValue,
+    /// The object that the glue script's `open` function returned.
+    handle: JsValue,
     listing: Option<Arc<Listing>>,
 }
 
 thread_local! {
     static HOST_CODE: RefCell<Option<WebAssembly::Module>> = const { RefCell::new(None) };
-    /// The oldest come first.
+    /// The open modules, oldest first.
     static MODULES: RefCell<Vec<OpenModule>> = const { RefCell::new(Vec::new()) };
-    /// The least recently used come first.
+    /// The host's instances, least recently used first.
     static CONNECTIONS: RefCell<Vec<(Digest, Connection)>> = const { RefCell::new(Vec::new()) };
 }
 
-/// From now on, runs with modules can be opened. They must not be played until their modules are
-/// [open](is_open).
+/// Makes it possible to open runs that use Go modules. You must not advance such a run until its
+/// modules are [open](is_open).
 pub(crate) fn install() {
     module::install(&ENGINE);
 }
 
-/// Checks and compiles a module's file, and returns how the file says to run it. Fails with a
-/// sentence for the user.
+/// Checks and compiles a module's file, and returns a reference with which to run the module. The
+/// error is a message for the user.
 pub(crate) async fn open(file: &Uint8Array) -> Result<ModuleRef, String> {
-    let host = host_code().await.ok_or_else(|| load_failure::explain(NO_HOST))?;
+    let host = load_host().await.ok_or_else(|| load_failure::explain(NO_HOST))?;
     let opening: Promise = call_glue("open", &Array::of2(&host, file)).ok_or(NO_HOST)?;
-    let object =
-        JsFuture::from(opening).await.map_err(|why| why.as_string().unwrap_or_default())?;
-    take(object).ok_or_else(|| NO_HOST.into())
+    let handle =
+        JsFuture::from(opening).await.map_err(|error| error.as_string().unwrap_or_default())?;
+    register(handle).ok_or_else(|| NO_HOST.into())
 }
 
-async fn host_code() -> Option<WebAssembly::Module> {
-    if let Some(code) = HOST_CODE.with_borrow(Clone::clone) {
-        return Some(code);
+/// Returns the compiled host, downloading it and the glue script the first time.
+async fn load_host() -> Option<WebAssembly::Module> {
+    if let Some(host) = HOST_CODE.with_borrow(Clone::clone) {
+        return Some(host);
     }
-    dev_server::await_file(HOST_LINK, || ()).await;
+
+    dev_server::wait_for_file(HOST_LINK, || ()).await;
     if !script::load(GLUE_LINK).await {
         return None;
     }
-    let Ok(code) = deferred::fetch(&dom::attribute(HOST_LINK, "href")?).await else {
+    let Ok(host) = app_files::fetch_module(&dom::attribute(HOST_LINK, "href")?).await else {
         load_failure::diagnose().await;
         return None;
     };
-    HOST_CODE.set(Some(code.clone()));
-    Some(code)
+
+    HOST_CODE.set(Some(host.clone()));
+    Some(host)
 }
 
-/// Runs a module that [`open`] has compiled, here or in the page of this worker. `None` if the
-/// object is something else.
-pub(crate) fn take(object: JsValue) -> Option<ModuleRef> {
-    let program = ModuleRef::parse(&field(&object, "program")?.as_string()?)?;
-    let (digest, source) = (program.digest, program.source());
+/// Makes a module that [`open`] has compiled available on this thread, which can be a worker.
+/// Returns `None` if `handle` isn't such a module.
+pub(crate) fn register(handle: JsValue) -> Option<ModuleRef> {
+    let module_ref = ModuleRef::parse(&property(&handle, "program")?.as_string()?)?;
+    let digest = module_ref.digest;
+    let source = module_ref.source();
+
     install();
-    MODULES.with_borrow_mut(|all| {
-        all.retain(|module| module.digest != digest);
-        all.push(OpenModule { digest, object, listing: None });
+    MODULES.with_borrow_mut(|modules| {
+        modules.retain(|module| module.digest != digest);
+        modules.push(OpenModule { digest, handle, listing: None });
     });
+
+    // We can't ask the host for the listing until the module is registered.
     let listing = GoHost::call(&source, |caller| caller.listing(&source)).ok();
-    MODULES.with_borrow_mut(|all| {
-        if let Some(module) = all.last_mut() {
+    MODULES.with_borrow_mut(|modules| {
+        if let Some(module) = modules.last_mut() {
             module.listing = listing;
         }
     });
-    Some(program)
+    Some(module_ref)
 }
 
-fn find(digest: Digest) -> Option<OpenModule> {
-    MODULES.with_borrow(|all| all.iter().find(|module| module.digest == digest).cloned())
+fn find_module(digest: Digest) -> Option<OpenModule> {
+    MODULES.with_borrow(|modules| modules.iter().find(|module| module.digest == digest).cloned())
 }
 
 pub(crate) fn is_open(digest: Digest) -> bool {
-    find(digest).is_some()
+    find_module(digest).is_some()
 }
 
-/// An open module as an object that a worker can [`take`].
-pub(crate) fn for_worker(digest: Digest) -> Option<JsValue> {
-    Some(find(digest)?.object)
+/// Returns an open module as an object that can be posted to a worker, which can [`register`] it.
+pub(super) fn module_handle(digest: Digest) -> Option<JsValue> {
+    Some(find_module(digest)?.handle)
 }
 
-/// The file of an open module.
-pub(crate) fn file(digest: Digest) -> Option<Vec<u8>> {
-    Some(field(&find(digest)?.object, "file")?.unchecked_into::<Uint8Array>().to_vec())
+/// Returns the contents of the file that an open module was compiled from.
+pub(crate) fn module_file(digest: Digest) -> Option<Vec<u8>> {
+    let file = property(&find_module(digest)?.handle, "file")?;
+    Some(file.unchecked_into::<Uint8Array>().to_vec())
 }
 
-/// Closes all modules but these and the latest.
-pub(crate) fn close_others(needed: &[Digest]) {
-    MODULES.with_borrow_mut(|all| {
-        let latest = all.split_off(all.len().saturating_sub(MAX_SPARE_MODULES));
-        all.retain(|module| needed.contains(&module.digest));
-        all.extend(latest);
+/// Closes every module that isn't in `needed`, except for the few that were opened most recently.
+pub(crate) fn close_unneeded(needed: &[Digest]) {
+    MODULES.with_borrow_mut(|modules| {
+        let most_recent = modules.split_off(modules.len().saturating_sub(MAX_SPARE_MODULES));
+        modules.retain(|module| needed.contains(&module.digest));
+        modules.extend(most_recent);
     });
 }
 
 struct GoHost;
 
 impl Backend for GoHost {
+    /// The module was checked when it was opened, so all that's left is to see that it's still
+    /// open.
     fn check(source: &Source) -> Result<(), Failure> {
-        let open = source.module().filter(|module| is_open(module.digest));
-        open.map(drop).ok_or_else(|| Failure { place: None, why: NOT_OPEN.into() })
+        if source.module().is_some_and(|module| is_open(module.digest)) {
+            Ok(())
+        } else {
+            Err(Failure { place: None, why: NOT_OPEN.into() })
+        }
     }
 
     fn listing(source: &Source) -> Option<Arc<Listing>> {
-        find(source.module()?.digest)?.listing
+        find_module(source.module()?.digest)?.listing
     }
 
     fn call<T>(
@@ -143,38 +156,56 @@ impl Backend for GoHost {
         function: impl Fn(&mut Connection) -> Option<T>,
     ) -> Result<T, &'static str> {
         let digest = source.module().ok_or(NOT_OPEN)?.digest;
+
+        // The instance is kept for the next call only if it doesn't crash.
         let attempt = |mut connection| {
-            let answer = function(&mut connection)?;
-            CONNECTIONS.with_borrow_mut(|all| {
-                all.push((digest, connection));
-                all.drain(..all.len().saturating_sub(MAX_HOSTS));
-            });
-            Some(answer)
+            let output = function(&mut connection)?;
+            cache_connection(digest, connection);
+            Some(output)
         };
-        let known = CONNECTIONS.with_borrow_mut(|all| {
-            Some(all.remove(all.iter().position(|entry| entry.0 == digest)?).1)
-        });
-        match known.and_then(attempt) {
-            Some(answer) => Ok(answer),
-            None => connect(&find(digest).ok_or(NOT_OPEN)?.object).and_then(attempt).ok_or(CRASHED),
+        if let Some(output) = take_cached_connection(digest).and_then(attempt) {
+            return Ok(output);
         }
+
+        // Either the module had no instance, or its instance has just crashed.
+        let module = find_module(digest).ok_or(NOT_OPEN)?;
+        start_instance(&module.handle).and_then(attempt).ok_or(CRASHED)
     }
 }
 
-fn connect(object: &JsValue) -> Option<Connection> {
-    let answer: Function = call_glue("connect", &Array::of1(object))?;
-    Some(Caller::new(Box::new(move |call| {
-        let bytes = answer.call1(&JsValue::NULL, &Uint8Array::from(call)).ok()?;
-        Some(bytes.unchecked_into::<Uint8Array>().to_vec())
+fn take_cached_connection(digest: Digest) -> Option<Connection> {
+    CONNECTIONS.with_borrow_mut(|connections| {
+        let index = connections.iter().position(|(cached_digest, _)| *cached_digest == digest)?;
+        let (_, connection) = connections.remove(index);
+        Some(connection)
+    })
+}
+
+/// Keeps a module's instance for its next call, and drops the least recently used instance if there
+/// are too many.
+fn cache_connection(digest: Digest, connection: Connection) {
+    CONNECTIONS.with_borrow_mut(|connections| {
+        connections.push((digest, connection));
+        connections.drain(..connections.len().saturating_sub(MAX_HOSTS));
+    });
+}
+
+/// Creates an instance of the host for an open module and connects to it.
+fn start_instance(module_handle: &JsValue) -> Option<Connection> {
+    let respond: Function = call_glue("connect", &Array::of1(module_handle))?;
+    Some(Caller::new(Box::new(move |request| {
+        let response = respond.call1(&JsValue::NULL, &Uint8Array::from(request)).ok()?;
+        Some(response.unchecked_into::<Uint8Array>().to_vec())
     })))
 }
 
+/// Calls a function in `assets/go-glue.js`. Returns `None` if the script isn't loaded or it throws.
 fn call_glue<T: JsCast>(name: &str, arguments: &Array) -> Option<T> {
-    let glue = field(&js_sys::global(), "kvorumGo")?;
-    let function: Function = field(&glue, name)?.unchecked_into();
+    let glue = property(&js_sys::global(), "kvorumGo")?;
+    let function: Function = property(&glue, name)?.unchecked_into();
     Some(function.apply(&glue, arguments).ok()?.unchecked_into())
 }
 
-fn field(object: &JsValue, name: &str) -> Option<JsValue> {
+fn property(object: &JsValue, name: &str) -> Option<JsValue> {
     Reflect::get(object, &name.into()).ok()
 }

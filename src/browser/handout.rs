@@ -1,4 +1,5 @@
-//! The page as one file (`crates/handout`): running from one, and packing one.
+//! Supports *handouts*, which are standalone HTML files that contain the whole app
+//! (`crates/handout`). The app can run from a handout, and it can pack itself into a new one.
 
 use js_sys::{Function, Promise, Reflect, Uint8Array};
 use kvorum_course::ASSIGNMENT_MARK;
@@ -6,62 +7,72 @@ use kvorum_handout::{Content, INDEX, PackedFile, file_names, to_html};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
-use crate::browser::{deferred, dev_server, dom, task};
+use crate::browser::{app_files, dev_server, dom, task};
 
-/// The element that names a run or a trace for the page to open at its start.
-pub(super) const CONTENT: &str = "#kvorum-content";
+/// The element that links to a run or a trace for the app to open at startup.
+pub(super) const CONTENT_LINK: &str = "#kvorum-content";
 
-/// How much is compressed between two frames.
+/// How many bytes to compress before yielding to the browser.
 const BYTES_PER_TASK: usize = 200_000;
 
-/// The query and the fragment that this handout opens with; `None` if the page is no handout.
-pub(crate) fn link() -> Option<String> {
+/// Returns the query and fragment that this handout starts with, or `None` if the app isn't running
+/// from a handout.
+pub(crate) fn start_link() -> Option<String> {
     dom::attribute("meta[name=kvorum-handout]", "content")
 }
 
-/// Whether this is a handout of a run, a talk or a board.
+/// Whether this is a handout that opens an example, such as a run, a walkthrough, or a blackboard,
+/// rather than an assignment or a new cluster.
 pub(crate) fn shows_example() -> bool {
-    dom::exists(CONTENT)
-        || link().is_some_and(|link| !link.is_empty() && !link.contains(ASSIGNMENT_MARK))
+    dom::exists(CONTENT_LINK)
+        || start_link().is_some_and(|link| !link.is_empty() && !link.contains(ASSIGNMENT_MARK))
 }
 
-/// Calls a function of `assets/startup/unpack.js`; `None` if the page is no handout.
-fn call_unpacker(name: &str, address: &str) -> Option<JsValue> {
-    let function = Reflect::get(&js_sys::global(), &name.into()).ok()?;
-    function.dyn_ref::<Function>()?.call1(&JsValue::NULL, &address.into()).ok()
+/// Passes a file's URL to a function in `assets/startup/unpack.js`. Returns `None` if the app isn't
+/// running from a handout.
+fn call_unpacker(function_name: &str, url: &str) -> Option<JsValue> {
+    let function = Reflect::get(&js_sys::global(), &function_name.into()).ok()?;
+    function.dyn_ref::<Function>()?.call1(&JsValue::NULL, &url.into()).ok()
 }
 
-/// The address from which one of the page's files can be loaded. A handout unpacks it first.
-pub(super) async fn resolve(address: &str) -> Result<String, JsValue> {
-    let Some(unpacked) = call_unpacker("kvorumUnpack", address) else { return Ok(address.into()) };
-    JsFuture::from(Promise::from(unpacked)).await?.as_string().ok_or(JsValue::NULL)
+/// Returns a URL from which one of the app's files can be loaded. In a handout, this unpacks the
+/// file first. Anywhere else, the URL stays the same.
+pub(super) async fn resolve_url(url: &str) -> Result<String, JsValue> {
+    let Some(unpacking) = call_unpacker("kvorumUnpack", url) else { return Ok(url.into()) };
+    JsFuture::from(Promise::from(unpacking)).await?.as_string().ok_or(JsValue::NULL)
 }
 
-/// A file that the page has loaded, as `assets/workers/searcher.js` takes it.
-pub(super) fn for_worker(address: &str) -> JsValue {
-    call_unpacker("kvorumBytes", address).unwrap_or_else(|| address.into())
+/// Returns a file that the app has loaded in the form that `assets/workers/searcher.js` expects,
+/// which is its bytes in a handout and its URL anywhere else.
+pub(super) fn file_for_worker(url: &str) -> JsValue {
+    call_unpacker("kvorumBytes", url).unwrap_or_else(|| url.into())
 }
 
-async fn read(address: &str) -> Option<Vec<u8>> {
-    Some(Uint8Array::new(&deferred::fetch_bytes(address).await.ok()?).to_vec())
+async fn read_app_file(url: &str) -> Option<Vec<u8>> {
+    let buffer = app_files::fetch_buffer(url).await.ok()?;
+    Some(Uint8Array::new(&buffer).to_vec())
 }
 
-/// The text of the run or the trace that this handout opens with, if that is too long for a link.
-pub(crate) async fn content() -> Option<String> {
-    String::from_utf8(read(&dom::attribute(CONTENT, "href")?).await?).ok()
+/// Returns the text of the run or trace that this handout opens, if it was too long for a link.
+pub(crate) async fn embedded_content() -> Option<String> {
+    let url = dom::attribute(CONTENT_LINK, "href")?;
+    String::from_utf8(read_app_file(&url).await?).ok()
 }
 
-/// Packs the page's files as its host has them, so nothing that the user has stored gets in.
-/// `None` if one can't be loaded.
+/// Builds the HTML of a handout that opens `content`. Returns `None` if one of the app's files
+/// can't be loaded.
+///
+/// This packs the files as they're served, so nothing that the user has stored ends up in them.
 pub(crate) async fn pack(content: &Content) -> Option<String> {
-    // A development server builds this file last.
-    dev_server::await_file("#kvorum-go-host", || ()).await;
-    let index = String::from_utf8(read(&format!("./{INDEX}")).await?).ok()?;
+    // The development server builds this file last.
+    dev_server::wait_for_file("#kvorum-go-host", || ()).await;
+    let index_html = String::from_utf8(read_app_file(&format!("./{INDEX}")).await?).ok()?;
+
     let mut files = Vec::new();
-    for name in file_names(&index) {
+    for name in file_names(&index_html) {
         let mut file = PackedFile::new(name);
-        for piece in read(&format!("./{name}")).await?.chunks(BYTES_PER_TASK) {
-            file.write(piece);
+        for chunk in read_app_file(&format!("./{name}")).await?.chunks(BYTES_PER_TASK) {
+            file.write(chunk);
             task::yield_to_browser().await;
         }
         files.push(file);

@@ -1,9 +1,10 @@
-//! Gives a lesson and each open dialog an entry in the browser's history, so that *Back* leaves
-//! them and not the site. An entry is added when its dialog opens, and never in response to *Back*,
-//! because Chrome's *Back* button would then skip all of the page's entries.
+//! Adds a history entry for a lesson and for each open dialog, so that *Back* closes them instead
+//! of leaving the site.
 //!
-//! An entry stays when its lesson or dialog ends, since only a navigation could remove it. The next
-//! one reuses it, and *Back* skips it.
+//! An entry is added when its dialog opens, and never in response to *Back*, because Chrome's
+//! *Back* button would then skip all of the app's entries. The entry stays after its lesson or
+//! dialog ends, since only a navigation could remove it. The next lesson or dialog reuses it, and
+//! *Back* skips it.
 
 use gloo_events::EventListener;
 use wasm_bindgen::JsValue;
@@ -11,59 +12,79 @@ use web_sys::History;
 
 use crate::browser::dom;
 
-const LESSON: &str = "lesson";
+/// The state of a lesson's entry.
+const LESSON_STATE: &str = "lesson";
 
-/// A changed fragment causes `popstate` too, so the entry before one of those is marked.
-const BEFORE: &str = "before";
+/// The state of the entry before one of ours. It lets us recognize *Back*, which we otherwise
+/// couldn't, because changing the fragment fires `popstate` too.
+const BEFORE_STATE: &str = "before";
 
 fn history() -> Option<History> {
     dom::window()?.history().ok()
 }
 
-fn is_at(history: &History, mark: &str) -> bool {
-    history.state().is_ok_and(|state| state == mark)
+fn has_state(history: &History, expected: &str) -> bool {
+    history.state().is_ok_and(|state| state == expected)
 }
 
-/// A dialog's entry is marked with the number of dialogs that were open. This is 0 at other entries.
+/// Returns how many dialogs were open when the current entry was added, or 0 if the entry doesn't
+/// belong to a dialog.
 fn dialog_depth(history: &History) -> usize {
     history.state().ok().and_then(|state| state.as_f64()).map_or(0, |depth| depth as usize)
 }
 
+/// Adds an entry for a lesson that has just started, unless there's one to reuse.
 pub(crate) fn enter_lesson() {
-    let Some(history) = history().filter(|history| !is_at(history, LESSON)) else { return };
+    let Some(history) = history() else { return };
+    if has_state(&history, LESSON_STATE) {
+        return;
+    }
+
     if dialog_depth(&history) > 0 {
-        // A lesson takes the entry of the dialog in which it was chosen.
-        let _ = history.replace_state(&LESSON.into(), "");
+        // The lesson takes over the entry of the dialog in which it was chosen.
+        let _ = history.replace_state(&LESSON_STATE.into(), "");
     } else {
-        push(&history, &LESSON.into());
+        push_entry(&history, &LESSON_STATE.into());
     }
 }
 
-/// An embedded page adds no entry, since it shares the history of the page around it.
+/// Adds an entry for a dialog that has just opened, unless there's one to reuse.
 pub(crate) fn enter_dialog() {
-    let Some(history) = history().filter(|_| !dom::exists(".page[data-embed]")) else { return };
-    let depth = dom::find_all("dialog:modal").len();
-    if dialog_depth(&history) < depth {
-        push(&history, &JsValue::from_f64(depth as f64));
+    let Some(history) = history() else { return };
+    // An embedded app shares its history with the page around it.
+    if dom::exists(".page[data-embed]") {
+        return;
+    }
+
+    let open_dialogs = dom::find_all("dialog:modal").len();
+    if dialog_depth(&history) < open_dialogs {
+        push_entry(&history, &JsValue::from_f64(open_dialogs as f64));
     }
 }
 
-/// If the browser refuses the entry, *Back* leaves the site.
-fn push(history: &History, mark: &JsValue) {
-    let _ = history.replace_state(&BEFORE.into(), "");
-    let _ = history.push_state(mark, "");
+/// Marks the current entry so that [`on_back`] can recognize it, and adds a new one after it. If
+/// the browser rejects this, *Back* simply leaves the site.
+fn push_entry(history: &History, state: &JsValue) {
+    let _ = history.replace_state(&BEFORE_STATE.into(), "");
+    let _ = history.push_state(state, "");
 }
 
-/// Calls `leave` on *Back* from such an entry. It returns whether there was something to leave.
-pub(crate) fn on_back(leave: impl Fn() -> bool + 'static) -> Option<EventListener> {
-    let (window, history) = dom::window().zip(history())?;
+/// Calls `close` when the user goes back from the entry of a lesson or a dialog. `close` returns
+/// whether anything was still open. If nothing was, the browser goes back one more step.
+pub(crate) fn on_back(close: impl Fn() -> bool + 'static) -> Option<EventListener> {
+    let window = dom::window()?;
+    let history = history()?;
+
     Some(EventListener::new(&window, "popstate", move |_| {
-        if is_at(&history, BEFORE) {
-            // Without its mark, the entry can't turn a later *Forward* around.
-            let _ = history.replace_state(&JsValue::NULL, "");
-            if !leave() {
-                let _ = history.back();
-            }
+        if !has_state(&history, BEFORE_STATE) {
+            return;
+        }
+
+        // Clear the state, or else arriving here with *Forward* would look like *Back*.
+        let _ = history.replace_state(&JsValue::NULL, "");
+        let was_open = close();
+        if !was_open {
+            let _ = history.back();
         }
     }))
 }

@@ -22,7 +22,7 @@ thread_local! {
 pub(crate) fn wake() {
     LOOPS.with_borrow(|loops| {
         for shared in loops.iter().filter_map(Weak::upgrade) {
-            shared.quiet.take();
+            shared.quiet.set(QuietPeriod::default());
             shared.schedule();
         }
     });
@@ -48,25 +48,26 @@ struct Shared {
 }
 
 impl IdleLoop {
-    /// Repeatedly calls `each` with the time in milliseconds. The loop never stops while
+    /// Repeatedly calls `on_tick` with the time in milliseconds. The loop never stops while
     /// `is_needed` returns true.
     pub(crate) fn start(
         schedule: Schedule,
         is_needed: Box<dyn Fn() -> bool>,
-        mut each: Box<dyn FnMut(f64)>,
+        mut on_tick: Box<dyn FnMut(f64)>,
     ) -> Self {
         let shared = Rc::new_cyclic(|weak: &Weak<Shared>| {
             let weak = weak.clone();
             // The browser passes the time to frames, but not to timers.
             let callback = Closure::new(move |frame_ms: Option<f64>| {
                 let now_ms = frame_ms.unwrap_or_else(clock::now_ms);
-                each(now_ms);
+                on_tick(now_ms);
                 if let Some(shared) = weak.upgrade() {
                     shared.continue_or_stop(now_ms, &*is_needed);
                 }
             });
             Shared { schedule, callback, handle: Cell::default(), quiet: Cell::default() }
         });
+
         LOOPS.with_borrow_mut(|loops| {
             loops.retain(|other| other.strong_count() > 0);
             loops.push(Rc::downgrade(&shared));
@@ -83,10 +84,12 @@ impl Drop for IdleLoop {
 }
 
 impl Shared {
+    /// Decides after each run whether the loop runs again, or stops because the app is idle.
     fn continue_or_stop(&self, now_ms: f64, is_needed: &dyn Fn() -> bool) {
         let mut quiet = self.quiet.get();
         let should_stop = quiet.record_run(now_ms, is_needed);
         self.quiet.set(quiet);
+
         if should_stop {
             self.cancel();
         } else if self.schedule == Schedule::Frames {
@@ -96,12 +99,13 @@ impl Shared {
         }
     }
 
-    /// Does nothing if the loop is already running.
+    /// Requests the next frame or starts the interval, unless the loop is already running.
     fn schedule(&self) {
         if self.handle.get().is_some() {
             return;
         }
         let Some(window) = dom::window() else { return };
+
         let callback = self.callback.as_ref().unchecked_ref();
         let handle = match self.schedule {
             Schedule::Frames => window.request_animation_frame(callback),

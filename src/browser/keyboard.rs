@@ -23,8 +23,8 @@ pub(crate) fn key_press(event: &KeyboardEvent) -> KeyPress {
     }
 }
 
-/// Safari ends a composition before it reports the key that ended it, so `isComposing` alone misses
-/// that key.
+/// Whether the key belongs to an input method's composition. Safari ends a composition before it
+/// reports the key that ended it, so `isComposing` alone would miss that key.
 pub(crate) fn is_composing(event: &KeyboardEvent) -> bool {
     event.is_composing() || event.key_code() == IME_KEY_CODE
 }
@@ -34,16 +34,19 @@ pub(crate) fn is_composing(event: &KeyboardEvent) -> bool {
 pub(crate) fn guard_composition() -> Option<EventListener> {
     let options = EventListenerOptions { phase: EventListenerPhase::Capture, passive: false };
     Some(EventListener::new_with_options(dom::window()?.as_ref(), "keydown", options, |event| {
-        let Some(event) = event.dyn_ref::<KeyboardEvent>().filter(|event| is_composing(event))
-        else {
+        let Some(event) = event.dyn_ref::<KeyboardEvent>() else { return };
+        if !is_composing(event) {
             return;
-        };
+        }
+
         if event.key() == "Escape" && !event.is_composing() {
             // Safari has already canceled the composition, and would close the dialog too.
             event.prevent_default();
         }
+
         let target = event.target_dyn_into::<Element>();
-        if target.and_then(|target| target.closest("code-editor").ok().flatten()).is_none() {
+        let editor = target.and_then(|target| target.closest("code-editor").ok().flatten());
+        if editor.is_none() {
             event.stop_propagation();
         }
     }))

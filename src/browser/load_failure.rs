@@ -46,10 +46,11 @@ pub(crate) fn explain(usual_message: &'static str) -> &'static str {
     if offline::is_outdated() { OUTDATED } else { usual_message }
 }
 
+/// Fetches the app's HTML from the host, and returns the build ID in it.
 async fn hosted_build() -> Option<String> {
     // The unique query gets past the caches of the browser and of any proxy.
-    let address = format!("?fresh={}", random::id());
-    let response = JsFuture::from(dom::window()?.fetch_with_str(&address)).await.ok()?;
+    let url = format!("?fresh={}", random::id());
+    let response = JsFuture::from(dom::window()?.fetch_with_str(&url)).await.ok()?;
     let text = response.dyn_into::<Response>().ok()?.text().ok()?;
     let html = JsFuture::from(text).await.ok()?.as_string()?;
 

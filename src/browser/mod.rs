@@ -1,6 +1,9 @@
-//! The page's access to the browser: address, storage, preferences, focus, frames, tones,
-//! downloads, workers and the offline cache.
+//! Wrappers for the browser's APIs, such as the URL, storage, focus, downloads, and workers.
+//!
+//! Any of these APIs may be unavailable. The user can block storage, for example, and workers and
+//! native tests have no window. In that case, most wrappers do nothing or return a default.
 
+mod app_files;
 pub(crate) mod clock;
 pub(crate) mod connection;
 pub(crate) mod deferred;

@@ -20,7 +20,7 @@ pub(crate) fn asks_for_content() -> bool {
     run_or_trace().is_some()
         || walkthrough().is_some()
         || homework().is_some()
-        || dom::exists(handout::CONTENT)
+        || dom::exists(handout::CONTENT_LINK)
         || CONTENT_PARAMETERS.iter().any(|name| url::has_parameter(name))
 }
 

@@ -1,10 +1,9 @@
-//! The settings that a user chooses once for every visit: colors, motion, size, speed, sounds.
+//! The settings that last from one visit to the next: colors, motion, text size, speed, and sounds.
 //!
-//! While the page is open, each choice is an attribute of the root element, where CSS reads it.
-//! Local storage saves it for the next visit, if possible. Links contain no preferences.
+//! While the app is open, each choice is an attribute of the root element, where CSS can read it.
+//! It's also saved in local storage if possible. Links never include preferences.
 
 use kvorum_playground::Speed;
-
 use web_sys::Element;
 
 use crate::browser::{dom, storage, viewport};
@@ -15,7 +14,7 @@ pub(crate) struct Preference {
     /// The key in local storage.
     storage_key: &'static str,
     pub(crate) title: &'static str,
-    /// Pairs of attribute value and label. The first is the default.
+    /// Each choice's attribute value and label. The first choice is the default.
     pub(crate) choices: &'static [(&'static str, &'static str)],
 }
 
@@ -40,7 +39,7 @@ pub(crate) const SIZE: Preference = Preference {
     choices: &[("normal", "Normal"), ("large", "Large")],
 };
 
-/// Microseconds of cluster time in each millisecond, as in the address.
+/// The values are microseconds of cluster time per real millisecond, as in the URL.
 pub(crate) const SPEED: Preference = Preference {
     attribute: "data-speed",
     storage_key: "kvorum-speed",
@@ -58,55 +57,62 @@ pub(crate) const SOUNDS: Preference = Preference {
 pub(crate) const ALL: [&Preference; 5] = [&THEME, &MOTION, &SIZE, &SPEED, &SOUNDS];
 
 impl Preference {
-    /// The attribute value of the current choice.
+    /// Returns the attribute value of the current choice.
     pub(crate) fn get(&self) -> &'static str {
         let value = root().and_then(|root| root.get_attribute(self.attribute));
-        self.known(value.as_deref())
+        self.valid_or_default(value.as_deref())
     }
 
     /// Applies a choice, and returns whether it was saved for the next visit.
     pub(crate) fn choose(&self, value: &str) -> bool {
-        self.show(value);
+        self.apply(value);
         fit_viewport();
         storage::local_set(self.storage_key, value)
     }
 
     /// Switches to the next choice, wrapping around.
     pub(crate) fn choose_next(&self) {
-        let place = self.choices.iter().position(|(value, _)| *value == self.get());
-        let next = place.map_or(0, |place| (place + 1) % self.choices.len());
-        self.choose(self.choices[next].0);
+        let index = self.choices.iter().position(|(value, _)| *value == self.get());
+        let next_index = index.map_or(0, |index| (index + 1) % self.choices.len());
+        let (next_value, _) = self.choices[next_index];
+        self.choose(next_value);
     }
 
-    fn known(&self, value: Option<&str>) -> &'static str {
-        let known = self.choices.iter().find(|(known, _)| Some(*known) == value);
-        known.unwrap_or(&self.choices[0]).0
+    /// Returns `value` if it's one of the choices, and the default otherwise.
+    fn valid_or_default(&self, value: Option<&str>) -> &'static str {
+        let choice = self.choices.iter().find(|(choice, _)| Some(*choice) == value);
+        choice.unwrap_or(&self.choices[0]).0
     }
 
-    fn show(&self, value: &str) {
-        // An element takes every attribute.
-        let _ = root().map(|root| root.set_attribute(self.attribute, value));
+    /// Sets the root element's attribute, without saving the choice.
+    fn apply(&self, value: &str) {
+        if let Some(root) = root() {
+            // Setting this attribute can't fail.
+            let _ = root.set_attribute(self.attribute, value);
+        }
     }
 }
 
-/// Applies the choices of earlier visits.
-pub(crate) fn recall() {
+/// Applies the choices that were saved during earlier visits.
+pub(crate) fn apply_saved() {
     for preference in ALL {
-        preference.show(preference.known(storage::local_get(preference.storage_key).as_deref()));
+        let saved = storage::local_get(preference.storage_key);
+        preference.apply(preference.valid_or_default(saved.as_deref()));
     }
     fit_viewport();
 }
 
-/// On a phone, large text zooms the viewport, so that the narrower page gets the styles that fit
-/// it. On a desktop, CSS alone enlarges the page.
+/// Applies the text size on a phone, where large text zooms the viewport so that the app gets the
+/// styles for a narrower screen. On a desktop, CSS alone enlarges the app.
 fn fit_viewport() {
     let content = match SIZE.get() {
         "large" => "initial-scale=1.12",
         _ => "width=device-width, initial-scale=1",
     };
-    let viewport = dom::find("meta[name=viewport]");
-    // An element takes every attribute.
-    let _ = viewport.map(|viewport| viewport.set_attribute("content", content));
+    if let Some(meta) = dom::find("meta[name=viewport]") {
+        // Setting this attribute can't fail.
+        let _ = meta.set_attribute("content", content);
+    }
 }
 
 /// Whether to reduce motion, according to the preference or else to the system's setting.
@@ -122,7 +128,7 @@ fn root() -> Option<Element> {
     dom::document()?.document_element()
 }
 
-/// The speed with which a new cluster begins.
+/// Returns the speed at which a new cluster starts.
 pub(crate) fn preferred_speed() -> Speed {
     SPEED.get().parse().map_or(Speed::Automatic, Speed::new)
 }

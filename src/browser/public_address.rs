@@ -1,4 +1,5 @@
-//! The address at which other people find Kvorum. Once it is entered, all links begin with it.
+//! The URL at which other people can reach Kvorum. Once the user enters one, shared links start
+//! with it.
 
 use std::cell::RefCell;
 
@@ -9,28 +10,36 @@ use crate::model::link_scope::LinkBase;
 const STORAGE_KEY: &str = "kvorum-home";
 
 thread_local! {
-    /// The typed address, if the browser has refused to store it.
-    static UNSTORED: RefCell<Option<String>> = const { RefCell::new(None) };
+    /// The address that the user entered, if it couldn't be saved in local storage.
+    static UNSAVED_ADDRESS: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
+/// Determines what shared links start with, based on the address that the user entered and on where
+/// the app is running.
 pub(crate) fn link_base() -> LinkBase {
-    let typed = UNSTORED.with_borrow(Clone::clone).or_else(|| storage::local_get(STORAGE_KEY));
-    let own = handout::link().is_none().then(url::base);
-    let has_hub = server::kind() != ServerKind::Static;
-    LinkBase::new(own.as_deref(), has_hub, typed.unwrap_or_default())
+    let entered_address =
+        UNSAVED_ADDRESS.with_borrow(Clone::clone).or_else(|| storage::local_get(STORAGE_KEY));
+    let is_handout = handout::start_link().is_some();
+    let own_address = if is_handout { None } else { Some(url::base()) };
+    LinkBase::new(own_address.as_deref(), has_kvorum_server(), entered_address.unwrap_or_default())
 }
 
-/// Whether a frame with one of these links would be blocked on another site.
+/// Whether a shared link would be blocked if another site embedded it in a frame.
 pub(crate) fn blocks_frames() -> bool {
-    link_base().blocks_frames(server::kind() != ServerKind::Static)
+    link_base().blocks_frames(has_kvorum_server())
 }
 
-/// A link for other people, with this query and fragment.
-pub(crate) fn link(rest: &str) -> String {
-    link_base().address + rest
+fn has_kvorum_server() -> bool {
+    server::kind() != ServerKind::Static
 }
 
-pub(crate) fn set(typed: String) {
-    let is_stored = storage::local_set(STORAGE_KEY, &typed);
-    UNSTORED.set((!is_stored).then_some(typed));
+/// Builds a link to share with other people.
+pub(crate) fn link(query_and_fragment: &str) -> String {
+    link_base().address + query_and_fragment
+}
+
+/// Saves the address that the user entered. Without local storage, it lasts only for this visit.
+pub(crate) fn set(address: String) {
+    let is_saved = storage::local_set(STORAGE_KEY, &address);
+    UNSAVED_ADDRESS.set(if is_saved { None } else { Some(address) });
 }

@@ -1,20 +1,21 @@
-//! Reads the release and the commit of the page. `cargo xtask postprocess` writes them into the
-//! HTML and not into the WebAssembly module, which would otherwise differ for each commit.
+//! Reads which release of the app is running.
+//!
+//! The release build writes these details into the HTML. If they were in the WebAssembly module, it
+//! would change with every commit.
 
 use crate::browser::dom;
 
-/// Both fields are `None` in a development build.
+/// The details of a release. Both fields are `None` in a development build.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Release {
     /// The commit, with a `+` if the working tree differed from it.
     pub(crate) commit: Option<String>,
-    /// The URL of the licenses of everything that the page contains.
+    /// The URL of the licenses of everything that the app contains.
     pub(crate) licenses: Option<String>,
 }
 
 impl Release {
-    /// Reads the release of this page.
-    pub(crate) fn here() -> Self {
+    pub(crate) fn current() -> Self {
         Self {
             commit: dom::attribute("meta[name=kvorum-commit]", "content"),
             licenses: dom::attribute("link[rel=license]", "href"),

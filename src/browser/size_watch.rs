@@ -12,41 +12,53 @@ use yew::Callback;
 
 use crate::browser::idle_loop;
 
-/// Observes an element until it is dropped.
+/// Observes an element's size until it's dropped.
 pub(crate) struct SizeWatch {
     observer: ResizeObserver,
     _callback: Closure<dyn FnMut(JsValue, ResizeObserver)>,
-    pause: Rc<Cell<Option<Timeout>>>,
+    /// The timer that resumes observing after a change.
+    resume_timer: Rc<Cell<Option<Timeout>>>,
 }
 
 impl SizeWatch {
-    /// Reports the first size at once.
+    /// Calls `on_size` with the element's width and height right away, and again after each change.
     pub(crate) fn start(element: Element, on_size: Callback<(i32, i32)>) -> Option<Self> {
         let measure = |element: &Element| (element.client_width(), element.client_height());
-        let (mut known, pause) = (measure(&element), Rc::new(Cell::new(None)));
-        on_size.emit(known);
-        let (measured, resume) = (element.clone(), Rc::clone(&pause));
-        let callback = Closure::new(move |_, observer: ResizeObserver| {
-            let now = measure(&measured);
-            if std::mem::replace(&mut known, now) != now {
-                // Rendering can resize the element again, as by a scroll bar. Within one frame, the
-                // browser reports that as an error.
+        let mut last_size = measure(&element);
+        on_size.emit(last_size);
+
+        let resume_timer = Rc::new(Cell::new(None));
+        let callback = Closure::<dyn FnMut(JsValue, ResizeObserver)>::new({
+            let element = element.clone();
+            let resume_timer = Rc::clone(&resume_timer);
+            move |_: JsValue, observer: ResizeObserver| {
+                let size = measure(&element);
+                if size == last_size {
+                    return;
+                }
+                last_size = size;
+
+                // Rendering can resize the element again, for example by adding a scroll bar. The
+                // browser reports a second resize in one frame as an error, so pause until the next
+                // task.
                 observer.disconnect();
-                let measured = measured.clone();
-                resume.set(Some(Timeout::new(0, move || observer.observe(&measured))));
-                on_size.emit(now);
+                let element = element.clone();
+                resume_timer.set(Some(Timeout::new(0, move || observer.observe(&element))));
+
+                on_size.emit(size);
                 idle_loop::wake();
             }
         });
+
         let observer = ResizeObserver::new(callback.as_ref().unchecked_ref()).ok()?;
         observer.observe(&element);
-        Some(Self { observer, _callback: callback, pause })
+        Some(Self { observer, _callback: callback, resume_timer })
     }
 }
 
 impl Drop for SizeWatch {
     fn drop(&mut self) {
-        self.pause.take();
+        self.resume_timer.take();
         self.observer.disconnect();
     }
 }

@@ -1,8 +1,8 @@
 //! Reads and writes the browser's session storage and local storage.
 //!
-//! Session storage belongs to one tab and survives a reload. Local storage is shared by all tabs and
-//! lasts between visits. Either one can be full or blocked by the user. We don't use `gloo-storage`
-//! because it panics when storage is blocked.
+//! Session storage belongs to one tab and survives a reload. Local storage is shared by all tabs
+//! and lasts between visits. Either one can be full or blocked by the user. We don't use
+//! `gloo-storage` because it panics when storage is blocked.
 
 use web_sys::Storage;
 

@@ -7,8 +7,8 @@ use gloo_events::EventListener;
 
 use crate::browser::{dom, idle_loop};
 
-/// The settings of the system that the styles depend on.
-const MEDIA: [&str; 3] =
+/// The system settings that the styles depend on.
+const MEDIA_QUERIES: [&str; 3] =
     ["(prefers-color-scheme: dark)", "(forced-colors: active)", "(prefers-reduced-motion: reduce)"];
 
 /// Listens for style changes until the last clone is dropped.
@@ -16,34 +16,36 @@ const MEDIA: [&str; 3] =
 pub(crate) struct StyleChanges(Rc<Shared>);
 
 struct Shared {
-    is_due: Rc<Cell<bool>>,
+    has_changed: Rc<Cell<bool>>,
     _listeners: Vec<EventListener>,
 }
 
 impl StyleChanges {
-    /// Begins to listen to the system. The first call of `take` reports a change.
+    /// Starts listening to the system settings. The first call to [`Self::take_change`] always
+    /// reports a change, so that the caller reads the initial styles.
     pub(crate) fn listen() -> Self {
-        let is_due = Rc::new(Cell::new(true));
-        let listener = |query: &str| {
-            let list = dom::window()?.match_media(query).ok().flatten()?;
-            let is_due = Rc::clone(&is_due);
-            Some(EventListener::new(&list, "change", move |_| {
-                is_due.set(true);
+        let has_changed = Rc::new(Cell::new(true));
+        let listen_to = |query: &str| {
+            let query_list = dom::window()?.match_media(query).ok().flatten()?;
+            let has_changed = Rc::clone(&has_changed);
+            Some(EventListener::new(&query_list, "change", move |_| {
+                has_changed.set(true);
                 idle_loop::wake();
             }))
         };
-        let listeners = MEDIA.into_iter().filter_map(listener).collect();
-        Self(Rc::new(Shared { is_due, _listeners: listeners }))
+
+        let listeners = MEDIA_QUERIES.into_iter().filter_map(listen_to).collect();
+        Self(Rc::new(Shared { has_changed, _listeners: listeners }))
     }
 
-    /// Records a change that the page itself has made.
-    pub(crate) fn note(&self) {
-        self.0.is_due.set(true);
+    /// Records a change that the app itself has made, such as switching the theme.
+    pub(crate) fn mark_changed(&self) {
+        self.0.has_changed.set(true);
         idle_loop::wake();
     }
 
     /// Returns whether there was a change since the last call.
-    pub(crate) fn take(&self) -> bool {
-        self.0.is_due.take()
+    pub(crate) fn take_change(&self) -> bool {
+        self.0.has_changed.take()
     }
 }

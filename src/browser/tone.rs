@@ -1,4 +1,4 @@
-//! Short tones. A browser plays none before the user has done something on the page.
+//! Plays short tones. Browsers stay silent until the user has interacted with the app.
 
 use std::cell::RefCell;
 
@@ -9,36 +9,41 @@ thread_local! {
     static AUDIO: RefCell<Option<AudioContext>> = const { RefCell::new(None) };
 }
 
-/// Plays a tone that fades away. `pitch` is in hertz, `seconds` in seconds, and `gain` is at
-/// most 1.
-pub(crate) fn play(pitch: f32, seconds: f64, gain: f32) {
-    // Sound is optional; ignore errors.
-    let _ = AUDIO.with_borrow_mut(|audio| sound(audio, pitch, seconds, gain));
+/// Plays a tone that starts at `gain`, which is at most 1, and fades out over `seconds`.
+pub(crate) fn play(pitch_hz: f32, seconds: f64, gain: f32) {
+    // Sound is optional, so errors are ignored.
+    let _ = AUDIO.with_borrow_mut(|audio| try_play(audio, pitch_hz, seconds, gain));
 }
 
-fn sound(
+/// Plays a tone through the context in `audio`, creating the context if this is the first tone.
+fn try_play(
     audio: &mut Option<AudioContext>,
-    pitch: f32,
+    pitch_hz: f32,
     seconds: f64,
     gain: f32,
 ) -> Result<(), JsValue> {
     /// An exponential fade can't reach zero.
-    const SILENT: f32 = 0.0001;
+    const SILENT_GAIN: f32 = 0.0001;
 
     let context = match audio.take() {
         Some(context) => context,
         None => AudioContext::new()?,
     };
     let context = audio.insert(context);
-    // A context that was created before the first user gesture is suspended until it is resumed.
+    // A context that was created before the first user gesture is suspended until it's resumed.
     let _resumed = context.resume()?;
-    let (source, volume) = (context.create_oscillator()?, context.create_gain()?);
-    let (now, end) = (context.current_time(), context.current_time() + seconds);
-    source.frequency().set_value(pitch);
-    volume.gain().set_value_at_time(gain, now)?;
-    volume.gain().exponential_ramp_to_value_at_time(SILENT, end)?;
-    source.connect_with_audio_node(&volume)?;
+
+    let oscillator = context.create_oscillator()?;
+    oscillator.frequency().set_value(pitch_hz);
+
+    let volume = context.create_gain()?;
+    let start_time = context.current_time();
+    let end_time = context.current_time() + seconds;
+    volume.gain().set_value_at_time(gain, start_time)?;
+    volume.gain().exponential_ramp_to_value_at_time(SILENT_GAIN, end_time)?;
+
+    oscillator.connect_with_audio_node(&volume)?;
     volume.connect_with_audio_node(&context.destination())?;
-    source.start()?;
-    source.stop_with_when(end)
+    oscillator.start()?;
+    oscillator.stop_with_when(end_time)
 }

@@ -1,4 +1,5 @@
-//! The page's handle to a web worker. The worker's side is `search/worker.rs`.
+//! Starts web workers and receives their reports. The worker's side is in
+//! `src/features/search/worker.rs`.
 
 use gloo_timers::callback::Timeout;
 use js_sys::Array;
@@ -17,11 +18,11 @@ pub(crate) const READY: &str = "ready";
 /// The error text for a worker that can't be started.
 pub(crate) const NO_WORKERS: &str = "this browser can't start workers";
 
-/// More workers would make the page stutter.
+/// More workers would make the app stutter.
 const MAX_WORKERS: u32 = 16;
 
-/// The number of workers to run in parallel.
-pub(crate) fn workers() -> u32 {
+/// Returns how many workers to run in parallel, which is one per core up to a limit.
+pub(crate) fn worker_count() -> u32 {
     let Some(window) = dom::window() else { return 1 };
     let cores = window.navigator().hardware_concurrency().max(1.0) as u32;
     cores.min(MAX_WORKERS)
@@ -34,16 +35,17 @@ pub(crate) struct WorkerHandle {
 }
 
 impl WorkerHandle {
-    /// Starts a worker, and sends it its `job` once it is ready. `on_report` gets its reports, or
-    /// `failed` and a reason. `go_module` is the Go module that the job needs, if any.
+    /// Starts a worker and sends it `job` once it's ready, along with the Go module that the job
+    /// needs, if any. `on_report` receives the worker's reports, or `failed` followed by a reason.
     pub(crate) fn spawn(
         job: String,
         go_module: Option<Digest>,
         on_report: Callback<String>,
     ) -> Option<Self> {
-        let go_module = go_module.and_then(go::for_worker);
-        let worker = Worker::new(&address()?).ok()?;
-        worker.post_message(&files(go_module.is_some())).ok()?;
+        let go_module = go_module.and_then(go::module_handle);
+        let worker = Worker::new(&script_url()?).ok()?;
+        worker.post_message(&startup_files(go_module.is_some())).ok()?;
+
         let on_report = on_report.reform(|report: String| {
             // Each worker downloads the app's files again, and the host may have replaced them.
             if report.starts_with("failed ") {
@@ -51,22 +53,19 @@ impl WorkerHandle {
             }
             report
         });
-        let (receiver, fail) = (worker.clone(), on_report.clone());
-        let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-            match event.data().as_string() {
-                Some(text) if text == READY => {
-                    // A module and a text can always be copied to a worker.
-                    let _ = engine::module().map(|module| receiver.post_message(&module));
-                    let _ = go_module.as_ref().map(|module| receiver.post_message(module));
-                    let _ = receiver.post_message(&JsValue::from_str(&job));
-                }
-                Some(text) => on_report.emit(text),
+        let on_message = Closure::<dyn FnMut(MessageEvent)>::new({
+            let worker = worker.clone();
+            let on_report = on_report.clone();
+            move |event: MessageEvent| match event.data().as_string() {
+                Some(text) if text == READY => send_job(&worker, &job, go_module.as_ref()),
+                Some(report) => on_report.emit(report),
                 None => {}
             }
         });
         let on_error = Closure::<dyn FnMut(MessageEvent)>::new(move |_: MessageEvent| {
-            fail.emit("failed a worker stopped with an error".to_string());
+            on_report.emit("failed a worker stopped with an error".to_string());
         });
+
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
         Some(Self { worker, listeners: vec![on_message, on_error] })
@@ -84,20 +83,38 @@ impl Drop for WorkerHandle {
     }
 }
 
-fn address() -> Option<String> {
-    let address = dom::attribute("#kvorum-searcher", "href")?;
-    if address.starts_with("blob:") {
-        return Some(address);
+/// Sends a worker its job, preceded by the compiled modules that it needs for running programs.
+fn send_job(worker: &Worker, job: &str, go_module: Option<&JsValue>) {
+    // Modules and strings can always be copied to a worker, so posting them can't fail.
+    if let Some(js_engine) = engine::compiled_module() {
+        let _ = worker.post_message(&js_engine);
     }
-    // WebKit lets only the first worker of a URL read the offline cache, so make each URL unique.
-    Some(format!("{address}?id={}", random::id()))
+    if let Some(go_module) = go_module {
+        let _ = worker.post_message(go_module);
+    }
+    let _ = worker.post_message(&JsValue::from_str(job));
 }
 
-/// A worker's first message: the files of the app, in the order of `assets/workers/searcher.js`.
-fn files(has_go: bool) -> Array {
-    let links = ["#kvorum-js", "#kvorum-wasm", "#kvorum-later"];
-    let links = links.into_iter().chain(has_go.then_some("#kvorum-go-glue"));
+/// Returns the URL from which to start the next worker.
+fn script_url() -> Option<String> {
+    let url = dom::attribute("#kvorum-searcher", "href")?;
+    // A blob URL doesn't go through the offline cache, and can't have a query.
+    if url.starts_with("blob:") {
+        return Some(url);
+    }
+
+    // WebKit lets only the first worker of a URL read the offline cache, so make each URL unique.
+    Some(format!("{url}?id={}", random::id()))
+}
+
+/// Builds a worker's first message, which lists the app's files in the order that
+/// `assets/workers/searcher.js` expects.
+fn startup_files(needs_go: bool) -> Array {
+    let app_links = ["#kvorum-js", "#kvorum-wasm", "#kvorum-later"];
+    let go_link = needs_go.then_some("#kvorum-go-glue");
+
+    let links = app_links.into_iter().chain(go_link);
     links
-        .map(|link| handout::for_worker(&dom::attribute(link, "href").unwrap_or_default()))
+        .map(|link| handout::file_for_worker(&dom::attribute(link, "href").unwrap_or_default()))
         .collect()
 }

@@ -141,7 +141,7 @@ fn offer_button(
             ("Show the link", "", on_click(|session| session.send(GuideRequest::ShowHomework)))
         }
         Offer::NewVersion => {
-            let reload = Callback::from(|_| offline::take_new_version());
+            let reload = Callback::from(|_| offline::switch_to_new_version());
             // Runs are saved by the deferred module.
             let tooltip =
                 if deferred::is_loaded() { "Reload the page without losing your work" } else { "" };

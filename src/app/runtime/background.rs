@@ -210,7 +210,7 @@ fn on_deferred_loaded(session: &Session, app: &Scope<App>) {
 
     if session.state().lists_runs() {
         // Cache the app for offline use, and render a notice when a new version is ready.
-        offline::begin(app.callback(|()| Message::Refresh));
+        offline::start(app.callback(|()| Message::Refresh));
         if dom::exists("meta[name=kvorum-lab]") {
             lab_follower::start(session);
         }

@@ -109,7 +109,7 @@ impl Runtime {
         match effect {
             Effect::Render => {
                 // The user may have opened something whose styles haven't been loaded yet.
-                deferred_styles::need();
+                deferred_styles::require();
                 self.app.send_message(Message::Changed);
             }
             // The session has already returned the reason to whoever sent the input.
@@ -124,7 +124,7 @@ impl Runtime {
             Effect::SyncEditor => self.sync_editor(),
             Effect::NextTheme => {
                 THEME.choose_next();
-                self.styles.note();
+                self.styles.mark_changed();
             }
             Effect::Store(key, value) => write_to_storage(key, value),
             Effect::UnlinkTrace => {
@@ -132,7 +132,7 @@ impl Runtime {
             }
 
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
-            Effect::LoadDeferred { is_awaited: false } => deferred::ask(),
+            Effect::LoadDeferred { is_awaited: false } => deferred::request(),
             Effect::LoadEngine => program_loader::load_engine(session),
             Effect::FetchModules { needed, for_all_branches } => {
                 program_loader::fetch_modules(session, needed, for_all_branches);

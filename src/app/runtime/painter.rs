@@ -95,7 +95,7 @@ impl Painter {
     /// Draws one frame. Of the secondary animations, such as the clock, only those in `details` are
     /// drawn.
     pub(crate) fn draw_frame(&mut self, now_ms: f64, details: &[Detail]) {
-        if self.style_changes.take() {
+        if self.style_changes.take_change() {
             self.read_styles();
         }
 

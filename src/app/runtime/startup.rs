@@ -69,7 +69,7 @@ fn role_for_server() -> Role {
         ServerKind::Local => Role::Host {
             token: String::new(),
             was_host_before_reload: false,
-            is_server_starting: dev_server::hub_comes_later(),
+            is_server_starting: dev_server::was_backend_building(),
         },
         ServerKind::Class => role_in_class(),
     }
@@ -88,7 +88,7 @@ fn role_in_class() -> Role {
         Some(token) => Role::Host {
             token,
             was_host_before_reload: token_from_url.is_none(),
-            is_server_starting: dev_server::hub_comes_later(),
+            is_server_starting: dev_server::was_backend_building(),
         },
         None => Role::Participant { window: None },
     }

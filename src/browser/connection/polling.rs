@@ -1,4 +1,5 @@
-//! HTTP polling: each request carries the page's outgoing messages, and each response the hub's.
+//! A connection over HTTP polling, for networks that block WebSockets. Each request carries the
+//! app's queued messages, and each response carries the server's.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -11,72 +12,82 @@ use web_sys::{RequestInit, Response};
 use super::{ConnectionEvent, OnEvent};
 use crate::browser::{dom, random};
 
-/// The hub's status code for a connection that has ended.
+/// The HTTP status with which the server reports that it has closed the connection.
 const GONE: u16 = 410;
 
-/// Polls until it is dropped.
+/// Polls the server until it's dropped.
 pub(super) struct Polling(Rc<PollingState>);
 
 #[derive(Default)]
 struct PollingState {
-    to_send: RefCell<Vec<u8>>,
-    has_ended: Cell<bool>,
+    /// The encoded messages that are waiting for the next request.
+    outbox: RefCell<Vec<u8>>,
+    is_dropped: Cell<bool>,
 }
 
 impl Polling {
     pub(super) fn start(path: &str, on_event: OnEvent) -> Self {
         let state = Rc::<PollingState>::default();
-        let polling = Self(Rc::clone(&state));
-        let address = format!("{path}/poll?id={}", random::id());
-        spawn_local(async move {
-            let mut is_open = false;
-            while !state.has_ended.get() {
-                let answer = ask(&address, &state.to_send.take()).await;
-                if state.has_ended.get() {
-                    return;
-                }
-                match answer {
-                    Ok(messages) => {
-                        if !std::mem::replace(&mut is_open, true) {
-                            on_event(ConnectionEvent::Open);
-                        }
-                        for message in kvorum_hub_protocol::split(&messages).unwrap_or_default() {
-                            on_event(ConnectionEvent::Message(message.to_vec()));
-                        }
-                    }
-                    Err(reason) => return on_event(ConnectionEvent::Closed(reason)),
-                }
-            }
-        });
-        polling
+        // The ID tells the server which requests belong to the same connection.
+        let url = format!("{path}/poll?id={}", random::id());
+        spawn_local(poll_until_closed(url, Rc::clone(&state), on_event));
+        Self(state)
     }
 
+    /// Queues a message for the next request.
     pub(super) fn send(&self, message: &[u8]) {
-        kvorum_hub_protocol::add(&mut self.0.to_send.borrow_mut(), message);
+        kvorum_hub_protocol::add(&mut self.0.outbox.borrow_mut(), message);
     }
 }
 
 impl Drop for Polling {
     fn drop(&mut self) {
-        self.0.has_ended.set(true);
+        self.0.is_dropped.set(true);
     }
 }
 
-/// Sends one poll, and returns the hub's messages. Fails with the hub's reason if it has ended the
-/// connection, or with `None` if no hub answers.
-async fn ask(address: &str, body: &[u8]) -> Result<Vec<u8>, Option<String>> {
-    let lost = |_: JsValue| None;
-    let init = RequestInit::new();
-    init.set_method("POST");
-    init.set_body(&Uint8Array::from(body));
-    let window = dom::window().ok_or(None)?;
-    let answer =
-        JsFuture::from(window.fetch_with_str_and_init(address, &init)).await.map_err(lost)?;
-    let answer: Response = answer.dyn_into().map_err(lost)?;
-    if answer.ok() {
-        let bytes = JsFuture::from(answer.array_buffer().map_err(lost)?).await.map_err(lost)?;
-        return Ok(Uint8Array::new(bytes.unchecked_ref::<ArrayBuffer>()).to_vec());
+/// Sends one request after another until a request fails or the connection is dropped. The first
+/// successful response opens the connection.
+async fn poll_until_closed(url: String, state: Rc<PollingState>, on_event: OnEvent) {
+    let mut is_open = false;
+    while !state.is_dropped.get() {
+        let response = poll_once(&url, &state.outbox.take()).await;
+        if state.is_dropped.get() {
+            return;
+        }
+        let messages = match response {
+            Ok(messages) => messages,
+            Err(reason) => return on_event(ConnectionEvent::Closed(reason)),
+        };
+
+        if !is_open {
+            is_open = true;
+            on_event(ConnectionEvent::Open);
+        }
+        for message in kvorum_hub_protocol::split(&messages).unwrap_or_default() {
+            on_event(ConnectionEvent::Message(message.to_vec()));
+        }
     }
-    let reason = JsFuture::from(answer.text().map_err(lost)?).await.map_err(lost)?;
-    Err(reason.as_string().filter(|reason| answer.status() == GONE && !reason.is_empty()))
+}
+
+/// Posts `body` and returns the server's encoded messages. The error is the server's reason for
+/// closing the connection, or `None` if the request failed in any other way.
+async fn poll_once(url: &str, body: &[u8]) -> Result<Vec<u8>, Option<String>> {
+    let no_reason = |_: JsValue| None;
+
+    let options = RequestInit::new();
+    options.set_method("POST");
+    options.set_body(&Uint8Array::from(body));
+    let request = dom::window().ok_or(None)?.fetch_with_str_and_init(url, &options);
+    let response = JsFuture::from(request).await.map_err(no_reason)?;
+    let response: Response = response.dyn_into().map_err(no_reason)?;
+
+    if !response.ok() {
+        let text = JsFuture::from(response.text().map_err(no_reason)?).await.map_err(no_reason)?;
+        return Err(text.as_string().filter(|text| response.status() == GONE && !text.is_empty()));
+    }
+
+    let buffer = response.array_buffer().map_err(no_reason)?;
+    let buffer = JsFuture::from(buffer).await.map_err(no_reason)?;
+    Ok(Uint8Array::new(buffer.unchecked_ref::<ArrayBuffer>()).to_vec())
 }

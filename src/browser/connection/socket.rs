@@ -1,6 +1,7 @@
-//! A WebSocket that carries bytes.
+//! A connection over a WebSocket.
 //!
-//! Written by hand: it takes three listeners, and the page needs nothing else from `gloo-net`.
+//! We don't use `gloo-net`, because this takes only three listeners and the app needs nothing else
+//! from that crate.
 
 use std::rc::Rc;
 
@@ -12,31 +13,32 @@ use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 use super::{ConnectionEvent, OnEvent};
 use crate::browser::dom;
 
-/// Closes when it is dropped.
+/// A WebSocket that closes when it's dropped.
 pub(super) struct Socket {
     socket: WebSocket,
     _listeners: [EventListener; 3],
 }
 
 impl Socket {
-    /// Connects to a path on this page's host. Returns `None` if the browser refuses.
+    /// Connects to `path` on the app's host. Returns `None` if the browser doesn't allow it.
     pub(super) fn connect(path: &str, on_event: &OnEvent) -> Option<Self> {
         let location = dom::window()?.location();
         let scheme = if location.protocol().ok()? == "https:" { "wss:" } else { "ws:" };
         let socket = WebSocket::new(&format!("{scheme}//{}{path}", location.host().ok()?)).ok()?;
         socket.set_binary_type(BinaryType::Arraybuffer);
-        let [opened, received, closed] = [(); 3].map(|()| Rc::clone(on_event));
+
+        let [on_open, on_message, on_close] = [(); 3].map(|()| Rc::clone(on_event));
         let listeners = [
-            EventListener::once(&socket, "open", move |_| opened(ConnectionEvent::Open)),
+            EventListener::once(&socket, "open", move |_| on_open(ConnectionEvent::Open)),
             EventListener::new(&socket, "message", move |event| {
                 let data = event.dyn_ref::<MessageEvent>().map(MessageEvent::data);
                 if let Some(bytes) = data.and_then(|data| data.dyn_into::<ArrayBuffer>().ok()) {
-                    received(ConnectionEvent::Message(Uint8Array::new(&bytes).to_vec()));
+                    on_message(ConnectionEvent::Message(Uint8Array::new(&bytes).to_vec()));
                 }
             }),
             EventListener::once(&socket, "close", move |event| {
                 let reason = event.dyn_ref::<CloseEvent>().map(CloseEvent::reason);
-                closed(ConnectionEvent::Closed(reason.filter(|reason| !reason.is_empty())));
+                on_close(ConnectionEvent::Closed(reason.filter(|reason| !reason.is_empty())));
             }),
         ];
         Some(Self { socket, _listeners: listeners })

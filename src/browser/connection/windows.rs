@@ -1,4 +1,5 @@
-//! Broadcast channels to other windows of this browser that show a page of the same origin.
+//! A connection over broadcast channels, which reach this browser's other windows from the same
+//! origin.
 
 use gloo_events::EventListener;
 use js_sys::Uint8Array;
@@ -8,36 +9,39 @@ use web_sys::{BroadcastChannel, MessageEvent};
 
 use super::{ConnectionEvent, OnEvent};
 
-pub(super) struct Windows {
+/// One broadcast channel for each direction. Both close when this is dropped.
+pub(super) struct WindowChannels {
     incoming: BroadcastChannel,
     outgoing: BroadcastChannel,
     _listener: EventListener,
 }
 
-impl Windows {
-    /// Returns `None` if the browser has no broadcast channels.
+impl WindowChannels {
+    /// Opens the channels with these names. Returns `None` if the browser doesn't support them.
     pub(super) fn open(incoming: &str, outgoing: &str, on_event: OnEvent) -> Option<Self> {
-        let (incoming, outgoing) =
-            (BroadcastChannel::new(incoming).ok()?, BroadcastChannel::new(outgoing).ok()?);
-        let opened = on_event.clone();
+        let incoming = BroadcastChannel::new(incoming).ok()?;
+        let outgoing = BroadcastChannel::new(outgoing).ok()?;
+
+        let on_open = on_event.clone();
         let listener = EventListener::new(&incoming, "message", move |event| {
             let data = event.dyn_ref::<MessageEvent>().map(MessageEvent::data);
             if let Some(bytes) = data.and_then(|data| data.dyn_into::<Uint8Array>().ok()) {
                 on_event(ConnectionEvent::Message(bytes.to_vec()));
             }
         });
+
         // Report `Open` asynchronously, so that the caller has the connection by then.
-        spawn_local(async move { opened(ConnectionEvent::Open) });
+        spawn_local(async move { on_open(ConnectionEvent::Open) });
         Some(Self { incoming, outgoing, _listener: listener })
     }
 
     pub(super) fn send(&self, message: &[u8]) {
-        // Bytes can always be cloned into another window.
+        // Posting fails for values that can't be cloned, but bytes always can be.
         let _ = self.outgoing.post_message(&Uint8Array::from(message));
     }
 }
 
-impl Drop for Windows {
+impl Drop for WindowChannels {
     fn drop(&mut self) {
         self.incoming.close();
         self.outgoing.close();

@@ -140,7 +140,7 @@ fn close_on_escape(on_close: Callback<()>) -> Callback<KeyboardEvent> {
 /// The *More* button, which shows or hides the options.
 fn more_button(is_expanded: &UseStateHandle<bool>) -> Html {
     // The options aren't in the initial download, so a click also starts loading them.
-    let onclick = toggle(is_expanded).reform(|_: MouseEvent| deferred::ask());
+    let onclick = toggle(is_expanded).reform(|_: MouseEvent| deferred::request());
 
     html! {
         <button

@@ -58,9 +58,9 @@ impl Connections {
                 Connection::to_windows(&to_windows, &to_host, move |event| follow(&session, event))
             }
             Role::Participant { window: None } => {
-                Connection::to_hub("/hub/class", move |event| follow(&session, event))
+                Connection::to_server("/hub/class", move |event| follow(&session, event))
             }
-            _ => Connection::to_hub("/hub/page", move |event| play(&session, event)),
+            _ => Connection::to_server("/hub/page", move |event| play(&session, event)),
         }));
     }
 

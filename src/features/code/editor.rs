@@ -18,7 +18,7 @@ use crate::browser::{dev_server, script};
 /// Loads the script, and reports whether it has arrived.
 pub(super) fn load(done: Callback<bool>) {
     spawn_local(async move {
-        dev_server::await_engine(|| ()).await;
+        dev_server::wait_for_engine(|| ()).await;
         done.emit(script::load("#kvorum-editor").await);
     });
 }

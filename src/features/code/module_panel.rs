@@ -238,7 +238,7 @@ impl ModulePanel {
 }
 
 fn save(session: &Session, module: ModuleRef) {
-    if let Some(file) = go::file(module.digest) {
+    if let Some(file) = go::module_file(module.digest) {
         download(&format!("kvorum-{}.wasm", module.digest), file);
         session.send(Notice::info(saved_status(SAVED.to_string())));
     }

@@ -59,7 +59,7 @@ impl Drop for Observer {
 
 fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
     let (of_events, session) = (Rc::downgrade(line), session.clone());
-    let connection = Connection::to_hub("/hub/etcd", move |event| {
+    let connection = Connection::to_server("/hub/etcd", move |event| {
         let Some(line) = of_events.upgrade() else { return };
         match event {
             ConnectionEvent::Open => session.send(ObservedEvent::ConnectionChanged(None)),

@@ -33,7 +33,7 @@ async fn follow(session: Session) {
         while !can_take_build(&session) {
             TimeoutFuture::new(POLL_MS).await;
         }
-        let Some(lab) = lab_server::status(&known).await else {
+        let Some(lab) = lab_server::wait_for_status(&known).await else {
             session.send(ProgramEvent::Lab(None));
             known.clear();
             TimeoutFuture::new(RECONNECT_DELAY_MS).await;

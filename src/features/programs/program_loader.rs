@@ -20,7 +20,7 @@ pub(crate) fn load_engine(session: Session) {
     let loading = engine::load();
     session.send(ProgramEvent::Engine(LoadState::Loading));
     spawn_local(async move {
-        dev_server::await_engine(|| session.send(ProgramEvent::EngineIsBuilding)).await;
+        dev_server::wait_for_engine(|| session.send(ProgramEvent::EngineIsBuilding)).await;
         let state = if loading.await { LoadState::Loaded } else { LoadState::Failed };
         session.send(ProgramEvent::Engine(state));
     });
@@ -56,7 +56,7 @@ pub(crate) fn fetch_modules(session: Session, needed: Vec<Digest>, for_all_branc
 
 /// Opens a module if the page's server has it.
 pub(crate) async fn fetch_module(session: &Session, digest: Digest) -> Result<(), String> {
-    let file = if go::is_open(digest) { None } else { lab_server::module(digest).await };
+    let file = if go::is_open(digest) { None } else { lab_server::fetch_module(digest).await };
     match file {
         Some(file) => open_module(session, &file).await.map(drop),
         None => Ok(()),
@@ -68,6 +68,6 @@ pub(crate) async fn open_module(session: &Session, file: &Uint8Array) -> Result<
     let program = go::open(file).await?;
     let sources =
         [session.playground().archive().programs(), session.playground().programs_to_open()];
-    go::close_others(&digests(&sources.concat()));
+    go::close_unneeded(&digests(&sources.concat()));
     Ok(program)
 }

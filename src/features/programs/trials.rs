@@ -15,7 +15,7 @@ use kvorum_course::{
 };
 use yew::Callback;
 
-use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
+use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, worker_count};
 use crate::browser::{clock, engine};
 use crate::model::LoadState;
 use crate::model::run::programs::ProgramEvent;
@@ -94,7 +94,7 @@ pub(crate) async fn learn(
         if session.state().programs.engine() == LoadState::Failed {
             return Err(GradingError::NoEngine);
         }
-        let is_free = |at_work: &Vec<_>| at_work.len() < workers() as usize;
+        let is_free = |at_work: &Vec<_>| at_work.len() < worker_count() as usize;
         while session.state().programs.engine() != LoadState::Loading && is_free(&at_work) {
             let Some(trial) = waiting.pop() else { break };
             let verdict = Rc::new(RefCell::new(None));
@@ -140,7 +140,7 @@ pub(crate) fn serve(job: &str, report: &dyn Fn(&str)) -> Option<()> {
         js_sys::Date::now() < end
     };
     // The terminal ends a program at its first endless step, and the page must give the same grade.
-    let is_endless = || engine::is_endless(&trial.source);
+    let is_endless = || engine::has_run_out_of_fuel(&trial.source);
     let verdict = match purpose {
         TEST => trial.play_and_shrink(&goes_on),
         _ => {

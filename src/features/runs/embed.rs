@@ -205,7 +205,7 @@ fn size_choices(frame: &Frame, on_change: &Callback<Frame>) -> Html {
 
 fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html {
     // The standalone HTML file's content security policy doesn't allow frames.
-    if handout::link().is_some() {
+    if handout::start_link().is_some() {
         return Html::default();
     }
 

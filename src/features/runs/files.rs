@@ -14,7 +14,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::DragEvent;
 
 use crate::browser::download::{download, file_name};
-use crate::browser::files::{UNREADABLE, files_of, read_bytes};
+use crate::browser::files::{UNREADABLE, files_in, read_bytes};
 use crate::browser::{deferred, dom, handout, opened_link, tab, url};
 use crate::features::blackboard::state::BoardEvent;
 use crate::features::course::answer_files::{collect, grade};
@@ -203,7 +203,7 @@ fn run_script(session: &Session, text: &str) {
 
 /// Opens the run or the trace that is packed into this page, if there is one.
 pub(crate) async fn open_packed(session: Session) {
-    if let Some(text) = handout::content().await {
+    if let Some(text) = handout::embedded_content().await {
         open_text(&session, &text);
     }
 }
@@ -249,7 +249,7 @@ pub(crate) fn listen(session: &Session) -> Vec<EventListener> {
         };
         event.prevent_default();
         let files = event.data_transfer().and_then(|transfer| transfer.files());
-        let (session, files) = (dropping.clone(), files_of(files));
+        let (session, files) = (dropping.clone(), files_in(files));
         deferred::load_then(move || open_all(session, files));
     });
     let session = session.clone();

@@ -9,7 +9,7 @@ use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state
 
 use crate::browser::dom;
 use crate::browser::download::file_name;
-use crate::browser::download::{download, download_from, saved_status};
+use crate::browser::download::{download, download_url, saved_status};
 use crate::features::runs::film::FilmRow;
 use crate::ui::handles::Handles;
 use crate::ui::view_choices::Choices;
@@ -106,7 +106,7 @@ pub(super) async fn save_pixels(svg: String, file: String, status: UseStateSette
     };
     status.set(match url {
         Ok(url) => {
-            download_from(&file, &url);
+            download_url(&file, &url);
             saved_status(format!("Saved as {file}."))
         }
         Err(_) => "This browser can't create a PNG. Save an SVG instead.".to_string(),

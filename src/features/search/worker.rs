@@ -21,10 +21,10 @@ pub(crate) fn serve() {
     let listener = scope.clone();
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         if let Ok(module) = event.data().dyn_into() {
-            return engine::take(module);
+            return engine::install_module(module);
         }
         let Some(text) = event.data().as_string() else {
-            go::take(event.data());
+            go::register(event.data());
             return;
         };
         match WorkerTask::parse(&text) {

@@ -17,7 +17,7 @@ use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
 use yew::{Callback, use_effect_with, use_force_update};
 
 use crate::browser::clock;
-use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
+use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, worker_count};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
@@ -95,7 +95,8 @@ impl WorkerPool {
         self.0.shows.set(false);
         let module =
             self.0.coordinator.borrow().program().and_then(|program| program.source.module());
-        let workers = u64::from(module.map_or(workers(), |_| workers().min(MAX_GO_WORKERS)));
+        let workers =
+            u64::from(module.map_or(worker_count(), |_| worker_count().min(MAX_GO_WORKERS)));
         let shares = self.0.coordinator.borrow_mut().begin(search, seeds, workers, now());
         self.stop_idle_workers();
         for (worker_id, shard) in shares {

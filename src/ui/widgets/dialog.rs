@@ -110,7 +110,7 @@ impl Drop for Modal {
     fn drop(&mut self) {
         if self.dialog.open() {
             self.dialog.close();
-            focus::note_moved();
+            focus::record_moved_by_app();
         }
     }
 }

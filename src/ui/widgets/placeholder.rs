@@ -25,7 +25,7 @@ pub(crate) fn placeholder() -> Html {
 /// version, this offers that version instead.
 pub(crate) fn failed_part(message: &'static str, on_retry: Callback<MouseEvent>) -> Html {
     let (label, onclick) = if offline::is_outdated() {
-        ("Use the new version", Callback::from(|_| offline::take_new_version()))
+        ("Use the new version", Callback::from(|_| offline::switch_to_new_version()))
     } else {
         ("Try again", on_retry)
     };

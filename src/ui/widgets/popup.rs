@@ -151,8 +151,8 @@ pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
         let in_field = event.target_dyn_into::<HtmlInputElement>().is_some();
         match event.key().as_str() {
             "Escape" => on_close.emit(()),
-            "ArrowDown" if !in_field => focus::next(POPUP_SELECTOR, true),
-            "ArrowUp" if !in_field => focus::next(POPUP_SELECTOR, false),
+            "ArrowDown" if !in_field => focus::cycle_buttons(POPUP_SELECTOR, true),
+            "ArrowUp" if !in_field => focus::cycle_buttons(POPUP_SELECTOR, false),
             _ => return,
         }
         event.prevent_default();

@@ -120,7 +120,7 @@ fn about() -> Html {
 /// Renders Kvorum's version. A release also shows its commit and a link to the licenses.
 fn version_info() -> Html {
     let version = concat!("Kvorum ", env!("CARGO_PKG_VERSION"));
-    let Release { commit, licenses } = Release::here();
+    let Release { commit, licenses } = Release::current();
     let Some(licenses_url) = licenses else {
         return html! { { format!("{version} (development build)") } };
     };

@@ -9,7 +9,7 @@ pub(crate) fn assignment_links() -> Vec<String> {
     opened_link::homework()
         .into_iter()
         // All local files may share one storage, in which another assignment was opened last.
-        .chain(handout::link())
+        .chain(handout::start_link())
         .chain(storage::local_get(StorageKey::Assignment.name()))
         .collect()
 }
