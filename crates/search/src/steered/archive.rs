@@ -1,4 +1,7 @@
-//! The episodes that a steered search can continue: the shortest one for each feature.
+//! The episodes that a steered search can continue from.
+//!
+//! The archive keeps the shortest episode that reached each feature. It favors features that have
+//! had few visits, because what lies beyond them is the least explored.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -9,18 +12,17 @@ use kvorum_determinism::rng::Rng;
 use super::episode::Episode;
 use super::features::{Family, Feature};
 
-/// How many features compete for each pick. The rarest of them wins.
-const RIVALS: usize = 4;
+/// Each pick draws this many features at random and takes the one with the fewest visits.
+const CANDIDATES_PER_PICK: usize = 4;
 
 #[derive(Default)]
 pub(super) struct Archive {
     cells: Vec<Cell>,
-    /// The index of each feature's cell.
-    places: BTreeMap<Feature, usize>,
-    /// The indexes of each family's cells.
-    families: BTreeMap<Family, Vec<usize>>,
+    cell_by_feature: BTreeMap<Feature, usize>,
+    cells_by_family: BTreeMap<Family, Vec<usize>>,
 }
 
+/// The shortest episode that has reached one feature.
 struct Cell {
     episode: Arc<Episode>,
     /// How often the feature was reached or picked.
@@ -28,38 +30,43 @@ struct Cell {
 }
 
 impl Archive {
-    /// Records the features of an episode's last move. Returns how many are new.
+    /// Counts a visit to each feature of an episode's last move, and stores the episode wherever
+    /// it's the first or the shortest to get there. Returns how many of the features are new.
     pub(super) fn add(&mut self, episode: &Episode, features: &[Feature]) -> u64 {
+        // Clone the episode at most once, and only if a cell needs it.
         let mut copy = None;
-        let mut shared = || Arc::clone(copy.get_or_insert_with(|| Arc::new(episode.clone())));
-        let known = self.cells.len();
+        let mut shared_episode =
+            || Arc::clone(copy.get_or_insert_with(|| Arc::new(episode.clone())));
+
+        let old_cell_count = self.cells.len();
         for feature in features {
-            match self.places.entry(*feature) {
-                Entry::Occupied(place) => {
-                    let cell = &mut self.cells[*place.get()];
+            match self.cell_by_feature.entry(*feature) {
+                Entry::Occupied(entry) => {
+                    let cell = &mut self.cells[*entry.get()];
                     cell.visits += 1;
                     if episode.length() < cell.episode.length() {
-                        cell.episode = shared();
+                        cell.episode = shared_episode();
                     }
                 }
-                Entry::Vacant(place) => {
-                    place.insert(self.cells.len());
-                    self.families.entry(feature.family).or_default().push(self.cells.len());
-                    self.cells.push(Cell { episode: shared(), visits: 0 });
+                Entry::Vacant(entry) => {
+                    let index = *entry.insert(self.cells.len());
+                    self.cells_by_family.entry(feature.family).or_default().push(index);
+                    self.cells.push(Cell { episode: shared_episode(), visits: 0 });
                 }
             }
         }
-        (self.cells.len() - known) as u64
+        (self.cells.len() - old_cell_count) as u64
     }
 
-    /// An episode with a rare feature. Each family is picked equally often, however many features
-    /// it has.
+    /// Picks an episode with a rarely visited feature, or `None` if the archive is empty.
     pub(super) fn pick(&mut self, rng: &mut Rng) -> Option<&Episode> {
-        let families: Vec<&Vec<usize>> = self.families.values().collect();
+        // Choose the family first, so that one with many features doesn't crowd out the others.
+        let families: Vec<&Vec<usize>> = self.cells_by_family.values().collect();
         let family = *rng.pick(&families)?;
-        let rivals = (0..RIVALS).filter_map(|_| rng.pick(family).copied());
-        let place = rivals.min_by_key(|place| self.cells[*place].visits)?;
-        let cell = &mut self.cells[place];
+        let candidates = (0..CANDIDATES_PER_PICK).filter_map(|_| rng.pick(family).copied());
+        let index = candidates.min_by_key(|index| self.cells[*index].visits)?;
+
+        let cell = &mut self.cells[index];
         cell.visits += 1;
         Some(&cell.episode)
     }

@@ -1,9 +1,11 @@
-//! Abstract states: the small descriptions of a run by which a steered search tells new situations
-//! from known ones.
+//! Features, the short summaries of a state that let the search tell new situations from old ones.
 //!
-//! A feature leaves out names and exact numbers, and describes one node, one step or the logs
-//! alone. A description of the whole cluster would be new after nearly every move, and so would
-//! steer nowhere.
+//! An example is "a leader with one uncommitted entry, whose log is on two nodes." A feature omits
+//! node IDs and exact numbers, so the same situation on another node or in a later term isn't new.
+//! It's stored as the hash of a few small numbers.
+//!
+//! Each feature covers just one thing, such as a node or a step. A summary of the whole cluster
+//! would be new after nearly every move, so it would give the search no direction.
 
 use std::cmp::Ordering;
 
@@ -14,7 +16,7 @@ use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, ProgramStep, RaftFiel
 use kvorum_sim::program::layout::MessageField;
 use kvorum_sim::program::{Event, LineCount};
 
-/// The subject of a feature.
+/// What a feature describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Family {
     /// A statement of the program, and how often it ran in a move.
@@ -23,12 +25,12 @@ pub(super) enum Family {
     Step,
     /// How the logs differ.
     Logs,
-    /// A node with its past, and the messages that are held back for it.
+    /// A node's state and history, or the messages that are held back for it.
     Node,
-    /// A node that has lost entries which a follower had confirmed to it as the leader.
-    Loser,
+    /// A node that has lost entries that a follower acknowledged while it was the leader.
+    TruncatedLeader,
     /// A node in a run with a step that Raft forbids. The harm is often only a few moves away.
-    Suspect,
+    AfterWrongStep,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,78 +49,86 @@ impl Feature {
     }
 }
 
-/// The past events of a node that its memory no longer shows.
+/// Facts about a node's past that its current state doesn't show.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct History {
-    /// How often it has become the leader.
-    elections: u64,
-    /// The most entries that a follower has confirmed to it, as far as it still has them.
-    confirmed: u64,
-    /// The length that was confirmed when its log was cut below it; 0 if that has not happened.
-    lost: u64,
-    /// Whether it has restarted since it last became the leader.
+pub(super) struct NodeHistory {
+    elections_won: u64,
+    /// The longest log that a follower has acknowledged to this node, less any truncated entries.
+    acked_length: u64,
+    /// What `acked_length` was when the log was last truncated below it, or 0 if it never was.
+    lost_acked_length: u64,
+    /// Whether the node has restarted since it last became the leader.
     has_restarted: bool,
-    /// Whether a response of an earlier term has confirmed entries to it since then.
-    has_old_response: bool,
+    /// Whether it has received an acknowledgment from an earlier term since it last became leader.
+    has_received_old_ack: bool,
 }
 
-impl History {
-    pub(super) fn note(&mut self, step: &ProgramStep) {
-        let (before, after) = (&step.before, &step.after);
+impl NodeHistory {
+    /// Notes a restart, an election win, a loss of acknowledged entries, or an old acknowledgment.
+    pub(super) fn record_step(&mut self, step: &ProgramStep) {
+        let before = &step.before;
+        let after = &step.after;
         if matches!(step.event, Event::Start { .. }) {
-            self.has_restarted = self.elections > 0;
+            self.has_restarted = self.has_been_leader();
         } else if after.is_leader() && !before.is_leader() {
-            (self.elections, self.has_restarted) = (self.elections + 1, false);
-            self.has_old_response = false;
-        } else if let Some(kept) = cut(step).filter(|kept| *kept < self.confirmed) {
-            (self.lost, self.confirmed) = (self.confirmed, kept);
+            self.elections_won += 1;
+            self.has_restarted = false;
+            self.has_received_old_ack = false;
+        } else if let Some(kept) = truncated_length(step)
+            && kept < self.acked_length
+        {
+            self.lost_acked_length = self.acked_length;
+            self.acked_length = kept;
         } else if let Some((MessageKind::AppendEntriesResponse, _, message)) = step.received()
             && before.is_leader()
             && step.layout().messages.consents(message) == Some(true)
+            && step.layout().messages.term(message) < before.current_term
         {
-            self.has_old_response |= step.layout().messages.term(message) < before.current_term;
+            self.has_received_old_ack = true;
         }
     }
 
-    /// Notes that a follower has confirmed its log, whether or not the response arrives.
-    pub(super) fn confirm(&mut self, follower: &RaftFields) {
-        self.confirmed = self.confirmed.max(follower.log.len() as u64);
+    /// Notes that a follower has acknowledged its log, whether or not the response arrives.
+    pub(super) fn record_ack(&mut self, follower: &RaftFields) {
+        self.acked_length = self.acked_length.max(follower.log.len() as u64);
     }
 
-    /// Whether confirmations of entries that the node has lost could still be taken for those of
-    /// uncommitted ones.
-    pub(super) fn has_lost(&self, node: &RaftFields) -> bool {
-        self.lost > count(node.commit_index)
+    /// Whether the node has lost acknowledged entries beyond its commit index. It could mistake
+    /// their acknowledgments for those of new entries at the same indexes.
+    pub(super) fn has_lost_acked_entries(&self, node: &RaftFields) -> bool {
+        self.lost_acked_length > count(node.commit_index)
     }
 
-    pub(super) fn has_led(&self) -> bool {
-        self.elections > 0
+    pub(super) fn has_been_leader(&self) -> bool {
+        self.elections_won > 0
     }
 }
 
-/// The leader to which a step confirms entries.
-pub(super) fn confirmed_to(step: &ProgramStep) -> Option<NodeId> {
+/// If a step sent a successful AppendEntries response, returns the leader that it was sent to.
+pub(super) fn acked_leader(step: &ProgramStep) -> Option<NodeId> {
     step.sent().find_map(|(_, kind, to, message)| {
-        let is_response = kind == MessageKind::AppendEntriesResponse;
-        (is_response && step.layout().messages.consents(message)?).then_some(to)
+        let is_ack = kind == MessageKind::AppendEntriesResponse
+            && step.layout().messages.consents(message) == Some(true);
+        if is_ack { Some(to) } else { None }
     })
 }
 
-/// The number of entries that a step has kept, if it has deleted any.
-fn cut(step: &ProgramStep) -> Option<u64> {
-    let kept = common(&step.before.log, &step.after.log);
-    (kept < step.before.log.len()).then_some(kept as u64)
+/// If a step deleted entries from the log, returns how many entries it kept.
+fn truncated_length(step: &ProgramStep) -> Option<u64> {
+    let kept = common_prefix_length(&step.before.log, &step.after.log);
+    if kept < step.before.log.len() { Some(kept as u64) } else { None }
 }
 
-/// The number of entries with which both logs begin.
-fn common(one: &[Entry], other: &[Entry]) -> usize {
+/// Counts the entries at the start of two logs whose terms match.
+fn common_prefix_length(one: &[Entry], other: &[Entry]) -> usize {
     if std::ptr::eq(one, other) {
         return one.len();
     }
     one.iter().zip(other).take_while(|(one, other)| one.term == other.term).count()
 }
 
-fn order<T: Ord>(one: T, other: T) -> u64 {
+/// Reduces two values to how they compare, since a feature omits the values themselves.
+fn comparison_code<T: Ord>(one: T, other: T) -> u64 {
     match one.cmp(&other) {
         Ordering::Less => 1,
         Ordering::Equal => 2,
@@ -126,172 +136,219 @@ fn order<T: Ord>(one: T, other: T) -> u64 {
     }
 }
 
-fn role(node: &RaftFields) -> u64 {
+/// Encodes a node's role as a number for a feature. 0 means that the role is unknown.
+fn role_code(node: &RaftFields) -> u64 {
     node.stance.map_or(0, |role| role as u64 + 1)
 }
 
 /// Each running node with its Raft fields.
-pub(super) fn nodes(cluster: &Cluster) -> Vec<(NodeId, &RaftFields)> {
+pub(super) fn running_nodes(cluster: &Cluster) -> Vec<(NodeId, &RaftFields)> {
     cluster.servers().filter_map(|server| Some((server.id(), server.shown()?))).collect()
 }
 
-/// Whether the logs allow the voter to vote for the candidate (paper, section 5.4.1).
+/// Whether the candidate's log is at least as up to date as the voter's (paper, section 5.4.1).
 pub(super) fn would_vote(voter: &RaftFields, candidate: &RaftFields) -> bool {
     let last = |node: &RaftFields| (node.log.last().map(|entry| entry.term), node.log.len());
     last(voter) <= last(candidate)
 }
 
-pub(super) fn is_electable(candidate: &RaftFields, all: &[(NodeId, &RaftFields)]) -> bool {
-    all.iter().filter(|(_, voter)| would_vote(voter, candidate)).count() * 2 > all.len()
+/// Whether the candidate's log is up to date enough to get votes from a majority of `nodes`.
+pub(super) fn is_electable(candidate: &RaftFields, nodes: &[(NodeId, &RaftFields)]) -> bool {
+    nodes.iter().filter(|(_, voter)| would_vote(voter, candidate)).count() * 2 > nodes.len()
 }
 
 /// Whether a node lacks an entry that some node has committed.
-fn lacks_committed(node: &RaftFields, all: &[(NodeId, &RaftFields)]) -> bool {
-    all.iter().any(|(_, other)| (common(&node.log, &other.log) as u64) < count(other.commit_index))
+fn lacks_committed(node: &RaftFields, nodes: &[(NodeId, &RaftFields)]) -> bool {
+    nodes.iter().any(|(_, other)| {
+        (common_prefix_length(&node.log, &other.log) as u64) < count(other.commit_index)
+    })
 }
 
-/// The nodes that can be elected although they lack a committed entry. Such an election turns a
-/// wrong step into a broken property.
-pub(super) fn usurpers(all: &[(NodeId, &RaftFields)]) -> Vec<NodeId> {
-    let term = all.iter().map(|(_, node)| node.current_term).max().flatten();
+/// Returns the nodes that could be elected even though they lack a committed entry. Electing one
+/// turns a wrong step into a violation.
+pub(super) fn usurpers(nodes: &[(NodeId, &RaftFields)]) -> Vec<NodeId> {
+    let latest_term = nodes.iter().map(|(_, node)| node.current_term).max().flatten();
     let can_usurp = |node: &RaftFields| {
-        // A leader that was cut off may not know yet that it is deposed.
-        let leads = node.is_leader() && node.current_term == term;
-        !leads && is_electable(node, all) && lacks_committed(node, all)
+        // Check the term too, because an isolated leader may not know that it has been deposed.
+        let is_current_leader = node.is_leader() && node.current_term == latest_term;
+        !is_current_leader && is_electable(node, nodes) && lacks_committed(node, nodes)
     };
-    all.iter().filter(|(_, node)| can_usurp(node)).map(|(id, _)| *id).collect()
+    nodes.iter().filter(|(_, node)| can_usurp(node)).map(|(id, _)| *id).collect()
 }
 
+/// Returns a feature for each line that ran during a move. Counts are grouped by powers of four
+/// (1 to 3, 4 to 15, and so on), so that one more pass through a loop is rarely new.
 pub(super) fn of_lines(counts: &[LineCount]) -> impl Iterator<Item = Feature> {
     let reached = (0..).zip(counts).filter(|(_, line)| line.count > 0);
-    reached
-        .map(|(place, line)| Feature::new(Family::Line, &[place, (line.count.ilog2() / 2).into()]))
+    reached.map(|(index, line)| {
+        let magnitude = line.count.ilog2() / 2;
+        Feature::new(Family::Line, &[index, magnitude.into()])
+    })
 }
 
-/// The feature of a step that handles one of Raft's messages.
-pub(super) fn of_step(step: &ProgramStep, history: &History) -> Option<Feature> {
+/// Describes a step that handled a Raft message: how the message compared with the receiver's
+/// state, and how that state changed. Other steps have no feature.
+pub(super) fn of_step(step: &ProgramStep, history: &NodeHistory) -> Option<Feature> {
     let (kind, _, message) = step.received()?;
-    let (before, after, messages) = (&step.before, &step.after, &step.layout().messages);
-    let (length, commit) = (before.log.len() as u64, count(before.commit_index));
-    let number = |field| messages.number(message, field);
-    let term = order(messages.term(message), before.current_term);
-    let details = match kind {
+    let before = &step.before;
+    let after = &step.after;
+    let messages = &step.layout().messages;
+    let field = |name| messages.number(message, name);
+    let log_length = before.log.len() as u64;
+
+    // Each group of numbers is padded with zeros to the same length.
+    let term = comparison_code(messages.term(message), before.current_term);
+    let context = [kind as u64, term, role_code(before), 0];
+
+    let contents = match kind {
         MessageKind::AppendEntries => {
-            let first = number(MessageField::PrevLogIndex).unwrap_or_default();
-            let last = first + messages.entries(message).map_or(0, <[_]>::len) as u64;
-            let leader_commit = number(MessageField::LeaderCommit).unwrap_or_default();
+            let prev_index = field(MessageField::PrevLogIndex).unwrap_or_default();
+            let last_index = prev_index + messages.entries(message).map_or(0, <[_]>::len) as u64;
+            let leader_commit = field(MessageField::LeaderCommit).unwrap_or_default();
             [
-                order(first, length),
-                order(last, length),
-                order(leader_commit, last),
-                order(leader_commit, commit),
+                comparison_code(prev_index, log_length),
+                comparison_code(last_index, log_length),
+                comparison_code(leader_commit, last_index),
+                comparison_code(leader_commit, count(before.commit_index)),
             ]
         }
         MessageKind::RequestVote => {
-            let own = before.log.last().map_or(0, |entry| entry.term.0);
-            let last_term = order(number(MessageField::LastLogTerm), Some(own));
-            let last_index = order(number(MessageField::LastLogIndex), Some(length));
+            let own_last_term = before.log.last().map_or(0, |entry| entry.term.0);
+            let last_term = comparison_code(field(MessageField::LastLogTerm), Some(own_last_term));
+            let last_index = comparison_code(field(MessageField::LastLogIndex), Some(log_length));
             [last_term, last_index, before.voted_for.is_some().into(), 0]
         }
-        _ => [order(messages.consents(message), Some(false)), (history.lost > 0).into(), 0, 0],
+        _ => {
+            // This distinguishes a success, a rejection, and a message that's neither.
+            let outcome = comparison_code(messages.consents(message), Some(false));
+            [outcome, (history.lost_acked_length > 0).into(), 0, 0]
+        }
     };
+
     let effect = [
-        role(after),
-        cut(step).is_some().into(),
-        order(after.log.len(), before.log.len()),
-        order(after.commit_index, before.commit_index),
+        role_code(after),
+        truncated_length(step).is_some().into(),
+        comparison_code(after.log.len(), before.log.len()),
+        comparison_code(after.commit_index, before.commit_index),
     ];
-    Some(Feature::new(
-        Family::Step,
-        [[kind as u64, term, role(before), 0], details, effect].as_flattened(),
-    ))
+    Some(Feature::new(Family::Step, [context, contents, effect].as_flattened()))
 }
 
-/// The features of a cluster between two moves. `histories` has one for each node, and `held` the
-/// messages that are held back.
-pub(super) fn of_cluster(run: &Run, histories: &[History], held: &[&Flight]) -> Vec<Feature> {
+/// Describes a cluster between two moves, with one feature for the logs and a few for each node.
+/// `histories` is in order of node ID, and `held` lists the messages that are held back.
+pub(super) fn of_cluster(run: &Run, histories: &[NodeHistory], held: &[&Flight]) -> Vec<Feature> {
     let cluster = run.cluster();
-    let all = nodes(cluster);
-    let mut features = vec![of_logs(&all)];
-    for ((id, node), history) in all.iter().zip(histories) {
-        let (length, commit) = (node.log.len() as u64, count(node.commit_index));
-        let open = node.log.iter().skip(usize::try_from(commit).unwrap_or(usize::MAX));
-        let own = open.filter(|entry| Some(entry.term) == node.current_term).count() as u64;
-        let has_older = length > commit + own;
-        let copies =
-            all.iter().filter(|(_, other)| common(&node.log, &other.log) == node.log.len());
-        let (copies, is_electable) = (copies.count() as u64, is_electable(node, &all).into());
-        let now = [role(node), own.min(2), has_older.into(), copies, is_electable];
-        let waiting = held_for(cluster, (*id, node), held);
-        let past = [history.elections.min(2), (history.confirmed > commit).into()];
-        features.push(Feature::new(Family::Node, &[&now[..], &past].concat()));
-        features.push(Feature::new(Family::Node, &[role(node), waiting]));
-        if history.has_lost(node) {
-            let has_response = waiting & held_bit(MessageKind::AppendEntriesResponse, true, true);
-            let has_response = if history.has_old_response { 1 } else { has_response };
-            let lost = [order(history.lost, length), history.has_restarted.into(), has_response];
-            let now = [role(node), own.min(1), is_electable];
-            features.push(Feature::new(Family::Loser, [now, lost].as_flattened()));
+    let nodes = running_nodes(cluster);
+    let mut features = vec![of_logs(&nodes)];
+    for ((id, node), history) in nodes.iter().zip(histories) {
+        // Which entries are uncommitted, and could they still be committed or overwritten?
+        let log_length = node.log.len() as u64;
+        let committed = count(node.commit_index);
+        let uncommitted = node.log.iter().skip(usize::try_from(committed).unwrap_or(usize::MAX));
+        let from_own_term =
+            uncommitted.filter(|entry| Some(entry.term) == node.current_term).count() as u64;
+        let has_older_entries = log_length > committed + from_own_term;
+        let has_whole_log =
+            |other: &RaftFields| common_prefix_length(&node.log, &other.log) == node.log.len();
+        let log_copies = nodes.iter().filter(|(_, other)| has_whole_log(other)).count() as u64;
+        let electable = u64::from(is_electable(node, &nodes));
+        let role = role_code(node);
+
+        let state = [role, from_own_term.min(2), has_older_entries.into(), log_copies, electable];
+        let past = [history.elections_won.min(2), (history.acked_length > committed).into()];
+        features.push(Feature::new(Family::Node, &[&state[..], &past].concat()));
+
+        let held_bits = held_message_bits(cluster, *id, node, held);
+        features.push(Feature::new(Family::Node, &[role, held_bits]));
+
+        if history.has_lost_acked_entries(node) {
+            // An old acknowledgment may have arrived (1), be held back (its bit), or not exist (0).
+            let held_ack = held_bits & old_success_bit(MessageKind::AppendEntriesResponse);
+            let old_ack = if history.has_received_old_ack { 1 } else { held_ack };
+            let regrowth = comparison_code(history.lost_acked_length, log_length);
+            let restarted = u64::from(history.has_restarted);
+            let numbers = [role, from_own_term.min(1), electable, regrowth, restarted, old_ack];
+            features.push(Feature::new(Family::TruncatedLeader, &numbers));
         }
+
         if run.has_wrong_step() {
-            let lacks = lacks_committed(node, &all).into();
-            features.push(Feature::new(Family::Suspect, &[&now[..], &[lacks]].concat()));
+            let lacks_entry = u64::from(lacks_committed(node, &nodes));
+            let numbers = [&state[..], &[lacks_entry]].concat();
+            features.push(Feature::new(Family::AfterWrongStep, &numbers));
         }
     }
     features
 }
 
-/// The kinds of messages that are held back for a node, as a set of bits.
-pub(super) fn held_for(
+/// Returns the kinds of messages that are held back for a node, as a union of [`message_bit`]s.
+pub(super) fn held_message_bits(
     cluster: &Cluster,
-    (id, node): (NodeId, &RaftFields),
+    id: NodeId,
+    node: &RaftFields,
     held: &[&Flight],
 ) -> u64 {
-    let bit = |flight: &&Flight| {
+    let bit_of = |flight: &&Flight| {
         let Body::Program(message) = &flight.body else { return None };
         let messages = &cluster.server(id)?.program()?.layout().messages;
         let is_old = messages.term(message) < node.current_term;
-        Some(held_bit(messages.kind(message)?, messages.consents(message) != Some(false), is_old))
+        let is_rejection = messages.consents(message) == Some(false);
+        Some(message_bit(messages.kind(message)?, is_rejection, is_old))
     };
-    let own = held.iter().filter(|flight| flight.to == Endpoint::Node(id));
-    own.filter_map(bit).fold(0, |all, bit| all | bit)
+
+    let incoming = held.iter().filter(|flight| flight.to == Endpoint::Node(id));
+    incoming.filter_map(bit_of).fold(0, |bits, bit| bits | bit)
 }
 
-/// The bit of the old responses that a node could take for those that it waits for.
-pub(super) fn tempting(node: &RaftFields) -> u64 {
+/// The bit for old responses that a node could mistake for the ones it's waiting for, or 0.
+pub(super) fn misleading_response_bit(node: &RaftFields) -> u64 {
     match node.stance {
-        Some(RoleKind::Leader) => held_bit(MessageKind::AppendEntriesResponse, true, true),
-        Some(RoleKind::Candidate) => held_bit(MessageKind::RequestVoteResponse, true, true),
+        Some(RoleKind::Leader) => old_success_bit(MessageKind::AppendEntriesResponse),
+        Some(RoleKind::Candidate) => old_success_bit(MessageKind::RequestVoteResponse),
         _ => 0,
     }
 }
 
-/// The bit of a kind of message. All refusals share one.
-fn held_bit(kind: MessageKind, consents: bool, is_old: bool) -> u64 {
-    if consents { 2 << (2 * kind as u64 + u64::from(is_old)) } else { 1 }
+/// The bit for a successful response from an earlier term.
+fn old_success_bit(kind: MessageKind) -> u64 {
+    let is_rejection = false;
+    let is_old = true;
+    message_bit(kind, is_rejection, is_old)
 }
 
-/// Describes each log by the ranks of its terms after the common beginning, and by whether its node
-/// leads.
-fn of_logs(all: &[(NodeId, &RaftFields)]) -> Feature {
-    let shared = |(_, first): &(NodeId, &RaftFields)| {
-        all.iter().map(|(_, other)| common(&first.log, &other.log)).min()
+/// Classifies a message as one bit. All rejections share the lowest bit. Above it, each kind of
+/// message has two bits, the second of which is for messages from an earlier term.
+fn message_bit(kind: MessageKind, is_rejection: bool, is_old: bool) -> u64 {
+    if is_rejection { 1 } else { 2 << (2 * kind as u64 + u64::from(is_old)) }
+}
+
+/// Describes how the logs differ. After their common prefix, each log is reduced to its last two
+/// terms, which are replaced by their ranks. For example, the tails `[4, 4, 7]`, `[4]`, and `[]`
+/// become `[1, 2]`, `[1]`, and `[]`. The feature also includes which of the logs belong to leaders.
+fn of_logs(nodes: &[(NodeId, &RaftFields)]) -> Feature {
+    let shared_with = |(_, first): &(NodeId, &RaftFields)| {
+        nodes.iter().map(|(_, other)| common_prefix_length(&first.log, &other.log)).min()
     };
-    let shared = all.first().and_then(shared).unwrap_or_default();
-    let last_terms = |node: &RaftFields| {
-        let mut terms: Vec<Term> = node.log[shared..].iter().map(|entry| entry.term).collect();
+    let prefix_length = nodes.first().and_then(shared_with).unwrap_or_default();
+    let last_two_terms = |node: &RaftFields| {
+        let tail = &node.log[prefix_length..];
+        let mut terms: Vec<Term> = tail.iter().map(|entry| entry.term).collect();
         terms.dedup();
         terms.split_off(terms.len().saturating_sub(2))
     };
-    let mut terms: Vec<Term> = all.iter().flat_map(|(_, node)| last_terms(node)).collect();
+
+    let mut terms: Vec<Term> = nodes.iter().flat_map(|(_, node)| last_two_terms(node)).collect();
     terms.sort_unstable();
     terms.dedup();
-    let describe = |(_, node): &(NodeId, &RaftFields)| {
-        let rank = |term: &Term| terms.partition_point(|other| other <= term) as u64;
-        last_terms(node).iter().fold(0, |code, term| code * 16 + rank(term)) * 2
-            + u64::from(node.is_leader())
+    let rank = |term: &Term| terms.partition_point(|other| other <= term) as u64;
+
+    // Pack each log into one number, with four bits for each rank and one for leadership.
+    let encode = |(_, node): &(NodeId, &RaftFields)| {
+        let ranks = last_two_terms(node).iter().fold(0, |code, term| code * 16 + rank(term));
+        ranks * 2 + u64::from(node.is_leader())
     };
-    let mut logs: Vec<u64> = all.iter().map(describe).collect();
-    logs.sort_unstable();
-    Feature::new(Family::Logs, &logs)
+    let mut codes: Vec<u64> = nodes.iter().map(encode).collect();
+
+    // Sort the codes so that it doesn't matter which node has which log.
+    codes.sort_unstable();
+    Feature::new(Family::Logs, &codes)
 }

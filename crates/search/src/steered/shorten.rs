@@ -1,7 +1,8 @@
-//! Leaves out and simplifies the moves of a finding while the same property breaks.
+//! Shortens a failing episode by removing and simplifying its moves, one at a time. A change is
+//! kept if the same property is still violated.
 //!
-//! Shrinking can't do that as well: it leaves out single actions, which renumbers the messages that
-//! later actions name.
+//! Ordinary shrinking is less effective here. It removes individual actions, which renumbers the
+//! messages that later actions refer to.
 
 use kvorum_sim::check::Property;
 
@@ -10,20 +11,23 @@ use super::episode::Episode;
 use super::moves::Move;
 use crate::trial::Finding;
 
-/// The most events of all episodes that are tried.
+/// The event budget for all attempts together.
 const MAX_EVENTS: u64 = 20_000;
 
-/// A stall takes seconds of heartbeats each time that it repeats, so it may repeat this often
-/// instead.
-const MAX_STALLS: u64 = 30;
+/// Reproducing a stall takes seconds of heartbeats, so its budget allows for this many replays.
+const MAX_STALL_REPLAYS: u64 = 30;
 
+/// Returns the simplest version of a failing episode that can be found within the event budget.
 pub(super) fn shorten(subject: &Subject, episode: Episode) -> Episode {
-    let is_stall = matches!(property(&episode), Some(Property::Liveness | Property::CatchUp));
-    let stalls = if is_stall { MAX_STALLS } else { 0 };
-    let left = MAX_EVENTS.max(stalls * episode.events());
-    let mut shortener = Shortener { subject, best: episode, left };
+    let is_stall =
+        matches!(violated_property(&episode), Some(Property::Liveness | Property::CatchUp));
+    let events_left =
+        if is_stall { MAX_EVENTS.max(MAX_STALL_REPLAYS * episode.events()) } else { MAX_EVENTS };
+    let mut shortener = Shortener { subject, best: episode, events_left };
+
+    // Simplifying one move can make another unnecessary, so try removing moves again afterward.
     shortener.replace_moves(|_| vec![None]);
-    shortener.replace_moves(|original| original.simpler().into_iter().map(Some).collect());
+    shortener.replace_moves(|original| original.simplifications().into_iter().map(Some).collect());
     shortener.replace_moves(|_| vec![None]);
     shortener.best
 }
@@ -31,42 +35,47 @@ pub(super) fn shorten(subject: &Subject, episode: Episode) -> Episode {
 struct Shortener<'a> {
     subject: &'a Subject,
     best: Episode,
-    /// The events that may still be spent.
-    left: u64,
+    events_left: u64,
 }
 
 impl Shortener<'_> {
-    /// Tries the replacements of each move, from the first move to the last. `None` leaves a move
-    /// out.
+    /// Goes through the moves in order, and adopts any of a move's `replacements` that preserves
+    /// the violation. A replacement of `None` removes the move.
     fn replace_moves(&mut self, replacements: fn(&Move) -> Vec<Option<Move>>) {
         let subject = self.subject;
-        let mut before = self.best.beginning(subject);
-        while let [next, later @ ..] = &self.best.moves().to_vec()[before.moves().len()..] {
-            let is_replaced = replacements(next)
-                .into_iter()
-                .any(|instead| self.attempt(&before, &[instead.as_slice(), later].concat()));
+        // The prefix holds the moves that are final, so attempts can start from a copy of it.
+        let mut prefix = self.best.restarted(subject);
+        while let [current, later @ ..] = &self.best.moves().to_vec()[prefix.moves().len()..] {
+            let is_replaced = replacements(current).into_iter().any(|replacement| {
+                self.try_continuation(&prefix, &[replacement.as_slice(), later].concat())
+            });
+
+            // After a replacement, stay at this position, since it may be simplified further.
             if !is_replaced {
-                before = before.resumed(subject).continued(subject, std::slice::from_ref(next));
+                prefix = prefix.resumed(subject).continued(subject, std::slice::from_ref(current));
             }
-            if self.left == 0 || before.is_over() {
+            if self.events_left == 0 || prefix.is_over() {
                 return;
             }
         }
     }
 
-    /// Plays other moves after a beginning. Returns whether the property still breaks.
-    fn attempt(&mut self, before: &Episode, moves: &[Move]) -> bool {
-        let tried = before.resumed(self.subject).continued(self.subject, moves);
-        self.left = self.left.saturating_sub(tried.events() - before.shared_events(self.subject));
-        let breaks = property(&tried) == property(&self.best);
-        if breaks {
-            self.best = tried;
+    /// Runs `moves` after `prefix`. If that violates the same property, keeps the result as the
+    /// best episode and returns `true`.
+    fn try_continuation(&mut self, prefix: &Episode, moves: &[Move]) -> bool {
+        let attempt = prefix.resumed(self.subject).continued(self.subject, moves);
+        let events_spent = attempt.events() - prefix.copied_events(self.subject);
+        self.events_left = self.events_left.saturating_sub(events_spent);
+
+        let still_fails = violated_property(&attempt) == violated_property(&self.best);
+        if still_fails {
+            self.best = attempt;
         }
-        breaks
+        still_fails
     }
 }
 
-fn property(episode: &Episode) -> Option<Property> {
+fn violated_property(episode: &Episode) -> Option<Property> {
     match episode.finding()? {
         Finding::Broken(_, violation) => Some(violation.property),
         Finding::Stuck => None,

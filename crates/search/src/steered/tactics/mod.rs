@@ -1,11 +1,14 @@
-//! Tactics: series of moves that put one of Raft's rules to the test, in a state in which breaking
-//! it does harm.
+//! Tactics, which are planned series of moves. Each one tests one of Raft's rules in a situation
+//! where breaking that rule does harm.
 //!
-//! Random moves seldom give the same nodes the right parts five times in a row. A tactic casts the
-//! parts once, and draws the rest. It assumes nothing about the program: if a move does not go as
-//! planned, the later ones are merely random.
+//! To test that votes are saved, for example, some nodes must vote, restart, and then hear from a
+//! second candidate. Random moves rarely pick the right nodes several times in a row, so a tactic
+//! assigns each node a part once (its [`Cast`]) and leaves only the details to chance. It assumes
+//! nothing about the program. If a move doesn't go as planned, the later ones are merely random.
 //!
-//! This file lists the tactics, `builder.rs` has their vocabulary, and the others have their moves.
+//! This file lists the tactics, `builder.rs` has their building blocks, and the other files group
+//! them by subject. Nearly all of them start with every node following the cast's leader. Their
+//! comments call that node "the leader" even after it has been deposed.
 
 mod builder;
 mod clients;
@@ -23,95 +26,48 @@ use super::Subject;
 use super::episode::Episode;
 use super::moves::Move;
 
-/// The key of all requests of a tactic, which random moves use too.
+/// The key that the tactics' requests use. Random moves use it too.
 const KEY: u64 = 1;
 
+/// Each tactic is explained at the [`MoveWriter`] method with the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tactic {
-    /// A leader spreads its entries of an earlier term, while a rival has a newer one (paper,
-    /// Figure 8).
     OldEntries,
-    /// A leader loses entries that a follower has confirmed, leads again, and gets the old
-    /// confirmations.
     Comeback,
-    /// A node that lacks the last committed entries runs for election.
     Straggler,
-    /// Followers get a new leader's first messages again, after they have confirmed later entries.
     LateEntries,
-    /// The voters of one candidate restart, and another asks them in the same term.
     SecondVote,
-    /// The voters of a leader hear from it, and another candidate asks them in the same term.
     VoteAfterHeartbeat,
-    /// A node learns of a term, and only then votes in it. It restarts, and another candidate asks.
     VoteInKnownTerm,
-    /// A candidate whose log is shorter, but ends in a later term, needs the vote of a former
-    /// leader.
     ShorterLog,
-    /// A candidate gets the votes of its first election during its second.
     LateVotes,
-    /// A leader's requests arrive when it leads again, so their responses carry its new term.
     LateRequests,
-    /// A follower whose log is longer than the new leader's gets only entries that it has.
     StaleTail,
-    /// A follower with a stale tail gets a full message that ends before it, and a commit index
-    /// beyond it.
     FullMessage,
-    /// Followers restart right after a leader has replaced their entries.
     RestartAfterRepair,
-    /// A write arrives again after a later one.
     RepeatedWrite,
-    /// The answer to a write is lost, and its client asks again after a later write.
-    LostAnswer,
-    /// A leader is asked for a value that its successor has replaced.
+    LostResponse,
     StaleRead,
-    /// A leader that was idle gets each kind of request, with both results of a comparison.
     Commands,
-    /// A snapshot reaches a follower that has confirmed later entries, but whose confirmation is
-    /// still on its way.
     OvertakenSnapshot,
-    /// Followers get a snapshot again, after they have confirmed later entries.
     RepeatedSnapshot,
-    /// Nodes restart right after they have taken or installed a snapshot, and then one of them
-    /// leads.
     RestartAfterSnapshot,
-    /// Followers restart right after they have confirmed a snapshot, and their leader relies on
-    /// them.
     RestartAfterInstall,
-    /// Followers take a snapshot of one term's entries in the next term.
     SnapshotOfOldTerm,
-    /// A follower with entries that were never committed gets a snapshot in their place.
     SnapshotOverConflict,
-    /// A leader gets the confirmation of a snapshot after it has taken the next one.
     LateSnapshotResponse,
-    /// A leader never gets the confirmation of a snapshot, and needs that follower.
     LostSnapshotResponse,
-    /// A follower takes a later snapshot than its leader, who has missed that, and needs this
-    /// follower.
     FollowerAhead,
-    /// A snapshot reaches a follower that has applied later entries, but has not yet taken that
-    /// snapshot itself.
     AppliedSnapshot,
-    /// A follower that has a key gets a snapshot in which the key is deleted.
     DeletionInSnapshot,
-    /// A deposed leader has a read pending, and gets acknowledgments that were sent before the
-    /// read.
     LateAcknowledgments,
-    /// A deposed leader gets a read while an earlier one waits for acknowledgments, and then gets
-    /// those.
     SecondRead,
-    /// A new leader is asked for a value before it knows that the value is committed.
     EarlyRead,
-    /// A deposed leader has a read pending, and leads again before it knows what its successors
-    /// have committed.
     SurvivingRead,
-    /// The node with the newest log has the lowest term, and only refused pre-votes can tell it so.
     OutdatedTerm,
-    /// A restarted follower with a stale tail gets entries that end right before that tail, which
-    /// often begins at this index.
+    /// Contains the index at which the stale tail should often start.
     TailAfterRestart(u64),
-    /// A bare majority must replace its leader.
     LostLeader,
-    /// A follower returns after more entries than a lab keeps between two snapshots.
     LongAbsence,
 }
 
@@ -133,9 +89,9 @@ impl Tactic {
         Self::VoteInKnownTerm,
         Self::ShorterLog,
         Self::FullMessage,
-        Self::LostAnswer,
+        Self::LostResponse,
     ];
-    const OF_SNAPSHOTS: [Self; 11] = [
+    const FOR_SNAPSHOTS: [Self; 11] = [
         Self::OvertakenSnapshot,
         Self::RestartAfterSnapshot,
         Self::SnapshotOfOldTerm,
@@ -148,31 +104,31 @@ impl Tactic {
         Self::FollowerAhead,
         Self::AppliedSnapshot,
     ];
-    /// Situations of the lab's own tests.
-    const OF_LABS: [Self; 2] = [Self::LostLeader, Self::LongAbsence];
-    const OF_READS: [Self; 4] =
+    /// Situations that a lab's own tests also cover.
+    const FOR_LABS: [Self; 2] = [Self::LostLeader, Self::LongAbsence];
+    const FOR_READS: [Self; 4] =
         [Self::LateAcknowledgments, Self::EarlyRead, Self::SecondRead, Self::SurvivingRead];
 
-    /// The tactics for what a program does, in the order of their turns.
+    /// Returns the tactics that apply to a program's capabilities, in the order of their turns.
     pub(super) fn all_for(subject: &Subject) -> Vec<Self> {
         let layout = subject.source.layout();
         let mut all = Self::GENERAL.to_vec();
         if subject.source.module().is_some() {
-            all.extend(Self::OF_LABS);
+            all.extend(Self::FOR_LABS);
         }
         if subject.has_pre_vote {
             all.push(Self::OutdatedTerm);
         }
         if layout.reads_without_log {
-            all.extend(Self::OF_READS);
+            all.extend(Self::FOR_READS);
         }
         if layout.snapshot_interval.is_some() {
-            all.extend(Self::OF_SNAPSHOTS);
+            all.extend(Self::FOR_SNAPSHOTS);
         }
         all
     }
 
-    /// The tactics in which a forbidden step of this kind does harm.
+    /// Returns the tactics that can turn this kind of mistake into a violation.
     pub(super) fn exploiting(misstep: &Misstep) -> Vec<Self> {
         match misstep {
             Misstep::UnknownCommit(index) => {
@@ -199,7 +155,8 @@ impl Tactic {
         }
     }
 
-    /// The moves that continue an episode. A leader gets at most `max_backlog` writes at once.
+    /// Plans the moves with which this tactic continues `episode`, or none if the nodes can't be
+    /// cast. `max_backlog` limits the unreplicated writes of [`Self::OldEntries`].
     pub(super) fn moves(
         self,
         subject: &Subject,
@@ -208,13 +165,18 @@ impl Tactic {
         rng: &mut Rng,
     ) -> Vec<Move> {
         let Some(cast) = Cast::draw(episode, rng) else { return Vec::new() };
-        let mut writer = MoveWriter { subject, rng, requests: episode.requests(), moves: vec![] };
-        if episode.is_new() && cast.voters.len() == cast.bystanders.len() + 2 {
-            writer.halves(&cast);
+        let request_count = episode.request_count();
+        let mut writer = MoveWriter { subject, rng, request_count, moves: Vec::new() };
+
+        let has_even_size = cast.voters.len() == cast.bystanders.len() + 2;
+        if episode.is_new() && has_even_size {
+            writer.split_even_cluster(&cast);
         }
+        // `Commands` elects the leader itself, because it needs one that has had no writes.
         if self != Self::Commands {
-            writer.level(&cast);
+            writer.establish_leader(&cast);
         }
+
         match self {
             Self::OldEntries => writer.old_entries(&cast, max_backlog),
             Self::Comeback => writer.comeback(&cast),
@@ -233,7 +195,7 @@ impl Tactic {
             Self::DeletionInSnapshot => writer.deletion_in_snapshot(&cast),
             Self::LostSnapshotResponse => writer.lost_snapshot_response(&cast),
             Self::RepeatedWrite => writer.repeated_write(&cast),
-            Self::LostAnswer => writer.lost_answer(&cast),
+            Self::LostResponse => writer.lost_response(&cast),
             Self::StaleRead => writer.stale_read(&cast),
             Self::Commands => writer.commands(&cast),
             Self::OvertakenSnapshot => writer.overtaken_snapshot(&cast, episode.is_new()),

@@ -1,4 +1,4 @@
-//! The tactics for a leader that answers reads without an entry (paper, section 8).
+//! The tactics for a leader that serves reads without adding them to its log (paper, section 8).
 
 use kvorum_raft::NodeId;
 
@@ -6,61 +6,75 @@ use super::{Cast, KEY, MoveWriter};
 use crate::faults::requests::{read, set};
 
 impl MoveWriter<'_> {
+    /// Gives a deposed leader a read, followed by acknowledgments that were sent before the read.
+    /// They don't prove that it's still the leader.
     pub(super) fn late_acknowledgments(&mut self, cast: &Cast) {
-        // An earlier read leaves acknowledgments behind that the next one must not count.
-        let hold = self.duplicates_of(&cast.voters);
-        if self.tosses() {
+        // Collect acknowledgments from an earlier read or from a plain heartbeat.
+        let hold = self.hold_duplicates_from(&cast.voters);
+        if self.flip_coin() {
             self.serve(cast.leader, &cast.voters, Vec::from_iter(read(KEY)), 0, hold);
         } else {
-            self.heartbeats(cast.leader, &cast.voters, 1, hold);
+            self.send_heartbeats(cast.leader, &cast.voters, 1, hold);
         }
-        self.read_with_held_acknowledgments(cast);
+        self.depose_and_release_acks(cast);
     }
 
+    /// Gives a deposed leader a second read while its first is waiting for acknowledgments, and
+    /// then delivers those. They must not count toward the second read.
     pub(super) fn second_read(&mut self, cast: &Cast) {
-        let hold = self.messages_of(&cast.voters);
+        let hold = self.hold_messages_from(&cast.voters);
         self.serve(cast.leader, &cast.voters, Vec::from_iter(read(KEY)), 1, hold);
-        self.read_with_held_acknowledgments(cast);
+        self.depose_and_release_acks(cast);
     }
 
-    fn read_with_held_acknowledgments(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
-        // A voter that has just heard from its leader may refuse to vote, unless it has restarted.
+    /// Lets the rival take over and overwrite the value. The isolated leader then gets a read and
+    /// its held acknowledgments. If it responds, the value is stale.
+    fn depose_and_release_acks(&mut self, Cast { leader, rival, voters, .. }: &Cast) {
+        // Restart the voters, because a node that has just heard from its leader may deny its vote.
         self.reboot(voters);
         self.elect(*rival, voters);
         self.write(*rival, voters, 1, None);
+
         self.serve(*leader, &[], Vec::from_iter(read(KEY)), 0, None);
         self.release(&[*leader]);
-        self.heartbeats(*leader, &[], 1, None);
+        self.send_heartbeats(*leader, &[], 1, None);
     }
 
+    /// Reads from a new leader before it has learned that the latest write is committed.
     pub(super) fn early_read(&mut self, cast: &Cast) {
         let Some(&successor) = cast.voters.first() else { return };
         self.write(cast.leader, &cast.voters, 1, None);
-        // These lack the write, so they acknowledge the successor before it can commit anything.
+
+        // These followers lack the write, so they respond to the successor before it can commit
+        // anything.
         let followers = cast.outsiders();
         self.reboot(&[&[successor], &followers[..]].concat());
         self.elect(successor, &followers);
         self.read(successor, &followers);
     }
 
+    /// Leaves a read pending at a deposed leader, which is then reelected. It must not respond
+    /// before it knows what the leaders in between have committed.
     pub(super) fn surviving_read(&mut self, cast: &Cast) {
-        let Some((followers, successor)) = cast.with_third_candidate() else { return };
+        let Some((successor, followers)) = cast.third_candidate() else { return };
         let Cast { leader, rival, voters, .. } = cast;
         self.elect(*rival, voters);
         // Without a heartbeat, only the rival knows that the write is committed.
-        self.serve(*rival, voters, Vec::from_iter(set(KEY, self.requests + 1)), 0, None);
+        self.serve(*rival, voters, Vec::from_iter(set(KEY, self.request_count + 1)), 0, None);
         self.serve(*leader, &[], Vec::from_iter(read(KEY)), 0, None);
+
         self.elect(successor, &followers);
         self.connect(successor, &followers);
-        // These lack the successor's entry, so they acknowledge the leader before it can commit
-        // anything.
+
+        // The outsiders lack the successor's entry, so they respond to the leader before it can
+        // commit anything.
         self.elect(*leader, &cast.outsiders());
-        self.heartbeats(*leader, &cast.outsiders(), 1, None);
+        self.send_heartbeats(*leader, &cast.outsiders(), 1, None);
     }
 
-    /// Deposes a leader behind its back, and asks it for a value. Anything that it has wrongly
-    /// counted before now does harm.
-    pub(super) fn read_at_deposed(&mut self, leader: NodeId, rival: NodeId, voters: &[NodeId]) {
+    /// Replaces `leader` without its knowledge, overwrites the value, and reads from `leader`. If
+    /// it has miscounted any earlier response as an acknowledgment, it returns a stale value.
+    pub(super) fn depose_and_read(&mut self, leader: NodeId, rival: NodeId, voters: &[NodeId]) {
         self.elect(rival, voters);
         self.write(rival, voters, 1, None);
         self.read(leader, &[]);
