@@ -1,8 +1,8 @@
 //! The faults, scenarios, and requests that searches use, both in simulated time and on real
 //! processes. This file lists the faults and parses `--faults`.
 //!
-//! Each engine has its own defaults, and names the faults that it supports to
-//! [`FaultChoice::check`].
+//! An engine is whatever injects the faults, such as a simulated search or a run on real processes.
+//! Each one has its own defaults, and tells [`FaultChoice::check`] which faults it supports.
 
 pub mod lab;
 pub(crate) mod requests;
@@ -12,13 +12,13 @@ use std::fmt;
 use std::str::FromStr;
 
 use kvorum_determinism::rng::Chance;
-use kvorum_sim::cluster::{Action, FaultKind, Hold, MessageAction};
+use kvorum_sim::cluster::{Action, FaultKind, Hold, LinkChange, MessageAction};
 
 /// A fault that users can name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// A fault that the simulation draws one at a time. The library offers [`FaultKind`], so it can
-    /// get no new variant.
+    /// A fault that the simulator draws one at a time. The other variants can't be added to
+    /// [`FaultKind`], because it's part of the library's stable API.
     Kind(FaultKind),
     Drop,
     Delay,
@@ -33,20 +33,24 @@ impl Fault {
     pub const PARTITION: Self = Self::Kind(FaultKind::Partition);
     pub const CUT: Self = Self::Kind(FaultKind::Cut);
 
-    /// The faults that hit single messages.
+    /// The faults that affect individual messages.
     pub const OF_MESSAGES: [Self; 3] = [Self::Drop, Self::Delay, Self::Duplicate];
 
+    /// Iterates over every fault, in the order in which error messages list them.
     pub fn all() -> impl Iterator<Item = Self> {
         FaultKind::ALL.map(Self::Kind).into_iter().chain(Self::OF_MESSAGES).chain([Self::Wipe])
     }
 
-    /// The faults that an action injects; none if it restores something. Actions that set a speed,
-    /// such as that of a disk, may do either, and count as none.
+    /// Returns the faults that `action` injects, which is none if it restores something. An action
+    /// that sets a speed, such as a disk's, could be either a fault or a repair, so it isn't
+    /// counted.
     pub fn injected_by(action: &Action) -> Vec<Self> {
+        // A hold isn't a fault, although it's encoded as a delayed message.
         if Hold::of(action).is_some() {
             return Vec::new();
         }
-        vec![match action {
+
+        let fault = match action {
             Action::Kill(_) => Self::KILL,
             Action::KillTorn(_) => Self::Kind(FaultKind::Tear),
             Action::Pause(_) => Self::PAUSE,
@@ -65,17 +69,25 @@ impl Fault {
             Action::Mail { handling: MessageAction::Delay(_), .. } => Self::Delay,
             Action::Mail { handling: MessageAction::Duplicate, .. } => Self::Duplicate,
             Action::Wipe(_) => Self::Wipe,
-            Action::Network(change) => {
-                let chances = [(Self::Drop, change.loss), (Self::Duplicate, change.duplicate)];
-                let happen =
-                    chances.into_iter().filter(|(_, chance)| *chance > Some(Chance::NEVER));
-                return happen.map(|(fault, _)| fault).collect();
-            }
+            Action::Network(change) => return Self::enabled_by(change),
             _ => return Vec::new(),
-        }]
+        };
+        vec![fault]
     }
 
-    /// Whether it ends a node's process, which is then started again.
+    /// Returns the message faults to which a network change gives a nonzero probability.
+    fn enabled_by(change: &LinkChange) -> Vec<Self> {
+        let mut faults = Vec::new();
+        if change.loss > Some(Chance::NEVER) {
+            faults.push(Self::Drop);
+        }
+        if change.duplicate > Some(Chance::NEVER) {
+            faults.push(Self::Duplicate);
+        }
+        faults
+    }
+
+    /// Whether this fault ends a node's process, so that the node has to be restarted.
     const fn ends_process(self) -> bool {
         matches!(self, Self::Kind(FaultKind::Kill | FaultKind::Tear | FaultKind::Disk))
     }
@@ -97,132 +109,162 @@ impl fmt::Display for Fault {
     }
 }
 
-fn names(faults: impl Iterator<Item = Fault>) -> String {
+fn comma_separated(faults: impl Iterator<Item = Fault>) -> String {
     faults.map(Fault::name).collect::<Vec<_>>().join(", ")
 }
 
-/// The value of `--faults`: `kill,pause` for only these, `no-kill` for the defaults without it, or
-/// `none`. The order of its words does not matter.
+/// The value of `--faults`. For example, `kill,pause` selects only those faults, `no-kill` selects
+/// the defaults except for kills, and `none` selects nothing. The order of the words doesn't
+/// matter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultChoice {
-    /// `None` for the defaults.
+    /// The faults that were requested by name, or `None` to use the engine's defaults.
     only: Option<Vec<Fault>>,
-    without: Vec<Fault>,
-    /// Whether the list contains `none` or a fault of messages. Other lists keep the whole
-    /// [`Background`].
-    is_complete: bool,
+    /// The faults that were prefixed with `no-`.
+    excluded: Vec<Fault>,
+    /// Whether `only` also limits the [`Background`] faults. It does if the list contains `none` or
+    /// a message fault, so `kill` keeps the unreliable network but `none,kill` doesn't.
+    limits_background: bool,
 }
 
 impl FaultChoice {
-    /// Whether an engine may inject a fault that is, or is not, among its defaults.
+    /// Whether an engine may inject `fault`. `is_default` says whether it would without `--faults`.
     pub fn allows(&self, fault: Fault, is_default: bool) -> bool {
-        let is_default = is_default && !(fault.ends_process() && self.leaves_out(Fault::KILL));
-        self.only.as_ref().map_or(is_default, |only| only.contains(&fault))
-            && !self.leaves_out(fault)
+        if self.excludes(fault) {
+            return false;
+        }
+        if let Some(only) = &self.only {
+            return only.contains(&fault);
+        }
+
+        // `no-kill` also turns off the other default faults that end a process.
+        if fault.ends_process() && self.excludes(Fault::KILL) {
+            return false;
+        }
+        is_default
     }
 
-    fn leaves_out(&self, fault: Fault) -> bool {
-        self.without.contains(&fault)
+    fn excludes(&self, fault: Fault) -> bool {
+        self.excluded.contains(&fault)
     }
 
-    /// Fails if the list contradicts itself, or asks for a fault that an engine does not support.
-    /// `engine` begins the sentence.
+    /// Whether trials may inject a background fault, which stays on even if it isn't listed, unless
+    /// the list limits the background too.
+    fn allows_in_background(&self, fault: Fault) -> bool {
+        let is_default = true;
+        if self.limits_background { self.allows(fault, is_default) } else { !self.excludes(fault) }
+    }
+
+    /// Fails if the list contradicts itself or asks for a fault that the engine doesn't support.
+    /// `engine` is the engine's name as it should appear at the start of the error message.
     pub fn check(&self, engine: &str, supports: impl Fn(Fault) -> bool) -> Result<(), String> {
-        if let Some(fault) = self.only.iter().flatten().find(|fault| self.leaves_out(**fault)) {
+        if let Some(fault) = self.only.iter().flatten().find(|fault| self.excludes(**fault)) {
             return Err(format!(
                 "--faults includes both `{fault}` and `no-{fault}`. Remove one of them."
             ));
         }
-        match Fault::all().find(|fault| self.allows(*fault, false) && !supports(*fault)) {
-            Some(fault) => {
-                let supported = names(Fault::all().filter(|fault| supports(*fault)));
-                Err(format!(
-                    "{engine} doesn't support the `{fault}` fault. It supports {supported}."
-                ))
-            }
-            None => Ok(()),
+
+        let is_requested = |fault: Fault| self.allows(fault, false);
+        if let Some(fault) = Fault::all().find(|fault| is_requested(*fault) && !supports(*fault)) {
+            let supported = comma_separated(Fault::all().filter(|fault| supports(*fault)));
+            return Err(format!(
+                "{engine} doesn't support the `{fault}` fault. It supports {supported}."
+            ));
         }
+        Ok(())
     }
 
-    /// The faults of trials: the kinds for a [`Search`](crate::trial::Search), and the background.
+    /// Converts this choice into the fault kinds for a [`Search`](crate::trial::Search) and the
+    /// background faults for its trials. Fails if the choice isn't valid for a simulated search.
     pub fn for_trials(
         &self,
         defaults: &[FaultKind],
     ) -> Result<(Vec<FaultKind>, Background), String> {
         // Raft guarantees nothing after a wipe, so a search would report correct programs.
         self.check("A search in simulated time", |fault| fault != Fault::Wipe)?;
+
         let mut kinds = FaultKind::ALL.to_vec();
         kinds.retain(|kind| self.allows(Fault::Kind(*kind), defaults.contains(kind)));
-        let [drop, delay, duplicate] = Fault::OF_MESSAGES.map(|fault| {
-            if self.is_complete { self.allows(fault, true) } else { !self.leaves_out(fault) }
-        });
-        let [kills, pauses, partitions, cuts] =
-            [Fault::KILL, Fault::PAUSE, Fault::PARTITION, Fault::CUT]
-                .map(|fault| !self.leaves_out(fault));
-        let deaf_node = cuts && (!self.is_complete || self.allows(Fault::CUT, true));
-        Ok((
-            kinds,
-            Background { drop, delay, duplicate, deaf_node, kills, pauses, partitions, cuts },
-        ))
+
+        let background = Background {
+            drop: self.allows_in_background(Fault::Drop),
+            delay: self.allows_in_background(Fault::Delay),
+            duplicate: self.allows_in_background(Fault::Duplicate),
+            deaf_node: self.allows_in_background(Fault::CUT),
+            kills: !self.excludes(Fault::KILL),
+            pauses: !self.excludes(Fault::PAUSE),
+            partitions: !self.excludes(Fault::PARTITION),
+            cuts: !self.excludes(Fault::CUT),
+        };
+        Ok((kinds, background))
     }
 }
 
-/// Joins the lists of a flag that is given several times.
 impl FromIterator<Self> for FaultChoice {
-    fn from_iter<I: IntoIterator<Item = Self>>(lists: I) -> Self {
-        let mut all = Self::default();
-        for Self { only, without, is_complete } in lists {
-            if let Some(only) = only {
-                all.only.get_or_insert_default().extend(only);
+    /// Merges the values of a repeated `--faults` flag, as if they had been given as one list.
+    fn from_iter<I: IntoIterator<Item = Self>>(choices: I) -> Self {
+        let mut merged = Self::default();
+        for choice in choices {
+            if let Some(only) = choice.only {
+                merged.only.get_or_insert_default().extend(only);
             }
-            all.without.extend(without);
-            all.is_complete |= is_complete;
+            merged.excluded.extend(choice.excluded);
+            if choice.limits_background {
+                merged.limits_background = true;
+            }
         }
-        all
+        merged
     }
 }
 
 impl FromStr for FaultChoice {
     type Err = String;
 
+    /// Parses a comma-separated list in which each word is `FAULT`, `no-FAULT`, or `none`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let named = |word: &str| {
-            Fault::all().find(|fault| fault.name() == word).ok_or_else(|| {
-                format!(
-                    "`{word}` is not a fault. Choose from {}, separated by commas. To exclude a \
-                     fault, prefix it with `no-`, as in `no-kill`. To turn off all faults, use \
-                     `none`",
-                    names(Fault::all())
-                )
-            })
-        };
         let mut choice = Self::default();
         for word in text.split(',').map(str::trim) {
-            if let Some(word) = word.strip_prefix("no-") {
-                choice.without.push(named(word)?);
+            if let Some(name) = word.strip_prefix("no-") {
+                choice.excluded.push(parse_fault(name)?);
             } else if word == "none" {
+                // Replace the defaults with an empty list, but keep any faults that were named.
                 choice.only.get_or_insert_default();
-                choice.is_complete = true;
+                choice.limits_background = true;
             } else {
-                let fault = named(word)?;
+                let fault = parse_fault(word)?;
                 choice.only.get_or_insert_default().push(fault);
-                choice.is_complete |= Fault::OF_MESSAGES.contains(&fault);
+                if Fault::OF_MESSAGES.contains(&fault) {
+                    choice.limits_background = true;
+                }
             }
         }
         Ok(choice)
     }
 }
 
-/// The faults that a trial may have whatever the kinds of its [`Search`](crate::trial::Search) are.
+fn parse_fault(name: &str) -> Result<Fault, String> {
+    Fault::all().find(|fault| fault.name() == name).ok_or_else(|| {
+        format!(
+            "`{name}` is not a fault. Choose from {}, separated by commas. To exclude a \
+             fault, prefix it with `no-`, as in `no-kill`. To turn off all faults, use \
+             `none`",
+            comma_separated(Fault::all())
+        )
+    })
+}
+
+/// The faults that a trial may inject regardless of which kinds its
+/// [`Search`](crate::trial::Search) lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Background {
     pub(crate) drop: bool,
     /// Whether each trial draws its own latency.
     pub(crate) delay: bool,
     pub(crate) duplicate: bool,
-    /// Whether the links to one node may stay cut after the repair.
+    /// Whether the links to one node may stay cut during the quiet period.
     pub(crate) deaf_node: bool,
-    /// Whether other faults, such as those that aim at the leader, may consist of these.
+    /// Whether other faults, such as attacks on the leader, may kill a node. The next three fields
+    /// do the same for their actions.
     pub(crate) kills: bool,
     pub(crate) pauses: bool,
     pub(crate) partitions: bool,
@@ -241,7 +283,7 @@ impl Background {
         cuts: true,
     };
 
-    /// Whether a trial may perform this action.
+    /// Whether a trial may perform `action`, either as a fault of its own or as part of another.
     pub(crate) const fn allows(self, action: &Action) -> bool {
         match action {
             Action::Kill(_) => self.kills,
@@ -252,7 +294,8 @@ impl Background {
         }
     }
 
-    /// The same faults for a program that must never be killed.
+    /// Prevents other faults from killing a node, for a program that isn't expected to survive
+    /// that.
     #[must_use]
     pub const fn without_kills(self) -> Self {
         Self { kills: false, ..self }

@@ -1,5 +1,5 @@
-//! Counts the faults and writes in the runs of a search. A search without faults, or without
-//! answers, has tested little.
+//! Counts the faults and writes in a search's runs. If a search injected no faults or had no writes
+//! acknowledged, then finding no bugs says little about the program.
 
 use std::collections::BTreeMap;
 
@@ -9,24 +9,26 @@ use kvorum_sim::check::{Metric, Run};
 
 use crate::faults::Fault;
 
-/// The faults and the writes of some runs.
+/// The total faults, writes, and duration of one or more runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Activity {
-    /// The faults that have happened, with their counts ([`Fault::injected_by`]).
+    /// How many times each fault was injected (see [`Fault::injected_by`]).
     pub faults: BTreeMap<Fault, u64>,
     pub acknowledged_writes: u64,
-    /// The writes that were refused, or whose clients gave up.
+    /// The writes that were rejected or that their clients gave up on.
     pub failed_writes: u64,
-    /// The duration in cluster time.
+    /// The duration in simulated time.
     pub lasted: Duration,
 }
 
 impl Activity {
+    /// Measures a single run, given the recording of its actions.
     pub(crate) fn of(recording: &Recording, run: &Run) -> Self {
         let mut faults = BTreeMap::new();
         for fault in recording.actions.iter().flat_map(|timed| Fault::injected_by(&timed.action)) {
             *faults.entry(fault).or_default() += 1;
         }
+
         Self {
             faults,
             acknowledged_writes: run.count(Metric::AcknowledgedWrites),
@@ -35,20 +37,24 @@ impl Activity {
         }
     }
 
+    /// Adds all of `other` to these totals.
     pub fn add(&mut self, other: &Self) {
         self.add_since(&Self::default(), other);
     }
 
-    /// Adds a run whose beginning, with the activity `earlier`, was already added.
-    pub(crate) fn add_since(&mut self, earlier: &Self, run: &Self) {
+    /// Adds a run that continues an earlier one. `prefix` is the activity of the part that they
+    /// share, which has already been counted.
+    pub(crate) fn add_since(&mut self, prefix: &Self, run: &Self) {
         for (fault, count) in &run.faults {
-            let known = earlier.faults.get(fault).copied().unwrap_or_default();
-            *self.faults.entry(*fault).or_default() += count.saturating_sub(known);
+            let already_counted = prefix.faults.get(fault).copied().unwrap_or_default();
+            *self.faults.entry(*fault).or_default() += count.saturating_sub(already_counted);
         }
+
         self.acknowledged_writes +=
-            run.acknowledged_writes.saturating_sub(earlier.acknowledged_writes);
-        self.failed_writes += run.failed_writes.saturating_sub(earlier.failed_writes);
-        let micros = run.lasted.as_micros().saturating_sub(earlier.lasted.as_micros());
-        self.lasted = self.lasted + Duration::from_micros(micros);
+            run.acknowledged_writes.saturating_sub(prefix.acknowledged_writes);
+        self.failed_writes += run.failed_writes.saturating_sub(prefix.failed_writes);
+
+        let added_micros = run.lasted.as_micros().saturating_sub(prefix.lasted.as_micros());
+        self.lasted = self.lasted + Duration::from_micros(added_micros);
     }
 }

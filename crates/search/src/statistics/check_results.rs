@@ -1,57 +1,55 @@
-//! Adds up the judgments of a search's runs. The sum does not depend on the order of the runs.
+//! Combines the checkers' results from all the runs of a search into one result per property. The
+//! outcome doesn't depend on the order in which the runs are added.
 
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Run, judgment_of};
 
-/// The judgments of all runs so far. A property holds if it held in some run and broke in none.
+use crate::trial::programs::tests_only_elections;
+
+/// The combined results of all runs so far. A property holds if it held in at least one run and was
+/// violated in none.
 #[derive(Clone, Debug, Default)]
 pub struct SearchJudgments {
     pub judgments: Judgments,
-    /// The runs in which the judge of linearizability gave up. Their answers are no evidence.
+    /// The number of runs in which the linearizability checker gave up, so that their responses
+    /// don't count as evidence.
     pub undecided_runs: u64,
-    /// The property without which the search has tested nothing.
-    essential: Option<Property>,
+    /// The search is inconclusive unless some run was able to check this property.
+    required_property: Option<Property>,
 }
 
 impl SearchJudgments {
-    /// Adds a run of a search for one property, or for any.
+    /// Adds a run's result for the `wanted` property, or for every property if that's `None`.
     pub fn add(&mut self, run: &Run, wanted: Option<Property>) {
-        self.add_since(&Judgments::new(), run, wanted, false);
+        let stalled_by_chance = false;
+        self.add_since(&Judgments::new(), run, wanted, stalled_by_chance);
     }
 
-    /// Adds a run whose beginning, with the judgments `earlier`, was already added. That evidence
-    /// does not count again.
+    /// Adds a run that continues an earlier one. `prefix` holds the results for the part that they
+    /// share, whose evidence has already been counted.
     pub(crate) fn add_since(
         &mut self,
-        earlier: &Judgments,
+        prefix: &Judgments,
         run: &Run,
         wanted: Option<Property>,
-        has_bad_luck: bool,
+        stalled_by_chance: bool,
     ) {
-        // Every program must serve clients, whatever else it shows, unless it is a lab in its first
-        // part.
-        let of_programs = if crate::trial::programs::only_elects(run.cluster()) {
-            Property::ElectionSafety
-        } else {
-            Property::Linearizability
-        };
-        self.essential = wanted.or(run.cluster().has_programs().then_some(of_programs));
-        self.undecided_runs += u64::from(run.linearizability().undecided() > 0);
+        self.required_property = wanted.or(property_required_of_programs(run));
+        if run.linearizability().undecided() > 0 {
+            self.undecided_runs += 1;
+        }
+
         let judgments = match wanted {
             Some(property) => vec![(property.name(), run.judgment(property))],
             None => run.judgments(),
         };
         for (property, mut judgment) in judgments {
-            if has_bad_luck && property == Property::Liveness.name() {
+            // Even a correct program can stall by chance, so that isn't a violation.
+            if stalled_by_chance && property == Property::Liveness.name() {
                 judgment =
                     Judgment::not_judged("a run stalled by chance", "Run the test for longer.");
             }
-            let known = earlier.iter().find(|(known, _)| *known == property);
-            if let (
-                Judgment::Holds { count, .. },
-                Some((_, Judgment::Holds { count: known, .. })),
-            ) = (&mut judgment, known)
-            {
-                *count = count.saturating_sub(*known);
+            if let Judgment::Holds { count, .. } = &mut judgment {
+                *count = count.saturating_sub(evidence_count(prefix, property));
             }
             self.add_judgment(property, judgment);
         }
@@ -59,7 +57,7 @@ impl SearchJudgments {
 
     /// Adds the runs of another search for the same property.
     pub fn merge(&mut self, other: &Self) {
-        self.essential = self.essential.or(other.essential);
+        self.required_property = self.required_property.or(other.required_property);
         self.undecided_runs += other.undecided_runs;
         for (property, judgment) in &other.judgments {
             self.add_judgment(property, judgment.clone());
@@ -67,15 +65,16 @@ impl SearchJudgments {
     }
 
     fn add_judgment(&mut self, property: &'static str, judgment: Judgment) {
-        match self.judgments.iter_mut().find(|(known, _)| *known == property) {
-            Some((_, sum)) => add(sum, judgment),
+        match self.judgments.iter_mut().find(|(name, _)| *name == property) {
+            Some((_, total)) => combine(total, judgment),
             None => self.judgments.push((property, judgment)),
         }
     }
 
-    /// Why a search without findings has no result, if it has none.
+    /// Returns the missing evidence if no run could check the property that the search depends on.
+    /// In that case, finding no violations doesn't mean that the program passed.
     pub fn inconclusive(&self) -> Option<MissingEvidence> {
-        let property = self.essential?;
+        let property = self.required_property?;
         let missing = judgment_of(&self.judgments, property)?.missing_evidence()?;
         Some(MissingEvidence {
             reason: format!("none of the runs could check {property}"),
@@ -84,25 +83,56 @@ impl SearchJudgments {
     }
 }
 
-fn add(sum: &mut Judgment, other: Judgment) {
+/// Returns the property that must be checked before a user's program can pass, or `None` if `run`
+/// has no programs. Every program has to serve clients, except in the first part of a lab.
+fn property_required_of_programs(run: &Run) -> Option<Property> {
+    if !run.cluster().has_programs() {
+        None
+    } else if tests_only_elections(run.cluster()) {
+        Some(Property::ElectionSafety)
+    } else {
+        Some(Property::Linearizability)
+    }
+}
+
+/// Returns how many pieces of evidence show that `property` holds, or zero if it doesn't hold.
+fn evidence_count(judgments: &Judgments, property: &str) -> u64 {
+    match judgments.iter().find(|(name, _)| *name == property) {
+        Some((_, Judgment::Holds { count, .. })) => *count,
+        _ => 0,
+    }
+}
+
+/// Folds one more result for a property into its `total`. If the property holds in both, their
+/// evidence adds up. Otherwise, the more important result wins.
+fn combine(total: &mut Judgment, new: Judgment) {
+    if let Judgment::Holds { count: new_count, .. } = &new
+        && let Judgment::Holds { count, .. } = total
+    {
+        *count += new_count;
+        return;
+    }
+
+    if outranks(&new, total) {
+        *total = new;
+    }
+}
+
+/// Whether to report `new` instead of `old`. A violation outranks a property that holds, which
+/// outranks one that wasn't checked. Ties are broken by text so that the runs' order doesn't
+/// matter.
+fn outranks(new: &Judgment, old: &Judgment) -> bool {
     use Judgment::{Broken, Holds, NotJudged};
-    let is_replaced = match (&mut *sum, &other) {
-        (Holds { count, .. }, Holds { count: more, .. }) => {
-            *count += more;
-            false
+    match (new, old) {
+        // Prefer the earlier violation.
+        (Broken { at: new_at, how: new_how }, Broken { at: old_at, how: old_how }) => {
+            (new_at, new_how) < (old_at, old_how)
         }
-        (Broken { at, how }, Broken { at: other_at, how: other_how }) => {
-            (other_at, other_how) < (at, how)
+        // A lack of requests explains the whole search only if it explains every run.
+        (NotJudged(new), NotJudged(old)) => {
+            (!new.lacks_requests(), &new.reason) > (!old.lacks_requests(), &old.reason)
         }
-        // A lack of requests only explains the whole search if it explains every run. The text
-        // just breaks ties, so that the order of the runs doesn't matter.
-        (NotJudged(known), NotJudged(other)) => {
-            (!other.lacks_requests(), &other.reason) > (!known.lacks_requests(), &known.reason)
-        }
-        (Broken { .. }, _) | (_, NotJudged(_)) => false,
-        (_, Broken { .. }) | (NotJudged(_), _) => true,
-    };
-    if is_replaced {
-        *sum = other;
+        (Broken { .. }, _) | (Holds { .. }, NotJudged(_)) => true,
+        (Holds { .. } | NotJudged(_), _) => false,
     }
 }
