@@ -1,9 +1,10 @@
-//! Bursts: short trials for programs that don't implement Raft.
+//! Bursts, which are short trials for programs that don't implement Raft.
 //!
-//! The clients of a long trial stay with a node that answers, and its aimed faults wait for
-//! elections. A protocol without terms fails in other ways: when different nodes get requests for
-//! one key at about the same time. So a burst has a few requests for one key, each to a random
-//! node, and a few faults between them.
+//! In a long trial, clients stick with a node that responds, and targeted faults wait for
+//! elections. A protocol without terms tends to fail in a different situation, when several nodes
+//! receive requests for the same key at about the same time. For example, n1 acknowledges a write,
+//! and n2 serves a read before it has heard about that write. A burst therefore sends a few
+//! requests for a single key, each to a random node, with a few faults in between.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
@@ -12,96 +13,141 @@ use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Cluster, FaultKind, FaultMix, Server, Status};
 
 use crate::faults::{requests, scenarios};
-use crate::trial::{Outcome, Search, Trial, node_ids, others};
+use crate::trial::{Outcome, Search, Trial, node_ids, one_in, others};
 
-/// The random stream of bursts.
-const STREAM: u64 = 9;
+/// The random stream for bursts.
+const BURST_STREAM: u64 = 9;
 
-/// All seeds below this are bursts, so that a search finds short counterexamples first. Of the
-/// later seeds, one in four is.
+/// All seeds below this are bursts, so that a search finds short counterexamples first.
 const BURST_ONLY_SEEDS: u64 = 100;
 
-/// The most requests and faults in a burst. The first seeds have fewer.
-const MAX_STEPS: u64 = 24;
+/// Among the later seeds, the multiples of this are bursts.
+const BURST_SEED_INTERVAL: u64 = 4;
 
-/// The faults of a burst, as far as the search allows them.
+// The limit on a burst's requests and faults grows by one with each seed, between these values.
+const INITIAL_STEP_LIMIT: u64 = 4;
+const MAX_STEP_LIMIT: u64 = 24;
+
+/// The possible limits on the wait after a step, in milliseconds. They let the next step come
+/// within a round trip, after a request has finished (listed twice to favor it), or after a
+/// timeout.
+const MAX_WAITS_MS: [u64; 4] = [20, 150, 150, 600];
+
+/// The faults that a burst injects, provided that the search allows them.
 const FAULTS: [FaultKind; 4] =
     [FaultKind::Partition, FaultKind::Cut, FaultKind::Kill, FaultKind::Pause];
 
-/// The node that clients ask first.
-const FAVORITE: NodeId = NodeId(1);
+/// The node that clients try first.
+const FIRST_NODE: NodeId = NodeId(1);
 
-/// Whether this seed's trial is a burst. That requires all nodes to run a program that has state,
-/// but no term.
-pub(crate) fn is_due(cluster: &Cluster, seed: u64) -> bool {
-    let has_no_terms = |server: &Server| {
+/// The number of the only key that a burst uses.
+const KEY: u64 = 1;
+
+/// Whether the trial for `seed` should be a burst. That's only possible if every node runs a
+/// program that has visible state but no term, which suggests that it isn't Raft.
+pub(super) fn is_burst(cluster: &Cluster, seed: u64) -> bool {
+    let has_state_but_no_term = |server: &Server| {
         server.memory().is_some_and(|memory| !memory.visible_fields().is_empty())
             && server.shown().is_some_and(|shown| shown.current_term.is_none())
     };
-    (seed < BURST_ONLY_SEEDS || seed.is_multiple_of(4)) && cluster.servers().all(has_no_terms)
+    let is_burst_seed = seed < BURST_ONLY_SEEDS || seed.is_multiple_of(BURST_SEED_INTERVAL);
+    is_burst_seed && cluster.servers().all(has_state_but_no_term)
 }
 
 impl Search {
-    /// Plays a burst, and then reads its key.
-    pub(crate) fn burst(&self, trial: &mut Trial, seed: u64) -> Outcome {
-        let mut rng = Rng::new(seed, STREAM);
-        if rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill) {
-            outage(trial, &mut rng)?;
+    /// Runs one of the two kinds of burst, and then reads the key to see whether a write was lost.
+    pub(super) fn run_burst(&self, trial: &mut Trial, seed: u64) -> Outcome {
+        let mut rng = Rng::new(seed, BURST_STREAM);
+        if one_in(4, &mut rng) && self.allows_fault(FaultKind::Kill) {
+            kill_during_write(trial, &mut rng)?;
         } else {
-            self.scatter(trial, 4 + seed.min(MAX_STEPS - 4), &mut rng)?;
+            let max_steps = INITIAL_STEP_LIMIT.saturating_add(seed).min(MAX_STEP_LIMIT);
+            self.interleave_requests_and_faults(trial, max_steps, &mut rng)?;
         }
-        trial.read_back(1)
+
+        let key_count = 1;
+        trial.read_back(key_count)
     }
 
-    /// Clients ask any node while faults come and go. Then the faults end.
-    fn scatter(&self, trial: &mut Trial, max_steps: u64, rng: &mut Rng) -> Outcome {
-        let allowed = FAULTS.into_iter().filter(|kind| self.faults.contains(kind));
-        let first = allowed.clone().next();
-        let kinds = allowed.filter(|kind| Some(*kind) == first || rng.range(0..=1) == 0).collect();
-        let mix = FaultMix { kinds, hunts: false };
+    /// Takes up to `max_steps` steps, each of which is a fault or a request to a random node. Then
+    /// repairs all the faults.
+    fn interleave_requests_and_faults(
+        &self,
+        trial: &mut Trial,
+        max_steps: u64,
+        rng: &mut Rng,
+    ) -> Outcome {
+        let mix = self.draw_burst_faults(rng);
+        let has_faults = !mix.kinds.is_empty();
         let nodes = node_ids(trial.cluster());
-        if self.faults.contains(&FaultKind::Cut) && rng.range(0..=1) == 0 {
-            // One node's messages reach only one other node.
-            let from = pick(&[FAVORITE, nodes[nodes.len() - 1]], rng);
-            let reached = pick(&nodes, rng);
-            trial.attempt_all(scenarios::mute(from, &others(&nodes, reached)));
+        if self.allows_fault(FaultKind::Cut) && one_in(2, rng) {
+            trial.attempt_all(partially_mute_a_node(&nodes, rng));
         }
-        for number in 1..=rng.range(2..=max_steps) {
-            let actions = if !mix.kinds.is_empty() && rng.range(0..=2) == 0 {
+
+        let steps = rng.range(2..=max_steps);
+        for step in 1..=steps {
+            let actions = if has_faults && one_in(3, rng) {
                 mix.draw(trial.cluster(), rng).unwrap_or_default()
             } else {
-                Vec::from_iter(request(number, pick(&nodes, rng), rng.range(0..=2) == 0))
+                let via = pick(&nodes, rng);
+                let is_write = one_in(3, rng);
+                Vec::from_iter(request(step, via, is_write))
             };
             trial.attempt_all(actions);
-            // Within a round trip, after a request, or after a timeout.
-            let span = pick(&[20, 150, 150, 600], rng);
-            trial.pass(Duration::from_millis(rng.range(1..=span)), false)?;
+
+            let max_wait_ms = pick(&MAX_WAITS_MS, rng);
+            trial.run_for(Duration::from_millis(rng.range(1..=max_wait_ms)))?;
         }
-        if !mix.kinds.is_empty() {
+
+        if has_faults {
             trial.attempt(Action::Heal);
         }
         trial.revive(Status::Paused);
         trial.revive(Status::Down);
         Ok(())
     }
+
+    /// Chooses the kinds of faults for a burst. It always gets the first kind that the search
+    /// allows, and has an even chance of getting each of the others.
+    fn draw_burst_faults(&self, rng: &mut Rng) -> FaultMix {
+        let mut kinds = Vec::new();
+        for kind in FAULTS {
+            if self.allows_fault(kind) && (kinds.is_empty() || one_in(2, rng)) {
+                kinds.push(kind);
+            }
+        }
+        FaultMix { kinds, hunts: false }
+    }
 }
 
-/// A node dies for good while it serves a write. The others are a majority, and must make progress.
-fn outage(trial: &mut Trial, rng: &mut Rng) -> Outcome {
-    trial.attempt_all(Vec::from_iter(request(1, FAVORITE, true)));
-    let outcome = trial.pass(Duration::from_millis(rng.range(10..=100)), false);
-    trial.attempt(Action::Kill(FAVORITE));
+/// Cuts the outgoing links of the first or last node, so that it reaches at most one other node.
+fn partially_mute_a_node(nodes: &[NodeId], rng: &mut Rng) -> Vec<Action> {
+    let last_node = nodes[nodes.len() - 1];
+    let sender = pick(&[FIRST_NODE, last_node], rng);
+    let still_reachable = pick(nodes, rng);
+    scenarios::mute(sender, &others(nodes, still_reachable))
+}
+
+/// Kills a node for good shortly after sending it a write. The other nodes form a majority, so they
+/// have to keep making progress.
+fn kill_during_write(trial: &mut Trial, rng: &mut Rng) -> Outcome {
+    let is_write = true;
+    trial.attempt_all(Vec::from_iter(request(1, FIRST_NODE, is_write)));
+
+    let outcome = trial.run_for(Duration::from_millis(rng.range(10..=100)));
+    trial.attempt(Action::Kill(FIRST_NODE));
     outcome
 }
 
-/// A random item of a list that is not empty.
+/// Returns a random item. Panics if `items` is empty.
 fn pick<T: Copy>(items: &[T], rng: &mut Rng) -> T {
     *rng.pick(items).unwrap_or(&items[0])
 }
 
-/// A request from a new client. Each write has a unique value.
-fn request(number: u64, via: NodeId, writes: bool) -> Option<Action> {
-    let operation = if writes { requests::set(1, number) } else { requests::read(1) }?;
-    let client = ClientId::named(u32::try_from(number).ok()?)?;
+/// Builds the request for a burst's `step`. The step's number identifies both the client and the
+/// value to write, so each request has its own client and each write has a unique value.
+fn request(step: u64, via: NodeId, is_write: bool) -> Option<Action> {
+    let operation = if is_write { requests::set(KEY, step)? } else { requests::read(KEY)? };
+    let client = ClientId::named(u32::try_from(step).ok()?)?;
     Some(Action::Request { client, operation, via: Some(via) })
 }

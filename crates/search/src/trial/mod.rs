@@ -1,9 +1,15 @@
 //! Generates and runs a trial, which is one run with random faults that's determined by its seed.
 //!
 //! [`Search`] holds the options, and `setup.rs` draws a trial's cluster size, workload, and faults.
-//! The other modules adapt trials to a particular Raft rule or to a user's program.
+//! Most trials then go through the phases in `long_trial.rs`. The other modules adapt trials to a
+//! particular Raft rule or to a user's program.
+//!
+//! Links and tests identify a trial by its seed, so the order of the random draws must not change.
+//! That's why each feature has a random stream of its own, and why some values are drawn even when
+//! they won't be used.
 
 mod bursts;
+mod long_trial;
 pub(crate) mod programs;
 mod setup;
 pub(crate) mod stalls;
@@ -12,43 +18,33 @@ mod targeted_faults;
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::{Behavior, Index, Node, NodeId, Rule};
+use kvorum_raft::{Behavior, NodeId, Rule};
 use kvorum_script::recording::replay::step_to_time;
 use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Status};
 
-use self::setup::{LaterFaults, Setup};
+use self::setup::Setup;
 use self::targeted_faults::Aim;
 use crate::faults::{Background, scenarios};
 
-/// The random stream of the swarm; the cluster uses others of the same seed.
-const STREAM: u64 = 3;
+/// The random stream for a trial's setup and faults. The cluster uses other streams of the seed.
+const TRIAL_STREAM: u64 = 3;
 
-/// The maximum number of nodes at the beginning.
+/// The maximum number of nodes that a trial starts with.
 pub const MAX_SWARM_NODES: u32 = 7;
 
-/// The duration of the faults.
-const FAULT_PERIOD: Duration = Duration::from_secs(8);
+/// How long the cluster has to elect a leader and reach agreement after the faults are repaired.
+const QUIET_PERIOD: Duration = Duration::from_secs(10);
 
-/// After the repair a node may still stop for this long, because of an earlier failed fsync.
-const LAST_STOPS: Duration = Duration::from_millis(500);
-
-/// How long the repaired cluster has to elect a leader and to agree.
-const QUIET: Duration = Duration::from_secs(10);
-
-/// The shorter quiet period of a search that is not about liveness: enough for the faults'
-/// consequences to play out.
-const SETTLING: Duration = Duration::from_secs(2);
-
-/// The parameters of a search.
+/// The options of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Search {
-    /// The rules that are switched away from their defaults.
+    /// The rules to turn off, or to turn on if they're off by default.
     pub switched: Vec<Rule>,
-    /// The property that is searched for; `None` for any.
+    /// The property whose violation to search for, or `None` for any property.
     pub wanted: Option<Property>,
-    /// The maximum number of nodes at the beginning, at least 3.
+    /// The maximum number of nodes that a trial starts with. Values below 3 count as 3.
     pub most_nodes: u32,
     /// The kinds of faults that may be injected.
     pub faults: Vec<FaultKind>,
@@ -57,11 +53,16 @@ pub struct Search {
 }
 
 impl Default for Search {
-    /// All rules on, any property, 3 to 7 nodes, all faults.
+    /// Searches for a violation of any property, with the default rules, 3 to 7 nodes, and every
+    /// kind of fault.
     fn default() -> Self {
-        let faults = FaultKind::ALL.to_vec();
-        let (switched, aimed_at) = (Vec::new(), Vec::new());
-        Self { switched, wanted: None, most_nodes: MAX_SWARM_NODES, faults, aimed_at }
+        Self {
+            switched: Vec::new(),
+            wanted: None,
+            most_nodes: MAX_SWARM_NODES,
+            faults: FaultKind::ALL.to_vec(),
+            aimed_at: Vec::new(),
+        }
     }
 }
 
@@ -70,22 +71,22 @@ impl Default for Search {
 pub struct Report {
     pub seed: u64,
     pub events: u64,
-    /// The duration in cluster time.
+    /// The duration in simulated time.
     pub lasted: Duration,
     /// The cluster's digest at the end.
     pub digest: Digest,
     /// The failure that was found, if any.
     pub finding: Option<Finding>,
-    /// Where nodes run a program: the first step that Raft forbids, or that broke a property.
+    /// If the nodes run a program, its first step that Raft forbids or that violated a property.
     pub wrong_step: Option<WrongStep>,
 }
 
 /// A failure found in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Finding {
-    /// A property broke.
+    /// A property was violated at this time.
     Broken(Time, Violation),
-    /// After the repair the nodes did not agree in time.
+    /// The nodes didn't reach agreement in time after the faults were repaired.
     Stuck,
 }
 
@@ -94,103 +95,76 @@ impl std::fmt::Display for Finding {
         match self {
             Self::Broken(at, violation) => write!(f, "at {at}: {violation}"),
             Self::Stuck => {
-                write!(f, "the nodes still do not agree {QUIET} after all faults were repaired")
+                write!(
+                    f,
+                    "the nodes still do not agree {QUIET_PERIOD} after all faults were repaired"
+                )
             }
         }
     }
 }
 
 impl Search {
-    /// A search for the property that can break without this rule (with it, if it is not a rule of
-    /// Raft).
+    /// Creates a search that switches `rule` away from its default, and looks for a violation of
+    /// the property that this puts at risk.
     pub fn for_rule(rule: Rule) -> Self {
         let wanted = Property::named(rule.about().falls);
         let faults = Self::usual_faults(&[rule]);
         Self { switched: vec![rule], wanted, faults, ..Self::default() }
     }
 
-    /// A search for any bug in a program. In about half of the runs, each new leader is attacked.
+    /// Creates a search for any bug in a program. About half of its trials attack each new leader.
     pub fn for_programs() -> Self {
         let aimed_at = vec![Rule::CurrentTermCommit, Rule::VoteOnDisk, Rule::ReadConfirmation];
         Self { aimed_at, ..Self::default() }
     }
 
-    /// The default kinds of faults: all, but with switched rules only the original ones, so that
-    /// seeds known to find something remain valid.
+    /// Returns the kinds of faults to inject by default. A search with switched rules leaves out
+    /// the newer kinds, so that the seeds that are known to find a violation keep finding it.
     pub fn usual_faults(switched: &[Rule]) -> Vec<FaultKind> {
         if switched.is_empty() { FaultKind::ALL.to_vec() } else { FaultKind::first() }
     }
 
-    /// Runs the cluster of a seed.
+    /// Runs the trial for `seed`.
     pub fn run(&self, seed: u64) -> Report {
         self.record(seed).0
     }
 
-    /// Runs the cluster of a seed, and returns its actions too.
+    /// Runs the trial for `seed`, and also returns a recording of its actions.
     pub fn record(&self, seed: u64) -> (Report, Recording) {
         self.record_after(seed, &[])
     }
 
-    /// Runs the cluster of a seed after these actions, such as [`Action::Program`], and returns all
-    /// actions too.
-    pub fn record_after(&self, seed: u64, first: &[Action]) -> (Report, Recording) {
-        record_trial(self, Background::ALL, seed, first)
+    /// Like [`Search::record`], but first performs `initial_actions`, such as [`Action::Program`].
+    pub fn record_after(&self, seed: u64, initial_actions: &[Action]) -> (Report, Recording) {
+        record_trial(self, Background::ALL, seed, initial_actions)
     }
 
-    /// Plays the faults, aimed or not, and then the quiet period.
-    fn long_trial(
-        &self,
-        trial: &mut Trial,
-        setup: &Setup,
-        aim: Option<(Aim, Rng)>,
-        rng: &mut Rng,
-    ) -> Outcome {
-        let seed = trial.recording.cluster_config.seed;
-        let mut later = LaterFaults::new(self, seed);
-        if trial.cluster().has_programs() {
-            self.contest(trial, seed)?;
-        }
-        trial.attempt_all(setup.beginning(trial.cluster(), trial.background, rng));
-        match aim {
-            Some((aim, mut aimed)) => trial.attack_leaders(&aim, &mut aimed)?,
-            None => trial.random_faults(setup, &mut later, rng)?,
-        }
-        let keys = trial.cluster().workload().map_or(1, |workload| workload.keys);
-        if trial.cluster().has_programs() {
-            self.cut_power(trial, rng);
-        }
-        let deaf = setup.repair(trial, &later, rng);
-        // A node that was paused or busy while its disk failed notices that only now, and stops.
-        trial.pass(LAST_STOPS, false)?;
-        trial.revive(Status::Down);
-        if trial.cluster().has_programs() {
-            trial.read_back(keys)
-        } else {
-            trial.await_agreement(deaf)
-        }
+    fn allows_fault(&self, kind: FaultKind) -> bool {
+        self.faults.contains(&kind)
     }
 }
 
-/// Plays a trial as [`Search::record_after`] does, with only some of the background faults.
+/// Like [`Search::record_after`], but injects only the given background faults.
 pub fn record_trial(
     search: &Search,
     background: Background,
     seed: u64,
-    first: &[Action],
+    initial_actions: &[Action],
 ) -> (Report, Recording) {
-    let (report, recording, _) = play_trial(search, background, seed, first);
+    let (report, recording, _) = play_trial(search, background, seed, initial_actions);
     (report, recording)
 }
 
-/// Like [`record_trial`], and also returns the run with its judges.
+/// Like [`record_trial`], but also returns the finished run, including its checkers.
 pub fn play_trial(
     search: &Search,
     background: Background,
     seed: u64,
-    first: &[Action],
+    initial_actions: &[Action],
 ) -> (Report, Recording, Run) {
     let new_run = |cluster_config| Run::about(cluster_config, search.wanted);
-    play_trial_on(new_run, search, background, seed, first)
+    generate_and_run(new_run, search, background, seed, initial_actions)
 }
 
 /// Like [`Search::run`], but uses the given simulation version. A seed draws its faults in the same
@@ -201,34 +175,39 @@ pub fn run_with_behavior(search: &Search, seed: u64, behavior: Behavior) -> Repo
         run.cluster_mut().be_quiet();
         run
     };
-    play_trial_on(new_run, search, Background::ALL, seed, &[]).0
+    let (report, _, _) = generate_and_run(new_run, search, Background::ALL, seed, &[]);
+    report
 }
 
-fn play_trial_on(
+/// Generates the trial for `seed`, and runs it on a cluster that `new_run` creates.
+fn generate_and_run(
     new_run: impl FnOnce(ClusterConfig) -> Run,
     search: &Search,
     background: Background,
     seed: u64,
-    first: &[Action],
+    initial_actions: &[Action],
 ) -> (Report, Recording, Run) {
-    let mut rng = Rng::new(seed, STREAM);
-    let setup = Setup::new(search, &mut rng);
+    let mut rng = Rng::new(seed, TRIAL_STREAM);
+    let mut setup = Setup::draw(search, &mut rng);
     let aim = Aim::draw(search, seed);
-    let setup = match &aim {
-        Some((aim, _)) => setup.aimed(aim),
-        None => setup,
-    };
+    if let Some((aim, _)) = &aim {
+        setup.adapt_to(aim);
+    }
+
     let run = new_run(ClusterConfig { nodes: setup.nodes, seed });
-    let mut trial = Trial::on(run, search.wanted, background);
-    trial.attempt_all(first.to_vec());
+    let mut trial = Trial::from_run(run, search.wanted, background);
+    trial.attempt_all(initial_actions.to_vec());
     for rule in &search.switched {
         trial.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
     }
-    let mut outcome = if bursts::is_due(trial.cluster(), seed) {
-        search.burst(&mut trial, seed)
+
+    let mut outcome = if bursts::is_burst(trial.cluster(), seed) {
+        search.run_burst(&mut trial, seed)
     } else {
-        search.long_trial(&mut trial, &setup, aim, &mut rng)
+        search.run_long_trial(&mut trial, &setup, aim, &mut rng)
     };
+
+    // The checks after each event look only at the ends of the logs, so finish with a full check.
     if outcome.is_ok() {
         trial.run.audit();
         outcome = trial.check();
@@ -236,14 +215,15 @@ fn play_trial_on(
     (trial.report(outcome.err()), trial.recording, trial.run)
 }
 
-/// A part of a trial ends early with its finding.
+/// The result of one phase of a trial. A finding is an error, so that `?` ends the trial early.
 pub(crate) type Outcome = Result<(), Finding>;
 
-/// A run in simulated time, and its actions.
+/// A simulated run in progress, together with a recording of its actions.
 #[derive(Clone)]
 pub(crate) struct Trial {
     pub(crate) run: Run,
     pub(crate) recording: Recording,
+    /// The property whose violation ends the trial, or `None` for any property.
     pub(crate) wanted: Option<Property>,
     pub(crate) background: Background,
 }
@@ -254,11 +234,11 @@ impl Trial {
         wanted: Option<Property>,
         background: Background,
     ) -> Self {
-        Self::on(Run::about(cluster_config, wanted), wanted, background)
+        Self::from_run(Run::about(cluster_config, wanted), wanted, background)
     }
 
     /// Starts a trial on a run in which nothing has happened yet.
-    fn on(run: Run, wanted: Option<Property>, background: Background) -> Self {
+    fn from_run(run: Run, wanted: Option<Property>, background: Background) -> Self {
         let cluster_config = run.cluster().cluster_config();
         let recording = Recording { cluster_config, actions: Vec::new() };
         Self { run, recording, wanted, background }
@@ -268,95 +248,71 @@ impl Trial {
         self.run.cluster()
     }
 
-    /// Fails if the wanted property is broken.
+    /// Whether a violation of `property` would end this trial.
+    fn searches_for(&self, property: Property) -> bool {
+        self.wanted.is_none_or(|wanted| wanted == property)
+    }
+
+    /// Fails if the run has violated a property that this trial is searching for.
     pub(crate) fn check(&self) -> Outcome {
-        let broken = match self.wanted {
+        let violation = match self.wanted {
             Some(property) => self.run.violation_of(property),
             None => self.run.violation(),
         };
-        broken.map_or(Ok(()), |(at, violation)| Err(Finding::Broken(*at, *violation)))
+        match violation {
+            Some(&(at, violation)) => Err(Finding::Broken(at, violation)),
+            None => Ok(()),
+        }
     }
 
-    /// Lets time pass; with `hunts` only until there is a new leader.
-    pub(crate) fn pass(&mut self, span: Duration, hunts: bool) -> Outcome {
-        let (until, before) = (self.cluster().now() + span, self.cluster().leader());
-        while step_to_time(&mut self.run, until) {
+    /// Runs the cluster for `duration`, checking for violations after each event.
+    fn run_for(&mut self, duration: Duration) -> Outcome {
+        let stops_at_new_leader = false;
+        self.run_for_at_most(duration, stops_at_new_leader)
+    }
+
+    /// Like [`Self::run_for`], but can stop as soon as a different node becomes the leader.
+    fn run_for_at_most(&mut self, duration: Duration, stops_at_new_leader: bool) -> Outcome {
+        let deadline = self.cluster().now() + duration;
+        let previous_leader = self.cluster().leader();
+
+        while step_to_time(&mut self.run, deadline) {
             if self.run.violation().is_some() {
                 self.check()?;
             }
-            if hunts && self.has_leader_other_than(before) {
+            if stops_at_new_leader && self.has_leader_other_than(previous_leader) {
                 break;
             }
         }
         Ok(())
     }
 
-    fn has_leader_other_than(&self, before: Option<NodeId>) -> bool {
-        self.cluster().leader().is_some_and(|leader| Some(leader) != before)
+    fn has_leader_other_than(&self, previous_leader: Option<NodeId>) -> bool {
+        self.cluster().leader().is_some_and(|leader| Some(leader) != previous_leader)
     }
 
-    fn random_faults(&mut self, setup: &Setup, later: &mut LaterFaults, rng: &mut Rng) -> Outcome {
-        let end = self.cluster().now() + FAULT_PERIOD;
-        while self.cluster().now() < end {
-            let pace = if rng.range(0..=4) == 0 { Duration::from_secs(1) } else { setup.pace };
-            let pause = Duration::from_micros(rng.range(1_000..=pace.as_micros()));
-            self.pass(pause, setup.mix.hunts)?;
-            self.attempt_all(setup.mix.draw(self.cluster(), rng).unwrap_or_default());
-            if let Some(action) = later.draw(self.cluster()) {
-                self.attempt(action);
-            }
-        }
-        Ok(())
-    }
-
-    /// Attacks each new leader in turn.
-    fn attack_leaders(&mut self, aim: &Aim, rng: &mut Rng) -> Outcome {
-        self.attempt_all(aim.beginning(self.cluster(), rng));
-        let (lasts, timeout) = aim.spans();
-        let end = self.cluster().now() + lasts;
-        while self.cluster().now() < end {
-            let before = self.cluster().leader();
-            self.pass(timeout, true)?;
-            if self.has_leader_other_than(before) {
-                self.pass(aim.pause(rng), false)?;
-                self.attempt_all(aim.strike(self.cluster(), rng));
-            } else {
-                self.attempt_all(targeted_faults::recovery(self.cluster()));
-            }
-        }
-        Ok(())
-    }
-
-    /// Plays the rest of the quiet period, after which all nodes but the deaf one must agree.
-    fn await_agreement(&mut self, deaf: Option<NodeId>) -> Outcome {
-        let is_about_progress = self.wanted.is_none_or(|wanted| wanted == Property::Liveness);
-        let quiet = if is_about_progress { QUIET } else { SETTLING };
-        self.pass(Duration::from_micros(quiet.as_micros() - LAST_STOPS.as_micros()), false)?;
-        // A node that is far behind may take longer, as long as it makes progress.
-        while self.wanted.is_none() && !agrees(self.cluster(), deaf) {
-            let before = min_applied(self.cluster(), deaf);
-            self.pass(QUIET, false)?;
-            if min_applied(self.cluster(), deaf) <= before {
-                return Err(Finding::Stuck);
-            }
-        }
-        Ok(())
-    }
-
+    /// Summarizes the run so far, which ended with `finding` if there is one.
     pub(crate) fn report(&self, finding: Option<Finding>) -> Report {
         let cluster = self.cluster();
-        let (seed, lasted) = (cluster.cluster_config().seed, cluster.now().since(Time::ZERO));
-        let (events, digest) = (cluster.events(), cluster.digest());
-        Report { seed, events, lasted, digest, finding, wrong_step: self.run.wrong_step() }
+        Report {
+            seed: cluster.cluster_config().seed,
+            events: cluster.events(),
+            lasted: cluster.now().since(Time::ZERO),
+            digest: cluster.digest(),
+            finding,
+            wrong_step: self.run.wrong_step(),
+        }
     }
 
-    /// Performs an action if the cluster accepts it: random actions may make no sense.
+    /// Performs and records `action` if possible. Random actions don't always make sense, so one
+    /// that's not allowed, doesn't apply to programs, or is rejected by the cluster is skipped.
     pub(crate) fn attempt(&mut self, action: Action) {
         if !self.background.allows(&action) {
             return;
         }
         let cluster = self.cluster();
-        let Some(action) = programs::fitted(action, cluster) else { return };
+        let Some(action) = programs::adapt_action(action, cluster) else { return };
+
         let when = Instant { events: cluster.events(), at: cluster.now() };
         if self.run.apply(&action).is_ok() {
             self.recording.actions.push(TimedAction { when, action });
@@ -369,12 +325,11 @@ impl Trial {
         }
     }
 
-    /// Revives the nodes that have this status.
+    /// Restarts all the nodes that are down, or resumes all that are paused, depending on `status`.
     pub(crate) fn revive(&mut self, status: Status) {
         let servers = self.cluster().servers().filter(|server| server.status() == status);
-        self.attempt_all(
-            servers.filter_map(|server| scenarios::revive(server.id(), status)).collect(),
-        );
+        let actions = servers.filter_map(|server| scenarios::revive(server.id(), status)).collect();
+        self.attempt_all(actions);
     }
 }
 
@@ -386,23 +341,8 @@ pub(crate) fn others(nodes: &[NodeId], except: NodeId) -> Vec<NodeId> {
     nodes.iter().copied().filter(|node| *node != except).collect()
 }
 
-/// Whether there is a leader and all voters have the same store.
-fn agrees(cluster: &Cluster, deaf: Option<NodeId>) -> bool {
-    let stores = voters(cluster, deaf).filter_map(Server::store).map(|store| store.digest());
-    let stores: std::collections::BTreeSet<_> = stores.collect();
-    cluster.leader().is_some() && stores.len() == 1
-}
-
-/// The lowest index that a voter has applied up to.
-fn min_applied(cluster: &Cluster, deaf: Option<NodeId>) -> Option<Index> {
-    let nodes = voters(cluster, deaf).filter_map(Server::node);
-    nodes.map(Node::last_applied).min().flatten()
-}
-
-/// The nodes that have to agree.
-fn voters(cluster: &Cluster, deaf: Option<NodeId>) -> impl Iterator<Item = &Server> {
-    let members = cluster.members();
-    cluster
-        .servers()
-        .filter(move |server| members.is_voter(server.id()) && Some(server.id()) != deaf)
+/// Returns true with a probability of one in `n`.
+fn one_in(n: u64, rng: &mut Rng) -> bool {
+    let max = n - 1;
+    rng.range(0..=max) == 0
 }

@@ -1,4 +1,12 @@
-//! The setup of a trial: its size, network, clients and faults, and the repair.
+//! Draws the conditions of a trial from its seed, and repairs its faults at the end.
+//!
+//! No single configuration exposes every bug. For example, a race between two candidates may need a
+//! fast network, while a bug in snapshot transfers needs frequent snapshots in small chunks. Each
+//! trial therefore draws its own cluster size, network, timing, workload, and kinds of faults, and
+//! the search relies on running many of them.
+//!
+//! A value is drawn even if the search's options rule it out, and is then discarded. That way,
+//! turning off one fault doesn't change the rest of a seed's setup.
 
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
@@ -10,178 +18,278 @@ use kvorum_sim::cluster::{
 
 use super::targeted_faults::Aim;
 use crate::faults::{Background, scenarios};
-use crate::trial::{Search, Trial, node_ids};
+use crate::trial::{MAX_SWARM_NODES, Search, Trial, node_ids, one_in};
 
-pub(crate) struct Setup {
-    pub(crate) nodes: u32,
-    pub(crate) mix: FaultMix,
-    /// The longest pause between two faults.
-    pub(crate) pace: Duration,
-    /// If set, each message takes exactly this long.
-    steady: Option<Duration>,
+/// The random stream for [`NewerFaults`].
+const NEWER_FAULTS_STREAM: u64 = 6;
+
+const MIN_NODES: u32 = 3;
+
+// The highest probabilities with which a trial's network drops or duplicates a message.
+const MAX_LOSS_PERCENT: u64 = 20;
+const MAX_DUPLICATE_PERCENT: u64 = 10;
+
+const PPM_PER_PERCENT: u64 = 10_000;
+
+/// The choices that have to be remembered throughout a trial.
+pub(super) struct Setup {
+    pub(super) nodes: u32,
+    pub(super) mix: FaultMix,
+    /// The longest wait between two faults, apart from an occasional lull.
+    pub(super) max_fault_interval: Duration,
+    /// If this is set, every message takes exactly this long.
+    fixed_latency: Option<Duration>,
 }
 
-/// The random stream for the kinds in `FaultKind::LATER`, so that they don't change the other
-/// faults of a seed.
-const LATER_STREAM: u64 = 6;
-
-/// Draws the faults of the kinds in `FaultKind::LATER`, independently of the others.
-pub(crate) struct LaterFaults {
+/// Draws the faults in [`FaultKind::LATER`]. These were added after seeds had been recorded, so
+/// they use a separate random stream that leaves the draws for the other faults unchanged.
+pub(super) struct NewerFaults {
     kinds: Vec<FaultKind>,
     rng: Rng,
 }
 
-impl LaterFaults {
-    /// Draws the kinds; most runs have none.
-    pub(crate) fn new(search: &Search, seed: u64) -> Self {
-        let mut rng = Rng::new(seed, LATER_STREAM);
-        let mut kinds: Vec<FaultKind> =
-            FaultKind::LATER.into_iter().filter(|_| rng.range(0..=3) == 0).collect();
-        kinds.retain(|kind| search.faults.contains(kind));
+impl NewerFaults {
+    /// Enables each kind that the search allows with a probability of one in four.
+    pub(super) fn new(search: &Search, seed: u64) -> Self {
+        let mut rng = Rng::new(seed, NEWER_FAULTS_STREAM);
+        let mut kinds = Vec::new();
+        for kind in FaultKind::LATER {
+            if one_in(4, &mut rng) && search.allows_fault(kind) {
+                kinds.push(kind);
+            }
+        }
         Self { kinds, rng }
     }
 
-    /// Whether these faults change the members.
-    pub(crate) fn changes_members(&self) -> bool {
+    fn changes_membership(&self) -> bool {
         self.kinds.contains(&FaultKind::Demote)
     }
 
-    /// Draws a fault in about one call of three.
-    pub(crate) fn draw(&mut self, cluster: &Cluster) -> Option<Action> {
+    /// Returns a fault of one of the enabled kinds in about one out of three calls.
+    pub(super) fn draw(&mut self, cluster: &Cluster) -> Option<Action> {
         let kind = *self.rng.pick(&self.kinds)?;
-        if self.rng.range(0..=2) == 0 { later_fault(kind, cluster, &mut self.rng) } else { None }
+        if one_in(3, &mut self.rng) { later_fault(kind, cluster, &mut self.rng) } else { None }
     }
 }
 
 impl Setup {
-    /// Draws a setup. Kinds that the search excludes are drawn too and then dropped, so that the
-    /// others are the same as in any search.
-    pub(crate) fn new(search: &Search, rng: &mut Rng) -> Self {
-        let first = FaultKind::ALL.into_iter().filter(|kind| !kind.is_later());
-        let mut kinds: Vec<FaultKind> = first.filter(|_| rng.range(0..=1) == 0).collect();
-        kinds.retain(|kind| search.faults.contains(kind));
-        let hunts = rng.range(0..=2) == 0 && search.faults.contains(&FaultKind::Leader);
-        let nodes = u32::try_from(rng.range(1..=7)).unwrap_or(5).max(3);
-        // In a cluster of even size two majorities may share only one node.
-        let even = hunts && kinds.contains(&FaultKind::Membership) && rng.range(0..=1) == 0;
-        let nodes = if even { 4 } else { nodes }.min(search.most_nodes.max(3));
-        let pace = Duration::from_millis(if hunts { 120 } else { 50 << rng.range(0..=3) });
-        let steady = Duration::from_millis(rng.range(1..=15));
-        let mix = FaultMix { kinds, hunts };
-        Self { nodes, mix, pace, steady: (rng.range(0..=5) == 0).then_some(steady) }
+    /// Draws the kinds of faults, the cluster size, and the pace of a trial.
+    pub(super) fn draw(search: &Search, rng: &mut Rng) -> Self {
+        let mix = draw_fault_mix(search, rng);
+        let nodes = draw_node_count(search, &mix, rng);
+
+        // Trials that target the leader always inject their faults in quick succession.
+        let max_interval_ms = if mix.hunts { 120 } else { 50 << rng.range(0..=3) };
+        let max_fault_interval = Duration::from_millis(max_interval_ms);
+
+        let latency = Duration::from_millis(rng.range(1..=15));
+        let fixed_latency = one_in(6, rng).then_some(latency);
+
+        Self { nodes, mix, max_fault_interval, fixed_latency }
     }
 
-    /// The same setup for aimed faults.
-    pub(crate) fn aimed(mut self, aim: &Aim) -> Self {
+    /// Switches to the cluster size that a targeted trial needs, and adds its kinds of faults.
+    pub(super) fn adapt_to(&mut self, aim: &Aim) {
         self.nodes = aim.nodes;
-        self.mix.kinds.extend(aim.kinds());
-        self
+        self.mix.kinds.extend(aim.required_faults());
     }
 
-    /// The actions at the beginning: network, timing, snapshots, clients, clocks.
-    pub(crate) fn beginning(
+    /// Draws the actions that configure the network, timing, snapshots, clients, and clocks.
+    pub(super) fn initial_actions(
         &self,
         cluster: &Cluster,
         background: Background,
         rng: &mut Rng,
     ) -> Vec<Action> {
-        // In a fast network nodes act closer to each other in time.
-        let slowest = if rng.range(0..=2) == 0 { 400 } else { 40_000 };
-        let latency_min = Duration::from_micros(rng.range(100..=slowest / 4));
-        let latency_max = latency_min + Duration::from_micros(rng.range(0..=slowest));
-        let latency = self.steady.map_or((latency_min, latency_max), |steady| (steady, steady));
-        let percent = |max: u64, is_allowed: bool, rng: &mut Rng| {
-            let ppm = rng.range(0..=2) * rng.range(0..=max * 5_000) * u64::from(is_allowed);
-            u32::try_from(ppm).ok().and_then(Chance::from_ppm)
-        };
-        let change = LinkChange {
-            latency: background.delay.then_some(latency),
-            loss: percent(20, background.drop, rng),
-            duplicate: percent(10, background.duplicate, rng),
-        };
-        let batch = if rng.range(0..=2) == 0 { 1 } else { rng.range(1..=3) * rng.range(1..=20) };
-        let every = [None, Some(3), Some(10), Some(50)];
-        let longest = rng.pick(&[180, 300, 400]).copied().unwrap_or(400);
         let mut actions = vec![
-            Action::Network(change),
-            Action::Timing(Timing {
-                election: Some((Duration::from_millis(150), Duration::from_millis(longest))),
-                heartbeat: Some(Duration::from_millis(rng.range(20..=60))),
-                batch: u32::try_from(batch).ok(),
-                session: (rng.range(0..=3) == 0).then(|| Duration::from_millis(800)),
-                drift: None,
-            }),
-            Action::Snapshots {
-                every: rng.pick(&every).copied().flatten(),
-                chunk: u32::try_from(8 << rng.range(0..=6)).ok(),
-            },
-            Action::Clients(Some(self.workload(rng))),
+            Action::Network(self.draw_network(background, rng)),
+            Action::Timing(draw_timing(rng)),
+            draw_snapshot_settings(rng),
+            Action::Clients(Some(draw_workload(rng))),
         ];
+
         if self.mix.kinds.contains(&FaultKind::Clock) {
-            let servers = cluster.servers().map(Server::id);
-            actions.extend(servers.map(|node| Action::Clock { node, change: drift(rng) }));
+            for server in cluster.servers() {
+                actions.push(Action::Clock { node: server.id(), change: drift(rng) });
+            }
         }
         actions
     }
 
-    fn workload(&self, rng: &mut Rng) -> Workload {
-        let small = |number: u64| u32::try_from(number).unwrap_or(1);
-        let every = if rng.range(0..=1) == 0 { 10_000..=200_000 } else { 2_000..=40_000 };
-        let reads = [Consistency::Lease, Consistency::Linearizable];
-        Workload {
-            clients: small(rng.range(1..=8)),
-            keys: small(rng.range(1..=4)),
-            writes: Chance::from_ppm(600_000).unwrap_or_default(),
-            every: Duration::from_micros(rng.range(every)),
-            reads: rng.pick(&reads).copied().unwrap_or_default(),
+    /// Draws the network's latency, loss, and duplication, as far as `background` allows them.
+    fn draw_network(&self, background: Background, rng: &mut Rng) -> LinkChange {
+        // Some trials get a very fast network, in which the nodes act closer together in time.
+        let scale_micros = if one_in(3, rng) { 400 } else { 40_000 };
+        let min_latency = Duration::from_micros(rng.range(100..=scale_micros / 4));
+        let max_latency = min_latency + Duration::from_micros(rng.range(0..=scale_micros));
+        let latency = self.fixed_latency_or(min_latency, max_latency);
+
+        let loss = draw_chance(MAX_LOSS_PERCENT, rng);
+        let duplicate = draw_chance(MAX_DUPLICATE_PERCENT, rng);
+        LinkChange {
+            latency: background.delay.then_some(latency),
+            loss: if background.drop { loss } else { Some(Chance::NEVER) },
+            duplicate: if background.duplicate { duplicate } else { Some(Chance::NEVER) },
         }
     }
 
-    /// Repairs everything. In some runs a single node stays deaf: it sends, but receives nothing.
-    pub(crate) fn repair(
+    /// Returns the latency range from `min` to `max`, unless this trial has a fixed latency.
+    fn fixed_latency_or(&self, min: Duration, max: Duration) -> (Duration, Duration) {
+        self.fixed_latency.map_or((min, max), |fixed| (fixed, fixed))
+    }
+
+    /// Stops the clients and restores the network and the nodes, to begin the quiet period. Some
+    /// trials leave one node deaf, so that it can send but not receive. Returns that node.
+    pub(super) fn repair(
         &self,
         trial: &mut Trial,
-        later: &LaterFaults,
+        newer_faults: &NewerFaults,
         rng: &mut Rng,
     ) -> Option<NodeId> {
-        let millis = Duration::from_millis;
-        let latency = self.steady.map_or((millis(1), millis(5)), |steady| (steady, steady));
-        let never = Some(Chance::NEVER);
-        let mut actions = vec![
-            Action::Heal,
-            Action::Clients(None),
-            Action::Network(LinkChange { latency: Some(latency), loss: never, duplicate: never }),
-        ];
-        let servers: Vec<&Server> = trial.cluster().servers().collect();
-        for server in &servers {
+        let healthy_network = LinkChange {
+            latency: Some(
+                self.fixed_latency_or(Duration::from_millis(1), Duration::from_millis(5)),
+            ),
+            loss: Some(Chance::NEVER),
+            duplicate: Some(Chance::NEVER),
+        };
+        let mut actions =
+            vec![Action::Heal, Action::Clients(None), Action::Network(healthy_network)];
+
+        for server in trial.cluster().servers() {
             let node = server.id();
-            actions.push(Action::Disk { node, fsync: millis(1) });
+            actions.push(Action::Disk { node, fsync: Duration::from_millis(1) });
             if !server.disk().state().takes_writes() {
                 actions.push(Action::SetDisk { node, state: DiskState::Good });
             }
             actions.push(Action::Cpu { node, takes: Duration::ZERO });
             actions.extend(scenarios::revive(node, server.status()));
         }
-        let deaf = rng.pick(&servers).map(|server| server.id());
-        let settled = !self.mix.kinds.contains(&FaultKind::Membership) && !later.changes_members();
-        let deaf = deaf.filter(|deaf| {
-            rng.range(0..=2) == 0 && settled && can_do_without(trial.cluster(), *deaf)
-        });
-        // Without pre-vote, which Figure 2 lacks, a deaf node deposes every leader.
-        let deaf = deaf.filter(|_| !trial.cluster().has_programs() && trial.background.deaf_node);
-        if let Some(deaf) = deaf {
-            actions.extend(scenarios::deafen(deaf, &node_ids(trial.cluster())));
+
+        let deaf_node = self.draw_deaf_node(trial, newer_faults, rng);
+        if let Some(deaf_node) = deaf_node {
+            actions.extend(scenarios::deafen(deaf_node, &node_ids(trial.cluster())));
         }
+
         trial.attempt_all(actions);
-        deaf
+        deaf_node
+    }
+
+    /// Chooses a node to leave deaf in a third of the trials, but only if a correct cluster is sure
+    /// to make progress without it.
+    fn draw_deaf_node(
+        &self,
+        trial: &Trial,
+        newer_faults: &NewerFaults,
+        rng: &mut Rng,
+    ) -> Option<NodeId> {
+        let cluster = trial.cluster();
+        let node = *rng.pick(&node_ids(cluster))?;
+        if !one_in(3, rng) || !trial.background.deaf_node {
+            return None;
+        }
+
+        // A membership change could make the node necessary for a majority.
+        if self.mix.kinds.contains(&FaultKind::Membership) || newer_faults.changes_membership() {
+            return None;
+        }
+
+        // A program may follow Figure 2, which lacks PreVote, so a deaf node would depose every
+        // leader.
+        if cluster.has_programs() {
+            return None;
+        }
+
+        has_quorum_without(cluster, node).then_some(node)
     }
 }
 
-/// Whether the others form a majority of every configuration that is in force on any node.
-fn can_do_without(cluster: &Cluster, node: NodeId) -> bool {
+/// Enables each of the original kinds of faults in half of the trials, and targets the leader in a
+/// third of them, as far as the search allows.
+fn draw_fault_mix(search: &Search, rng: &mut Rng) -> FaultMix {
+    let mut kinds = Vec::new();
+    for kind in FaultKind::first() {
+        if one_in(2, rng) && search.allows_fault(kind) {
+            kinds.push(kind);
+        }
+    }
+
+    let targets_leader = one_in(3, rng) && search.allows_fault(FaultKind::Leader);
+    FaultMix { kinds, hunts: targets_leader }
+}
+
+/// Draws the initial size of the cluster, within the search's limit.
+fn draw_node_count(search: &Search, mix: &FaultMix, rng: &mut Rng) -> u32 {
+    // Draws below the minimum are rounded up, which makes the smallest cluster the most common.
+    let drawn = rng.range(1..=u64::from(MAX_SWARM_NODES));
+    let mut nodes = u32::try_from(drawn).unwrap_or(MAX_SWARM_NODES).max(MIN_NODES);
+
+    // Favor an even size when leaders are attacked during membership changes. In such a cluster,
+    // two majorities may share only one node.
+    if mix.hunts && mix.kinds.contains(&FaultKind::Membership) && one_in(2, rng) {
+        nodes = 4;
+    }
+
+    nodes.min(search.most_nodes.max(MIN_NODES))
+}
+
+/// Draws a probability of up to `max_percent`. It's zero a third of the time, and limited to half
+/// of the maximum another third of the time.
+fn draw_chance(max_percent: u64, rng: &mut Rng) -> Option<Chance> {
+    let half_of_max_ppm = max_percent * PPM_PER_PERCENT / 2;
+    let multiplier = rng.range(0..=2);
+    let ppm = multiplier * rng.range(0..=half_of_max_ppm);
+    u32::try_from(ppm).ok().and_then(Chance::from_ppm)
+}
+
+/// Draws the election timeout, the heartbeat interval, and the number of entries per message. Some
+/// trials also get client sessions that are short enough to expire during the trial.
+fn draw_timing(rng: &mut Rng) -> Timing {
+    let batch_size = if one_in(3, rng) { 1 } else { rng.range(1..=3) * rng.range(1..=20) };
+    let max_election_ms = rng.pick(&[180, 300, 400]).copied().unwrap_or(400);
+    let heartbeat_ms = rng.range(20..=60);
+    let has_short_sessions = one_in(4, rng);
+
+    Timing {
+        election: Some((Duration::from_millis(150), Duration::from_millis(max_election_ms))),
+        heartbeat: Some(Duration::from_millis(heartbeat_ms)),
+        batch: u32::try_from(batch_size).ok(),
+        session: has_short_sessions.then(|| Duration::from_millis(800)),
+        drift: None,
+    }
+}
+
+/// Draws how often the nodes take snapshots, if at all, and a chunk size for transferring them.
+fn draw_snapshot_settings(rng: &mut Rng) -> Action {
+    let intervals = [None, Some(3), Some(10), Some(50)];
+    let chunk_sizes = [8, 16, 32, 64, 128, 256, 512];
+
+    let every = rng.pick(&intervals).copied().flatten();
+    let chunk = rng.pick(&chunk_sizes).copied();
+    Action::Snapshots { every, chunk }
+}
+
+/// Draws a light or heavy workload in which a few clients read and write a few shared keys.
+fn draw_workload(rng: &mut Rng) -> Workload {
+    let is_light = one_in(2, rng);
+    let interval_micros = if is_light { 10_000..=200_000 } else { 2_000..=40_000 };
+    let read_modes = [Consistency::Lease, Consistency::Linearizable];
+
+    Workload {
+        clients: u32::try_from(rng.range(1..=8)).unwrap_or(1),
+        keys: u32::try_from(rng.range(1..=4)).unwrap_or(1),
+        writes: Chance::from_ppm(600_000).unwrap_or_default(),
+        every: Duration::from_micros(rng.range(interval_micros)),
+        reads: rng.pick(&read_modes).copied().unwrap_or_default(),
+    }
+}
+
+/// Whether the nodes other than `excluded` form a majority in every configuration that any node is
+/// using, including both halves of a joint configuration.
+fn has_quorum_without(cluster: &Cluster, excluded: NodeId) -> bool {
     let configs = cluster.servers().filter_map(Server::node).map(|node| node.config());
-    configs.flat_map(|config| config.halves()).all(|half| {
-        let others = half.iter().filter(|id| **id != node).count();
-        others > half.len() / 2 || half.is_empty()
+    configs.flat_map(|config| config.halves()).all(|voters| {
+        let remaining = voters.iter().filter(|voter| **voter != excluded).count();
+        remaining > voters.len() / 2 || voters.is_empty()
     })
 }

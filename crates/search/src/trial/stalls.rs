@@ -1,5 +1,9 @@
-//! Tells a program's stall from bad luck. Raft elects a leader only with high probability, so among
-//! thousands of runs, a correct program with long timeouts misses a limit now and then.
+//! Distinguishes a stall that's caused by a bug from one that's caused by bad luck.
+//!
+//! Raft elects a leader only with high probability. Over thousands of runs, a correct program with
+//! long timeouts will occasionally split the vote several times in a row and miss the liveness
+//! checker's deadline. A stall is therefore blamed on the program only if it persists when the run
+//! is given more time, or if it recurs when the same actions are replayed with other seeds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,101 +12,144 @@ use kvorum_raft::{NodeId, Term};
 use kvorum_script::recording::replay::{step_to_instant, step_to_time};
 use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Evidence, Property, Run, has_connected_leader};
-use kvorum_sim::cluster::{Action, ClusterConfig, ServerEvent};
+use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, ServerEvent};
 
 use crate::replay::Replay;
 use crate::trial::{Finding, Trial};
 
-/// A stall that goes on for this long after the judge's limit is no accident.
+/// A stall that continues for this long after the checker's deadline is blamed on the program.
 const EXTRA_TIME: Duration = Duration::from_secs(25);
 
-/// Nor is one that recurs with most of so many other seeds.
-const OTHER_SEEDS: u64 = 7;
+/// The number of other seeds to try. A stall that recurs with most of them is blamed on the
+/// program.
+const EXTRA_SEEDS: u64 = 7;
 
-/// How much later a stall may be found with another seed.
-const GRACE: Duration = Duration::from_secs(1);
+/// How much later than the original a stall may be reported with another seed.
+const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 impl Trial {
-    /// Whether this run has ended with a stall that neither lasts nor recurs.
+    /// Whether this trial ended in a stall that happened by chance, meaning that it neither
+    /// persists with more time nor recurs with other seeds.
     pub(crate) fn has_bad_luck(&self) -> bool {
         let Err(Finding::Broken(_, violation)) = self.check() else { return false };
-        let lasts = match violation.evidence {
-            Evidence::Stalled { .. } => self.lasts(|run| !has_connected_leader(run.cluster())),
-            Evidence::Unanswered { since } => self.lasts(|run| run.stalled_since() == Some(since)),
+
+        let persists = match violation.evidence {
+            Evidence::Stalled { .. } => {
+                self.stall_persists(|run| !has_connected_leader(run.cluster()))
+            }
+            Evidence::Unanswered { since } => {
+                self.stall_persists(|run| run.stalled_since() == Some(since))
+            }
             _ => return false,
         };
-        !lasts && !self.recurs()
+        !persists && !self.stall_recurs()
     }
 
-    /// Plays on without further faults. The last client asks again whenever all have given up.
-    fn lasts(&self, is_stalled: impl Fn(&Run) -> bool) -> bool {
+    /// Continues a copy of the run without further faults, and returns whether `is_stalled` stays
+    /// true for all of [`EXTRA_TIME`].
+    fn stall_persists(&self, is_stalled: impl Fn(&Run) -> bool) -> bool {
         let mut actions = self.recording.actions.iter().map(|timed| &timed.action);
-        let request = actions.rfind(|action| matches!(action, Action::Request { .. }));
-        let (mut run, end) = (self.run.clone(), self.cluster().now() + EXTRA_TIME);
+        let last_request = actions.rfind(|action| matches!(action, Action::Request { .. }));
+
+        let mut run = self.run.clone();
+        let deadline = self.cluster().now() + EXTRA_TIME;
         while is_stalled(&run) {
-            if let Some(request) = request
+            // Once every client has given up, send another request for the cluster to respond to.
+            if let Some(request) = last_request
                 && run.cluster().request_traces().next().is_none()
             {
-                // A request via a node that is down may be refused.
+                // The request may be rejected if it goes through a node that's down.
                 let _ = run.apply(request);
             }
-            if !step_to_time(&mut run, end) {
+
+            let has_stepped = step_to_time(&mut run, deadline);
+            if !has_stepped {
                 return true;
             }
         }
         false
     }
 
-    fn recurs(&self) -> bool {
-        let ClusterConfig { nodes, seed } = self.recording.cluster_config;
-        let is_live = |run: &Run| run.violation_of(Property::Liveness).is_none();
+    /// Whether this trial's actions also cause a stall with most of the next few seeds.
+    fn stall_recurs(&self) -> bool {
+        let seed = self.recording.cluster_config.seed;
         let mut stalls = 0;
-        for offset in 1..=OTHER_SEEDS {
-            let cluster_config = ClusterConfig { nodes, seed: seed.wrapping_add(offset) };
-            let mut replay = Replay::about(cluster_config, Property::Liveness);
-            for TimedAction { when, action } in &self.recording.actions {
-                if replay.pass(when.at, is_live) {
-                    replay.act(when.at, action);
-                }
+        for offset in 1..=EXTRA_SEEDS {
+            if self.stalls_with_seed(seed.wrapping_add(offset)) {
+                stalls += 1;
             }
-            stalls += u64::from(!replay.pass(self.cluster().now() + GRACE, is_live));
         }
-        stalls * 2 > OTHER_SEEDS
+        stalls * 2 > EXTRA_SEEDS
+    }
+
+    /// Replays this trial's actions with another seed, and returns whether that violates liveness.
+    fn stalls_with_seed(&self, seed: u64) -> bool {
+        let cluster_config = ClusterConfig { seed, ..self.recording.cluster_config };
+        let is_live = |run: &Run| run.violation_of(Property::Liveness).is_none();
+
+        let mut replay = Replay::about(cluster_config, Property::Liveness);
+        for TimedAction { when, action } in &self.recording.actions {
+            if replay.pass(when.at, is_live) {
+                replay.act(when.at, action);
+            }
+        }
+
+        let stayed_live = replay.pass(self.cluster().now() + GRACE_PERIOD, is_live);
+        !stayed_live
     }
 }
 
-/// The number of split votes during the stall with which a run ends: terms in which connected
-/// candidates have shared the votes, so that none got a majority.
+/// The votes that were cast in one term.
+#[derive(Default)]
+struct Election {
+    last_vote_at: Time,
+    voters_by_candidate: BTreeMap<NodeId, BTreeSet<NodeId>>,
+}
+
+impl Election {
+    /// Whether no candidate won a majority, and at least two of them competed over a working link.
+    fn is_split(&self, cluster: &Cluster) -> bool {
+        let candidates = || self.voters_by_candidate.keys().copied();
+        let has_rival = |candidate: NodeId| {
+            candidates()
+                .any(|other| other != candidate && !cluster.network().is_cut(candidate, other))
+        };
+
+        let nodes = cluster.servers().len();
+        let has_winner = self.voters_by_candidate.values().any(|voters| voters.len() * 2 > nodes);
+        !has_winner && candidates().any(has_rival)
+    }
+}
+
+/// Replays `recording` up to `end`, and counts the terms with a split vote during the stall that it
+/// ends in. Returns zero if the run doesn't stall.
 pub fn split_votes(recording: &Recording, end: Instant) -> u64 {
     let mut run = Run::about(recording.cluster_config, Some(Property::Liveness));
-    // For each term: the time of its last vote, and each candidate's voters.
-    let mut terms = BTreeMap::<Term, (Time, BTreeMap<NodeId, BTreeSet<NodeId>>)>::new();
-    let actions = recording.actions.iter().map(|timed| (timed.when, Some(&timed.action)));
-    for (when, action) in actions.chain([(end, None)]) {
-        while step_to_instant(&mut run, when) {
-            for event in run.cluster().server_events() {
-                if let ServerEvent::Voted { by, term, candidate } = *event {
-                    let (at, votes) = terms.entry(term).or_default();
-                    *at = run.cluster().now();
-                    votes.entry(candidate).or_default().insert(by);
-                }
-            }
-        }
-        if let Some(action) = action {
-            let _ = run.apply(action);
-        }
+    let mut elections = BTreeMap::new();
+    for TimedAction { when, action } in &recording.actions {
+        collect_votes_until(&mut run, *when, &mut elections);
+        let _ = run.apply(action);
     }
+    collect_votes_until(&mut run, end, &mut elections);
+
     let evidence = run.violation_of(Property::Liveness).map(|(_, violation)| violation.evidence);
     let Some(Evidence::Stalled { since } | Evidence::Unanswered { since }) = evidence else {
         return 0;
     };
-    let (network, nodes) = (run.cluster().network(), run.cluster().servers().len());
-    let split = terms.values().filter(|(at, votes)| {
-        let has_rival =
-            |one: &NodeId| votes.keys().any(|other| one != other && !network.is_cut(*one, *other));
-        *at >= since
-            && votes.keys().any(has_rival)
-            && votes.values().all(|voters| voters.len() * 2 <= nodes)
-    });
-    split.count() as u64
+
+    let during_stall = elections.values().filter(|election| election.last_vote_at >= since);
+    during_stall.filter(|election| election.is_split(run.cluster())).count() as u64
+}
+
+/// Advances `run` to the instant `until`, and adds each vote that's cast to `elections`.
+fn collect_votes_until(run: &mut Run, until: Instant, elections: &mut BTreeMap<Term, Election>) {
+    while step_to_instant(run, until) {
+        for event in run.cluster().server_events() {
+            if let ServerEvent::Voted { by, term, candidate } = *event {
+                let election = elections.entry(term).or_default();
+                election.last_vote_at = run.cluster().now();
+                election.voters_by_candidate.entry(candidate).or_default().insert(by);
+            }
+        }
+    }
 }
