@@ -1,5 +1,6 @@
-//! Replays actions by their times alone, ignoring event counts. This shows what the same actions do
-//! under another rule, size or seed.
+//! Replays actions by their times alone, ignoring the event counts in a recording. Those counts fit
+//! only the original run, so this is how to see what the same actions do with a different rule,
+//! cluster size, or seed.
 
 use kvorum_determinism::time::Time;
 use kvorum_script::recording::replay::has_event_by;
@@ -7,87 +8,108 @@ use kvorum_script::recording::{Instant, TimedAction};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
-/// A run that is being played.
+/// A run that's driven by alternating calls to [`Replay::pass`] and [`Replay::act`], and that
+/// records the actions it accepts.
 #[derive(Debug)]
 pub struct Replay {
     pub(super) run: Run,
     pub(super) actions: Vec<TimedAction>,
-    /// For each action that has left events of its time for later: how many such events came before
-    /// it.
-    pub(super) cuts: Vec<Option<u64>>,
-    /// The time of the last event, and how many events had that time.
-    simultaneous: (Time, u64),
+    /// For each action, the number of events with the same timestamp that came before it, or `None`
+    /// if all of them did.
+    pub(super) tie_positions: Vec<Option<u64>>,
+    last_event_time: Time,
+    /// The number of events that have been processed at `last_event_time`.
+    events_at_last_time: u64,
 }
 
 impl Replay {
+    /// Starts a new cluster that's checked for violations of every property.
     pub fn new(cluster_config: ClusterConfig) -> Self {
-        Self::of(Run::about(cluster_config, None))
+        Self::from_run(Run::about(cluster_config, None))
     }
 
-    /// A new cluster whose judges focus on this property ([`Run::about`]).
+    /// Starts a new cluster whose checkers focus on `property` (see [`Run::about`]).
     pub fn about(cluster_config: ClusterConfig, property: Property) -> Self {
-        Self::of(Run::about(cluster_config, Some(property)))
+        Self::from_run(Run::about(cluster_config, Some(property)))
     }
 
-    fn of(run: Run) -> Self {
-        Self { run, actions: Vec::new(), cuts: Vec::new(), simultaneous: (Time::ZERO, 0) }
+    fn from_run(run: Run) -> Self {
+        Self {
+            run,
+            actions: Vec::new(),
+            tie_positions: Vec::new(),
+            last_event_time: Time::ZERO,
+            events_at_last_time: 0,
+        }
     }
 
     pub fn run(&self) -> &Run {
         &self.run
     }
 
-    /// The present instant.
+    /// The current time, together with the number of events so far.
     pub fn instant(&self) -> Instant {
         Instant { events: self.run.cluster().events(), at: self.run.cluster().now() }
     }
 
-    /// Handles all events up to a time, as long as `goes_on` holds. Returns whether it still does.
-    pub fn pass(&mut self, until: Time, goes_on: impl Fn(&Run) -> bool) -> bool {
-        self.pass_to_cut(until, None, goes_on)
+    /// Processes all events up to and including the time `until`. Stops early and returns `false`
+    /// as soon as `should_continue` does.
+    pub fn pass(&mut self, until: Time, should_continue: impl Fn(&Run) -> bool) -> bool {
+        self.pass_to_position(until, None, should_continue)
     }
 
-    /// Like [`Replay::pass`], but of the events at that very time, it handles only so many.
-    pub(super) fn pass_to_cut(
+    /// Like [`Replay::pass`], but processes at most `tie_position` of the events whose time is
+    /// exactly `until`, so that an action can come between two simultaneous events.
+    pub(super) fn pass_to_position(
         &mut self,
         until: Time,
-        cut: Option<u64>,
-        goes_on: impl Fn(&Run) -> bool,
+        tie_position: Option<u64>,
+        should_continue: impl Fn(&Run) -> bool,
     ) -> bool {
-        while goes_on(&self.run) {
-            let Some(next) = self.run.cluster_mut().next_time() else { return true };
-            let earlier = self.events_at(next);
-            if next > until || (next == until && cut.is_some_and(|cut| earlier >= cut)) {
+        while should_continue(&self.run) {
+            let Some(next_time) = self.run.cluster_mut().next_time() else { return true };
+            if next_time > until {
                 return true;
             }
+
+            let processed = self.events_processed_at(next_time);
+            if next_time == until && tie_position.is_some_and(|position| processed >= position) {
+                return true;
+            }
+
             self.run.step();
-            self.simultaneous = (next, earlier + 1);
+            self.last_event_time = next_time;
+            self.events_at_last_time = processed + 1;
         }
         false
     }
 
-    fn events_at(&self, time: Time) -> u64 {
-        if self.simultaneous.0 == time { self.simultaneous.1 } else { 0 }
+    /// Counts the events processed so far with the timestamp `time`, which must not be in the past.
+    fn events_processed_at(&self, time: Time) -> u64 {
+        if time == self.last_event_time { self.events_at_last_time } else { 0 }
     }
 
-    /// Performs an action at this time, up to which all events were handled. A refused action is
-    /// skipped.
+    /// Advances the clock to `at`, and then performs and records `action`, unless the cluster
+    /// rejects it. All earlier events must have been processed with [`Replay::pass`].
     pub fn act(&mut self, at: Time, action: &Action) {
         self.run.cluster_mut().rest_until(at);
+
         let when = self.instant();
-        let cut = has_event_by(&mut self.run, at).then(|| self.events_at(at));
+        let precedes_simultaneous_event = has_event_by(&mut self.run, at);
+        let tie_position = precedes_simultaneous_event.then(|| self.events_processed_at(at));
+
         if self.run.apply(action).is_ok() {
-            self.cuts.push(cut);
+            self.tie_positions.push(tie_position);
             self.actions.push(TimedAction { when, action: action.clone() });
         }
     }
 
-    /// The actions that were performed so far.
+    /// The actions that the cluster has accepted so far.
     pub fn actions(&self) -> &[TimedAction] {
         &self.actions
     }
 
-    /// The actions that were performed.
+    /// Ends the replay and returns the actions that the cluster accepted.
     pub fn into_actions(self) -> Vec<TimedAction> {
         self.actions
     }

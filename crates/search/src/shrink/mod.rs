@@ -12,45 +12,35 @@
 //! position among the events that share its timestamp.
 //!
 //! The entry point is [`shrink()`]. Its budget, [`Effort`], is measured in simulated events, so the
-//! shrinker doesn't need a clock.
+//! shrinker doesn't need a clock. `case.rs` replays a candidate, `shrinker.rs` decides which
+//! candidates to try, and `simplify.rs` rewrites individual actions.
 
+mod case;
+mod shrinker;
 mod simplify;
-
-use std::collections::BTreeMap;
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::NodeId;
-use kvorum_script::recording::{Instant, Recording, TimedAction};
-use kvorum_sim::check::{Evidence, Property, Run, Violation, WrongStep};
-use kvorum_sim::cluster::{Action, ClusterConfig};
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_sim::check::{Property, Violation, WrongStep};
 
-use super::replay::Replay;
-use super::trial::programs::MAX_CATCH_UP;
+use self::case::{Case, Failure};
+use self::shrinker::Shrinker;
 
-/// The minimum number of nodes of a shrunk run: fewer don't show what a majority is.
-const MIN_NODES: u32 = 3;
+/// How much later than the smallest run so far a candidate may fail.
+const GRACE_PERIOD: Duration = Duration::from_millis(500);
 
-/// The number of other seeds that are tried for a smaller cluster, whose timers differ.
-const OTHER_SEEDS: u64 = 12;
-
-/// How much later than before a shrunk run may break.
-const GRACE: Duration = Duration::from_millis(500);
-
-/// How much later a run with fewer actions may break, once nothing else makes it smaller.
-const EXTENDED_GRACE: Duration = Duration::from_secs(10);
-
-/// The limit of the effort, in events of all runs that are tried.
+/// The budget for shrinking, as the total number of events in all the runs that are tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Effort(pub u64);
 
 impl Effort {
-    /// A few seconds for a run of programs, whose events take much longer.
+    /// A budget of a few seconds when the nodes run programs, whose events take much longer.
     pub const FOR_PROGRAMS: Self = Self(60_000);
 }
 
 impl Default for Effort {
-    /// A few seconds natively.
+    /// A budget of a few seconds for the built-in Raft in a native build.
     fn default() -> Self {
         Self(8_000_000)
     }
@@ -68,12 +58,12 @@ pub struct Size {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShrunkRun {
     pub recording: Recording,
-    /// The instant at which the property breaks.
+    /// The instant at which the property is violated.
     pub shown: Instant,
-    /// The cluster's digest there.
+    /// The cluster's digest at that instant.
     pub digest: Digest,
     pub violation: Violation,
-    /// Where nodes run a program: the first step that was wrong.
+    /// The first wrong step, if the nodes run a program.
     pub wrong_step: Option<WrongStep>,
     /// The sizes of the original run and of this one.
     pub before: Size,
@@ -83,374 +73,69 @@ pub struct ShrunkRun {
 }
 
 impl ShrunkRun {
-    /// The run as a script that plays up to the violation, and fails there.
+    /// Returns a script that reproduces the run and ends with an expectation that fails at the
+    /// violation.
     pub fn script(&self) -> String {
-        let last = self.recording.actions.last().map_or(Time::ZERO, |last| last.when.at);
-        let text = self.recording.to_string();
-        // Drop the header line: a recording can't contain expectations.
-        let lines = text.split_once('\n').map_or("", |(_, lines)| lines);
-        format!("{lines}wait {}\nexpect holds\n", self.shown.at.since(last))
+        // Drop the header line that marks a recording, because those can't contain expectations.
+        let recording = self.recording.to_string();
+        let commands = recording.split_once('\n').map_or("", |(_header, commands)| commands);
+
+        let last_action_at = self.recording.actions.last().map_or(Time::ZERO, |last| last.when.at);
+        let time_to_violation = self.shown.at.since(last_action_at);
+        format!("{commands}wait {time_to_violation}\nexpect holds\n")
     }
 }
 
-/// Shrinks a run that breaks `property`, with at most this effort. Calls `smaller` with the
-/// original size, and with the size of each run that is smaller than all before. Returns `None`,
-/// without a call, if a replay does not break the property.
+/// Shrinks a run that violates `property`, until it can't be made smaller or `effort` is used up.
+///
+/// Calls `on_progress` with the original size, and again whenever it finds a smaller run. If
+/// replaying `recording` doesn't violate the property, it returns `None` without calling it.
 pub fn shrink(
     recording: &Recording,
     property: Property,
     effort: Effort,
-    smaller: impl FnMut(Size),
+    on_progress: impl FnMut(Size),
 ) -> Option<ShrunkRun> {
-    shrink_until(recording, property, effort, &|| false, smaller)
+    shrink_until(recording, property, effort, &|| false, on_progress)
 }
 
-/// Like [`shrink`], but returns the smallest run so far as soon as `is_stopped` holds.
+/// Like [`shrink`], but returns the smallest run so far as soon as `is_stopped` returns true.
 pub fn shrink_until(
     recording: &Recording,
     property: Property,
     effort: Effort,
     is_stopped: &dyn Fn() -> bool,
-    mut smaller: impl FnMut(Size),
+    mut on_progress: impl FnMut(Size),
 ) -> Option<ShrunkRun> {
-    let exact = FailingCase::exactly(recording, property)?;
-    let before = exact.size(recording.cluster_config.nodes);
-    smaller(before);
-    let with_cuts = Case::of(recording.cluster_config, &exact);
-    let bound = exact.bound(GRACE, exact.shown.events * 2);
-    let mut cases = [with_cuts.by_time(), with_cuts].into_iter();
-    let Some((played, case)) =
-        cases.find_map(|case| Some((case.play(property, bound).ok()?, case)))
-    else {
-        return Some(exact.into_shrunk(recording.cluster_config, before, 1));
+    let cluster_config = recording.cluster_config;
+    let original = Failure::from_recording(recording, property)?;
+    let original_size = original.size(cluster_config.nodes);
+    on_progress(original_size);
+
+    // A failure that depends on the exact event counts can't be shrunk, so it's returned as it is.
+    let Some((case, failure)) = initial_case(recording, &original, property) else {
+        let tries = 1;
+        return Some(original.into_shrunk_run(cluster_config, original_size, tries));
     };
-    let mut search = Shrinker {
-        cost: case.cost(&played),
-        case,
-        played,
-        property,
-        left: effort.0,
-        tries: 1,
-        failed: BTreeMap::new(),
-        is_patient: false,
-        is_stopped,
-        smaller: &mut smaller,
-    };
-    search.run();
-    let Shrinker { case, played, tries, .. } = search;
-    Some(played.into_shrunk(case.cluster_config, before, tries))
+
+    let shrinker = Shrinker::new(case, failure, property, effort, is_stopped, &mut on_progress);
+    Some(shrinker.run(original_size))
 }
 
-/// A run while it is shrunk.
-#[derive(Clone, Debug)]
-struct Case {
-    cluster_config: ClusterConfig,
-    actions: Vec<CaseAction>,
-}
-
-#[derive(Clone, Debug)]
-struct CaseAction {
-    at: Time,
-    /// How many events of this time come before it; `None` for all.
-    cut: Option<u64>,
-    action: Action,
-}
-
-/// How far a case is played.
-#[derive(Clone, Copy, Debug)]
-struct Bound {
-    until: Time,
-    events: u64,
-    /// A program's stall lasts for seconds before it counts, so one that has not begun by this time
-    /// comes too late.
-    stalls_by: Time,
-}
-
-/// A case that breaks the property.
-#[derive(Debug)]
-struct FailingCase {
-    /// The actions, without those that were refused.
-    actions: Vec<TimedAction>,
-    cuts: Vec<Option<u64>>,
-    shown: Instant,
-    violation: Violation,
-    /// The run at that instant.
-    run: Run,
-}
-
-/// The value to minimize: nodes, then actions, then the sum of events and characters.
-type Cost = (u32, usize, u64);
-
-impl Case {
-    fn of(cluster_config: ClusterConfig, played: &FailingCase) -> Self {
-        let actions = played.actions.iter().zip(&played.cuts).map(|(timed, cut)| CaseAction {
-            at: timed.when.at,
-            cut: *cut,
-            action: timed.action.clone(),
-        });
-        Self { cluster_config, actions: actions.collect() }
-    }
-
-    /// The same actions, each after all events of its time.
-    fn by_time(&self) -> Self {
-        let actions = self.actions.iter().map(|action| CaseAction { cut: None, ..action.clone() });
-        Self { actions: actions.collect(), ..*self }
-    }
-
-    fn cost(&self, played: &FailingCase) -> Cost {
-        let letters = |timed: &TimedAction| {
-            let at = timed.when.at.since(Time::ZERO);
-            (at.to_string().len() + timed.action.to_string().len()) as u64
-        };
-        let letters: u64 = played.actions.iter().map(letters).sum();
-        (self.cluster_config.nodes, played.actions.len(), played.shown.events + letters)
-    }
-
-    fn digest(&self) -> Digest {
-        let ClusterConfig { nodes, seed } = self.cluster_config;
-        let cluster = Digest::default().then(&nodes.to_le_bytes()).then(&seed.to_le_bytes());
-        self.actions.iter().fold(cluster, |digest, CaseAction { at, action, .. }| {
-            digest.then(&at.as_micros().to_le_bytes()).then(action.to_string().as_bytes())
-        })
-    }
-
-    /// Plays the case until the property breaks. If it doesn't, the error is the number of events
-    /// played.
-    fn play(&self, property: Property, bound: Bound) -> Result<FailingCase, u64> {
-        let mut replay = Replay::about(self.cluster_config, property);
-        let goes_on = |run: &Run| {
-            let is_in_time = run.stalled_since().unwrap_or(run.cluster().now()) <= bound.stalls_by;
-            run.violation_of(property).is_none()
-                && run.cluster().events() < bound.events
-                && is_in_time
-        };
-        for CaseAction { at, cut, action } in &self.actions {
-            if *at > bound.until || !replay.pass_to_cut(*at, *cut, goes_on) {
-                break;
-            }
-            replay.act(*at, action);
-        }
-        replay.pass(bound.until, goes_on);
-        let events = replay.instant().events;
-        FailingCase::of(replay, property).ok_or(events)
-    }
-}
-
-impl FailingCase {
-    /// The played case, if it breaks the property.
-    fn of(replay: Replay, property: Property) -> Option<Self> {
-        let (_, violation) = *replay.run().violation_of(property)?;
-        let shown = replay.instant();
-        let Replay { run, actions, cuts, .. } = replay;
-        Some(Self { actions, cuts, shown, violation, run })
-    }
-
-    /// The run exactly as it was recorded, up to where the property breaks.
-    fn exactly(recording: &Recording, property: Property) -> Option<Self> {
-        let mut replay = Replay::about(recording.cluster_config, property);
-        let is_whole = |run: &Run| run.violation_of(property).is_none();
-        for TimedAction { when, action } in &recording.actions {
-            let goes_on = |run: &Run| is_whole(run) && run.cluster().events() < when.events;
-            replay.pass(Time::END, goes_on);
-            if replay.instant().events < when.events {
-                break;
-            }
-            replay.act(when.at, action);
-        }
-        let until = replay.instant().at + MAX_CATCH_UP;
-        replay.pass(until, is_whole);
-        Self::of(replay, property)
-    }
-
-    /// The bound for a case that may break this much later.
-    fn bound(&self, grace: Duration, events: u64) -> Bound {
-        let stalls_by = match self.violation.evidence {
-            Evidence::Unanswered { since } => since + grace,
-            _ => Time::END,
-        };
-        Bound { until: self.shown.at + grace, events, stalls_by }
-    }
-
-    fn size(&self, nodes: u32) -> Size {
-        Size { nodes, actions: self.actions.len(), events: self.shown.events }
-    }
-
-    fn into_shrunk(self, cluster_config: ClusterConfig, before: Size, tries: u32) -> ShrunkRun {
-        let after = self.size(cluster_config.nodes);
-        let Self { actions, shown, violation, run, .. } = self;
-        let (digest, wrong_step) = (run.cluster().digest(), run.wrong_step());
-        let recording = Recording { cluster_config, actions };
-        ShrunkRun { recording, shown, digest, violation, wrong_step, before, after, tries }
-    }
-}
-
-/// The search for a smaller case.
-struct Shrinker<'a> {
-    /// The smallest case so far.
-    case: Case,
-    played: FailingCase,
-    cost: Cost,
+/// Finds a way to reproduce the `original` failure without the recording's event counts. It tries
+/// the actions' times alone first, and then also their positions among simultaneous events.
+fn initial_case(
+    recording: &Recording,
+    original: &Failure,
     property: Property,
-    /// The number of events that may still be spent.
-    left: u64,
-    tries: u32,
-    /// Cases that were no smaller, by their digests, and how far they were played.
-    failed: BTreeMap<Digest, Bound>,
-    /// Whether a run may break much later than before.
-    is_patient: bool,
-    is_stopped: &'a dyn Fn() -> bool,
-    smaller: &'a mut dyn FnMut(Size),
-}
+) -> Option<(Case, Failure)> {
+    let with_positions = Case::from_failure(recording.cluster_config, original);
+    let limits = original.limits(GRACE_PERIOD, original.failed_at.events * 2);
 
-impl Shrinker<'_> {
-    fn run(&mut self) {
-        loop {
-            let before = self.cost;
-            self.leave_out_actions();
-            self.leave_out_nodes();
-            self.leave_out_actions();
-            self.simplify();
-            self.move_earlier();
-            if self.cost == before {
-                // Without an action it may take longer to break.
-                self.is_patient = true;
-                self.leave_out_actions();
-                self.is_patient = false;
-            }
-            if self.cost == before || self.left == 0 {
-                return;
-            }
+    for case in [with_positions.without_tie_positions(), with_positions] {
+        if let Ok(failure) = case.replay(property, limits) {
+            return Some((case, failure));
         }
     }
-
-    /// Tries a case. Returns whether it is the smallest so far.
-    fn attempt(&mut self, case: Case) -> bool {
-        if self.left == 0 || (self.is_stopped)() {
-            return false;
-        }
-        let events = self.played.shown.events;
-        let bound = if self.is_patient {
-            self.played.bound(EXTENDED_GRACE, events * 4 + 1_000)
-        } else {
-            self.played.bound(GRACE, events + events / 4 + 100)
-        };
-        let digest = case.digest();
-        let covers = |far: &Bound| far.until >= bound.until && far.events >= bound.events;
-        if self.failed.get(&digest).is_some_and(covers) {
-            return false;
-        }
-        self.failed.insert(digest, bound);
-        self.tries += 1;
-        let played = case.play(self.property, bound);
-        let spent = played.as_ref().map_or_else(|spent| *spent, |played| played.shown.events);
-        self.left = self.left.saturating_sub(spent);
-        let Ok(played) = played else { return false };
-        let cost = case.cost(&played);
-        if cost >= self.cost {
-            return false;
-        }
-        self.case = Case::of(case.cluster_config, &played);
-        (self.cost, self.played) = (cost, played);
-        (self.smaller)(self.played.size(case.cluster_config.nodes));
-        true
-    }
-
-    fn attempt_actions(&mut self, actions: Vec<CaseAction>) -> bool {
-        self.attempt(Case { cluster_config: self.case.cluster_config, actions })
-    }
-
-    /// Removes many actions at once, then fewer, then single ones, the last ones first. Rule
-    /// switches and programs are the subject of the run, and stay.
-    fn leave_out_actions(&mut self) {
-        let mut size = self.case.actions.len().div_ceil(2);
-        while size > 0 {
-            let mut end = self.case.actions.len();
-            while end > 0 {
-                let start = end.saturating_sub(size);
-                let stays = |(place, CaseAction { action, .. }): &(usize, &CaseAction)| {
-                    let is_subject = matches!(action, Action::Rule { .. } | Action::Program { .. });
-                    is_subject || !(start..end).contains(place)
-                };
-                let actions = self.case.actions.iter().enumerate().filter(stays);
-                let actions: Vec<_> = actions.map(|(_, timed)| timed.clone()).collect();
-                if actions.len() < self.case.actions.len() {
-                    self.attempt_actions(actions);
-                }
-                end = start.min(self.case.actions.len());
-            }
-            size = if size == 1 { 0 } else { size.div_ceil(2) };
-        }
-    }
-
-    /// Tries to remove a node, with this seed and others.
-    fn leave_out_nodes(&mut self) {
-        let mut node = self.case.cluster_config.nodes;
-        while node > 0 && self.case.cluster_config.nodes > MIN_NODES {
-            let ClusterConfig { nodes, seed } = self.case.cluster_config;
-            let without = |timed: &CaseAction| {
-                Some(CaseAction {
-                    action: simplify::without(&timed.action, NodeId(node))?,
-                    ..*timed
-                })
-            };
-            let actions: Vec<_> = self.case.actions.iter().filter_map(without).collect();
-            let mut seeds = (0..=OTHER_SEEDS).map(|other| seed.wrapping_add(other));
-            let is_smaller = seeds.any(|seed| {
-                let cluster_config = ClusterConfig { nodes: nodes - 1, seed };
-                self.attempt(Case { cluster_config, actions: actions.clone() })
-            });
-            node = if is_smaller { self.case.cluster_config.nodes } else { node - 1 };
-        }
-    }
-
-    fn simplify(&mut self) {
-        let mut place = 0;
-        while let Some(CaseAction { at, cut, action }) = self.case.actions.get(place).cloned() {
-            for action in simplify::simpler(&action) {
-                let mut actions = self.case.actions.clone();
-                if let Some(there) = actions.get_mut(place) {
-                    *there = CaseAction { at, cut, action };
-                }
-                self.attempt_actions(actions);
-            }
-            place += 1;
-        }
-    }
-
-    /// Moves actions earlier, each with all that follow, and to rounder times.
-    fn move_earlier(&mut self) {
-        for place in 0..self.case.actions.len() {
-            let mut part = 1;
-            while part <= 16 {
-                let time = |place: usize| self.case.actions.get(place).map(|action| action.at);
-                let Some(at) = time(place) else { break };
-                let since = place.checked_sub(1).and_then(time).unwrap_or(Time::ZERO);
-                let gap = at.since(since);
-                let less = Duration::from_micros(gap.as_micros() / part);
-                // Large moves are tried first, and again as long as they help.
-                if !self.shift(place, less) || gap == Duration::ZERO {
-                    part *= 2;
-                }
-            }
-            for unit in [100_000, 10_000, 1_000] {
-                if let Some(CaseAction { at, .. }) = self.case.actions.get(place) {
-                    self.shift(place, Duration::from_micros(at.as_micros() % unit));
-                }
-            }
-        }
-    }
-
-    /// Moves an action and all that follow earlier. Returns whether that is the smallest case so
-    /// far.
-    fn shift(&mut self, place: usize, less: Duration) -> bool {
-        if less == Duration::ZERO {
-            return false;
-        }
-        let mut actions = self.case.actions.clone();
-        for CaseAction { at, .. } in actions.iter_mut().skip(place) {
-            *at = Time::from_micros(at.as_micros().saturating_sub(less.as_micros()));
-        }
-        let is_ordered = actions.is_sorted_by_key(|action| action.at);
-        is_ordered && self.attempt_actions(actions)
-    }
+    None
 }
