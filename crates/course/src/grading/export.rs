@@ -33,10 +33,12 @@ impl Gradebook {
         table.finish(style.delimiter)
     }
 
+    /// Returns an array with an object for each student.
     pub fn to_json(&self) -> Value {
         self.students().map(|(student, record)| self.student_as_json(student, record)).collect()
     }
 
+    /// Describes one student's results, leaving out the optional keys that don't apply.
     fn student_as_json(&self, student: &Student, record: &StudentRecord) -> Value {
         let mut marks = Map::new();
         for (task, best) in self.overview.tasks.iter().zip(&student.best) {
@@ -73,6 +75,7 @@ impl Gradebook {
         object
     }
 
+    /// Maps the ID of each practice set to the student's best score and the points that it earned.
     fn scores_as_json(&self, record: &StudentRecord) -> Value {
         let mut scores = json!({});
         for (task, score) in self.overview.tasks.iter().zip(&record.scores) {
@@ -80,19 +83,21 @@ impl Gradebook {
             scores[&task.id] = json!({
                 "correct": score.correct,
                 "problems": score.problems,
-                "points": score.share_of(self.values.of(&task.id)).to_json(),
+                "points": score.share_of(self.point_values.of(&task.id)).to_json(),
             });
         }
         scores
     }
 }
 
+/// Writes only the columns that an overview can fill, so practice sets show marks, not scores.
 pub(super) fn overview_as_csv(overview: &Overview, delimiter: Option<char>) -> String {
     let empty_record = StudentRecord::default();
     let rows: Vec<_> = overview.students.iter().map(|student| (student, &empty_record)).collect();
     results_table(&rows, &overview.tasks).finish(delimiter)
 }
 
+/// Starts a table with each student's name and totals, followed by a column for each task.
 fn results_table<'a>(rows: &'a [Row<'a>], tasks: &[Task]) -> CsvTable<'a, Row<'a>> {
     let mut table = CsvTable::new(rows);
     table.add("name", |(student, _)| student.name.clone());
@@ -101,13 +106,19 @@ fn results_table<'a>(rows: &'a [Row<'a>], tasks: &[Task]) -> CsvTable<'a, Row<'a
     table.add("hints", |(student, _)| student.hints.to_string());
 
     for (index, task) in tasks.iter().enumerate() {
-        table.add(&task.exported_title(), |(student, record)| {
-            match (record.scores.get(index), student.best.get(index)) {
-                (Some(Some(score)), _) => score.to_string(),
-                (_, Some(Some((_, mark)))) => mark.words().to_string(),
-                _ => String::new(),
-            }
-        });
+        table.add(&task.exported_title(), |(student, record)| task_cell(student, record, index));
     }
     table
+}
+
+/// Shows the score for a practice set, the mark for any other task, or nothing if it's missing.
+fn task_cell(student: &Student, record: &StudentRecord, task_index: usize) -> String {
+    if let Some(Some(score)) = record.scores.get(task_index) {
+        return score.to_string();
+    }
+
+    match student.best.get(task_index) {
+        Some(Some((_, mark))) => mark.words().to_string(),
+        _ => String::new(),
+    }
 }

@@ -15,20 +15,22 @@ use crate::grading::submissions::score::{PointValues, Points, Score};
 use crate::homework::Assignment;
 use crate::homework::names::unordered_key;
 
-/// Extends the released [`Overview`] with identities, points, and notes.
+/// A class's results by student, after a [`SubmissionGrader`](crate::SubmissionGrader) has graded
+/// them. It adds identities, points, and notes to the released [`Overview`], which can't change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Gradebook {
     pub overview: Overview,
     /// One record for each student in the overview, in the same order.
     pub records: Vec<StudentRecord>,
-    /// The most common misconception comes first.
+    /// The misconceptions in the class's practice sets, starting with the most common one.
     pub misconceptions: Vec<CommonMisconception>,
-    /// This is false if the points would only repeat the number of passed tasks.
+    /// Whether the points say more than the number of passed tasks does.
     pub shows_points: bool,
     pub max_points: Points,
-    pub(super) values: PointValues,
+    pub(super) point_values: PointValues,
 }
 
+/// What the gradebook knows about a student beyond their row in the [`Overview`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StudentRecord {
     pub identity: Identity,
@@ -48,13 +50,15 @@ pub struct StudentRecord {
 
     /// The remarks that are important enough to be repeated as warnings.
     urgent_remarks: Vec<String>,
+    /// The Moodle or Canvas accounts that the student's submissions came from.
     pub(super) accounts: BTreeSet<Account>,
-    /// This is false for a student who only appears in a class list.
+    /// Whether the student handed anything in, rather than only appearing in a class list.
     pub(super) has_submitted: bool,
     pub(super) has_graded_work: bool,
 }
 
 impl StudentRecord {
+    /// Adds up the points from the student's best submissions, and collects notes on all of them.
     fn new(
         entry: &RosterEntry,
         student: &Student,
@@ -62,39 +66,42 @@ impl StudentRecord {
         values: &PointValues,
     ) -> Self {
         let work = || entry.work(graded);
-        let best = || student.best.iter().map(|best| best.map(|(index, _)| &graded[index]));
-        let with_reason = |submission: &GradedSubmission| {
+        let best_per_task =
+            || student.best.iter().map(|best| best.map(|(index, _)| &graded[index]));
+
+        let reason_note = |submission: &GradedSubmission| {
             format!("{}: {}", submission.source, submission.reason())
         };
         let copy_note = |submission: &GradedSubmission| {
             Some(format!("{}: {}", submission.task, submission.likeness()?))
         };
+
         let remarks = remarks(&work().collect::<Vec<_>>());
         let urgent_remarks = remarks.iter().filter(|remark| remark.is_urgent());
 
         Self {
             identity: entry.identity.clone(),
             submissions: entry.submissions.clone(),
-            points: best().flatten().map(|submission| submission.points(values)).sum(),
-            scores: best().map(|submission| submission?.score()).collect(),
+            points: best_per_task().flatten().map(|submission| submission.points(values)).sum(),
+            scores: best_per_task().map(|submission| submission?.score()).collect(),
             is_late: work().any(GradedSubmission::is_late),
 
             copies: work().filter_map(copy_note).collect(),
-            unreadable: work().filter(|work| work.is_unreadable()).map(with_reason).collect(),
-            flagged: work().filter(|work| work.is_flagged()).map(with_reason).collect(),
+            unreadable: work().filter(|work| work.is_unreadable()).map(reason_note).collect(),
+            flagged: work().filter(|work| work.is_flagged()).map(reason_note).collect(),
             remarks: remarks.iter().map(Remark::to_string).collect(),
             urgent_remarks: urgent_remarks.map(Remark::to_string).collect(),
 
             accounts: work().filter_map(|submission| submission.account.clone()).collect(),
             has_submitted: !work().all(GradedSubmission::is_blank),
-            has_graded_work: best().flatten().any(GradedSubmission::is_graded),
+            has_graded_work: best_per_task().flatten().any(GradedSubmission::is_graded),
         }
     }
 }
 
 impl Gradebook {
-    /// `columns` are the headers for the submissions' cells. Without an assignment, the gradebook
-    /// includes every task that anyone handed in.
+    /// Groups the submissions by student. `columns` are the headers for the submissions' cells.
+    /// Without an assignment, the gradebook includes every task that anyone handed in.
     pub fn new(
         graded: &[GradedSubmission],
         columns: &[String],
@@ -115,7 +122,7 @@ impl Gradebook {
             misconceptions: common_misconceptions(&roster, graded),
             shows_points: has_practice || values.is_customized(),
             max_points: overview.tasks.iter().map(|task| values.of(&task.id)).sum(),
-            values: values.clone(),
+            point_values: values.clone(),
             overview,
         }
     }
@@ -162,17 +169,18 @@ impl Gradebook {
         Some(format!("{subject} flagged and earned no points."))
     }
 
-    /// A mistyped ID splits a student into two rows, one of which has no submissions.
+    /// Warns about names that appear both with and without a submission, which happens when a
+    /// mistyped ID splits a student into two rows.
     fn split_name_warning(&self) -> Option<String> {
-        let (present, absent): (Vec<_>, Vec<_>) =
+        let (submitters, non_submitters): (Vec<_>, Vec<_>) =
             self.records.iter().partition(|record| record.has_submitted);
-        let present_names: BTreeSet<_> =
-            present.iter().map(|record| unordered_key(&record.identity.name)).collect();
+        let submitter_names: BTreeSet<_> =
+            submitters.iter().map(|record| unordered_key(&record.identity.name)).collect();
 
-        let split_names: Vec<&str> = absent
+        let split_names: Vec<&str> = non_submitters
             .iter()
             .map(|record| &*record.identity.name)
-            .filter(|name| present_names.contains(&unordered_key(name)))
+            .filter(|name| submitter_names.contains(&unordered_key(name)))
             .collect();
         if split_names.is_empty() {
             return None;

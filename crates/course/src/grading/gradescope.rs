@@ -15,7 +15,7 @@ use crate::grading::submissions::score::{PointValues, Points};
 use crate::grading::submissions::skipped::SkipReason;
 use crate::homework::Assignment;
 
-/// The number of unreadable files that each test mentions. The summary lists all of them.
+/// Each test mentions at most this many unreadable files. The summary lists all of them.
 const MAX_REASONS: usize = 5;
 
 /// Reads the students from `submission_metadata.json`. A group submission has several.
@@ -56,7 +56,9 @@ pub fn gradescope_results(
     let mut earned = Vec::new();
     for (task, best) in overview.tasks.iter().zip(best_submissions) {
         let (points, output) = match *best {
-            Some((index, mark)) => (graded[index].points(values), describe(&graded[index], mark)),
+            Some((index, mark)) => {
+                (graded[index].points(values), describe_result(&graded[index], mark))
+            }
             None => (Points::ZERO, explain_missing(graded, skipped)),
         };
         let has_passed = best.is_some_and(|(_, mark)| mark.has_passed());
@@ -80,6 +82,7 @@ pub fn gradescope_results(
     })
 }
 
+/// Writes the text above the tests, which lists the files that didn't count and any remarks.
 fn summary(graded: &[GradedSubmission], skipped: &[(String, String)], tasks: &[Task]) -> String {
     let mut text = String::new();
     for submission in graded {
@@ -96,7 +99,8 @@ fn summary(graded: &[GradedSubmission], skipped: &[(String, String)], tasks: &[T
     text
 }
 
-fn describe(submission: &GradedSubmission, mark: Mark) -> String {
+/// Writes a test's output, which has the mark and any score, failure, or suspected copy.
+fn describe_result(submission: &GradedSubmission, mark: Mark) -> String {
     let mut lines = vec![format!("{}: {}", submission.source, mark.words())];
     lines.extend(submission.score().map(|score| score.to_string()));
     if !submission.passed() {
@@ -106,7 +110,8 @@ fn describe(submission: &GradedSubmission, mark: Mark) -> String {
     lines.join("\n")
 }
 
-/// A damaged link doesn't reveal its task, so any unreadable file could be the missing submission.
+/// Writes the output for a task that has no submission. It lists the unreadable files, because a
+/// damaged link doesn't reveal its task, so any of them could be the missing one.
 fn explain_missing(graded: &[GradedSubmission], skipped: &[(String, String)]) -> String {
     let unreadable = graded
         .iter()

@@ -8,6 +8,7 @@ use kvorum_practice::Misconception;
 use crate::grading::submissions::graded::GradedSubmission;
 use crate::grading::submissions::roster::RosterEntry;
 
+/// A misconception that showed up in the class, with an example for the teacher to review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommonMisconception {
     pub misconception: Misconception,
@@ -28,14 +29,17 @@ pub(super) fn common_misconceptions(
     for &misconception in Misconception::ALL {
         let mut examples =
             roster.iter().filter_map(|student| find_example(misconception, student, graded));
-        let Some(mut common) = examples.next() else { continue };
 
+        // Keep the first student's example, and only count the other students.
+        let Some(mut common) = examples.next() else { continue };
         common.students += examples.count();
+
         ranked.insert((Reverse(common.students), misconception.id()), common);
     }
     ranked.into_values().collect()
 }
 
+/// Finds the first of one student's answers that shows `misconception`.
 fn find_example(
     misconception: Misconception,
     student: &RosterEntry,

@@ -1,7 +1,6 @@
-//! The graded answers of a class at a glance: a row for each student, and the tasks that most got
-//! wrong.
+//! Summarizes a class's graded submissions by student, and finds the hardest tasks.
 //!
-//! Answers are referred to by their index in the rows that the overview was made from.
+//! An overview refers to each submission by its index in the list that it was built from.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,65 +18,70 @@ use crate::grading::submissions::roster::{RosterEntry, roster};
 use crate::homework::practice::AssignedSet;
 use crate::homework::{Assignment, Part};
 
-/// Limits the table's width: an answer can name any task, and each task becomes a column.
+/// Limits the table's width, because a submission can name any task and each task becomes a column.
 const MAX_TASKS: usize = 60;
 
-/// A class, by student and by task.
+/// Each student's best result for each task, taken from submissions that are already graded.
+///
+/// A [`Gradebook`](crate::grading::gradebook::Gradebook) adds identities, points, and notes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overview {
-    /// In the order of the assignment, or else of the course.
+    /// The tasks in the assignment's order, or in the course's order if there's no assignment.
     pub tasks: Vec<Task>,
-    /// In the order of their names.
+    /// The students, sorted by name.
     pub students: Vec<Student>,
-    /// The tasks that some student did not solve without help, the most often failed first.
+    /// The tasks that someone didn't pass without help, starting with the most failed one.
     pub hurdles: Vec<HardTask>,
 }
 
-/// A challenge or exercise that students hand in.
+/// A challenge, exercise, or practice set that students hand in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
     pub id: String,
     pub title: String,
 }
 
+/// One student's row in an [`Overview`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Student {
-    /// The name, or else the file.
+    /// The student's name or, if that's unknown, where their submission was found.
     pub name: String,
-    /// For each task the student's best answer, if there is one.
+    /// For each task, the index and mark of the student's best submission, if there is one.
     pub best: Vec<Option<(usize, Mark)>>,
     pub passed: usize,
-    /// The total over the best answers; `None` if none of them reports minutes.
+    /// The total time spent on the best submissions, or `None` if none of them reports a time.
     pub minutes: Option<u64>,
     pub hints: usize,
-    /// The number of answers that belong to none of the tasks, such as damaged links.
+    /// The number of submissions that belong to none of the tasks, such as damaged links.
     pub others: usize,
 }
 
-/// How well a task was done, the best first.
+/// How well a student did on a task. Better marks sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mark {
     Passed,
     WithHints,
     AfterSolution,
     NotPassed,
-    /// The answer can't be replayed, so it shows nothing about the student.
+    /// The submission is unreadable, rejected, flagged, or missing, so it has no result.
     NotGraded,
 }
 
 /// A task that was hard for the class.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HardTask {
-    /// The index into the tasks.
+    /// The task's index in [`Overview::tasks`].
     pub task: usize,
-    /// The numbers of students who did not pass, handed nothing in, and passed with a hint or the
-    /// solution.
+    /// The number of students who didn't pass.
     pub failed: usize,
+    /// The number of students who handed nothing in.
     pub missing: usize,
+    /// The number of students who passed with a hint or after watching the solution.
     pub helped: usize,
-    /// The most frequent reason for failing, and how many students share it.
+    /// The most common reason for failing, and how many students share it.
     pub mistake: Option<(String, usize)>,
-    /// The answer to show: the shortest with that mistake, or else the shortest that passed.
+    /// The index of a submission to show the class. It's the shortest one with that mistake or, if
+    /// nobody failed, the shortest one that passed.
     pub example: Option<usize>,
 }
 
@@ -100,6 +104,7 @@ impl Mark {
         self < Self::NotPassed
     }
 
+    /// The label that's shown to the teacher and written to exported grades.
     pub fn words(self) -> &'static str {
         match self {
             Self::Passed => "passed",
@@ -120,42 +125,53 @@ impl Task {
 }
 
 impl HardTask {
-    /// `Of 30 students: 9 did not pass, 2 handed nothing in.`
+    /// Summarizes the counts for a class of this size, as in "Of 30 students: 9 did not pass, 2
+    /// handed nothing in."
     pub fn words(&self, students: usize) -> String {
         let counts = [
             (self.failed, "did not pass"),
             (self.missing, "handed nothing in"),
             (self.helped, "needed a hint or the solution"),
         ];
-        let counts = counts.iter().filter(|(count, _)| *count > 0);
-        let counts: Vec<String> = counts.map(|(count, what)| format!("{count} {what}")).collect();
-        format!("Of {}: {}.", counted(students as u64, "student", "students"), counts.join(", "))
+        let phrases: Vec<String> = counts
+            .iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, outcome)| format!("{count} {outcome}"))
+            .collect();
+
+        format!("Of {}: {}.", counted(students as u64, "student", "students"), phrases.join(", "))
     }
 }
 
 impl Overview {
-    /// The tasks are the assignment's challenges and exercises, or without an assignment all that
-    /// were handed in. The rows' cells are not read: that needs their headers, which a
-    /// [`Gradebook`](crate::grading::gradebook::Gradebook) gets.
+    /// Summarizes `rows` for the assignment's tasks or, without an assignment, for every task that
+    /// was handed in. This ignores the rows' cells, because they can't be interpreted without the
+    /// headers that a [`Gradebook`](crate::grading::gradebook::Gradebook) is given.
     pub fn of(rows: &[GradeRow], assignment: Option<&Assignment>) -> Self {
         let graded = from_rows(rows);
         Self::of_roster(&roster(&graded, &[]), &graded, assignment)
     }
 
+    /// Like [`Self::of`], for submissions that `roster` has already grouped by student.
     pub(super) fn of_roster(
         roster: &[RosterEntry],
-        rows: &[GradedSubmission],
+        graded: &[GradedSubmission],
         assignment: Option<&Assignment>,
     ) -> Self {
-        let tasks = assignment.map_or_else(|| handed_in(rows), assigned_tasks);
-        let students: Vec<Student> = roster.iter().map(|own| student(own, rows, &tasks)).collect();
-        let hard_task = |task| hard_task(task, &students, rows, assignment.is_some());
-        let mut hurdles: Vec<HardTask> = (0..tasks.len()).filter_map(hard_task).collect();
-        hurdles.sort_by_key(|hurdle| Reverse((hurdle.failed, hurdle.missing, hurdle.helped)));
-        Self { tasks, students, hurdles }
+        let tasks = assignment.map_or_else(|| submitted_tasks(graded), assigned_tasks);
+        let students: Vec<Student> =
+            roster.iter().map(|entry| summarize_student(entry, graded, &tasks)).collect();
+
+        let is_assigned = assignment.is_some();
+        let mut hard_tasks: Vec<HardTask> = (0..tasks.len())
+            .filter_map(|task| as_hard_task(task, &students, graded, is_assigned))
+            .collect();
+        hard_tasks.sort_by_key(|task| Reverse((task.failed, task.missing, task.helped)));
+
+        Self { tasks, students, hurdles: hard_tasks }
     }
 
-    /// A line for each student, for a spreadsheet that separates cells with this delimiter.
+    /// Writes the overview as CSV, with one row for each student.
     pub fn to_csv(&self, delimiter: Option<char>) -> String {
         overview_as_csv(self, delimiter)
     }
@@ -163,17 +179,23 @@ impl Overview {
 
 /// Lists the parts of an assignment that students hand in, which excludes its lessons.
 pub fn assigned_tasks(assignment: &Assignment) -> Vec<Task> {
-    let task = |part: &Part| match (part.stage(), part.file()) {
-        (Some(exercise), _) => {
-            Some(Task { id: exercise.id.to_string(), title: exercise.heading() })
-        }
-        (_, Ok(CourseFile::Challenge(challenge))) => {
-            Some(Task { id: challenge.id().to_string(), title: challenge.heading.title.clone() })
-        }
-        _ => AssignedSet::of(part).map(|set| Task { id: set.id().to_string(), title: set.title() }),
-    };
-    let mut seen = BTreeSet::new();
-    assignment.parts.iter().filter_map(task).filter(|task| seen.insert(task.id.clone())).collect()
+    let mut seen_ids = BTreeSet::new();
+    let tasks = assignment.parts.iter().filter_map(task_for_part);
+    tasks.filter(|task| seen_ids.insert(task.id.clone())).collect()
+}
+
+/// Returns `None` if there's nothing to hand in for this part of an assignment.
+fn task_for_part(part: &Part) -> Option<Task> {
+    if let Some(exercise) = part.stage() {
+        return Some(Task { id: exercise.id.to_string(), title: exercise.heading() });
+    }
+    if let Ok(CourseFile::Challenge(challenge)) = part.file() {
+        let title = challenge.heading.title.clone();
+        return Some(Task { id: challenge.id().to_string(), title });
+    }
+
+    let set = AssignedSet::of(part)?;
+    Some(Task { id: set.id().to_string(), title: set.title() })
 }
 
 /// Looks up a task's title. A teacher's own challenge gets one that's derived from its ID.
@@ -189,39 +211,54 @@ pub fn task_title(id: &str) -> String {
     Exercise::of(&id).map_or_else(|| id.as_heading(), Exercise::heading)
 }
 
-fn handed_in(rows: &[GradedSubmission]) -> Vec<Task> {
-    let course = || {
-        CHALLENGES
-            .iter()
-            .map(|challenge| challenge.id)
-            .chain(EXERCISES.iter().map(|exercise| exercise.id))
-    };
-    let place = |id: &str| course().position(|known| known == id).unwrap_or(usize::MAX);
-    let ids = rows.iter().map(|row| &*row.task).filter(|id| !id.is_empty());
-    let ids: BTreeSet<(usize, &str)> = ids.map(|id| (place(id), id)).collect();
-    let task = |(_, id): (usize, &str)| Task { id: id.to_string(), title: task_title(id) };
-    ids.into_iter().take(MAX_TASKS).map(task).collect()
+/// Lists the tasks that anyone handed in. The course's challenges and exercises come first, in
+/// their usual order, followed by any other tasks in the order of their IDs.
+fn submitted_tasks(graded: &[GradedSubmission]) -> Vec<Task> {
+    let sorted_ids: BTreeSet<(usize, &str)> = graded
+        .iter()
+        .map(|submission| submission.task.as_str())
+        .filter(|id| !id.is_empty())
+        .map(|id| (position_in_course(id).unwrap_or(usize::MAX), id))
+        .collect();
+
+    sorted_ids
+        .into_iter()
+        .take(MAX_TASKS)
+        .map(|(_, id)| Task { id: id.to_string(), title: task_title(id) })
+        .collect()
 }
 
-fn student(entry: &RosterEntry, graded: &[GradedSubmission], tasks: &[Task]) -> Student {
+fn position_in_course(task_id: &str) -> Option<usize> {
+    let challenge_ids = CHALLENGES.iter().map(|challenge| challenge.id);
+    let exercise_ids = EXERCISES.iter().map(|exercise| exercise.id);
+    challenge_ids.chain(exercise_ids).position(|id| id == task_id)
+}
+
+/// Builds a student's row. Only their best submission for each task counts toward the totals.
+fn summarize_student(entry: &RosterEntry, graded: &[GradedSubmission], tasks: &[Task]) -> Student {
     let best: Vec<_> = tasks.iter().map(|task| best_submission(entry, graded, task)).collect();
-    let counted = || best.iter().flatten().map(|(index, _)| &graded[*index]);
-    let minutes = counted().filter_map(|submission| submission.minutes).map(u64::from);
-    let is_other = |submission: &&GradedSubmission| {
+    let best_work = || best.iter().flatten().map(|(index, _)| &graded[*index]);
+
+    let passed = best_work().filter(|submission| submission.passed()).count();
+
+    // The student's browser reports these numbers, so they could be large enough to overflow.
+    let minutes = best_work()
+        .filter_map(|submission| submission.minutes)
+        .map(u64::from)
+        .reduce(u64::saturating_add);
+    let hints =
+        best_work().filter_map(|submission| submission.hints).fold(0, usize::saturating_add);
+
+    let matches_no_task = |submission: &&GradedSubmission| {
         !submission.is_blank() && tasks.iter().all(|task| task.id != submission.task)
     };
+    let others = entry.work(graded).filter(matches_no_task).count();
 
-    Student {
-        name: entry.identity.name.clone(),
-        passed: counted().filter(|submission| submission.passed()).count(),
-        minutes: minutes.reduce(u64::saturating_add),
-        hints: counted().filter_map(|submission| submission.hints).fold(0, usize::saturating_add),
-        others: entry.work(graded).filter(is_other).count(),
-        best,
-    }
+    Student { name: entry.identity.name.clone(), best, passed, minutes, hints, others }
 }
 
-/// Prefers the better mark, then the higher score, and then the later submission.
+/// Returns the index and mark of the submission that counts for `task`. This prefers the better
+/// mark, then the higher score, and then the later submission.
 fn best_submission(
     entry: &RosterEntry,
     graded: &[GradedSubmission],
@@ -234,8 +271,9 @@ fn best_submission(
     })
 }
 
-/// Returns `None` if every student passed the task without help.
-fn hard_task(
+/// Describes the class's trouble with the task at index `task`, or returns `None` if nobody failed
+/// it, skipped it, or needed help.
+fn as_hard_task(
     task: usize,
     students: &[Student],
     graded: &[GradedSubmission],
@@ -243,13 +281,13 @@ fn hard_task(
 ) -> Option<HardTask> {
     let best: Vec<(usize, Mark)> =
         students.iter().filter_map(|student| student.best[task]).collect();
-    let marked = |marks: &[Mark]| -> Vec<usize> {
+    let submissions_marked = |marks: &[Mark]| -> Vec<usize> {
         best.iter().filter(|(_, mark)| marks.contains(mark)).map(|(index, _)| *index).collect()
     };
-    let failed = marked(&[Mark::NotPassed]);
-    let helped = marked(&[Mark::WithHints, Mark::AfterSolution]).len();
+    let failed = submissions_marked(&[Mark::NotPassed]);
+    let helped = submissions_marked(&[Mark::WithHints, Mark::AfterSolution]).len();
 
-    // A task that few have handed in was probably not assigned.
+    // Without an assignment, a task that less than half the class handed in probably wasn't due.
     let was_due = is_assigned || best.len() * 2 >= students.len();
     let missing = if was_due { students.len() - best.len() } else { 0 };
     if failed.len() + missing + helped == 0 {
@@ -258,14 +296,15 @@ fn hard_task(
 
     let (mistake, examples) = match most_common_mistake(&failed, graded) {
         Some((mistake, examples)) => (Some((mistake.to_string(), examples.len())), examples),
-        None => (None, marked(&[Mark::Passed, Mark::WithHints, Mark::AfterSolution])),
+        None => (None, submissions_marked(&[Mark::Passed, Mark::WithHints, Mark::AfterSolution])),
     };
     let example =
         examples.into_iter().min_by_key(|index| run_length(&graded[*index]).unwrap_or(usize::MAX));
     Some(HardTask { task, failed: failed.len(), missing, helped, mistake, example })
 }
 
-/// Returns the mistake along with the indexes of the submissions that made it.
+/// Returns the most common mistake among the `failed` submissions, along with the indexes of the
+/// ones that made it.
 fn most_common_mistake<'a>(
     failed: &[usize],
     graded: &'a [GradedSubmission],
@@ -284,6 +323,7 @@ fn most_common_mistake<'a>(
     })
 }
 
+/// Counts the actions in a challenge's run, or in the trial that a program failed.
 fn run_length(submission: &GradedSubmission) -> Option<usize> {
     submission.actions().or_else(|| Some(submission.failed_trial()?.recording.actions.len()))
 }

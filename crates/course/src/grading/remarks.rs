@@ -10,21 +10,13 @@ use crate::grading::submissions::practice::Authorship;
 pub(super) enum Remark<'a> {
     /// The app keeps only the first answer to each problem. If two submissions of one attempt
     /// disagree, the student started over elsewhere, perhaps after seeing the solutions.
-    ChangedAnswers {
-        source: &'a str,
-        earlier_source: &'a str,
-    },
-    UncheckedName {
-        source: &'a str,
-        typed_name: &'a str,
-    },
-    Accepted {
-        task: &'a str,
-    },
-    SeveralAttempts {
-        task: &'a str,
-        count: usize,
-    },
+    ChangedAnswers { source: &'a str, earlier_source: &'a str },
+    /// The name in the set uses a different writing system from the class list.
+    UncheckedName { source: &'a str, typed_name: &'a str },
+    /// The teacher accepted a set that had been flagged.
+    Accepted { task: &'a str },
+    /// The student handed in the same task with different seeds.
+    SeveralAttempts { task: &'a str, count: usize },
 }
 
 impl Remark<'_> {
@@ -58,8 +50,9 @@ impl fmt::Display for Remark<'_> {
 /// Returns the remarks about one student's submissions.
 pub(super) fn remarks<'a>(work: &[&'a GradedSubmission]) -> Vec<Remark<'a>> {
     let mut remarks = changed_answers(work);
-    let mut seeds_by_task: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
 
+    // Each attempt has its own seed. Flagged sets earn no points, so they aren't counted.
+    let mut seeds_by_task: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
     for submission in work {
         let Some(practice) = submission.practice() else { continue };
         let source = &submission.source;
@@ -82,6 +75,8 @@ pub(super) fn remarks<'a>(work: &[&'a GradedSubmission]) -> Vec<Remark<'a>> {
     remarks
 }
 
+/// Finds the submissions that answer a problem differently from the student's first response to
+/// it. A problem is identified by its set's seed and its own number.
 fn changed_answers<'a>(work: &[&'a GradedSubmission]) -> Vec<Remark<'a>> {
     let mut remarks = Vec::new();
     let mut first_answers = BTreeMap::new();
