@@ -36,7 +36,8 @@ const TOTALS: [&str; 8] = [
 /// The label of the row that has each assignment's maximum.
 const POINTS_POSSIBLE: &str = "Points Possible";
 
-/// Also recognizes a header whose columns were moved, so that it isn't mistaken for Moodle's.
+/// Whether `row` is the header of Canvas's gradebook. This also recognizes a header whose columns
+/// were moved, so that it isn't mistaken for Moodle's.
 pub(super) fn is_header(row: &Row) -> bool {
     let has = |heading: &str| row.cells.iter().any(|cell| cell.trim() == heading);
     starts_with_student(row) || (has("Student") && has("Section"))
@@ -44,7 +45,7 @@ pub(super) fn is_header(row: &Row) -> bool {
 
 fn starts_with_student(header: &Row) -> bool {
     has_split_names(header)
-        || (contains(header.cell(0), "student") && contains(header.cell(1), "id"))
+        || (contains_loosely(header.cell(0), "student") && contains_loosely(header.cell(1), "id"))
 }
 
 /// Whether Canvas exported first and last names in separate columns.
@@ -53,6 +54,7 @@ pub(super) fn has_split_names(header: &Row) -> bool {
         && header.cell(1).eq_ignore_ascii_case("FirstName")
 }
 
+/// Finds the students and the assignments, and repairs `rows` so that Canvas can import them.
 pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     if !starts_with_student(&rows[0]) {
         return Err(SheetError::UnknownFormat);
@@ -62,22 +64,10 @@ pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     let header = rows[0].clone();
     let id_column = if has_split_names(&header) { 2 } else { 1 };
     let section_column = (id_column + 1..header.cells.len())
-        .find(|column| contains(header.cell(*column), "section"))
+        .find(|column| contains_loosely(header.cell(*column), "section"))
         .ok_or(SheetError::UnknownFormat)?;
 
-    let mut students = Vec::new();
-    let mut points_row = None;
-    for index in 1..rows.len() {
-        let row = &mut rows[index];
-        if contains(row.cell(0), POINTS_POSSIBLE) {
-            if !row.cell(0).contains(POINTS_POSSIBLE) {
-                row.cells[0] = POINTS_POSSIBLE.to_string();
-            }
-            points_row = Some(index);
-        } else if !row.cell(0).is_empty() || !row.cell(id_column).is_empty() {
-            students.push(read_student(rows, index, id_column, section_column)?);
-        }
-    }
+    let (students, points_row) = read_body(rows, id_column, section_column)?;
 
     let grade_columns = (section_column + 1..header.cells.len())
         .map(|index| GradeColumn {
@@ -101,6 +91,32 @@ pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     })
 }
 
+/// Reads the rows below the header. Returns the students, along with the index of the "Points
+/// Possible" row if there is one.
+fn read_body(
+    rows: &mut [Row],
+    id_column: usize,
+    section_column: usize,
+) -> Result<(Vec<SheetStudent>, Option<usize>), SheetError> {
+    let mut students = Vec::new();
+    let mut points_row = None;
+
+    for index in 1..rows.len() {
+        let row = &mut rows[index];
+        if contains_loosely(row.cell(0), POINTS_POSSIBLE) {
+            // Restore the exact spelling if the label's case or spaces were changed.
+            if !row.cell(0).contains(POINTS_POSSIBLE) {
+                row.cells[0] = POINTS_POSSIBLE.to_string();
+            }
+            points_row = Some(index);
+        } else if !row.cell(0).is_empty() || !row.cell(id_column).is_empty() {
+            students.push(read_student(rows, index, id_column, section_column)?);
+        }
+    }
+    Ok((students, points_row))
+}
+
+/// Reads the student in `rows[index]`, and repairs IDs that a spreadsheet wrote as decimals.
 fn read_student(
     rows: &mut [Row],
     index: usize,
@@ -127,9 +143,10 @@ fn read_student(
     })
 }
 
+/// Whether a column after the section holds an assignment, rather than a total or custom data.
 fn is_assignment(column: &GradeColumn) -> bool {
-    let is_total = TOTALS.iter().any(|total| contains(&column.header, total));
-    if is_total || contains(&column.maximum, "read only") {
+    let is_total = TOTALS.iter().any(|total| contains_loosely(&column.header, total));
+    if is_total || contains_loosely(&column.maximum, "read only") {
         return false;
     }
 
@@ -139,6 +156,6 @@ fn is_assignment(column: &GradeColumn) -> bool {
 }
 
 /// Searches a cell, ignoring case and the difference between kinds of spaces.
-fn contains(cell: &str, text: &str) -> bool {
+fn contains_loosely(cell: &str, text: &str) -> bool {
     cell.replace(char::is_whitespace, " ").to_ascii_lowercase().contains(&text.to_ascii_lowercase())
 }

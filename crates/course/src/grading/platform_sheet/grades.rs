@@ -35,19 +35,21 @@ enum Outcome<'a> {
     AboveMaximum,
 }
 
-/// The grades for one column of a sheet.
+/// The changes to one column of a sheet. The points come from the [`Gradebook`], so this only
+/// decides which rows receive them.
 pub(super) struct NewGrades<'a> {
     sheet: &'a GradeSheet,
     column: &'a GradeColumn,
     style: CsvStyle,
-    /// The rows whose grades the upload will change, by their indexes, each with its new cell.
-    pub(super) cells: BTreeMap<usize, String>,
+    /// The new text for each grade that the upload will change, keyed by its row's index.
+    pub(super) new_cells: BTreeMap<usize, String>,
     /// The indexes of the rows that had the right grade already.
     already_right: BTreeSet<usize>,
     pub(super) warnings: Vec<String>,
 }
 
 impl<'a> NewGrades<'a> {
+    /// Finds each submitter's rows and enters their points, collecting warnings along the way.
     pub(super) fn new(
         sheet: &'a GradeSheet,
         column: &'a GradeColumn,
@@ -57,16 +59,16 @@ impl<'a> NewGrades<'a> {
             sheet,
             column,
             style: CsvStyle { decimal_comma: sheet.uses_decimal_comma(), delimiter: None },
-            cells: BTreeMap::new(),
+            new_cells: BTreeMap::new(),
             already_right: BTreeSet::new(),
             warnings: sheet.layout.warning.into_iter().map(str::to_string).collect(),
         };
-        grades.check_maximum(gradebook.max_points);
+        grades.report_maximum_mismatch(gradebook.max_points);
 
         let finder = RowFinder::new(&sheet.layout);
         let submitters = gradebook.records.iter().filter(|record| record.has_submitted);
         let matches: Vec<_> = submitters.map(|record| (record, finder.find(record))).collect();
-        let contested_rows = grades.find_contested_rows(&matches);
+        let contested_rows = grades.report_contested_rows(&matches);
 
         for (record, found) in &matches {
             grades.warnings.extend(match_warning(record, found, grades.style));
@@ -78,7 +80,7 @@ impl<'a> NewGrades<'a> {
             }
         }
 
-        grades.report_other_rows();
+        grades.report_unchanged_rows();
         match sheet.platform() {
             Platform::Canvas => grades.report_omitted_values(),
             Platform::Moodle => grades.report_regrades(),
@@ -88,9 +90,10 @@ impl<'a> NewGrades<'a> {
 
     /// Whether the row ends up with the grade that Kvorum calculated.
     pub(super) fn is_graded(&self, student: &SheetStudent) -> bool {
-        self.cells.contains_key(&student.row) || self.already_right.contains(&student.row)
+        self.new_cells.contains_key(&student.row) || self.already_right.contains(&student.row)
     }
 
+    /// Returns the grade that's already in the student's row, or an empty string if there is none.
     fn old_grade(&self, student: &SheetStudent) -> &'a str {
         match self.sheet.rows[student.row].cell(self.column.index) {
             NO_VALUE => "",
@@ -98,7 +101,7 @@ impl<'a> NewGrades<'a> {
         }
     }
 
-    fn check_maximum(&mut self, total: Points) {
+    fn report_maximum_mismatch(&mut self, total: Points) {
         let maximum = &self.column.maximum;
         if !is_number(maximum) || parse_points(maximum) == Some(total) {
             return;
@@ -113,15 +116,19 @@ impl<'a> NewGrades<'a> {
     }
 
     /// Reports the rows that more than one submitter matches, and returns their numbers.
-    fn find_contested_rows(&mut self, matches: &[(&StudentRecord, RowMatch)]) -> BTreeSet<usize> {
+    fn report_contested_rows(&mut self, matches: &[(&StudentRecord, RowMatch)]) -> BTreeSet<usize> {
         let mut submitters_by_row: BTreeMap<usize, Vec<String>> = BTreeMap::new();
         for (record, found) in matches {
             for student in found.students() {
-                submitters_by_row.entry(student.row_number).or_default().push(label(record));
+                submitters_by_row
+                    .entry(student.row_number)
+                    .or_default()
+                    .push(submitter_label(record));
             }
         }
         submitters_by_row.retain(|_, submitters| submitters.len() > 1);
 
+        // Rows that are contested by the same submitters share one warning.
         let mut rows_by_submitters: BTreeMap<String, Vec<usize>> = BTreeMap::new();
         for (row, submitters) in &submitters_by_row {
             rows_by_submitters.entry(and_list(submitters)).or_default().push(*row);
@@ -133,9 +140,10 @@ impl<'a> NewGrades<'a> {
         submitters_by_row.into_keys().collect()
     }
 
-    /// Enters the grade of one student or group.
+    /// Enters the grade of one student or group in each of their rows that can take it, and warns
+    /// about anything unusual.
     fn enter(&mut self, record: &StudentRecord, students: &[&SheetStudent]) {
-        let subject = format!("{} in {}", label(record), rows_of(students));
+        let subject = format!("{} in {}", submitter_label(record), describe_rows(students));
         if !record.has_graded_work {
             let warning =
                 format!("Nothing from {subject} could be graded, so no grade was entered.");
@@ -149,7 +157,7 @@ impl<'a> NewGrades<'a> {
             let outcome = self.outcome(student, record.points);
             match outcome {
                 Outcome::Entered | Outcome::Replaced { .. } => {
-                    self.cells.insert(student.row, grade.clone());
+                    self.new_cells.insert(student.row, grade.clone());
                 }
                 Outcome::AlreadyRight => {
                     self.already_right.insert(student.row);
@@ -158,10 +166,17 @@ impl<'a> NewGrades<'a> {
             }
             by_outcome.entry(outcome).or_default().push(student);
         }
+
+        // Group members with the same outcome share one warning.
         for (outcome, students) in by_outcome {
-            self.warnings.extend(outcome.warning(&label(record), &grade, &rows_of(&students)));
+            self.warnings.extend(outcome.warning(
+                &submitter_label(record),
+                &grade,
+                &describe_rows(&students),
+            ));
         }
 
+        // The remaining warnings are about the grade, so they only matter if some row has it.
         if !students.iter().any(|student| self.is_graded(student)) {
             return;
         }
@@ -174,6 +189,7 @@ impl<'a> NewGrades<'a> {
         }
     }
 
+    /// Decides whether `points` can be entered in the student's row.
     fn outcome(&self, student: &SheetStudent, points: Points) -> Outcome<'a> {
         let old = self.old_grade(student);
         if !old.is_empty() && !is_number(old) {
@@ -196,21 +212,22 @@ impl<'a> NewGrades<'a> {
         if old.is_empty() { Outcome::Entered } else { Outcome::Replaced { old } }
     }
 
-    fn report_other_rows(&mut self) {
-        let students = |count: usize| counted(count as u64, "student", "students");
+    /// Tells the teacher how many students already had the right grade, and how many got none.
+    fn report_unchanged_rows(&mut self) {
         if !self.already_right.is_empty() {
-            let students = students(self.already_right.len());
+            let students = counted(self.already_right.len() as u64, "student", "students");
             self.warnings.push(format!("The sheet already had the right grade for {students}."));
         }
 
         let ungraded = self.sheet.layout.students.iter().filter(|row| !self.is_graded(row)).count();
         if ungraded > 0 {
-            let students = students(ungraded);
+            let students = counted(ungraded as u64, "student", "students");
             self.warnings.push(format!("No grade was entered for {students} in the sheet."));
         }
     }
 
-    /// A value in a row that Canvas won't receive could be one that the teacher typed by hand.
+    /// Warns about values in the rows that Canvas won't receive, because the teacher may have typed
+    /// them in by hand.
     fn report_omitted_values(&mut self) {
         let mut omitted: Vec<_> = self.sheet.layout.students.iter().collect();
         omitted.retain(|student| !self.is_graded(student) && !self.old_grade(student).is_empty());
@@ -221,17 +238,18 @@ impl<'a> NewGrades<'a> {
         self.warnings.push(format!(
             "The new file leaves out what your sheet has in {}. If you typed that in yourself, \
              enter it in Canvas.",
-            rows_of(&omitted)
+            describe_rows(&omitted)
         ));
     }
 
-    /// Moodle skips a row if its own grade is newer than the row's date. It can't parse dates in
-    /// most languages, and then even a fresh worksheet counts as outdated.
+    /// Warns about new grades for students whom Moodle has already graded. Moodle skips a row if
+    /// its own grade is newer than the row's date. It can't parse dates in most languages, and then
+    /// even a fresh worksheet counts as outdated.
     fn report_regrades(&mut self) {
         let mut regraded: Vec<_> = self.sheet.layout.students.iter().collect();
         regraded.retain(|student| {
             let was_graded = student.has_grading_date || !self.old_grade(student).is_empty();
-            was_graded && self.cells.contains_key(&student.row)
+            was_graded && self.new_cells.contains_key(&student.row)
         });
         if regraded.is_empty() {
             return;
@@ -241,7 +259,7 @@ impl<'a> NewGrades<'a> {
             "Moodle may skip the new grade in {} because it already has a grade or feedback there. \
              Download a fresh worksheet to fill in, and select “{MOODLE_OVERWRITE_OPTION}” when \
              you upload it.",
-            rows_of(&regraded)
+            describe_rows(&regraded)
         ));
     }
 }
@@ -267,8 +285,9 @@ impl Outcome<'_> {
     }
 }
 
+/// Explains an uncertain or failed search for the submitter's row. A clear match needs no warning.
 fn match_warning(record: &StudentRecord, found: &RowMatch, style: CsvStyle) -> Option<String> {
-    let submitter = label(record);
+    let submitter = submitter_label(record);
     let not_entered = format!("so their grade of {} wasn't entered", style.number(record.points));
     let describe =
         |student: &SheetStudent| format!("“{}” in row {}", student.name, student.row_number);
@@ -288,17 +307,18 @@ fn match_warning(record: &StudentRecord, found: &RowMatch, style: CsvStyle) -> O
             describe(student)
         ),
         RowMatch::Ambiguous(students) => {
-            format!("{submitter} could belong in {}, {not_entered}.", rows_of(students))
+            format!("{submitter} could belong in {}, {not_entered}.", describe_rows(students))
         }
         RowMatch::Missing => format!("{submitter} isn't in the sheet, {not_entered}."),
     })
 }
 
-fn rows_of(students: &[&SheetStudent]) -> String {
+fn describe_rows(students: &[&SheetStudent]) -> String {
     row_list(students.iter().map(|student| student.row_number))
 }
 
-fn label(record: &StudentRecord) -> String {
+/// Names a submitter in a warning, adding any email address or ID to tell namesakes apart.
+fn submitter_label(record: &StudentRecord) -> String {
     let identity = &record.identity;
     if identity.is_unique() {
         format!("{} ({})", identity.name, identity.contact())

@@ -11,7 +11,7 @@ pub(super) struct Layout {
     pub(super) grade_columns: Vec<GradeColumn>,
     /// The indexes of the rows that describe the columns, starting with the header.
     pub(super) heading_rows: Vec<usize>,
-    /// The columns that an upload includes whichever column gets the grades.
+    /// The columns that every upload includes, regardless of which one gets the grades.
     pub(super) kept_columns: Vec<usize>,
     /// The columns that students may have written to. The platform doesn't import their contents.
     pub(super) untrusted_columns: Vec<usize>,
@@ -38,7 +38,8 @@ pub(super) struct SheetStudent {
 }
 
 impl SheetStudent {
-    /// Rejects a row with missing or extra cells, where a grade could land in the wrong column.
+    /// Starts a student who has nothing but a position. This rejects a row with missing or extra
+    /// cells, where a grade could land in the wrong column.
     pub(super) fn in_row(rows: &[Row], index: usize) -> Result<Self, SheetError> {
         let row = &rows[index];
         if row.cells.len() != rows[0].cells.len() {

@@ -18,6 +18,7 @@ const GROUP_COLUMN_CANDIDATES: usize = 2;
 /// The characters that Moodle deletes from file names, and those that Windows doesn't allow there.
 const UNSAFE_IN_FILE_NAMES: &str = "&<>\"`|':\\/*?";
 
+/// The result of searching a sheet for one submitter.
 pub(super) enum RowMatch<'a> {
     /// The student's row, or a row for each member of a group.
     Found(Vec<&'a SheetStudent>),
@@ -32,7 +33,8 @@ pub(super) enum RowMatch<'a> {
 }
 
 impl<'a> RowMatch<'a> {
-    fn unique(mut students: Vec<&'a SheetStudent>) -> Self {
+    /// Counts as a match only if the candidates all come from one row.
+    fn from_candidates(mut students: Vec<&'a SheetStudent>) -> Self {
         // A row can match through several of its cells.
         students.sort_by_key(|student| student.row);
         students.dedup_by_key(|student| student.row);
@@ -56,48 +58,53 @@ impl<'a> RowMatch<'a> {
 
 type Index<'a, Key> = BTreeMap<Key, Vec<&'a SheetStudent>>;
 
+/// Indexes a sheet's students by everything that a submission might identify them by.
 pub(super) struct RowFinder<'a> {
     platform: Platform,
     by_platform_id: Index<'a, String>,
     /// Indexes email addresses and school IDs in lowercase.
     by_detail: Index<'a, String>,
     by_name: Index<'a, BTreeSet<String>>,
-    by_letters: Index<'a, Vec<char>>,
-    /// The groups that Moodle would give each file name to. Each is keyed by its column and its
-    /// exact name.
+    by_sorted_letters: Index<'a, Vec<char>>,
+    /// The groups whose files Moodle would give each name. A group is keyed by its exact name and
+    /// by its column, counting back from the grade.
     groups_by_file_name: BTreeMap<String, Index<'a, (usize, &'a str)>>,
 }
 
 impl<'a> RowFinder<'a> {
+    /// Indexes every student. We can't tell which column holds Moodle's groups, so each cell that
+    /// might be a group's name is indexed as one.
     pub(super) fn new(layout: &'a Layout) -> Self {
         let mut finder = Self {
             platform: layout.platform,
             by_platform_id: Index::new(),
             by_detail: Index::new(),
             by_name: Index::new(),
-            by_letters: Index::new(),
+            by_sorted_letters: Index::new(),
             groups_by_file_name: BTreeMap::new(),
         };
 
         for student in &layout.students {
-            insert(&mut finder.by_platform_id, student.id.clone(), student);
-            insert(&mut finder.by_name, unordered_key(&student.name), student);
-            insert(&mut finder.by_letters, sorted_letters(&student.name), student);
+            add_to_index(&mut finder.by_platform_id, student.id.clone(), student);
+            add_to_index(&mut finder.by_name, unordered_key(&student.name), student);
+            add_to_index(&mut finder.by_sorted_letters, sorted_letters(&student.name), student);
             for detail in &student.details {
-                insert(&mut finder.by_detail, detail.trim().to_lowercase(), student);
+                add_to_index(&mut finder.by_detail, detail.trim().to_lowercase(), student);
             }
 
             let last_details = student.details.iter().rev().take(GROUP_COLUMN_CANDIDATES);
             for (column, group) in last_details.enumerate() {
                 for file_name in group_file_names(group) {
                     let groups = finder.groups_by_file_name.entry(file_name).or_default();
-                    insert(groups, (column, group.trim()), student);
+                    add_to_index(groups, (column, group.trim()), student);
                 }
             }
         }
         finder
     }
 
+    /// Finds a submitter's rows by their accounts on this platform or, if they have none, by their
+    /// email address, ID, or name.
     pub(super) fn find(&self, record: &StudentRecord) -> RowMatch<'a> {
         let is_moodle = self.platform == Platform::Moodle;
         let accounts: Vec<&Account> =
@@ -107,12 +114,14 @@ impl<'a> RowFinder<'a> {
         }
 
         // The platform's own IDs are reliable. If they aren't in the sheet, it's for another class
-        // or assignment, and falling back on names would hide that. Someone who appears in several
-        // of Moodle's downloads has several numbers, only one of which is for this sheet.
+        // or assignment, and falling back on names would hide that.
         let matches = accounts.into_iter().map(|account| match self.platform {
             Platform::Canvas => self.find_canvas_account(account),
             Platform::Moodle => self.find_moodle_account(account),
         });
+
+        // Someone who appears in several of Moodle's downloads has several numbers, only one of
+        // which is for this sheet. Prefer any real match to someone else's row, and that to none.
         let best = matches.min_by_key(|found| match found {
             RowMatch::Missing => 2,
             RowMatch::OtherStudent(_) => 1,
@@ -121,68 +130,77 @@ impl<'a> RowFinder<'a> {
         best.unwrap_or(RowMatch::Missing)
     }
 
-    /// Canvas names a group's file after the group, but adds the ID of one of its members.
+    /// Finds the row with the ID from a Canvas file name. The names may differ, because Canvas
+    /// names a group's file after the group but adds the ID of one of its members.
     fn find_canvas_account(&self, account: &Account) -> RowMatch<'a> {
         // An anonymous ID is random text, which could equal a student's ID by chance.
         if account.is_anonymous {
             return RowMatch::Missing;
         }
 
-        let with_id = get(&self.by_platform_id, &account.id);
-        let &[student] = with_id else { return RowMatch::unique(with_id.to_vec()) };
+        let with_id = look_up(&self.by_platform_id, &account.id);
+        let &[student] = with_id else { return RowMatch::from_candidates(with_id.to_vec()) };
         if names_fit(&student.name, &account.name) {
             return RowMatch::Found(vec![student]);
         }
 
-        match get(&self.by_letters, &sorted_letters(&account.name)) {
+        // If the name belongs to another student, we can't tell which of the two rows is meant.
+        match look_up(&self.by_sorted_letters, &sorted_letters(&account.name)) {
             [] => RowMatch::IdOnly(student),
-            with_name => RowMatch::unique([with_id, with_name].concat()),
+            with_name => RowMatch::from_candidates([with_id, with_name].concat()),
         }
     }
 
-    /// Moodle's file names look the same for students and groups, and a group's ID can equal an
-    /// unrelated participant's number. The name therefore has to decide.
+    /// Finds the participant or group that a Moodle file is named after. The name has to decide,
+    /// because their file names look alike and a group's ID can equal a participant's number.
     fn find_moodle_account(&self, account: &Account) -> RowMatch<'a> {
-        let with_id = get(&self.by_platform_id, &account.id);
+        let with_id = look_up(&self.by_platform_id, &account.id);
         let name = unordered_key(&account.name);
         if with_id.iter().any(|student| unordered_key(&student.name) == name) {
-            return RowMatch::unique(with_id.to_vec());
+            return RowMatch::from_candidates(with_id.to_vec());
         }
 
         let groups = self.groups_by_file_name.get(&as_file_name(&account.name));
         let groups: Vec<Vec<_>> = groups.into_iter().flat_map(Index::values).cloned().collect();
-        match (&groups[..], with_id) {
-            ([members], _) => RowMatch::Found(members.clone()),
-            ([_, _, ..], _) => RowMatch::Ambiguous(groups.concat()),
-            ([], [student]) if !could_own(student, account) => RowMatch::OtherStudent(student),
-            ([], _) => RowMatch::unique(with_id.to_vec()),
+        match &groups[..] {
+            [] => {}
+            [members] => return RowMatch::Found(members.clone()),
+            _ => return RowMatch::Ambiguous(groups.concat()),
+        }
+
+        // No group has this name, so go by the number unless the row is clearly someone else's.
+        match with_id {
+            [student] if !could_own(student, account) => RowMatch::OtherStudent(student),
+            _ => RowMatch::from_candidates(with_id.to_vec()),
         }
     }
 
+    /// Searches by email address, then by ID, and finally by name.
     fn find_identity(&self, identity: &Identity) -> RowMatch<'a> {
-        let with_email = get(&self.by_detail, &identity.email);
+        let with_email = look_up(&self.by_detail, &identity.email);
         if !with_email.is_empty() {
-            return RowMatch::unique(with_email.to_vec());
+            return RowMatch::from_candidates(with_email.to_vec());
         }
 
         // The student may have mistyped the ID, so the name has to fit as well.
         let id = identity.id.to_lowercase();
         let has_no_name = identity.name == identity.id;
-        let mut with_id = [get(&self.by_detail, &id), get(&self.by_platform_id, &id)].concat();
+        let mut with_id =
+            [look_up(&self.by_detail, &id), look_up(&self.by_platform_id, &id)].concat();
         with_id.retain(|student| has_no_name || names_fit(&identity.name, &student.name));
         if !with_id.is_empty() {
-            return RowMatch::unique(with_id);
+            return RowMatch::from_candidates(with_id);
         }
 
-        match get(&self.by_name, &unordered_key(&identity.name)) {
+        match look_up(&self.by_name, &unordered_key(&identity.name)) {
             [student] if identity.is_unique() => RowMatch::NameOnly(student),
-            with_name => RowMatch::unique(with_name.to_vec()),
+            with_name => RowMatch::from_candidates(with_name.to_vec()),
         }
     }
 }
 
-/// One name may have extra words, such as a middle name. A single shared word isn't enough, or Tom
-/// Park could get the grade for Team Park.
+/// Whether `account` could be this student's, judging by the names. One name may have extra words,
+/// such as a middle name, but a shared word isn't enough, or Tom Park could get Team Park's grade.
 fn could_own(student: &SheetStudent, account: &Account) -> bool {
     account.is_anonymous
         || student.name.is_empty()
@@ -210,13 +228,18 @@ fn sorted_letters(name: &str) -> Vec<char> {
     letters
 }
 
-/// Skips empty keys, which would make a blank cell match every student without an ID.
-fn insert<'a, Key: Ord + Default>(index: &mut Index<'a, Key>, key: Key, student: &'a SheetStudent) {
+/// Adds a student under `key` unless it's empty, because a blank cell would otherwise match every
+/// student without an ID.
+fn add_to_index<'a, Key: Ord + Default>(
+    index: &mut Index<'a, Key>,
+    key: Key,
+    student: &'a SheetStudent,
+) {
     if key != Key::default() {
         index.entry(key).or_default().push(student);
     }
 }
 
-fn get<'i, 'a, Key: Ord>(index: &'i Index<'a, Key>, key: &Key) -> &'i [&'a SheetStudent] {
+fn look_up<'i, 'a, Key: Ord>(index: &'i Index<'a, Key>, key: &Key) -> &'i [&'a SheetStudent] {
     index.get(key).map_or(&[], Vec::as_slice)
 }

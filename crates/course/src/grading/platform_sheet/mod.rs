@@ -31,7 +31,7 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 
 const DELIMITERS: [u8; 4] = *b",;\t|";
 
-/// The number of rows above the header that can hold a title or notes.
+/// At most this many rows of titles or notes can come before the header.
 const MAX_TITLE_ROWS: usize = 5;
 
 /// A row with fewer filled cells is a title or a note, rather than a header or a student.
@@ -55,6 +55,7 @@ impl fmt::Display for Platform {
     }
 }
 
+/// Why a sheet can't be read or filled in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SheetError {
     UnknownFormat,
@@ -62,6 +63,7 @@ pub enum SheetError {
     UnevenRow(usize),
     /// The row with this number in Moodle's worksheet isn't a student's.
     StrayRow(usize),
+    /// A student's ID in Canvas's gradebook contains something other than digits.
     DamagedId {
         row: usize,
         id: String,
@@ -110,7 +112,8 @@ impl fmt::Display for SheetError {
 
 impl std::error::Error for SheetError {}
 
-/// A CSV file that the teacher exported from Canvas or Moodle.
+/// A CSV file that the teacher exported from Canvas or Moodle. Unlike a [`Gradebook`], it lists the
+/// platform's students and calculates nothing. [`Self::fill`] copies a gradebook's points into it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GradeSheet {
     /// The header and the rows below it.
@@ -121,6 +124,7 @@ pub struct GradeSheet {
     uses_crlf: bool,
 }
 
+/// A [`GradeSheet`] with the grades entered, ready to upload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FilledSheet {
     pub text: String,
@@ -131,8 +135,8 @@ pub struct FilledSheet {
 }
 
 impl GradeSheet {
-    /// A spreadsheet may have changed the delimiter or added a title, so this tries each delimiter
-    /// with each of the first rows as the header.
+    /// Reads an exported sheet. A spreadsheet may have changed the delimiter or added a title, so
+    /// this tries each delimiter with each of the first rows as the header.
     pub fn parse(text: &str) -> Result<Self, SheetError> {
         let text = text.trim_start_matches(BYTE_ORDER_MARK);
         let uses_crlf = text.split('\n').next().is_some_and(|line| line.ends_with('\r'));
@@ -153,6 +157,7 @@ impl GradeSheet {
         Err(SheetError::UnknownFormat)
     }
 
+    /// Reads a sheet on the assumption that the first of `rows` is its header.
     fn from_rows(rows: &[Row], delimiter: u8, uses_crlf: bool) -> Result<Self, SheetError> {
         let mut rows = rows::without_blank_columns(rows);
         let layout = if canvas::is_header(&rows[0]) {
@@ -183,7 +188,7 @@ impl GradeSheet {
 
     /// Returns the column that is clearly meant for this assignment, if there is one.
     pub fn default_column(&self, assignment_title: &str) -> Option<&str> {
-        if let Ok(column) = self.column(assignment_title) {
+        if let Ok(column) = self.find_column(assignment_title) {
             return Some(&column.header);
         }
 
@@ -197,7 +202,7 @@ impl GradeSheet {
 
     /// Returns the file to upload, with each student's points in `column`.
     pub fn fill(&self, gradebook: &Gradebook, column: &str) -> Result<FilledSheet, SheetError> {
-        let column = self.column(column)?;
+        let column = self.find_column(column)?;
         let grades = NewGrades::new(self, column, gradebook);
 
         let mut columns = self.layout.kept_columns.clone();
@@ -205,26 +210,33 @@ impl GradeSheet {
             columns.push(column.index);
         }
 
+        let rows = self.rows_to_upload(column, &grades);
+        let text = self.write(&rows, &columns);
+        Ok(FilledSheet { text, filled: grades.new_cells.len(), warnings: grades.warnings })
+    }
+
+    /// Copies the headings and the students' rows, with the new grades entered in `column`.
+    fn rows_to_upload(&self, column: &GradeColumn, grades: &NewGrades<'_>) -> Vec<Row> {
         let mut rows: Vec<Row> =
             self.layout.heading_rows.iter().map(|index| self.rows[*index].clone()).collect();
+
         for student in &self.layout.students {
+            // Canvas applies every cell, so an ungraded row could overwrite a newer grade.
             if self.platform() == Platform::Canvas && !grades.is_graded(student) {
                 continue;
             }
 
             let mut row = self.escaped_row(student);
-            if let Some(grade) = grades.cells.get(&student.row) {
+            if let Some(grade) = grades.new_cells.get(&student.row) {
                 row.cells[column.index].clone_from(grade);
             }
             rows.push(row);
         }
-
-        let text = self.write(&rows, &columns);
-        Ok(FilledSheet { text, filled: grades.cells.len(), warnings: grades.warnings })
+        rows
     }
 
     /// Finds a column by its full header or, failing that, by its title.
-    fn column(&self, name: &str) -> Result<&GradeColumn, SheetError> {
+    fn find_column(&self, name: &str) -> Result<&GradeColumn, SheetError> {
         let columns = || self.layout.grade_columns.iter();
         let mut found: Vec<_> = columns().filter(|column| column.header == name).collect();
         if found.is_empty() {
@@ -242,7 +254,8 @@ impl GradeSheet {
         self.layout.students.iter().map(|student| self.rows[student.row].cell(column.index))
     }
 
-    /// Only the sheet can tell, because Moodle accepts a comma only in languages that use one.
+    /// Whether to write grades with a decimal comma. We follow the numbers in the sheet, because
+    /// Moodle accepts a comma only in languages that use one.
     fn uses_decimal_comma(&self) -> bool {
         for column in &self.layout.grade_columns {
             let cells = [&*column.maximum].into_iter().chain(self.grades_in(column));
@@ -268,6 +281,7 @@ impl GradeSheet {
         row
     }
 
+    /// Writes the given columns as CSV, with the same line endings as the teacher's file.
     fn write(&self, rows: &[Row], columns: &[usize]) -> String {
         let mut text = rows::write(rows, columns, self.delimiter, self.uses_crlf);
 

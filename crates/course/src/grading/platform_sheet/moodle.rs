@@ -33,6 +33,7 @@ const WORDS_FOR_NO: &str = "no nein non nee nej nei não nie ne ei nem nu hayır
 const LOWERCASE_WARNING: &str = "The sheet's headings are in lowercase, so Moodle may not \
     recognize them. If it rejects the file, download the worksheet again.";
 
+/// Finds the students and the grade columns, and repairs `rows` so that Moodle can import them.
 pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     let mut students = read_participants(rows)?;
     let grade_column =
@@ -48,6 +49,8 @@ pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     let date_column = find_grading_date_column(rows, grade_column);
     for student in &mut students {
         let row = &rows[student.row];
+
+        // An anonymous worksheet has only the identifier and the status before the grade.
         if grade_column > MIN_GRADE_COLUMN {
             student.name = row.cell(1).to_string();
             student.details = row.cells[2..grade_column].to_vec();
@@ -57,7 +60,7 @@ pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     }
 
     let header = &rows[0];
-    let describe = |index: usize| GradeColumn {
+    let grade_column_at = |index: usize| GradeColumn {
         index,
         header: header.cell(index).to_string(),
         maximum: rows[1].cell(index + 1).to_string(),
@@ -65,7 +68,7 @@ pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     Ok(Layout {
         platform: Platform::Moodle,
         students,
-        grade_columns: find_grade_columns(rows).into_iter().map(describe).collect(),
+        grade_columns: find_grade_columns(rows).into_iter().map(grade_column_at).collect(),
         heading_rows: vec![0],
         kept_columns: (0..header.cells.len()).collect(),
         untrusted_columns: untrusted_columns(header, date_column),
@@ -73,6 +76,8 @@ pub(super) fn read(rows: &mut [Row]) -> Result<Layout, SheetError> {
     })
 }
 
+/// Reads the participant's number from each row below the header. Their other details are filled
+/// in once the grade column is known.
 fn read_participants(rows: &mut [Row]) -> Result<Vec<SheetStudent>, SheetError> {
     // A title such as "Week 3" looks like an identifier, but has nothing beside it.
     let is_participant = |row: &Row| {
@@ -88,7 +93,7 @@ fn read_participants(rows: &mut [Row]) -> Result<Vec<SheetStudent>, SheetError> 
         let id = participant_number(&identifier).ok_or(SheetError::StrayRow(rows[index].number))?;
         students.push(SheetStudent { id: id.to_string(), ..SheetStudent::in_row(rows, index)? });
 
-        // The importer skips a fixed number of characters to reach the number.
+        // The importer skips a fixed number of characters to reach the number, so drop any padding.
         rows[index].cells[0] = identifier;
     }
     Ok(students)
@@ -104,7 +109,8 @@ fn participant_number(identifier: &str) -> Option<&str> {
     if is_word && !number.is_empty() { Some(number) } else { None }
 }
 
-/// The grade is followed by the maximum grade, which is the same in every row, and then by text.
+/// Lists the columns that look like grades. Such a column has only numbers or blanks, and is
+/// followed by the maximum grade, which is the same in every row, and then by text.
 fn find_grade_columns(rows: &[Row]) -> Vec<usize> {
     let is_grade_column = |&column: &usize| {
         let maximum = rows[1].cell(column + 1);
@@ -119,8 +125,8 @@ fn find_grade_columns(rows: &[Row]) -> Vec<usize> {
     (MIN_GRADE_COLUMN..rows[0].cells.len()).filter(is_grade_column).collect()
 }
 
-/// Decimal commas in an English worksheet come from the teacher's spreadsheet, and Moodle would
-/// read "1,88" as 1. It understands a decimal point in every language.
+/// Restores an English worksheet's headings and decimal points. Any decimal commas come from the
+/// teacher's spreadsheet, and Moodle would read "1,88" as 1. It accepts a point in every language.
 fn restore_english_style(rows: &mut [Row], grade_column: usize) {
     restore_headings(&mut rows[0], &IMPORTED_HEADINGS);
 
@@ -131,6 +137,7 @@ fn restore_english_style(rows: &mut [Row], grade_column: usize) {
     }
 }
 
+/// Whether the row's "Grade can be changed" cell says no.
 fn is_locked(row: &Row, grade_column: usize) -> bool {
     // The cell moves one column to the right if the assignment has a marking workflow.
     [grade_column + 2, grade_column + 3].into_iter().any(|column| {
@@ -139,6 +146,8 @@ fn is_locked(row: &Row, grade_column: usize) -> bool {
     })
 }
 
+/// Finds the grading date by its English heading or, failing that, as the second column of dates
+/// after the grade.
 fn find_grading_date_column(rows: &[Row], grade_column: usize) -> Option<usize> {
     let mut later_columns = grade_column + 2..rows[0].cells.len();
     if let Some(column) = later_columns.clone().find(|column| rows[0].cell(*column) == GRADING_DATE)
@@ -153,7 +162,8 @@ fn find_grading_date_column(rows: &[Row], grade_column: usize) -> Option<usize> 
     later_columns.find(has_dates)
 }
 
-/// The month's name depends on the language, but every date ends with a time such as "9:00".
+/// Whether a cell looks like a date. The month's name depends on the language, so this looks for
+/// the time, such as "9:00", that every date ends with.
 fn is_date(cell: &str) -> bool {
     let is_formula = cell.starts_with(['=', '+', '-', '@']);
     let has_time = cell
@@ -163,10 +173,12 @@ fn is_date(cell: &str) -> bool {
     has_time && !is_formula
 }
 
-/// Moodle imports the teacher's feedback, so escaping it would add an apostrophe for the student to
-/// see. The feedback follows the grading date, and is in the last column if we can't find that.
+/// Lists the columns in which to escape formulas. The teacher's feedback is left alone, because
+/// Moodle imports it and the student would see the added apostrophe.
 fn untrusted_columns(header: &Row, date_column: Option<usize>) -> Vec<usize> {
     let width = header.cells.len();
+
+    // The feedback follows the grading date. If we can't find that, assume that it comes last.
     let first_feedback_column = date_column.map_or(width - 1, |column| column + 1);
 
     // The teacher may have moved or deleted columns, so the position alone isn't proof.

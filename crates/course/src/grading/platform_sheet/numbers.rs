@@ -11,7 +11,7 @@ pub(super) fn is_number(text: &str) -> bool {
         && text.chars().all(|letter| letter.is_ascii_digit() || SEPARATORS.contains(&letter))
 }
 
-/// Returns `None` for a whole number, which doesn't reveal the sheet's style.
+/// Returns the point or comma before the fraction, or `None` for a whole number.
 pub(super) fn decimal_separator(number: &str) -> Option<char> {
     number.chars().rfind(|letter| SEPARATORS.contains(letter))
 }
@@ -24,7 +24,8 @@ pub(super) fn with_decimal_point(number: &str) -> String {
     }
 }
 
-/// Parses a number that may have more zeros than Kvorum's own points, such as "2.00000".
+/// Parses a grade such as "2.00000". Trailing zeros are dropped first, because [`Points`] allows
+/// only two decimal places.
 pub(super) fn parse_points(number: &str) -> Option<Points> {
     let number = with_decimal_point(number);
     if number.contains('.') {
