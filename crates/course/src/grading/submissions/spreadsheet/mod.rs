@@ -1,8 +1,8 @@
-//! Spreadsheets, as rows of texts. A cell's text begins with the answer that its hyperlink leads
-//! to.
+//! Reads spreadsheets as rows of text. If a cell has a hyperlink to a submission, the link's
+//! address is put before the cell's text so that it's found like any other link.
 //!
-//! `xlsx.rs` reads Excel's usual format, which forms and course platforms export. The other formats
-//! are read natively only: their library would add 320 kB to what every visitor of the page loads.
+//! `xlsx.rs` reads Excel's usual format, which forms and learning platforms export. `other.rs`
+//! reads the rest, but not in the app, where its library would add 320 kB to the download.
 
 mod number_format;
 #[cfg(not(target_arch = "wasm32"))]
@@ -14,13 +14,17 @@ use crate::grading::submissions::table::Rows;
 
 const UNREADABLE: &str = "this spreadsheet can't be read; try saving it as CSV";
 
+const SECONDS_PER_DAY: u64 = 86_400;
+
+/// Reads the sheets that may hold submissions from the unpacked `files` of an `.xlsx` workbook.
 pub(super) fn xlsx(files: &[(String, Vec<u8>)]) -> Result<Vec<Rows>, &'static str> {
-    xlsx::sheets(files).map(with_answers).ok_or(UNREADABLE)
+    xlsx::sheets(files).map(keep_sheets_with_links).ok_or(UNREADABLE)
 }
 
+/// Reads the sheets that may hold submissions from an `.xls`, `.xlsb`, or `.ods` file.
 #[cfg(not(target_arch = "wasm32"))]
 pub(super) fn other(bytes: &[u8]) -> Result<Vec<Rows>, &'static str> {
-    other::sheets(bytes).map(with_answers).ok_or(UNREADABLE)
+    other::sheets(bytes).map(keep_sheets_with_links).ok_or(UNREADABLE)
 }
 
 #[cfg(target_arch = "wasm32")]
@@ -29,8 +33,9 @@ pub(super) fn other(_: &[u8]) -> Result<Vec<Rows>, &'static str> {
         `kvorum grade`")
 }
 
-/// The sheets with links, or else the first. The others contain only lists or notes.
-fn with_answers(mut sheets: Vec<Rows>) -> Vec<Rows> {
+/// Drops the sheets without links, which contain only lists or notes. If no sheet has a link, this
+/// keeps the first one. Any cell that contains a `#` counts as a link.
+fn keep_sheets_with_links(mut sheets: Vec<Rows>) -> Vec<Rows> {
     let has_links =
         |rows: &Rows| rows.iter().flat_map(|(_, cells)| cells).any(|cell| cell.contains('#'));
     if sheets.iter().any(has_links) {
@@ -41,43 +46,51 @@ fn with_answers(mut sheets: Vec<Rows>) -> Vec<Rows> {
     sheets
 }
 
-/// Puts the address of a cell's hyperlink before its text, if it leads to an answer.
-fn add_link(cell: &mut String, address: &str) {
+/// Puts the address of a cell's hyperlink before its text, if the address is a homework link.
+fn prepend_link(cell: &mut String, address: &str) {
     if !links(address).is_empty() {
         *cell = format!("{address} {cell}");
     }
 }
 
-/// The address in `HYPERLINK("address", "text")`. Excel limits a string to 255 characters, so a
-/// long address consists of several, joined by `&` or `CONCATENATE`.
-fn address_in(formula: &str) -> String {
-    let call = formula.to_ascii_uppercase().find("HYPERLINK(").unwrap_or(0);
-    let (mut address, mut depth, mut is_quoted) = (String::new(), 0, false);
-    for letter in formula[call..].chars() {
-        match letter {
+/// Extracts the address from a formula such as `HYPERLINK("address", "text")`.
+///
+/// Excel limits a string to 255 characters, so a long address is made of several strings, joined by
+/// `&` or `CONCATENATE`. We therefore collect all the quoted text in the first argument.
+fn hyperlink_address(formula: &str) -> String {
+    let call_start = formula.to_ascii_uppercase().find("HYPERLINK(").unwrap_or(0);
+
+    let mut address = String::new();
+    let mut paren_depth = 0;
+    let mut is_quoted = false;
+    for character in formula[call_start..].chars() {
+        match character {
             '"' => is_quoted = !is_quoted,
-            _ if is_quoted => address.push(letter),
-            '(' => depth += 1,
-            ')' | ',' | ';' if depth <= 1 => break,
-            ')' => depth -= 1,
+            _ if is_quoted => address.push(character),
+            '(' => paren_depth += 1,
+            // Outside any nested call, these end the first argument.
+            ')' | ',' | ';' if paren_depth <= 1 => break,
+            ')' => paren_depth -= 1,
             _ => {}
         }
     }
     address
 }
 
-/// A duration in days, as `26:04:48`.
-fn duration_text(days: f64) -> String {
+/// Formats a number of days as hours, minutes, and seconds, as in `26:04:48`.
+fn format_duration(days: f64) -> String {
     let sign = if days < 0.0 { "-" } else { "" };
-    let seconds = (days.abs() * 86_400.0).round() as u64;
+    let seconds = (days.abs() * SECONDS_PER_DAY as f64).round() as u64;
     format!("{sign}{:02}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
 }
 
-/// `2031-03-14 22:04:48`, without the time at midnight.
-fn date_text((year, month, day): (u64, u64, u64), seconds: u64) -> String {
+/// Formats a date and time as in `2031-03-14 22:04:48`, leaving out the time if it's midnight.
+fn format_date(year: u64, month: u64, day: u64, seconds_since_midnight: u64) -> String {
     let date = format!("{year}-{month:02}-{day:02}");
-    match seconds {
-        0 => date,
-        _ => format!("{date} {}", duration_text(seconds as f64 / 86_400.0)),
+    if seconds_since_midnight == 0 {
+        return date;
     }
+
+    let time = format_duration(seconds_since_midnight as f64 / SECONDS_PER_DAY as f64);
+    format!("{date} {time}")
 }

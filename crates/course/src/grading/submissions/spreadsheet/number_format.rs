@@ -1,7 +1,9 @@
-//! The formats of numbers in an `.xlsx` file (ECMA-376, part 1, sections 18.8.30 and 18.8.31), as
-//! far as they make a number an id or a time.
+//! Applies the number formats of an `.xlsx` file (ECMA-376, part 1, sections 18.8.30 and 18.8.31).
+//!
+//! A cell stores a date or a student's ID as a plain number, so only its format reveals that 36585
+//! means 2000-02-29, or that 42 means `0042`. Other formats, such as currencies, are ignored.
 
-use super::{date_text, duration_text};
+use super::{SECONDS_PER_DAY, format_date, format_duration};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum NumberFormat {
@@ -12,69 +14,78 @@ pub(super) enum NumberFormat {
     Digits(Vec<Symbol>),
 }
 
+/// One position in a pattern for whole numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Symbol {
-    /// `0`
+    /// A `0`, which is padded with a zero if the number is too short.
     Digit,
-    /// `#`, which shows no leading zero.
+    /// A `#`, which is left out if the number is too short.
     OptionalDigit,
     Literal(char),
 }
 
 impl NumberFormat {
+    /// Looks up one of the standard's predefined formats, which a workbook refers to only by ID.
     pub(super) fn built_in(id: u32) -> Self {
         match id {
             14..=22 | 45 | 47 => Self::Date,
-            // Chinese, Japanese and Korean, and then Thai.
+            // These are the Chinese, Japanese, Korean, and Thai formats for dates and times.
             27..=36 | 50..=58 | 71..=78 | 80 | 81 => Self::Date,
             46 | 79 => Self::Duration,
             _ => Self::Plain,
         }
     }
 
-    /// Reads a code such as `d/m/yy\ h:mm`, `[h]:mm` or `0000`, up to its part for negative
-    /// numbers.
-    pub(super) fn of_code(code: &str) -> Self {
-        let (mut symbols, mut is_amount) = (Vec::new(), false);
-        let mut letters = code.chars();
-        while let Some(letter) = letters.next() {
-            match letter.to_ascii_lowercase() {
+    /// Parses a format code such as `d/m/yy\ h:mm`, `[h]:mm`, or `0000`. Anything after the first
+    /// `;`, such as the format for negative numbers, is ignored.
+    pub(super) fn from_code(code: &str) -> Self {
+        let mut symbols = Vec::new();
+        let mut is_amount = false;
+
+        let mut characters = code.chars();
+        while let Some(character) = characters.next() {
+            match character.to_ascii_lowercase() {
                 '"' => {
-                    let quoted = letters.by_ref().take_while(|next| *next != '"');
+                    let quoted = characters.by_ref().take_while(|next| *next != '"');
                     symbols.extend(quoted.map(Symbol::Literal));
                 }
-                '\\' => symbols.extend(letters.next().map(Symbol::Literal)),
-                // Padding with the next character.
+                '\\' => symbols.extend(characters.next().map(Symbol::Literal)),
+                // These use the next character as padding, which we don't need.
                 '_' | '*' => {
-                    letters.next();
+                    characters.next();
                 }
+                // Brackets hold a unit of elapsed time, or else a color, locale, or condition.
                 '[' => {
-                    let inside: String = letters.by_ref().take_while(|next| *next != ']').collect();
+                    let inside: String =
+                        characters.by_ref().take_while(|next| *next != ']').collect();
                     if inside.chars().all(|unit| "hmsHMS".contains(unit)) {
                         return Self::Duration;
                     }
                 }
                 'y' | 'm' | 'd' | 'h' | 's' => return Self::Date,
+                // Separators, percentages, fractions, and exponents suggest an amount, not an ID.
                 '.' | ',' | '%' | '?' | 'e' => is_amount = true,
                 '0' => symbols.push(Symbol::Digit),
                 '#' => symbols.push(Symbol::OptionalDigit),
                 ';' => break,
-                _ => symbols.push(Symbol::Literal(letter)),
+                _ => symbols.push(Symbol::Literal(character)),
             }
         }
+
         if is_amount || symbols.iter().all(Symbol::is_literal) {
             return Self::Plain;
         }
         Self::Digits(symbols)
     }
 
-    /// `epoch` is the number of days from 1899-12-30 to the workbook's day 0.
-    pub(super) fn show(&self, number: f64, epoch: f64) -> String {
+    /// Formats a cell's number. The workbook's day 0 is `epoch` days after 1899-12-30.
+    pub(super) fn apply(&self, number: f64, epoch: f64) -> String {
         let plain = number.to_string();
         match self {
-            Self::Date if number >= 1.0 => date(number + epoch),
-            Self::Date | Self::Duration => duration_text(number),
-            Self::Digits(symbols) if !plain.contains(['.', '-']) => fill(symbols, &plain),
+            Self::Date if number >= 1.0 => format_serial_date(number + epoch),
+            // A date of less than one day is only a time.
+            Self::Date | Self::Duration => format_duration(number),
+            Self::Digits(symbols) if !plain.contains(['.', '-']) => fill_pattern(symbols, &plain),
             Self::Digits(_) | Self::Plain => plain,
         }
     }
@@ -86,37 +97,53 @@ impl Symbol {
     }
 }
 
-/// Fills a pattern from the right. Its first place takes all digits that are left.
-fn fill(symbols: &[Symbol], digits: &str) -> String {
-    let first_place = symbols.iter().position(|symbol| !symbol.is_literal());
+/// Fills a pattern with `digits` from right to left. If the number is longer than the pattern, the
+/// leftmost placeholder takes all the extra digits.
+fn fill_pattern(symbols: &[Symbol], digits: &str) -> String {
+    let first_placeholder = symbols.iter().position(|symbol| !symbol.is_literal());
     let mut digits = digits.chars().rev();
+
     let mut reversed = Vec::new();
-    for (place, symbol) in symbols.iter().enumerate().rev() {
+    for (index, symbol) in symbols.iter().enumerate().rev() {
         match symbol {
             Symbol::Digit => reversed.push(digits.next().unwrap_or('0')),
             Symbol::OptionalDigit => reversed.extend(digits.next()),
-            Symbol::Literal(letter) => reversed.push(*letter),
+            Symbol::Literal(character) => reversed.push(*character),
         }
-        if Some(place) == first_place {
+        if Some(index) == first_placeholder {
             reversed.extend(digits.by_ref());
         }
     }
     reversed.into_iter().rev().collect()
 }
 
-/// The date that is this many days after 1899-12-30.
-fn date(days: f64) -> String {
-    /// The year 9999 ends here.
+/// Formats the moment that is `days` after 1899-12-30, with the fraction as the time of day.
+fn format_serial_date(days: f64) -> String {
+    /// The year 9999 ends after this many days.
     const MAX_DAYS: f64 = 2_958_466.0;
-    let seconds = (days.min(MAX_DAYS) * 86_400_000.0).round() as u64 / 1_000;
-    // Days since March 1 of the year 0, so that a leap day is the last day of its year.
-    let day = seconds / 86_400 + 693_899;
-    let first_day = |year: u64| 365 * year + year / 4 - year / 100 + year / 400;
-    let year = (0..=day / 365).rfind(|year| first_day(*year) <= day).unwrap_or_default();
-    let of_year = day - first_day(year);
-    let month = (5 * of_year + 2) / 153;
-    let of_month = of_year - (153 * month + 2) / 5 + 1;
-    date_text((year + month / 10, (month + 2) % 12 + 1, of_month), seconds % 86_400)
+    const MILLISECONDS_PER_DAY: f64 = 86_400_000.0;
+    /// The number of days from March 1 of the year 0 to 1899-12-30.
+    const DAYS_BEFORE_EPOCH: u64 = 693_899;
+
+    let seconds = (days.min(MAX_DAYS) * MILLISECONDS_PER_DAY).round() as u64 / 1_000;
+    let (year, month, day) = calendar_date(seconds / SECONDS_PER_DAY + DAYS_BEFORE_EPOCH);
+    format_date(year, month, day, seconds % SECONDS_PER_DAY)
+}
+
+/// Converts the number of days since March 1 of the year 0 into a year, a month, and a day.
+/// Starting each year in March puts the leap day at its end, where it can't shift any month.
+fn calendar_date(days: u64) -> (u64, u64, u64) {
+    let days_before = |year: u64| 365 * year + year / 4 - year / 100 + year / 400;
+    let year = (0..=days / 365).rfind(|year| days_before(*year) <= days).unwrap_or_default();
+    let days_since_march = days - days_before(year);
+
+    // From March on, the months' lengths repeat as 31, 30, 31, 30, 31, or 153 days per 5 months.
+    let months_since_march = (5 * days_since_march + 2) / 153;
+    let day = days_since_march - (153 * months_since_march + 2) / 5 + 1;
+    let month = (months_since_march + 2) % 12 + 1;
+
+    // January and February belong to the next calendar year.
+    if month <= 2 { (year + 1, month, day) } else { (year, month, day) }
 }
 
 #[cfg(test)]
@@ -137,7 +164,7 @@ mod tests {
             ("00_ ;[Red]00", 12_345.0, "12345"),
             ("\"S0\"#00\\-000", 1_042.0, "S001-042"),
         ] {
-            assert_eq!(NumberFormat::of_code(code).show(number, 0.0), shown, "{code}");
+            assert_eq!(NumberFormat::from_code(code).apply(number, 0.0), shown, "{code}");
         }
     }
 }

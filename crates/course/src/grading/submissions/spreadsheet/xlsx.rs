@@ -1,188 +1,254 @@
-//! Reads the cells of an `.xlsx` file (ECMA-376, part 1, section 18) from its unpacked parts.
+//! Reads the cells of an `.xlsx` file (ECMA-376, part 1, section 18).
+//!
+//! The file is a ZIP archive of XML documents, which the standard calls parts. `xl/workbook.xml`
+//! lists the sheets, and each sheet has its own part. Cells refer by index to strings and styles
+//! that the whole workbook shares.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use roxmltree::{Document, Node};
 
 use super::number_format::NumberFormat;
-use super::{add_link, address_in};
+use super::{hyperlink_address, prepend_link};
 use crate::grading::submissions::table::Rows;
 
-/// The most cells of a sheet, including the empty ones in its rows.
+/// The maximum number of cells in a sheet, including the empty ones that pad its rows.
 const MAX_CELLS: usize = 5_000_000;
 
-/// The texts of a sheet by row and column, both counted from 1.
+/// The last column that Excel allows is `XFD`.
+const MAX_COLUMN_LETTERS: usize = 3;
+
+/// The number of days from 1899-12-30 to 1904-01-01, from which some workbooks count their dates.
+const EPOCH_1904: f64 = 1_462.0;
+
+const WORKBOOK_PATH: &str = "xl/workbook.xml";
+
+/// The text of a sheet's cells, keyed by row and column. Both are counted from 1.
 type Cells = BTreeMap<(u64, u64), String>;
 
 struct Workbook<'a> {
+    /// The path and contents of each part.
     files: &'a [(String, Vec<u8>)],
-    strings: Vec<String>,
-    /// The number format of each style.
+    shared_strings: Vec<String>,
+    /// The number format of each cell style.
     formats: Vec<NumberFormat>,
-    /// The days from 1899-12-30 to the day that has the number 0.
+    /// The number of days from 1899-12-30 to the workbook's day 0.
     epoch: f64,
 }
 
-/// `None` if a part is missing or damaged.
+/// Reads every sheet from a workbook's unpacked `files`. Returns `None` if a part is missing or
+/// damaged, or if a sheet is too large.
 pub(super) fn sheets(files: &[(String, Vec<u8>)]) -> Option<Vec<Rows>> {
-    let mut book = Workbook { files, strings: Vec::new(), formats: Vec::new(), epoch: 0.0 };
-    let index = book.part("xl/workbook.xml")?;
+    let mut book = Workbook { files, shared_strings: Vec::new(), formats: Vec::new(), epoch: 0.0 };
+    let main_part = book.part(WORKBOOK_PATH)?;
+
     let is_1904 = |element| matches!(attribute(element, "date1904"), Some("1" | "true"));
-    if elements(index.root(), "workbookPr").any(is_1904) {
-        book.epoch = 1_462.0;
+    if elements(main_part.root(), "workbookPr").any(is_1904) {
+        book.epoch = EPOCH_1904;
     }
+
     let strings = book.optional_part("xl/sharedStrings.xml")?;
-    book.strings = elements(strings.root(), "si").map(rich_text).collect();
-    book.formats = formats(book.optional_part("xl/styles.xml")?.root());
-    let targets = book.relationships("xl/workbook.xml")?;
-    let sheet = |sheet| {
+    book.shared_strings = elements(strings.root(), "si").map(plain_text).collect();
+    book.formats = number_formats(book.optional_part("xl/styles.xml")?.root());
+
+    let targets = book.relationships(WORKBOOK_PATH)?;
+    let read_sheet = |sheet| {
+        // The target is relative to the workbook's folder, unless it starts with a slash.
         let target = targets.get(attribute(sheet, "id")?)?;
         let path = target.strip_prefix('/').map_or_else(|| format!("xl/{target}"), str::to_owned);
-        rows(book.cells(&path)?)
+        into_rows(book.read_cells(&path)?)
     };
-    elements(index.root(), "sheet").map(sheet).collect()
+    elements(main_part.root(), "sheet").map(read_sheet).collect()
 }
 
 impl<'a> Workbook<'a> {
-    fn bytes(&self, path: &str) -> Option<&'a [u8]> {
+    /// Finds a file's contents, ignoring the case of its path and the direction of its slashes.
+    fn file(&self, path: &str) -> Option<&'a [u8]> {
         let has_path = |name: &str| name.replace('\\', "/").eq_ignore_ascii_case(path);
         self.files.iter().find(|(name, _)| has_path(name)).map(|(_, bytes)| &bytes[..])
     }
 
+    /// Parses the XML at `path`, or returns `None` if it's missing or damaged.
     fn part(&self, path: &str) -> Option<Document<'a>> {
-        Document::parse(str::from_utf8(self.bytes(path)?).ok()?).ok()
+        let xml = str::from_utf8(self.file(path)?).ok()?;
+        Document::parse(xml).ok()
     }
 
-    /// A missing part counts as empty. `None` if it is damaged.
+    /// Like [`Self::part`], but treats a missing part as an empty document.
     fn optional_part(&self, path: &str) -> Option<Document<'a>> {
-        if self.bytes(path).is_some() { self.part(path) } else { Document::parse("<empty/>").ok() }
+        if self.file(path).is_some() { self.part(path) } else { Document::parse("<empty/>").ok() }
     }
 
-    /// The targets that a part refers to, by their ids.
+    /// Maps the IDs that the part at `path` uses to the paths or URLs that they stand for.
     fn relationships(&self, path: &str) -> Option<BTreeMap<String, String>> {
         let (folder, name) = path.rsplit_once('/').unwrap_or_default();
         let part = self.optional_part(&format!("{folder}/_rels/{name}.rels"))?;
-        let pair = |node| Some((attribute(node, "Id")?.into(), attribute(node, "Target")?.into()));
-        Some(elements(part.root(), "Relationship").filter_map(pair).collect())
+
+        let id_and_target =
+            |node| Some((attribute(node, "Id")?.into(), attribute(node, "Target")?.into()));
+        Some(elements(part.root(), "Relationship").filter_map(id_and_target).collect())
     }
 
-    fn cells(&self, path: &str) -> Option<Cells> {
+    /// Reads the sheet at `path`, including any homework links behind its cells.
+    fn read_cells(&self, path: &str) -> Option<Cells> {
         let sheet = self.part(path)?;
         let mut cells = Cells::new();
-        // A row or a cell without a reference follows the previous one.
-        let mut at = (0_u64, 0_u64);
+
+        // A row or cell without a reference (the `r` attribute) follows the previous one.
+        let mut row_number = 0_u64;
         for row in elements(sheet.root(), "row") {
-            let number = attribute(row, "r").and_then(|number| number.parse().ok());
-            at = (number.unwrap_or(at.0.saturating_add(1)), 0);
+            let stated_number = attribute(row, "r").and_then(|number| number.parse().ok());
+            row_number = stated_number.unwrap_or(row_number.saturating_add(1));
+
+            let mut column = 0_u64;
             for cell in elements(row, "c") {
-                at = attribute(cell, "r").and_then(position).unwrap_or((at.0, at.1 + 1));
-                let mut text = self.text(cell)?;
-                add_link(&mut text, &address_in(child_text(cell, "f").unwrap_or_default()));
+                let stated_position = attribute(cell, "r").and_then(parse_reference);
+                (row_number, column) = stated_position.unwrap_or((row_number, column + 1));
+
+                let mut text = self.cell_text(cell)?;
+                let formula = child_text(cell, "f").unwrap_or_default();
+                prepend_link(&mut text, &hyperlink_address(formula));
                 if !text.is_empty() {
-                    cells.insert(at, text);
+                    cells.insert((row_number, column), text);
                 }
             }
         }
-        let targets = self.relationships(path)?;
-        for link in elements(sheet.root(), "hyperlink") {
-            let target = attribute(link, "id").and_then(|id| targets.get(id)).map(String::as_str);
-            // Excel stores the part after `#` as a location.
-            let parts: Vec<_> = target.into_iter().chain(attribute(link, "location")).collect();
-            if let Some(at) = attribute(link, "ref").and_then(position) {
-                add_link(cells.entry(at).or_default(), &parts.join("#"));
-            }
-        }
+
+        add_hyperlinks(&mut cells, sheet.root(), &self.relationships(path)?);
         Some(cells)
     }
 
-    /// `None` if the cell refers to a string that is missing.
-    fn text(&self, cell: Node<'_, '_>) -> Option<String> {
+    /// Converts a cell's value to text, or returns `None` if it refers to a missing shared string.
+    fn cell_text(&self, cell: Node<'_, '_>) -> Option<String> {
+        let cell_type = attribute(cell, "t");
+        if cell_type == Some("inlineStr") {
+            return Some(plain_text(cell));
+        }
+
         let value = child_text(cell, "v").unwrap_or_default();
-        Some(match (attribute(cell, "t"), value.parse::<f64>()) {
-            (Some("inlineStr"), _) => rich_text(cell),
-            _ if value.is_empty() => String::new(),
-            (Some("s"), _) => self.strings.get(value.trim().parse::<usize>().ok()?)?.clone(),
-            (Some("b"), _) => (value != "0").to_string(),
+        if value.is_empty() {
+            return Some(String::new());
+        }
+
+        // The types are `s` for a shared string, `b` for a Boolean, and `n` for a number.
+        match (cell_type, value.parse::<f64>()) {
+            (Some("s"), _) => {
+                let index: usize = value.trim().parse().ok()?;
+                self.shared_strings.get(index).cloned()
+            }
+            (Some("b"), _) => Some((value != "0").to_string()),
             (None | Some("n"), Ok(number)) => {
                 let style = attribute(cell, "s").and_then(|style| style.parse().ok());
                 let format = self.formats.get(style.unwrap_or(0_usize));
-                format.unwrap_or(&NumberFormat::Plain).show(number, self.epoch)
+                Some(format.unwrap_or(&NumberFormat::Plain).apply(number, self.epoch))
             }
-            _ => unescape(value),
-        })
+            _ => Some(unescape(value)),
+        }
     }
 }
 
-/// The rows that have a text, each with all columns that have one.
-fn rows(mut cells: Cells) -> Option<Rows> {
-    cells.retain(|_, text| !text.is_empty());
-    let lines: BTreeSet<u64> = cells.keys().map(|at| at.0).collect();
-    let columns: BTreeSet<u64> = cells.keys().map(|at| at.1).collect();
-    let is_small = lines.len().saturating_mul(columns.len()) <= MAX_CELLS;
-    let row = |line| {
-        let cell = |column: &u64| cells.remove(&(line, *column)).unwrap_or_default();
-        (line, columns.iter().map(cell).collect())
-    };
-    is_small.then(|| lines.into_iter().map(row).collect())
+/// Adds the hyperlinks that a sheet lists separately from its cells. `targets` has their URLs.
+fn add_hyperlinks(cells: &mut Cells, sheet: Node<'_, '_>, targets: &BTreeMap<String, String>) {
+    for link in elements(sheet, "hyperlink") {
+        let Some(position) = attribute(link, "ref").and_then(parse_reference) else { continue };
+
+        // Excel stores what follows the `#` separately, as the link's location.
+        let url = attribute(link, "id").and_then(|id| targets.get(id)).map(String::as_str);
+        let pieces: Vec<_> = url.into_iter().chain(attribute(link, "location")).collect();
+        prepend_link(cells.entry(position).or_default(), &pieces.join("#"));
+    }
 }
 
-/// The row and the column of `AB12`, or of the first cell of a range.
-fn position(reference: &str) -> Option<(u64, u64)> {
+/// Arranges the cells in a table, leaving out the rows and columns that are entirely empty. Returns
+/// `None` if the table would have more than [`MAX_CELLS`].
+fn into_rows(mut cells: Cells) -> Option<Rows> {
+    cells.retain(|_, text| !text.is_empty());
+    let row_numbers: BTreeSet<u64> = cells.keys().map(|(row, _)| *row).collect();
+    let columns: BTreeSet<u64> = cells.keys().map(|(_, column)| *column).collect();
+    if row_numbers.len().saturating_mul(columns.len()) > MAX_CELLS {
+        return None;
+    }
+
+    let take_row = |row_number| {
+        let take_cell = |column: &u64| cells.remove(&(row_number, *column)).unwrap_or_default();
+        (row_number, columns.iter().map(take_cell).collect())
+    };
+    Some(row_numbers.into_iter().map(take_row).collect())
+}
+
+/// Returns the row and column of a reference such as `AB12`, or of the first cell in a range.
+fn parse_reference(reference: &str) -> Option<(u64, u64)> {
     let cell = reference.split(':').next()?;
     let (letters, digits) = cell.split_at(cell.find(|c: char| !c.is_ascii_uppercase())?);
-    let letters = Some(letters).filter(|letters| letters.len() <= 3)?;
+    if letters.len() > MAX_COLUMN_LETTERS {
+        return None;
+    }
+
+    // The letters are digits in base 26, where A is 1 and Z is 26.
     let column = letters.bytes().fold(0, |sum, letter| 26 * sum + u64::from(letter - b'A') + 1);
     Some((digits.parse().ok()?, column))
 }
 
-/// The text of a string's runs, without the phonetic ones.
-fn rich_text(string: Node<'_, '_>) -> String {
+/// Joins the differently formatted runs of a string, leaving out pronunciation guides (`rPh`).
+fn plain_text(string: Node<'_, '_>) -> String {
     let is_shown = |run: &Node<'_, '_>| !run.ancestors().any(|element| element.has_tag_name("rPh"));
+
     let mut text = String::new();
     for run in elements(string, "t").filter(is_shown) {
-        let part = run.text().unwrap_or_default();
-        text += if attribute(run, "space") == Some("preserve") { part } else { part.trim_ascii() };
+        let run_text = run.text().unwrap_or_default();
+        let preserves_spaces = attribute(run, "space") == Some("preserve");
+        text += if preserves_spaces { run_text } else { run_text.trim_ascii() };
     }
     unescape(&text)
 }
 
-/// Replaces each `_xHHHH_` by that unit of UTF-16 (section 22.9.2.19).
+/// Replaces each `_xHHHH_` with the UTF-16 code unit that it stands for (section 22.9.2.19). The
+/// text is decoded at the end, because one character can take two escapes.
 fn unescape(text: &str) -> String {
-    let mut units = Vec::new();
+    const CODE_LENGTH: usize = "HHHH_".len();
+
+    let mut code_units = Vec::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once("_x") {
-        units.extend(before.encode_utf16());
-        let digits = after.get(..5).and_then(|code| code.strip_suffix('_'));
+        code_units.extend(before.encode_utf16());
+
+        let digits = after.get(..CODE_LENGTH).and_then(|code| code.strip_suffix('_'));
         if let Some(unit) = digits.and_then(|digits| u16::from_str_radix(digits, 16).ok()) {
-            units.push(unit);
-            rest = &after[5..];
+            code_units.push(unit);
+            rest = &after[CODE_LENGTH..];
         } else {
-            units.extend("_x".encode_utf16());
+            // This `_x` doesn't start an escape, so it's ordinary text.
+            code_units.extend("_x".encode_utf16());
             rest = after;
         }
     }
-    String::from_utf16_lossy(&units) + rest
+    String::from_utf16_lossy(&code_units) + rest
 }
 
-fn formats(styles: Node<'_, '_>) -> Vec<NumberFormat> {
-    let pair = |element| Some((attribute(element, "numFmtId")?, attribute(element, "formatCode")?));
-    let custom: BTreeMap<_, _> = elements(styles, "numFmt").filter_map(pair).collect();
-    let format = |style| {
+/// Lists the number format of each cell style (`xf`). A style's format ID refers either to one of
+/// the workbook's custom formats or to a built-in one.
+fn number_formats(styles: Node<'_, '_>) -> Vec<NumberFormat> {
+    let id_and_code =
+        |element| Some((attribute(element, "numFmtId")?, attribute(element, "formatCode")?));
+    let custom_codes: BTreeMap<_, _> = elements(styles, "numFmt").filter_map(id_and_code).collect();
+
+    let format_of = |style| {
         let id = attribute(style, "numFmtId").unwrap_or_default();
-        match custom.get(id) {
-            Some(code) => NumberFormat::of_code(code),
+        match custom_codes.get(id) {
+            Some(code) => NumberFormat::from_code(code),
             None => NumberFormat::built_in(id.parse().unwrap_or_default()),
         }
     };
-    elements(styles, "cellXfs").flat_map(|all| elements(all, "xf")).map(format).collect()
+    elements(styles, "cellXfs").flat_map(|list| elements(list, "xf")).map(format_of).collect()
 }
 
-/// The elements with this name below a node. Writers use several namespaces and prefixes, so these
-/// are ignored.
+/// Finds the elements with this name at any depth below `node`. Namespaces are ignored, because
+/// they differ between the programs that write spreadsheets.
 fn elements<'a, 'x>(node: Node<'a, 'x>, name: &'static str) -> impl Iterator<Item = Node<'a, 'x>> {
     node.descendants().filter(move |element| element.has_tag_name(name))
 }
 
+/// Returns the value of the attribute with this name, in any namespace.
 fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
     node.attributes().find(|attribute| attribute.name() == name).map(|attribute| attribute.value())
 }
