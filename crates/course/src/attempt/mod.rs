@@ -1,11 +1,13 @@
-//! A visitor's attempt at a challenge, on a playground. `preparation.rs` plays its set-up
-//! incrementally.
+//! Follows a student's attempt at a challenge. An [`Attempt`] grades the playground's run as it
+//! grows, keeps track of hints, and produces the submission to hand in.
+//!
+//! Before an attempt can start, `preparation.rs` runs the challenge's setup.
 
 pub(super) mod preparation;
 
 use std::rc::Rc;
 
-use kvorum_playground::{Input, Playground, RunId};
+use kvorum_playground::{Input, Playground, RunId, Spot};
 use kvorum_script::recording::{Recording, RunPosition};
 
 use crate::attempt::preparation::Preparation;
@@ -19,53 +21,51 @@ use crate::lesson::player::is_seeking_or_opening;
 /// event slow.
 const EVENTS_PER_BATCH: u32 = 100;
 
-/// A challenge in progress.
+/// A student's work on a challenge. It keeps a [`Grader`] in step with the playground's run, and
+/// remembers any help that the student has had.
 #[derive(Debug)]
 pub struct Attempt {
     challenge: Rc<Challenge>,
-    /// The run that the attempt belongs to.
     run: RunId,
     start: Start,
     grader: Grader,
-    /// The number of hints that were taken.
-    hints: usize,
-    /// Whether the solution is shown in this run.
+    hints_taken: usize,
+    /// Whether the current try shows the challenge's own solution, and so doesn't count.
     was_shown: bool,
-    /// Whether the solution was ever shown. Stays set when the visitor starts over.
+    /// Whether the student has ever watched the solution. This stays set after starting over.
     has_watched: bool,
-    /// The first time this run solved the challenge, and the recording up to there.
+    /// Where the current try first solved the challenge, and the recording up to that point.
     solution: Option<(SolutionPoint, Recording)>,
 }
 
-/// The result of grading the next piece of a run.
+/// The result of grading one batch of a run's events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GradingStatus {
     /// More events remain to be graded.
     Further,
     /// The challenge has just been solved.
     Solved,
-    /// The grader has caught up with the run.
+    /// The grader has caught up with the run, or there's nothing that it can grade right now.
     AtAll,
 }
 
-/// The page's view of a challenge.
+/// What the app shows about a challenge in progress.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ChallengeView {
     pub challenge: Rc<Challenge>,
     pub grade: Grade,
-    /// The number of hints that were taken.
+    /// The number of hints taken.
     pub hints: usize,
     pub solved: Option<SolutionPoint>,
-    /// Whether the solution is shown.
+    /// Whether the current try shows the challenge's own solution.
     pub was_shown: bool,
-    /// Whether the solution was ever shown, even before the visitor started over.
+    /// Whether the solution was ever shown, even before the student started over.
     pub has_watched: bool,
 }
 
 impl Attempt {
-    /// Replaces the playground's run with the challenge, paused at its start.
-    ///
-    /// On failure, the playground keeps its run.
+    /// Runs the challenge's setup, and replaces the playground's run with the result, paused where
+    /// the student takes over. If the setup fails, the playground is left unchanged.
     pub fn begin(
         challenge: Rc<Challenge>,
         playground: &mut Playground,
@@ -79,7 +79,7 @@ impl Attempt {
             run,
             start,
             grader,
-            hints: 0,
+            hints_taken: 0,
             was_shown: false,
             has_watched: false,
             solution: None,
@@ -91,8 +91,7 @@ impl Attempt {
         self.run == playground.run_id()
     }
 
-    /// Grades the run up to its current position. Returns whether the challenge has just been
-    /// solved.
+    /// Grades the run so far, and returns whether the challenge has just been solved.
     pub fn look(&mut self, playground: &Playground) -> bool {
         loop {
             match self.look_on(playground) {
@@ -103,25 +102,27 @@ impl Attempt {
         }
     }
 
-    /// Grades the next batch of events.
+    /// Grades the next batch of events, and saves the recording when the goals are first met.
     pub fn look_on(&mut self, playground: &Playground) -> GradingStatus {
         if is_seeking_or_opening(playground) || !self.is_on(playground) {
             return GradingStatus::AtAll;
         }
-        let here = playground.spot().position;
-        let has_arrived = self.grader.follow(playground.recording(), here, EVENTS_PER_BATCH);
-        let status = if has_arrived { GradingStatus::AtAll } else { GradingStatus::Further };
+
+        let position = playground.spot().position;
+        let has_caught_up = self.grader.follow(playground.recording(), position, EVENTS_PER_BATCH);
+        let status = if has_caught_up { GradingStatus::AtAll } else { GradingStatus::Further };
+
+        // Only the first solution counts, and only if it's the student's own.
         if self.solution.is_some() || self.was_shown {
             return status;
         }
         let Some(solved) = self.grader.grade().solved else { return status };
-        let mut recording = playground.recording().clone();
-        recording.actions.truncate(solved.position.done);
+
+        let recording = recording_up_to(playground, solved.position);
         self.solution = Some((solved, recording));
         GradingStatus::Solved
     }
 
-    /// The position up to which the run has been graded.
     pub fn graded(&self) -> RunPosition {
         self.grader.position()
     }
@@ -130,7 +131,7 @@ impl Attempt {
         ChallengeView {
             challenge: Rc::clone(&self.challenge),
             grade: self.grader.grade(),
-            hints: self.hints,
+            hints: self.hints_taken,
             solved: self.solution.as_ref().map(|(solved, _)| *solved),
             was_shown: self.was_shown,
             has_watched: self.has_watched,
@@ -141,62 +142,79 @@ impl Attempt {
         &self.challenge
     }
 
-    /// The answer to hand in, once it is solved.
+    /// Returns the submission to hand in, or `None` if the challenge hasn't been solved.
     pub fn answer(&self) -> Option<Answer> {
         let (solved, recording) = self.solution.as_ref()?;
-        Some(self.completed(Answer::new(&self.challenge, recording, *solved, self.hints)))
+        let answer = Answer::new(&self.challenge, recording, *solved, self.hints_taken);
+        Some(self.with_attempt_details(answer))
     }
 
-    /// The run so far as an answer, if the visitor has done something and not solved the challenge.
+    /// Returns the run so far as a submission, for a student who has tried but not succeeded.
+    /// Returns `None` if the challenge is solved, or if the run has no actions of the student's
+    /// own.
     pub fn unsolved_answer(&self, playground: &Playground) -> Option<Answer> {
-        let end = playground.spot().position;
-        let is_own =
-            self.is_on(playground) && !self.was_shown && end.done > self.start.position.done;
-        if !is_own || self.solution.is_some() {
+        if self.solution.is_some() {
             return None;
         }
-        let mut recording = playground.recording().clone();
-        recording.actions.truncate(end.done);
-        Some(self.completed(Answer::unsolved(&self.challenge, &recording, end, self.hints)))
+
+        let end = playground.spot().position;
+        let has_own_actions =
+            self.is_on(playground) && !self.was_shown && end.done > self.start.position.done;
+        if !has_own_actions {
+            return None;
+        }
+
+        let recording = recording_up_to(playground, end);
+        let answer = Answer::unsolved(&self.challenge, &recording, end, self.hints_taken);
+        Some(self.with_attempt_details(answer))
     }
 
-    /// Adds the facts about an answer that only the attempt knows.
-    fn completed(&self, mut answer: Answer) -> Answer {
+    /// Adds the simulation version to a submission, and whether the solution was watched.
+    fn with_attempt_details(&self, mut answer: Answer) -> Answer {
         answer.run.behavior = self.start.behavior.named();
         Answer { watched: self.has_watched, ..answer }
     }
 
-    /// Remembers that the solution was shown at an earlier attempt.
+    /// Records that the student watched the solution during an earlier attempt.
     pub fn has_watched_before(&mut self) {
         self.has_watched = true;
     }
 
     /// Takes the next hint, if there is one.
     pub fn take_hint(&mut self) {
-        self.hints = (self.hints + 1).min(self.challenge.hints.len());
+        self.hints_taken = (self.hints_taken + 1).min(self.challenge.hints.len());
     }
 
     /// Returns to the start for another try. The previous try is kept as a branch.
     pub fn begin_again(&mut self, playground: &mut Playground) {
         self.return_to_start(playground);
-        (self.was_shown, self.solution) = (false, None);
+        self.was_shown = false;
+        self.solution = None;
     }
 
+    /// Abandons any running script, and starts a new branch from the challenge's starting point.
     fn return_to_start(&self, playground: &mut Playground) {
-        let spot =
-            kvorum_playground::Spot { run: self.run, branch: 0, position: self.start.position };
-        // Can't fail: the first branch of a run exists as long as the run.
+        let start = Spot { run: self.run, branch: 0, position: self.start.position };
+        // These inputs can't fail, because a run always keeps its first branch.
         let _ = playground.apply(Input::GiveUp);
-        let _ = playground.apply(Input::Return(spot));
+        let _ = playground.apply(Input::Return(start));
         let _ = playground.apply(Input::Fork);
     }
 
-    /// Plays the solution from the start, at the speed that is set. It is not counted as the
-    /// visitor's.
+    /// Runs the challenge's own solution from the start, at the current speed. It earns no credit.
     pub fn show_solution(&mut self, playground: &mut Playground) -> Result<(), String> {
         self.return_to_start(playground);
-        (self.was_shown, self.has_watched) = (true, true);
+        self.was_shown = true;
+        self.has_watched = true;
+
         let script = self.challenge.solution.text().to_string();
         playground.apply(Input::Console(script)).map_err(|problem| problem.to_string())
     }
+}
+
+/// Copies the playground's recording, leaving out any actions after `end`.
+fn recording_up_to(playground: &Playground, end: RunPosition) -> Recording {
+    let mut recording = playground.recording().clone();
+    recording.actions.truncate(end.done);
+    recording
 }

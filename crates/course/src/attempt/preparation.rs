@@ -1,5 +1,5 @@
-//! Plays a challenge's set-up in a separate playground, and incrementally, because an untrusted
-//! file may take long.
+//! Gets a challenge ready for a student. The setup of an untrusted file may be slow or fail, so it
+//! runs in batches and in a separate playground.
 
 use std::rc::Rc;
 
@@ -12,10 +12,14 @@ use crate::course_file::CourseError;
 use crate::course_file::challenge::{Challenge, ScriptPlayback, Start};
 use crate::playthrough::Playthrough;
 
-/// The number of events per batch.
+/// The maximum number of events that one call replays for the grader.
 const EVENTS_PER_BATCH: u32 = 500;
 
-/// A challenge whose set-up is being played.
+/// A challenge that's being prepared for an [`Attempt`].
+///
+/// It runs only the challenge's setup, and does so twice. A `ScriptPlayback` runs the script to
+/// find where the student starts, and then a `Playthrough` replays the resulting recording to give
+/// the [`Grader`] its own copy of the cluster.
 #[derive(Debug)]
 pub struct Preparation {
     challenge: Rc<Challenge>,
@@ -26,13 +30,13 @@ pub struct Preparation {
 #[derive(Debug)]
 enum Phase {
     SetUp(ScriptPlayback),
-    /// The start is known, and the run is replayed up to it for the grader.
-    Grader(Start, Playthrough),
+    /// The setup has finished, and its recording is being replayed for the grader.
+    Replay(Start, Playthrough),
     Ready(Start, Grader),
 }
 
 impl Preparation {
-    /// Starts the set-up.
+    /// Starts running the setup with the newest simulation version.
     pub fn begin(challenge: Rc<Challenge>) -> Result<Self, CourseError> {
         Self::with_behavior(challenge, Behavior::NEWEST)
     }
@@ -47,25 +51,24 @@ impl Preparation {
         &self.challenge
     }
 
-    /// Whether the visitor can begin.
     pub fn is_ready(&self) -> bool {
         matches!(self.phase, Phase::Ready(..))
     }
 
-    /// Plays the next batch of events. Returns whether the visitor can begin.
+    /// Runs the next batch of events, and returns whether the student can begin.
     pub fn go_on(&mut self) -> Result<bool, CourseError> {
         match &mut self.phase {
             Phase::SetUp(set_up) => {
                 if set_up.go_on(&mut self.playground)? {
                     let start = self.challenge.end_set_up(&mut self.playground);
-                    let run = Playthrough::new(&start.recording, start.behavior);
-                    self.phase = Phase::Grader(start, run);
+                    let replay = Playthrough::new(&start.recording, start.behavior);
+                    self.phase = Phase::Replay(start, replay);
                 }
             }
-            Phase::Grader(start, run) => {
-                let has_more = (0..EVENTS_PER_BATCH).all(|_| run.step_to(start.position));
+            Phase::Replay(start, replay) => {
+                let has_more = (0..EVENTS_PER_BATCH).all(|_| replay.step_to(start.position));
                 if !has_more {
-                    let grader = Grader::at(Rc::clone(&self.challenge), run.clone());
+                    let grader = Grader::at(Rc::clone(&self.challenge), replay.clone());
                     self.phase = Phase::Ready(start.clone(), grader);
                 }
             }
@@ -74,23 +77,25 @@ impl Preparation {
         Ok(self.is_ready())
     }
 
-    /// Finishes the set-up, and resumes the challenge in the playground's current run. `None` if
-    /// that run does not begin like the challenge.
+    /// Finishes the setup, and resumes an attempt in the playground's current run, with `hints`
+    /// hints already taken. Returns `None` if that run doesn't start with the challenge's setup.
     pub fn take_up(
         mut self,
         playground: &mut Playground,
         hints: usize,
     ) -> Result<Option<Attempt>, CourseError> {
         if self.playground.behavior() != playground.behavior() {
-            // The run was started by an older version of the page.
+            // The run comes from an older app, so redo the setup with its simulation version.
             self = Self::with_behavior(self.challenge, playground.behavior())?;
         }
         while !self.go_on()? {}
+
         let Phase::Ready(start, grader) = self.phase else { return Ok(None) };
         if !start.is_start_of(playground.recording()) {
             return Ok(None);
         }
-        // This input can't be refused.
+
+        // This input can't be rejected.
         let _ = playground.apply(Input::Permit(self.challenge.permission.clone()));
         let mut attempt = Attempt::new(self.challenge, playground.run_id(), start, grader);
         for _ in 0..hints {
@@ -99,9 +104,8 @@ impl Preparation {
         Ok(Some(attempt))
     }
 
-    /// Finishes the set-up, and replaces the playground's run with the challenge.
-    ///
-    /// On failure, the playground keeps its run.
+    /// Finishes the setup, and replaces the playground's run with the challenge. If the setup
+    /// fails, the playground is left unchanged.
     pub fn finish(mut self, playground: &mut Playground) -> Result<Attempt, CourseError> {
         loop {
             if let Phase::Ready(start, grader) = self.phase {

@@ -1,8 +1,8 @@
-//! Grading: a pure function of a challenge, a recording and an end.
+//! Grades a run against a challenge's goals.
 //!
-//! The grader replays the recording and checks the goals after every event, so an answer can't
-//! claim a result that its run does not reach. The page follows the visitor's live run with the
-//! same grader.
+//! The grade depends only on the challenge, the recording, and the position where the run ends. The
+//! recording is replayed and the goals are checked after every event, so a submission can't claim a
+//! result that its run doesn't reach. The app uses the same [`Grader`] for a live run.
 
 use std::fmt;
 use std::mem::take;
@@ -15,27 +15,32 @@ use kvorum_raft::Behavior;
 use kvorum_script::recording::{Recording, RunPosition};
 use kvorum_sim::cluster::Action;
 
-use crate::challenge::timing_fingerprint::Timing;
+use crate::challenge::timing_fingerprint::TimingFingerprint;
 use crate::course_file::CourseError;
 use crate::course_file::challenge::{Challenge, GoalTiming, Start};
 use crate::playthrough::Playthrough;
 
-/// The maximum number of events of a graded run: a few seconds of work.
+/// The most events that a graded run may have. Replaying them takes a few seconds.
 const MAX_EVENTS: u64 = 5_000_000;
 
-/// Follows a run and tracks its progress toward the goals.
+/// Tracks a run's progress toward a challenge's goals, even if the run is still growing or the
+/// student rewinds it.
+///
+/// It trusts the run that it's given. To grade a submitted run, use [`Grading`], which first checks
+/// how the run starts and which actions it contains.
 #[derive(Clone, Debug)]
 pub struct Grader {
     challenge: Rc<Challenge>,
+    /// Where the setup ends and the student takes over.
     start: RunPosition,
-    /// The run as it was at the start of the challenge.
-    at_start: Rc<Playthrough>,
-    run: Playthrough,
-    /// For each goal, whether its claim has held at some instant since the start.
-    has_been: Vec<bool>,
-    /// The first position at which all goals were met.
+    /// A copy of the replay at `start`, so that starting over doesn't repeat the setup.
+    replay_at_start: Rc<Playthrough>,
+    replay: Playthrough,
+    /// For each goal, whether its claim has held since the start. Unused for `now` goals.
+    has_held: Vec<bool>,
+    /// The first point at which all goals were met within the challenge's limits.
     solved: Option<SolutionPoint>,
-    timing: Timing,
+    timing: TimingFingerprint,
 }
 
 /// A run's progress toward the goals.
@@ -47,7 +52,7 @@ pub struct Grade {
     pub actions: usize,
     /// The cluster time since the start.
     pub time: Duration,
-    /// Where it was solved, if it was.
+    /// Where the run first solved the challenge, if it has.
     pub solved: Option<SolutionPoint>,
 }
 
@@ -59,23 +64,21 @@ pub struct SolutionPoint {
     pub actions: usize,
     /// The cluster time since the start.
     pub time: Duration,
-    /// The cluster's digest there.
+    /// The cluster's digest at this position.
     pub digest: Digest,
 }
 
 /// Why a run can't be graded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GradingError {
-    /// The challenge can't be begun.
+    /// The challenge's setup fails.
     Unplayable(CourseError),
-    /// The run does not begin where the challenge begins.
+    /// The run doesn't start with the challenge's setup.
     OtherStart,
-    /// The run does not reach its end: it was changed, or made by a version that played
-    /// differently.
+    /// The replay misses the run's end, because the run was modified or is from another version.
     Diverged,
-    /// An action is not allowed in the challenge.
+    /// The run contains this action, which the challenge doesn't allow.
     NotPermitted(String),
-    /// The run is too long.
     TooLong,
 }
 
@@ -96,121 +99,147 @@ impl fmt::Display for GradingError {
 impl std::error::Error for GradingError {}
 
 impl Grader {
-    /// A grader at the start of a challenge.
+    /// Creates a grader by replaying the challenge's setup up to `start`.
     pub fn new(challenge: Rc<Challenge>, start: &Start) -> Self {
         Self::at(challenge, start.replay())
     }
 
-    /// A grader for a run that was already played up to the start.
-    pub(crate) fn at(challenge: Rc<Challenge>, run: Playthrough) -> Self {
-        let has_been = vec![false; challenge.goals.len()];
-        let at_start = Rc::new(run.clone());
-        let start = run.position();
-        let timing = Timing::new(start.instant.at);
-        let mut grader = Self { challenge, start, at_start, run, has_been, solved: None, timing };
+    /// Creates a grader from a replay that has already reached the challenge's starting point.
+    pub(crate) fn at(challenge: Rc<Challenge>, replay: Playthrough) -> Self {
+        let has_held = vec![false; challenge.goals.len()];
+        let replay_at_start = Rc::new(replay.clone());
+        let start = replay.position();
+        let timing = TimingFingerprint::new(start.instant.at);
+
+        let mut grader =
+            Self { challenge, start, replay_at_start, replay, has_held, solved: None, timing };
         grader.check_goals();
         grader
     }
 
-    /// Follows a run toward a position, for at most `work` events. Starts over if the user has gone
-    /// back or switched branches. Returns whether it has arrived.
-    pub fn follow(&mut self, recording: &Recording, to: RunPosition, work: u32) -> bool {
-        let here = self.run.position();
-        let is_ahead = here.instant <= to.instant && here.done <= to.done;
-        if !is_ahead || !self.run.can_go_on_with(recording) {
-            self.run = Playthrough::clone(&self.at_start);
-            self.has_been.fill(false);
-            self.solved = None;
-            self.timing = Timing::new(self.start.instant.at);
-            self.check_goals();
+    /// Grades up to `max_events` more events of `recording` on the way to `to`. Returns `true` once
+    /// the replay can go no further. If the student has gone back or switched branches, grading
+    /// starts over.
+    pub fn follow(&mut self, recording: &Recording, to: RunPosition, max_events: u32) -> bool {
+        let current = self.replay.position();
+        let is_target_ahead = current.instant <= to.instant && current.done <= to.done;
+        if !is_target_ahead || !self.replay.can_go_on_with(recording) {
+            self.restart();
         }
-        self.run.go_on_with(recording);
-        for _ in 0..work {
-            let before = self.run.position();
-            if !self.run.step_to(to) {
+        self.replay.go_on_with(recording);
+
+        for _ in 0..max_events {
+            let before = self.replay.position();
+            if !self.replay.step_to(to) {
                 return true;
             }
-            let after = self.run.position();
-            for timed in recording.actions.get(before.done..after.done).unwrap_or_default() {
-                self.timing.record_action(timed.when.at);
-            }
-            if after.instant.events > before.instant.events {
-                self.timing.record_event(after.instant.at);
-            }
+            self.record_timing(recording, before);
             self.check_goals();
         }
         false
     }
 
-    /// The position up to which the run has been graded.
-    pub fn position(&self) -> RunPosition {
-        self.run.position()
+    /// Goes back to the challenge's starting point, and forgets all progress toward the goals.
+    fn restart(&mut self) {
+        self.replay = Playthrough::clone(&self.replay_at_start);
+        self.has_held.fill(false);
+        self.solved = None;
+        self.timing = TimingFingerprint::new(self.start.instant.at);
+        self.check_goals();
     }
 
-    /// Checks the goals; called after every event.
+    /// Adds the step that was just replayed, which started at `before`, to the timing fingerprint.
+    fn record_timing(&mut self, recording: &Recording, before: RunPosition) {
+        let after = self.replay.position();
+        for timed in recording.actions.get(before.done..after.done).unwrap_or_default() {
+            self.timing.record_action(timed.when.at);
+        }
+        if after.instant.events > before.instant.events {
+            self.timing.record_event(after.instant.at);
+        }
+    }
+
+    /// The position up to which the run has been graded.
+    pub fn position(&self) -> RunPosition {
+        self.replay.position()
+    }
+
+    /// Updates the goals at the current position, and records that position if it's the first to
+    /// solve the challenge. This must be called after every event.
     fn check_goals(&mut self) {
         if self.solved.is_some() {
             return;
         }
-        let mut is_solved = true;
-        for (goal, has_been) in self.challenge.goals.iter().zip(&mut self.has_been) {
-            is_solved &= match goal.when {
-                GoalTiming::Now => !is_solved || self.run.check(&goal.claim).is_ok(),
-                GoalTiming::Once | GoalTiming::Never => {
-                    *has_been = *has_been || self.run.check(&goal.claim).is_ok();
-                    *has_been == (goal.when == GoalTiming::Once)
+
+        // Keep going after an unmet goal, because `once` and `never` goals must see every instant.
+        let mut are_all_met = true;
+        for (goal, has_held) in self.challenge.goals.iter().zip(&mut self.has_held) {
+            match goal.when {
+                GoalTiming::Now => {
+                    are_all_met = are_all_met && self.replay.check(&goal.claim).is_ok();
                 }
-            };
+                GoalTiming::Once | GoalTiming::Never => {
+                    *has_held = *has_held || self.replay.check(&goal.claim).is_ok();
+                    let must_have_held = goal.when == GoalTiming::Once;
+                    are_all_met = are_all_met && *has_held == must_have_held;
+                }
+            }
         }
-        let position = self.run.position();
-        let (actions, time) = self.spent(position);
-        let is_within = self.challenge.limit.is_none_or(|max| actions <= max)
+
+        let position = self.replay.position();
+        let (actions, time) = self.actions_and_time_until(position);
+        let is_within_limits = self.challenge.limit.is_none_or(|max| actions <= max)
             && self.challenge.within.is_none_or(|max| time <= max);
-        if is_solved && is_within {
+        if are_all_met && is_within_limits {
             self.solved =
-                Some(SolutionPoint { position, actions, time, digest: self.run.digest() });
+                Some(SolutionPoint { position, actions, time, digest: self.replay.digest() });
         }
     }
 
-    /// The number of actions and the cluster time from the start to a position.
-    fn spent(&self, position: RunPosition) -> (usize, Duration) {
-        let done = position.done.saturating_sub(self.start.done);
-        (done, position.instant.at.since(self.start.instant.at))
+    /// Returns how many actions and how much cluster time the student has used by `position`.
+    fn actions_and_time_until(&self, position: RunPosition) -> (usize, Duration) {
+        let actions = position.done.saturating_sub(self.start.done);
+        (actions, position.instant.at.since(self.start.instant.at))
     }
 
+    /// Returns the current progress. Once the challenge is solved, its goals stay met.
     pub fn grade(&mut self) -> Grade {
         let mut goals = Vec::new();
-        for (goal, has_been) in self.challenge.goals.iter().zip(&self.has_been) {
+        for (goal, has_held) in self.challenge.goals.iter().zip(&self.has_held) {
             goals.push(match goal.when {
-                GoalTiming::Now => self.solved.is_some() || self.run.check(&goal.claim).is_ok(),
-                GoalTiming::Once => *has_been,
-                GoalTiming::Never => !has_been,
+                GoalTiming::Now => self.solved.is_some() || self.replay.check(&goal.claim).is_ok(),
+                GoalTiming::Once => *has_held,
+                GoalTiming::Never => !has_held,
             });
         }
-        let (actions, time) = self.spent(self.run.position());
+        let (actions, time) = self.actions_and_time_until(self.replay.position());
         Grade { goals, actions, time, solved: self.solved }
     }
 }
 
-/// The incremental grading of a whole run.
+/// Grades one finished run of a challenge, a batch of events at a time.
+///
+/// Unlike the [`Grader`] that it wraps, it rejects a run that skips the setup or uses a forbidden
+/// action. It knows nothing about students or assignments, which are handled by
+/// [`SubmissionGrader`](crate::SubmissionGrader) and [`PendingGrade`](crate::PendingGrade).
 #[derive(Clone, Debug)]
 pub struct Grading {
     grader: Grader,
     recording: Recording,
     end: RunPosition,
-    /// The digest at the point of solution, as the answer claims it.
-    digest: Option<Digest>,
-    /// The behaviors to try if the digest does not match, the next one last.
-    untried: Vec<Behavior>,
-    /// The result under the first behavior, returned if no other one matches either.
-    first: Option<Result<Grade, GradingError>>,
+    /// The digest that the submission claims the cluster had when the challenge was solved.
+    claimed_digest: Option<Digest>,
+    /// The simulation versions to try if the digest doesn't match, starting from the end.
+    untried_behaviors: Vec<Behavior>,
+    /// The result with the first simulation version, which stands if no other version matches.
+    first_result: Option<Result<Grade, GradingError>>,
 }
 
 impl Grading {
-    /// Runs the checks that need no replay.
+    /// Prepares to grade `recording` up to `end` with the newest simulation version.
     ///
-    /// Fails if the run does not begin like the challenge, contains a forbidden action, or is too
-    /// long.
+    /// Fails if the run doesn't start with the challenge's setup, contains a forbidden action, or
+    /// is too long.
     pub fn begin(
         challenge: &Rc<Challenge>,
         recording: &Recording,
@@ -219,34 +248,37 @@ impl Grading {
         Self::with_behavior(challenge, recording, end, Behavior::NEWEST)
     }
 
-    /// Like [`Grading::begin`], for a submitted run and the behavior that it names. If it names
-    /// none, all behaviors are tried until the digest matches.
+    /// Like [`Grading::begin`], but uses the simulation version that a submitted run names. If the
+    /// run doesn't name one, each version is tried until the digest matches.
     pub(crate) fn of(challenge: &Rc<Challenge>, run: &Bookmark) -> Result<Self, GradingError> {
         let done = run.done.unwrap_or(run.recording.actions.len());
         let end = RunPosition { instant: run.shown, done };
-        let untried = Behavior::candidates(run.behavior);
-        let grading = Self::first_of(challenge, &run.recording, end, untried)?;
-        Ok(Self { digest: run.digest, ..grading })
+        let untried_behaviors = Behavior::candidates(run.behavior);
+        let grading =
+            Self::with_first_matching_behavior(challenge, &run.recording, end, untried_behaviors)?;
+        Ok(Self { claimed_digest: run.digest, ..grading })
     }
 
-    /// Tries the behaviors from last to first, and takes the first one under which the run begins
-    /// like the challenge.
-    fn first_of(
+    /// Tries the simulation versions from last to first, and begins grading with the first one that
+    /// accepts the run. If none does, returns the first error.
+    fn with_first_matching_behavior(
         challenge: &Rc<Challenge>,
         recording: &Recording,
         end: RunPosition,
-        mut untried: Vec<Behavior>,
+        mut untried_behaviors: Vec<Behavior>,
     ) -> Result<Self, GradingError> {
-        let mut why = None;
-        while let Some(behavior) = untried.pop() {
+        let mut first_error = None;
+        while let Some(behavior) = untried_behaviors.pop() {
             match Self::with_behavior(challenge, recording, end, behavior) {
-                Ok(grading) => return Ok(Self { untried, ..grading }),
-                Err(other) => why = why.or(Some(other)),
+                Ok(grading) => return Ok(Self { untried_behaviors, ..grading }),
+                Err(error) => first_error = first_error.or(Some(error)),
             }
         }
-        Err(why.unwrap_or(GradingError::Diverged))
+        Err(first_error.unwrap_or(GradingError::Diverged))
     }
 
+    /// Runs the challenge's setup with the given simulation version, and checks everything that
+    /// doesn't require replaying the student's actions.
     fn with_behavior(
         challenge: &Rc<Challenge>,
         recording: &Recording,
@@ -258,47 +290,63 @@ impl Grading {
         if !start.is_start_of(recording) || end < start.position {
             return Err(GradingError::OtherStart);
         }
-        let own = &recording.actions[start.recording.actions.len()..];
-        if own.first().is_some_and(|first| first.when < start.position.instant) {
+
+        let student_actions = &recording.actions[start.recording.actions.len()..];
+        if student_actions.first().is_some_and(|first| first.when < start.position.instant) {
             return Err(GradingError::OtherStart);
         }
-        // Programs are never allowed: their steps can take arbitrarily long, and this replay blocks
-        // the grader.
-        let is_allowed = |action: &Action| {
-            !matches!(action, Action::Program { .. })
-                && challenge.permission.as_ref().is_none_or(|permission| permission.allows(action))
-        };
-        if let Some(timed) = own.iter().find(|timed| !is_allowed(&timed.action)) {
+        if let Some(timed) =
+            student_actions.iter().find(|timed| !is_allowed(challenge, &timed.action))
+        {
             return Err(GradingError::NotPermitted(timed.action.label()));
         }
         if end.instant.events > MAX_EVENTS {
             return Err(GradingError::TooLong);
         }
-        let (grader, recording) = (Grader::new(Rc::clone(challenge), &start), recording.clone());
-        Ok(Self { grader, recording, end, digest: None, untried: Vec::new(), first: None })
+
+        Ok(Self {
+            grader: Grader::new(Rc::clone(challenge), &start),
+            recording: recording.clone(),
+            end,
+            claimed_digest: None,
+            untried_behaviors: Vec::new(),
+            first_result: None,
+        })
     }
 
-    /// Grades at most `work` more events. Returns the grade once it is known.
+    /// Grades up to `max_events` more events, and returns the grade once it's known.
     ///
-    /// Fails if the replay does not reach the run's end.
-    pub fn go_on(&mut self, work: u32) -> Result<Option<Grade>, GradingError> {
-        if !self.grader.follow(&self.recording, self.end, work) {
+    /// Fails if the replay doesn't reach the run's end.
+    pub fn go_on(&mut self, max_events: u32) -> Result<Option<Grade>, GradingError> {
+        if !self.grader.follow(&self.recording, self.end, max_events) {
             return Ok(None);
         }
-        let is_there = self.grader.run.position() == self.end;
-        let graded = if is_there { Ok(self.grader.grade()) } else { Err(GradingError::Diverged) };
-        let solved = graded.as_ref().ok().and_then(|grade| grade.solved);
-        if self.digest.is_none() || self.digest == solved.map(|solved| solved.digest) {
-            return graded.map(Some);
+
+        let has_reached_end = self.grader.position() == self.end;
+        let result =
+            if has_reached_end { Ok(self.grader.grade()) } else { Err(GradingError::Diverged) };
+
+        let solved = result.as_ref().ok().and_then(|grade| grade.solved);
+        let replayed_digest = solved.map(|solved| solved.digest);
+        if self.claimed_digest.is_none() || self.claimed_digest == replayed_digest {
+            return result.map(Some);
         }
-        let (first, untried) = (self.first.take().unwrap_or(graded), take(&mut self.untried));
-        let next = Self::first_of(&self.grader.challenge, &self.recording, self.end, untried);
-        let Ok(next) = next else { return first.map(Some) };
-        *self = Self { digest: self.digest, first: Some(first), ..next };
+
+        // The digest doesn't match, so the run may have been made with another simulation version.
+        let first_result = self.first_result.take().unwrap_or(result);
+        let behaviors = take(&mut self.untried_behaviors);
+        let challenge = &self.grader.challenge;
+        let Ok(retry) =
+            Self::with_first_matching_behavior(challenge, &self.recording, self.end, behaviors)
+        else {
+            return first_result.map(Some);
+        };
+        *self =
+            Self { claimed_digest: self.claimed_digest, first_result: Some(first_result), ..retry };
         Ok(None)
     }
 
-    /// Whether the run so far is timed as no other student's would be.
+    /// Whether the actions so far have such arbitrary timing that an identical run must be a copy.
     pub(crate) fn is_distinctive(&self) -> bool {
         self.grader.timing.is_distinctive()
     }
@@ -313,7 +361,16 @@ impl Grading {
     }
 }
 
-/// Grades a whole run.
+/// Whether a submitted run may contain `action`.
+fn is_allowed(challenge: &Challenge, action: &Action) -> bool {
+    // A program's steps can take arbitrarily long, so replaying one could block the grader.
+    if matches!(action, Action::Program { .. }) {
+        return false;
+    }
+    challenge.permission.as_ref().is_none_or(|permission| permission.allows(action))
+}
+
+/// Grades a run up to `end` in a single call. Use [`Grading`] to spread the work over time.
 pub fn grade(
     challenge: &Rc<Challenge>,
     recording: &Recording,
@@ -323,7 +380,7 @@ pub fn grade(
 }
 
 impl Challenge {
-    /// The texts of the goals that a run does not meet.
+    /// Returns the descriptions of the goals that `grade` marks as unmet.
     pub(crate) fn missed_goals(&self, grade: &Grade) -> Vec<String> {
         let goals = self.goals.iter().zip(&grade.goals);
         goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| goal.told.clone()).collect()

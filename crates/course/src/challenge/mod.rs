@@ -1,7 +1,9 @@
-//! Grades, builds, and validates challenges. A challenge's file is parsed in `course_file/`.
+//! Grades, builds, and validates challenges. Their files are parsed in `course_file/`.
 //!
-//! `grading.rs` grades a recording, `builder.rs` makes a challenge from the facts in `facts.rs`,
-//! and `soundness.rs` validates it.
+//! - `grading.rs` checks a recording against a challenge's goals, and `timing_fingerprint.rs`
+//!   decides whether two identical runs could be a coincidence.
+//! - `builder.rs` writes the file for a teacher's own challenge, and `facts.rs` suggests its goals.
+//! - `soundness.rs` checks that a challenge can be solved, but not by doing nothing.
 
 pub(crate) mod builder;
 pub(crate) mod facts;

@@ -1,9 +1,10 @@
-//! Whether a challenge is sound: it is solved neither where it begins nor by waiting, and its own
-//! solution solves it.
+//! Checks that a challenge is worth handing out. A sound challenge isn't already solved at the
+//! start, can't be solved just by waiting, and is solved by its own solution.
 
 use std::fmt;
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Playground;
 use kvorum_script::recording::{Instant, Recording, RunPosition};
@@ -16,19 +17,20 @@ use crate::course_file::challenge::{Challenge, Start, play};
 const IDLE_TIME: Duration = Duration::from_secs(60);
 const MAX_IDLE_EVENTS: u64 = 300_000;
 
+/// How many events to run before checking whether the wait can end early.
+const EVENTS_PER_BATCH: u32 = 1_000;
+
 /// Why a challenge is not sound.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SoundnessError {
-    /// Its set-up or its solution can't be played.
+    /// The setup or the solution fails to run.
     Unplayable(CourseError),
-    /// The goal is met where the visitor begins.
     SolvedAtStart,
-    /// The goal is met by doing nothing for a while.
     SolvedByWaiting,
     NoSolution,
-    /// Its solution does not reach these parts of the goal.
+    /// The solution misses the goals with these descriptions.
     Unsolved(Vec<String>),
-    /// The solution exceeds the limits; holds its number of actions and its cluster time.
+    /// The solution takes this many actions and this much cluster time, which exceeds the limits.
     OverLimits(usize, Duration),
 }
 
@@ -45,8 +47,7 @@ impl fmt::Display for SoundnessError {
                 write!(f, "the solution misses these goals: {}", goals.join("; "))
             }
             Self::OverLimits(actions, time) => {
-                let actions =
-                    kvorum_determinism::text::counts::counted(*actions as u64, "action", "actions");
+                let actions = counted(*actions as u64, "action", "actions");
                 write!(f, "the solution needs {actions} and {time}, which exceeds the limits")
             }
         }
@@ -55,10 +56,11 @@ impl fmt::Display for SoundnessError {
 
 impl std::error::Error for SoundnessError {}
 
-/// Checks a challenge by playing it. Returns how its own solution solves it.
+/// Checks that a challenge is sound, and returns the point where its own solution meets the goals.
 pub fn check_challenge(challenge: &Rc<Challenge>) -> Result<SolutionPoint, SoundnessError> {
     let start =
         challenge.play_set_up(&mut Playground::new(1, 1)).map_err(SoundnessError::Unplayable)?;
+
     if Grader::new(Rc::clone(challenge), &start).grade().solved.is_some() {
         return Err(SoundnessError::SolvedAtStart);
     }
@@ -68,41 +70,55 @@ pub fn check_challenge(challenge: &Rc<Challenge>) -> Result<SolutionPoint, Sound
     if challenge.solution.is_empty() {
         return Err(SoundnessError::NoSolution);
     }
+
     let (grade, _, _) = try_solution(challenge).map_err(SoundnessError::Unplayable)?;
-    grade.solved.ok_or_else(|| {
-        let missed = challenge.missed_goals(&grade);
-        if missed.is_empty() {
-            SoundnessError::OverLimits(grade.actions, grade.time)
-        } else {
-            SoundnessError::Unsolved(missed)
-        }
-    })
+    if let Some(solved) = grade.solved {
+        return Ok(solved);
+    }
+
+    // If the solution meets every goal, it must have used too many actions or too much time.
+    let missed_goals = challenge.missed_goals(&grade);
+    if missed_goals.is_empty() {
+        Err(SoundnessError::OverLimits(grade.actions, grade.time))
+    } else {
+        Err(SoundnessError::Unsolved(missed_goals))
+    }
 }
 
+/// Whether the challenge solves itself if the student does nothing for [`IDLE_TIME`].
 fn is_solved_by_waiting(challenge: &Rc<Challenge>, start: &Start) -> bool {
     let RunPosition { instant: Instant { events, at }, done } = start.position;
-    let last = Instant { events: events + MAX_IDLE_EVENTS, at: at + IDLE_TIME };
+    let deadline = Instant { events: events + MAX_IDLE_EVENTS, at: at + IDLE_TIME };
+    let end = RunPosition { instant: deadline, done };
+
     let mut grader = Grader::new(Rc::clone(challenge), start);
     loop {
-        let is_over = grader.follow(&start.recording, RunPosition { instant: last, done }, 1_000);
+        let has_ended = grader.follow(&start.recording, end, EVENTS_PER_BATCH);
         let grade = grader.grade();
-        if grade.solved.is_some() || is_over || grade.time >= IDLE_TIME {
-            return grade.solved.is_some();
+        if grade.solved.is_some() {
+            return true;
+        }
+        if has_ended || grade.time >= IDLE_TIME {
+            return false;
         }
     }
 }
 
-/// Plays a challenge's own solution and grades it.
+/// Runs a challenge's own solution, and returns its grade, recording, and final position.
 pub fn try_solution(
     challenge: &Rc<Challenge>,
 ) -> Result<(Grade, Recording, RunPosition), CourseError> {
     let mut playground = Playground::new(1, 1);
     let start = challenge.play_set_up(&mut playground)?;
-    play(&challenge.solution, &mut playground).map_err(|why| match why {
+
+    // `play` reports a failed line as a setup error, whichever script it came from.
+    play(&challenge.solution, &mut playground).map_err(|error| match error {
         CourseError::SetUp(why) => CourseError::Solution(why),
-        why => why,
+        other => other,
     })?;
-    let (recording, end) = (playground.recording().clone(), playground.spot().position);
+
+    let recording = playground.recording().clone();
+    let end = playground.spot().position;
     let mut grader = Grader::new(Rc::clone(challenge), &start);
     while !grader.follow(&recording, end, u32::MAX) {}
     Ok((grader.grade(), recording, end))
