@@ -1,11 +1,13 @@
-//! The counterexamples: for each rule the shortest known run that breaks a property without it.
+//! The counterexample for each rule, which is the shortest known run that violates a property when
+//! the rule is off.
 //!
-//! A counterexample is a script file of `content/counterexamples/`, which `kvorum run` executes
-//! too. It begins with its title and its description as comments. Then follow the cluster, the rule
-//! that is switched, the other actions, all by time, and at the end the property that breaks. On
-//! the page it is a run of two branches: the script's, and the same actions at the same times with
-//! the rule in force. The files have no recorded event counts: both branches are played when the
-//! run is opened, so they are right for this version.
+//! Each one is a script in `content/counterexamples/` that you can also execute with `kvorum run`.
+//! It starts with comments that give its title and description. It then creates the cluster,
+//! switches the rule, performs its actions at fixed times, and names the violated property.
+//!
+//! The app shows a counterexample as a run with two branches. One follows the script, and the other
+//! performs the same actions without switching the rule. Both are simulated when the run is opened,
+//! so the files contain no event counts that could become outdated.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Archive, ArchivedBranch, Speed};
@@ -18,23 +20,22 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::course_file::{CourseError, heading};
 
-/// A counterexample of up to this length plays at the automatic speed. A longer one only waits in
-/// vain for progress.
-const MAX_DIRECTED_LENGTH: Duration = Duration::from_secs(1);
+/// A counterexample up to this long plays at the automatic speed. A longer one is sped up, because
+/// it only shows the cluster waiting for progress that never comes.
+const MAX_LENGTH_AT_AUTOMATIC_SPEED: Duration = Duration::from_secs(1);
 
 /// The real time that it takes to watch a longer counterexample.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);
 
-/// The maximum cluster time to wait for the violation after the last action. Exceeds the timeout of
-/// the liveness check.
+/// How much cluster time to wait for the violation after the last action. This is longer than the
+/// timeout of the liveness check.
 const VIOLATION_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The shortest known run that breaks a property without a rule (with it, if it is not a rule of
-/// Raft).
+/// The shortest known run that violates a property when a rule is off. For a rule that isn't part
+/// of Raft, the violation happens when the rule is on instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RuleCounterexample {
     pub rule: Rule,
-    /// Its script.
     pub text: &'static str,
 }
 
@@ -47,7 +48,7 @@ macro_rules! counterexamples {
     };
 }
 
-/// One for each rule, in the order of [`Rule::TABLE`].
+/// The counterexample for each rule, in the order of [`Rule::TABLE`].
 pub const COUNTEREXAMPLES: [RuleCounterexample; Rule::TABLE.len()] = counterexamples![
     ElectionRestriction "election-restriction",
     VoteOnDisk "vote-on-disk",
@@ -73,7 +74,6 @@ pub const COUNTEREXAMPLES: [RuleCounterexample; Rule::TABLE.len()] = counterexam
 ];
 
 impl RuleCounterexample {
-    /// The counterexample of a rule.
     pub fn of(rule: Rule) -> &'static Self {
         &COUNTEREXAMPLES[rule as usize]
     }
@@ -88,24 +88,29 @@ impl RuleCounterexample {
         lines.map(str::trim).collect::<Vec<_>>().join(" ")
     }
 
-    /// The run to open, with two branches: the first breaks the property, the second has the rule
-    /// at its default. Both end at the time of the violation. The run opens at the beginning of the
-    /// first.
+    /// Simulates the counterexample, and returns it as a run with two branches. The first branch
+    /// violates the property, while the second leaves the rule at its default. Both end at the time
+    /// of the violation, and the run opens at the start of the first.
     ///
-    /// Fails if the script is not a valid counterexample. A test parses all built-in ones.
+    /// Fails if the script isn't a valid counterexample. A test checks all of the built-in ones.
     pub fn archive(&self) -> Result<Archive, CourseError> {
         let script = CounterexampleScript::parse(self.text)?;
-        let (first, second) =
+        let (broken_label, default_label) =
             if self.rule.on_by_default() { ("without", "with") } else { ("with", "without") };
-        let broken = script.play(format!("{first} {}", self.rule), |_| true, None);
-        let end = broken.played.at;
-        let is_kept =
+
+        let broken_branch = script.play(format!("{broken_label} {}", self.rule), |_| true, None);
+        let end = broken_branch.played.at;
+
+        let leaves_rule_alone =
             |action: &Action| !matches!(action, Action::Rule { rule, .. } if *rule == self.rule);
-        let branches =
-            vec![broken, script.play(format!("{second} {}", self.rule), is_kept, Some(end))];
+        let default_branch =
+            script.play(format!("{default_label} {}", self.rule), leaves_rule_alone, Some(end));
+
         let length = end.since(Time::ZERO);
-        let is_short = length <= MAX_DIRECTED_LENGTH;
+        let is_short = length <= MAX_LENGTH_AT_AUTOMATIC_SPEED;
         let speed = if is_short { Speed::Automatic } else { Speed::passing(length, PLAYBACK_TIME) };
+
+        let branches = vec![broken_branch, default_branch];
         let behavior = Behavior::NEWEST.named();
         Ok(Archive { behavior, branches, speed, playing: true, ..Archive::default() })
     }
@@ -116,27 +121,31 @@ impl RuleCounterexample {
 struct CounterexampleScript {
     cluster_config: ClusterConfig,
     actions: Vec<(Time, Action)>,
-    /// The property that breaks.
+    /// The property that the script expects to be violated.
     property: Property,
 }
 
 impl CounterexampleScript {
+    /// Extracts the cluster, timed actions, and expected violation. Ignores `wait` lines.
     fn parse(text: &str) -> Result<Self, CourseError> {
-        let (mut cluster_config, mut actions, mut violated) = (None, Vec::new(), None);
-        for (number, command) in parse_script(text).map_err(CourseError::Mistake)? {
+        let mut cluster_config = None;
+        let mut actions = Vec::new();
+        let mut violated = None;
+        for (line_number, command) in parse_script(text).map_err(CourseError::Mistake)? {
             match command {
-                Command::Cluster(new, None) if cluster_config.is_none() => {
-                    cluster_config = Some(new);
+                Command::Cluster(config, None) if cluster_config.is_none() => {
+                    cluster_config = Some(config);
                 }
                 Command::At { at, action, .. } => actions.push((at, action)),
                 Command::Wait(_) => {}
                 Command::Expect(Expect::Violates(property)) => violated = Some(property),
                 _ => {
                     let why = "a counterexample can't have this line";
-                    return Err(CourseError::Misplaced(number, why));
+                    return Err(CourseError::Misplaced(line_number, why));
                 }
             }
         }
+
         match (cluster_config, violated) {
             (Some(cluster_config), Some(property)) => {
                 Ok(Self { cluster_config, actions, property })
@@ -145,8 +154,9 @@ impl CounterexampleScript {
         }
     }
 
-    /// Plays the actions that `is_wanted` accepts, up to `until`, or else until the property
-    /// breaks. The branch is shown at its beginning.
+    /// Simulates a branch called `name` that contains only the actions for which `is_wanted`
+    /// returns true. The branch ends at `until` if that's given, or else at the violation. It opens
+    /// at its start.
     fn play(
         &self,
         name: String,
@@ -154,23 +164,24 @@ impl CounterexampleScript {
         until: Option<Time>,
     ) -> ArchivedBranch {
         let mut replay = Replay::new(self.cluster_config);
-        let goes_on = |run: &Run| until.is_some() || run.violation_of(self.property).is_none();
+        let should_continue =
+            |run: &Run| until.is_some() || run.violation_of(self.property).is_none();
         for (at, action) in self.actions.iter().filter(|(_, action)| is_wanted(action)) {
-            replay.pass(*at, goes_on);
+            replay.pass(*at, should_continue);
             replay.act(*at, action);
         }
-        replay.pass(until.unwrap_or(replay.instant().at + VIOLATION_TIMEOUT), goes_on);
+        replay.pass(until.unwrap_or(replay.instant().at + VIOLATION_TIMEOUT), should_continue);
+
         let Instant { events, at } = replay.instant();
         let end = Instant { events, at: until.unwrap_or(at) };
         let recording =
             Recording { cluster_config: self.cluster_config, actions: replay.into_actions() };
-        let shown = Instant::default();
         ArchivedBranch {
             name,
             left: None,
             recording,
             played: end,
-            shown,
+            shown: Instant::default(),
             done: None,
             digest: None,
             differs_from: None,

@@ -1,8 +1,8 @@
-//! Public failures of Raft systems, retold as the scripts of `content/incidents/`.
+//! Publicly reported failures of Raft systems, recreated by the scripts in `content/incidents/`.
 //!
-//! A script begins with its title, and with fields such as `# Rule: no-op`, which
-//! `docs/dev/recipes.md` lists. As written, a script passes. It shows its failure once the rules
-//! that it names are switched off. The page plays its story instead.
+//! Each script starts with a title and with fields such as `# Rule: no-op`, which are listed in
+//! `docs/dev/recipes.md`. The script passes as written, and shows the failure once the rules that
+//! it names are turned off. The app runs the incident's story rather than this script.
 
 use kvorum_raft::Rule;
 
@@ -25,7 +25,7 @@ macro_rules! incidents {
     };
 }
 
-/// All incidents: eight of well-known systems, then the others by name.
+/// All incidents. The first eight involve well-known systems, and the rest are sorted by name.
 pub const INCIDENTS: &[Incident] = incidents![
     "cloudflare-broken-switch",
     "kubernetes-deleted-pod-returns",
@@ -67,7 +67,7 @@ impl Incident {
         heading(self.text, 0)
     }
 
-    /// The system and the year of the report: `etcd, 2014`.
+    /// Returns the affected system and the year of the report, such as `etcd, 2014`.
     pub fn system(&self) -> String {
         self.field("System").unwrap_or_default()
     }
@@ -77,21 +77,21 @@ impl Incident {
         self.field("Report").unwrap_or_default()
     }
 
-    /// The address of the report.
+    /// Returns the URL of the report.
     pub fn source(&self) -> String {
         self.field("Source").unwrap_or_default()
     }
 
-    /// The rules that prevent it; none if only a practice of operators does.
+    /// Returns the rules that prevent this failure, or none if only an operating practice does.
     pub fn rules(&self) -> Vec<Rule> {
         self.field("Rule").unwrap_or_default().split(", ").filter_map(Rule::named).collect()
     }
 
-    /// A field of the script's header. Indented comments continue it.
+    /// Returns the value of a `# Name: value` header field, including indented continuation lines.
     fn field(&self, name: &str) -> Option<String> {
         let (_, rest) = self.text.split_once(&format!("\n# {name}: "))?;
-        let more = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
-        Some(rest.lines().take(1).chain(more).collect::<Vec<_>>().join(" "))
+        let continuation = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
+        Some(rest.lines().take(1).chain(continuation).collect::<Vec<_>>().join(" "))
     }
 }
 

@@ -7,7 +7,7 @@ pub(crate) mod incidents;
 use crate::course_file::heading;
 use crate::course_file::lesson::Slug;
 
-/// A file of the course.
+/// A built-in lesson, challenge, story, or remedy, as the unparsed text of its file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// Equals both the file's name and its `#id` directive.
@@ -89,8 +89,8 @@ struct Rating {
     minutes: usize,
 }
 
-/// The talks that tell the counterexamples and the incidents, each under the name of its rule or
-/// script.
+/// The walkthroughs that explain the counterexamples and incidents. Each is named after its rule or
+/// its incident.
 pub const STORIES: &[Entry] = entries![
     "stories":
     "akka-raft-gap-in-log",
@@ -149,8 +149,8 @@ pub const STORIES: &[Entry] = entries![
     "willemt-raft-reboot",
 ];
 
-/// The talks that show a story's remedy at work. Each has a cluster of its own, because a broken
-/// property stays broken for the rest of a run.
+/// The walkthroughs that show the fix for a story's failure. They can't continue the story's run,
+/// because a property stays violated for the rest of a run.
 pub const REMEDIES: &[Entry] = entries![
     "remedies":
     "akka-raft-gap-in-log-remedy",
@@ -193,40 +193,46 @@ pub const REMEDIES: &[Entry] = entries![
 ];
 
 impl Entry {
-    /// Finds a lesson, a challenge, a story or a remedy by id.
+    /// Finds a lesson, challenge, story, or remedy by its ID.
     #[inline(never)]
     pub fn named(id: &str) -> Option<&'static Self> {
         LESSONS.iter().chain(CHALLENGES).chain(STORIES).chain(REMEDIES).find(|entry| entry.id == id)
     }
 
-    /// The entry and first step that a URL's parameters request: `?lesson=split-vote&step=3`,
-    /// `?challenge=quiet-election`. `get` returns the value of a parameter. `None` if the URL
-    /// requests neither.
+    /// Returns the entry that a URL asks for and the step to start at, as in
+    /// `?lesson=split-vote&step=3` or `?challenge=quiet-election`. Returns `None` if the URL asks
+    /// for neither. `get` looks up one of the URL's parameters.
     ///
-    /// Fails for an unknown name, with a message that lists the known ones.
+    /// Fails if the name is unknown, with a message that lists the known names.
     pub fn asked_for(
         get: impl Fn(&str) -> Option<String>,
     ) -> Result<Option<(&'static Self, usize)>, String> {
         for parameter in ["lesson", "challenge"] {
             let Some(name) = get(parameter) else { continue };
-            let entry = Self::of_parameter(parameter, &name)?;
+            let entry = Self::find_for_url_parameter(parameter, &name)?;
             let step = get("step").and_then(|step| step.parse().ok()).unwrap_or(1);
             return Ok(Some((entry, step)));
         }
         Ok(None)
     }
 
-    /// Every visit calls [`Self::asked_for`]. Inlined there, this would put all texts of the course
-    /// into the page's first download.
+    /// Finds the entry called `name`, which must be of the kind that `parameter` asks for.
+    ///
+    /// Every visit calls [`Self::asked_for`]. If this function were inlined there, all of the
+    /// course's text would end up in the app's first download.
     #[inline(never)]
-    fn of_parameter(parameter: &str, name: &str) -> Result<&'static Self, String> {
+    fn find_for_url_parameter(parameter: &str, name: &str) -> Result<&'static Self, String> {
         let is_challenge = parameter == "challenge";
-        Self::named(name).filter(|entry| entry.is_challenge() == is_challenge).ok_or_else(|| {
-            let entries = if is_challenge { CHALLENGES } else { LESSONS };
-            let known: Vec<&str> = entries.iter().map(|known| known.id).collect();
-            let known = known.join(", ");
-            format!("There is no {parameter} “{name}” here. Choose one of these: {known}.")
-        })
+        if let Some(entry) = Self::named(name)
+            && entry.is_challenge() == is_challenge
+        {
+            return Ok(entry);
+        }
+
+        let entries = if is_challenge { CHALLENGES } else { LESSONS };
+        let known_ids: Vec<&str> = entries.iter().map(|entry| entry.id).collect();
+        let choices = known_ids.join(", ");
+        Err(format!("There is no {parameter} “{name}” here. Choose one of these: {choices}."))
     }
 
     pub fn title(&self) -> &'static str {
@@ -238,14 +244,14 @@ impl Entry {
         heading(self.text, 1)
     }
 
-    /// The name of its chapter.
+    /// Returns the name in the `#chapter` directive, or an empty string if there's none.
     pub fn chapter(&self) -> &'static str {
         self.text.lines().find_map(|line| line.strip_prefix("#chapter ")).unwrap_or_default().trim()
     }
 
     /// The estimated time to read and answer a lesson, or to solve a challenge.
     pub fn minutes(&self) -> usize {
-        match self.place_of_challenge() {
+        match self.challenge_index() {
             Some(index) => CHALLENGE_RATINGS[index].minutes,
             None => reading_minutes(self.text),
         }
@@ -253,7 +259,7 @@ impl Entry {
 
     /// Each challenge has its own rating, while most lessons are rated by their chapter.
     pub fn difficulty(&self) -> Option<&'static str> {
-        if let Some(index) = self.place_of_challenge() {
+        if let Some(index) = self.challenge_index() {
             return Some(CHALLENGE_RATINGS[index].difficulty);
         }
 
@@ -266,12 +272,13 @@ impl Entry {
         })
     }
 
-    fn place_of_challenge(&self) -> Option<usize> {
+    /// Returns this entry's index in [`CHALLENGES`], which is also the index of its rating.
+    fn challenge_index(&self) -> Option<usize> {
         CHALLENGES.iter().position(|challenge| challenge.id == self.id)
     }
 
     pub fn is_challenge(&self) -> bool {
-        self.place_of_challenge().is_some()
+        self.challenge_index().is_some()
     }
 }
 
@@ -280,19 +287,25 @@ pub fn is_story(id: &Slug) -> bool {
     STORIES.iter().chain(REMEDIES).any(|story| story.id == id.as_str())
 }
 
-/// The talk that follows a story, unless the story shows its remedy itself.
+/// Returns the walkthrough that shows a story's fix, unless the story includes the fix itself.
 pub fn remedy_of(story: &str) -> Option<&'static Entry> {
     let mut lines = Entry::named(story)?.text.lines();
     Entry::named(lines.find_map(|line| line.strip_prefix("# Remedy: "))?)
 }
 
-/// How long the lesson with this text takes.
+/// Estimates how many minutes a lesson takes, given the text of its file. The estimate covers
+/// reading the captions, watching the animations, and thinking about the questions.
 pub(crate) fn reading_minutes(text: &str) -> usize {
-    let letters: usize =
+    const CHARS_READ_PER_SECOND: usize = 15;
+    const SECONDS_PER_ANIMATION: usize = 12;
+    const SECONDS_PER_QUESTION: usize = 45;
+
+    let caption_chars: usize =
         text.lines().filter_map(|line| line.strip_prefix("#: ")).map(str::len).sum();
-    let count = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
-    // 15 characters per second of reading, 12 seconds of animation per sentence, 45 seconds of
-    // thought per question.
-    let seconds = letters / 15 + 12 * count("#: ") + 45 * count("#predict ");
+    let count_lines = |prefix: &str| text.lines().filter(|line| line.starts_with(prefix)).count();
+
+    let seconds = caption_chars / CHARS_READ_PER_SECOND
+        + SECONDS_PER_ANIMATION * count_lines("#: ")
+        + SECONDS_PER_QUESTION * count_lines("#predict ");
     seconds.div_ceil(60).max(1)
 }

@@ -1,7 +1,8 @@
-//! The same experiments on each protocol: what a request costs, and which clients are served after
-//! a fault.
+//! Runs the same experiments on each protocol, to measure what a request costs and which clients
+//! are still served after a fault.
 //!
-//! No result is hard-coded. Each comes from a script on three nodes, whose run can be watched.
+//! None of the results are hard-coded. Each comes from running a script on three nodes, and the
+//! user can watch that run.
 
 use std::fmt;
 
@@ -21,6 +22,9 @@ use crate::protocols::Protocol;
 /// How long the run of an experiment takes to watch.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);
 
+/// A shorter experiment plays at the same speed as one that takes this much cluster time.
+const MIN_PLAYBACK_SPAN: Duration = Duration::from_millis(300);
+
 /// A request or fault, applied to a cluster in which n1 has just served a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Experiment {
@@ -35,19 +39,24 @@ pub enum Experiment {
 /// The result of an experiment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExperimentResult {
+    /// A short description of the result, for the comparison table.
     pub words: String,
-    /// `None` for the cost of a request.
+    /// The service after a fault, or `None` if the experiment measures the cost of a request.
     pub service: Option<Service>,
-    /// The run, which plays from the beginning of the experiment.
+    /// The run, which starts playing at the beginning of the experiment.
     pub archive: Archive,
 }
 
 /// The service that clients get after a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
+    /// At least one node responds to writes.
     Full,
+    /// No node responds to writes, but at least one responds to reads.
     ReadsOnly,
+    /// No node responds at all.
     Blocked,
+    /// The responses violate linearizability.
     Wrong,
 }
 
@@ -83,13 +92,14 @@ impl Experiment {
         }
     }
 
+    /// Returns the script lines that send the request or cause the fault.
     const fn script(self) -> &'static str {
         match self {
             Self::Write => "set ada 70/30 via n1 &",
             Self::Read => "get ada from n1 &",
             Self::NodeDies => "kill n3",
             Self::LinkIsCut => "cut n1 <-> n3",
-            // The first messages of n1 have arrived, and no answer has.
+            // After 25 ms, n1's first messages have arrived, but it hasn't had any replies yet.
             Self::FirstDies => "as c9 set ada 70/30 via n1 &\nwait 25ms\nkill n1",
             Self::FirstIsCutOff => "as c9 set ada 70/30 via n1 &\nwait 25ms\npartition n1",
         }
@@ -100,111 +110,163 @@ impl Experiment {
     /// Fails if a line of the script fails, for example because there is no engine for programs.
     pub fn on(self, protocol: &Protocol) -> Result<ExperimentResult, Failure> {
         let mut runner = Runner::default();
-        // The other protocols begin with n1 by themselves.
+
+        // Only Raft, which has no `weakness`, needs an election to put n1 in charge.
         let election = if protocol.weakness.is_none() { "timeout n1" } else { "" };
         runner.run_script(&format!(
             "cluster 3 seed 1\nprogram example {}\nnetwork latency 10ms\n{election}\nwait 100ms
             set ada 100/0 via n1\nexpect answer ok\nwait 100ms",
             protocol.name
         ))?;
-        let began = instant(runner.run());
+
+        let started_at = current_instant(runner.run());
         runner.run_script(self.script())?;
         let (words, service) = match self {
-            Self::Write | Self::Read => (cost(runner.run().clone()), None),
-            _ => serve(&mut runner).map(|(words, service)| (words, Some(service)))?,
+            Self::Write | Self::Read => (measure_request_cost(runner.run().clone()), None),
+            _ => probe_service(&mut runner).map(|(words, service)| (words, Some(service)))?,
         };
+
         runner.run_script("wait 150ms")?;
-        Ok(ExperimentResult { words, service, archive: archive(&runner, began) })
+        Ok(ExperimentResult { words, service, archive: archive_for_playback(&runner, started_at) })
     }
 }
 
-fn instant(run: &Run) -> Instant {
+fn current_instant(run: &Run) -> Instant {
     Instant { events: run.cluster().events(), at: run.cluster().now() }
 }
 
-/// Counts the messages between nodes that the pending request causes, and the time until its
-/// answer. Heartbeats are caused by timers, so they don't count.
-fn cost(mut run: Run) -> String {
-    let began = run.cluster().now();
-    let (mut on_the_way, mut messages) = (Vec::<(NodeId, NodeId, ProgramValue)>::new(), 0);
-    let mut answered = began;
-    let waits = |run: &Run| run.cluster().request_traces().next().is_some();
-    while waits(&run) || !on_the_way.is_empty() {
-        let has_waited = waits(&run);
+/// Runs the pending request to completion, and describes its cost, as in `4 messages, 40 ms`. The
+/// time ends with the response, but messages that the request causes after that still count.
+fn measure_request_cost(mut run: Run) -> String {
+    let started_at = run.cluster().now();
+    let mut responded_at = started_at;
+    let mut messages = RequestMessages::default();
+
+    let is_pending = |run: &Run| run.cluster().request_traces().next().is_some();
+    while is_pending(&run) || !messages.in_flight.is_empty() {
+        let was_pending = is_pending(&run);
         if run.step().is_none() {
             break;
         }
-        if has_waited {
-            answered = run.cluster().now();
+        if was_pending {
+            responded_at = run.cluster().now();
         }
+        messages.track_last_event(&run);
+    }
+
+    let millis = responded_at.since(started_at).as_micros() / 1_000;
+    format!("{}, {millis} ms", counted(messages.sent, "message", "messages"))
+}
+
+/// The messages between nodes that a request has caused, either directly or through other messages.
+/// Heartbeats are caused by timers, so they aren't included.
+#[derive(Default)]
+struct RequestMessages {
+    sent: u64,
+    /// The sender, recipient, and contents of each message that hasn't arrived yet.
+    in_flight: Vec<(NodeId, NodeId, ProgramValue)>,
+}
+
+impl RequestMessages {
+    /// Counts the messages that were sent during the run's last event, if the request caused them.
+    fn track_last_event(&mut self, run: &Run) {
         for step in run.cluster().program_steps() {
-            let follows = match &step.event {
+            let is_caused_by_request = match &step.event {
                 Event::Request { .. } => true,
                 Event::Receive { from, message } => {
-                    let arrived = (*from, step.node(), message.clone());
-                    let place = on_the_way.iter().position(|message| *message == arrived);
-                    if let Some(place) = place {
-                        on_the_way.remove(place);
-                    }
-                    place.is_some()
+                    self.remove_in_flight(&(*from, step.node(), message.clone()))
                 }
                 Event::Start { .. } | Event::Timer { .. } => false,
             };
-            for effect in step.effects.iter().filter(|_| follows) {
+            if !is_caused_by_request {
+                continue;
+            }
+
+            for effect in &step.effects {
                 if let EffectKind::Send { to, message } = &effect.does {
-                    on_the_way.push((step.node(), *to, message.clone()));
-                    messages += 1;
+                    self.in_flight.push((step.node(), *to, message.clone()));
+                    self.sent += 1;
                 }
             }
         }
     }
-    let millis = answered.since(began).as_micros() / 1_000;
-    format!("{}, {millis} ms", counted(messages, "message", "messages"))
+
+    /// Stops tracking a message that has arrived, and returns whether it was being tracked.
+    fn remove_in_flight(&mut self, arrived: &(NodeId, NodeId, ProgramValue)) -> bool {
+        let Some(index) = self.in_flight.iter().position(|message| message == arrived) else {
+            return false;
+        };
+        self.in_flight.remove(index);
+        true
+    }
 }
 
-/// Gives the cluster a second to recover. Then a client of each running node writes, and after that
-/// each reads.
-fn serve(runner: &mut Runner) -> Result<(String, Service), Failure> {
+/// Finds out what service clients get after a fault, and returns it along with a description. The
+/// cluster gets a second to recover. Then every running node is sent a write, and after that a
+/// read.
+fn probe_service(runner: &mut Runner) -> Result<(String, Service), Failure> {
     runner.run_script("wait 1s")?;
     let running =
         runner.run().cluster().servers().filter(|server| server.status() == Status::Running);
     let nodes: Vec<u32> = running.map(|server| server.id().0).collect();
-    let mut served = |request: fn(u32) -> String| -> Result<Vec<u32>, Failure> {
-        let mut served = Vec::new();
-        for &node in &nodes {
-            runner.run_script(&format!("as c{node} {}", request(node)))?;
-            if runner.answer().is_some_and(|answer| answer.has_come()) {
-                served.push(node);
-            }
-        }
-        Ok(served)
+
+    let writable = responding_nodes(runner, &nodes, |node| {
+        format!("set ada {}/{node} via n{node}", 100 - node)
+    })?;
+    let readable = responding_nodes(runner, &nodes, |node| format!("get ada from n{node}"))?;
+
+    let is_wrong = runner.run().violation_of(Property::Linearizability).is_some();
+    let (service, nodes_with_service) = if is_wrong {
+        (Service::Wrong, &nodes)
+    } else if !writable.is_empty() {
+        (Service::Full, &writable)
+    } else if !readable.is_empty() {
+        (Service::ReadsOnly, &readable)
+    } else {
+        (Service::Blocked, &nodes)
     };
-    let writes = served(|node| format!("set ada {}/{node} via n{node}", 100 - node))?;
-    let reads = served(|node| format!("get ada from n{node}"))?;
-    let (service, at) = match (&writes[..], &reads[..]) {
-        _ if runner.run().violation_of(Property::Linearizability).is_some() => {
-            (Service::Wrong, &nodes)
-        }
-        ([], []) => (Service::Blocked, &nodes),
-        ([], _) => (Service::ReadsOnly, &reads),
-        _ => (Service::Full, &writes),
-    };
-    let left_out = nodes.iter().filter(|node| !at.contains(node)).map(|node| format!("n{node}"));
-    let words = match left_out.collect::<Vec<_>>().join(" and ") {
-        none if none.is_empty() => service.to_string(),
-        some if service == Service::Full => format!("{service}, except at {some}"),
-        some => format!("{service}; no response from {some}"),
-    };
-    Ok((words, service))
+    Ok((describe_service(service, &nodes, nodes_with_service), service))
 }
 
-/// The whole run, shown at the instant at which the experiment began.
-fn archive(runner: &Runner, began: Instant) -> Archive {
-    let end = instant(runner.run());
+/// Sends a request to each of `nodes` in turn, each from its own client, and returns the nodes
+/// whose clients got a response. `request` builds the command for a node number.
+fn responding_nodes(
+    runner: &mut Runner,
+    nodes: &[u32],
+    request: fn(u32) -> String,
+) -> Result<Vec<u32>, Failure> {
+    let mut responding = Vec::new();
+    for &node in nodes {
+        runner.run_script(&format!("as c{node} {}", request(node)))?;
+        if runner.answer().is_some_and(|answer| answer.has_come()) {
+            responding.push(node);
+        }
+    }
+    Ok(responding)
+}
+
+/// Describes `service` and any running nodes that lack it, as in `works, except at n3`.
+fn describe_service(service: Service, running: &[u32], nodes_with_service: &[u32]) -> String {
+    let others = running.iter().filter(|node| !nodes_with_service.contains(node));
+    let exceptions = others.map(|node| format!("n{node}")).collect::<Vec<_>>().join(" and ");
+
+    if exceptions.is_empty() {
+        service.to_string()
+    } else if service == Service::Full {
+        format!("{service}, except at {exceptions}")
+    } else {
+        format!("{service}; no response from {exceptions}")
+    }
+}
+
+/// Saves the whole run so that, when it's opened, it starts playing at `started_at`.
+fn archive_for_playback(runner: &Runner, started_at: Instant) -> Archive {
+    let end = current_instant(runner.run());
     let mut archive = Archive::from(Bookmark::new(Recording::of(runner), end));
     for branch in &mut archive.branches {
-        branch.shown = began;
+        branch.shown = started_at;
     }
-    let lasts = end.at.since(began.at).max(Duration::from_millis(300));
-    Archive { speed: Speed::passing(lasts, PLAYBACK_TIME), playing: true, ..archive }
+
+    let span = end.at.since(started_at.at).max(MIN_PLAYBACK_SPAN);
+    Archive { speed: Speed::passing(span, PLAYBACK_TIME), playing: true, ..archive }
 }

@@ -1,5 +1,6 @@
-//! The protocols other than Raft. Each has a program, a lesson, and a classic failure that the
-//! search finds. `comparison.rs` puts them all through the same experiments.
+//! Describes the protocols that Kvorum compares with Raft. Each has a program, a lesson, and a
+//! classic failure that the search can find. `comparison.rs` runs the same experiments on all of
+//! them.
 
 mod comparison;
 
@@ -9,34 +10,35 @@ use kvorum_sim::cluster::FaultKind;
 
 pub use comparison::{Experiment, ExperimentResult, Service};
 
-/// A protocol that Kvorum has as a program.
+/// A protocol that's implemented by one of Kvorum's example programs.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Protocol {
     pub title: &'static str,
     /// The name of its [example](kvorum_script::examples). Except for Raft, this is also the ID of
     /// its lesson.
     pub name: &'static str,
-    /// `None` for Raft, which has its counterexamples instead.
+    /// The protocol's classic failure. This is `None` for Raft, which has counterexamples instead.
     pub weakness: Option<Weakness>,
 }
 
 /// The failure that a protocol is known for.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Weakness {
-    /// A short name of the failure: `two primaries`.
+    /// A short name for the failure, such as `two primaries`.
     pub words: &'static str,
-    /// The name of the example that has it.
+    /// The name of the example program that has this weakness.
     pub example: &'static str,
+    /// The property that the failure violates.
     pub property: Property,
     /// The faults needed to cause it. With more kinds, the search may find another failure first.
     pub faults: &'static [FaultKind],
-    /// The size of the cluster in which it shows best.
+    /// The cluster size that shows the failure best.
     pub nodes: u32,
     /// How to read the counterexample, and what to try next.
     pub advice: &'static str,
 }
 
-/// Raft, and the others in the order of their lessons.
+/// Raft, followed by the other protocols in the order of their lessons.
 pub static PROTOCOLS: [Protocol; 5] = [
     Protocol { title: "Raft", name: "raft", weakness: None },
     Protocol {
@@ -96,16 +98,20 @@ pub static PROTOCOLS: [Protocol; 5] = [
 ];
 
 impl Protocol {
-    /// The protocol of this example or lesson.
+    /// Finds a protocol by the name of its example program or lesson.
     pub fn named(name: &str) -> Option<&'static Self> {
         PROTOCOLS.iter().find(|protocol| protocol.name == name)
     }
 }
 
 impl Weakness {
-    /// The search that finds it.
+    /// Returns the settings for a search that finds this failure.
     pub fn search(&self) -> Search {
-        let (wanted, faults) = (Some(self.property), self.faults.to_vec());
-        Search { wanted, faults, most_nodes: self.nodes, ..Search::for_programs() }
+        Search {
+            wanted: Some(self.property),
+            faults: self.faults.to_vec(),
+            most_nodes: self.nodes,
+            ..Search::for_programs()
+        }
     }
 }
