@@ -1,11 +1,11 @@
-//! The questions of a lesson, put to a whole class.
+//! Produces the server commands that ask a class the questions in its host's lesson.
 
 use kvorum_hub_protocol::{ClassQuestion, Command};
 
 use crate::lesson::caption::Caption;
 use crate::lesson::wording::for_all;
 
-/// The question that a lesson asks at its step, without a tally; `None` where it asks nothing.
+/// Returns the question at a lesson's current step, if any, in the form that a class is asked.
 pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {
     let question = caption.question.as_ref()?;
     let outcome = question.prediction.as_ref().and_then(|prediction| prediction.outcome.as_ref());
@@ -15,88 +15,111 @@ pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {
         choices: question.choices.clone(),
         tally: None,
         right: outcome.and_then(|outcome| outcome.right).and_then(|right| right.try_into().ok()),
+        // The explanation would give the answer away, so it waits for the outcome.
         because: outcome.and(question.because.clone()),
         is_of_lesson: true,
     })
 }
 
-/// Puts each question of the current lesson to the class. Once the host has answered, the run
-/// continues and shows the outcome, so the class's answers are revealed at that point.
+/// Asks the class each question in the current lesson. The class's answers are revealed as soon as
+/// the host answers, because the run then continues and shows the outcome.
 #[derive(Debug, Default)]
 pub struct LessonQuestions {
-    put: Option<OpenQuestion>,
-    /// Whether a lesson was running at the last call.
+    /// The question that the class was last asked, unless it has been withdrawn.
+    asked: Option<LessonQuestion>,
+    /// Whether a lesson was running at the previous call, or `None` before the first call.
     had_lesson: Option<bool>,
 }
 
+/// A lesson's question, as it stands on the host's screen.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct OpenQuestion {
-    lesson: String,
+struct LessonQuestion {
+    lesson_id: String,
     question: ClassQuestion,
+    /// Whether the host has answered it.
     is_answered: bool,
 }
 
 impl LessonQuestions {
-    /// The commands that bring the class up to date with the lesson's step (`None` if no lesson
-    /// runs). `known` is the class's current question. Starting a lesson withdraws the host's own
-    /// question. A lesson's question is also withdrawn if the lesson ended because the host's page
-    /// was closed.
+    /// Returns the commands that bring the class up to date. `caption` is the lesson's current
+    /// step, or `None` if no lesson is running, and `known` is the question that the class has now.
     pub fn commands(
         &mut self,
         caption: Option<&Caption>,
         known: Option<&ClassQuestion>,
     ) -> Vec<Command> {
         let had_lesson = self.had_lesson.replace(caption.is_some());
-        let asked = caption.filter(|caption| had_lesson.is_none() && caption.asks());
-        if let Some((caption, question)) =
-            asked.and_then(|caption| Some((caption, question_of(caption)?)))
-            && known.is_some_and(|known| known.is_same(&question))
+        let current = caption.and_then(LessonQuestion::from_caption);
+
+        // If the host has reloaded the app, the class may already have this question. Asking it
+        // again would discard their answers.
+        if had_lesson.is_none()
+            && let Some(step) = &current
+            && !step.is_answered
+            && known.is_some_and(|known| known.is_same(&step.question))
         {
-            // The host's page was reloaded, and the class has answered meanwhile.
-            let lesson = caption.id.to_string();
-            self.put = Some(OpenQuestion { lesson, question, is_answered: false });
+            self.asked = current;
             return Vec::new();
         }
+
         let is_stale = known.is_some_and(|known| match had_lesson {
+            // The question is left over from a lesson that ended when the host closed the app.
             None => known.is_of_lesson,
+            // Starting a lesson withdraws a question that the host wrote.
             Some(had_lesson) => !known.is_of_lesson && !had_lesson && caption.is_some(),
         });
-        let stale = is_stale.then_some(Command::Withdraw);
-        stale.into_iter().chain(self.of_lesson(caption)).collect()
+
+        let mut commands = Vec::new();
+        if is_stale {
+            commands.push(Command::Withdraw);
+        }
+        self.update_question(current, &mut commands);
+        commands
     }
 
-    fn of_lesson(&mut self, caption: Option<&Caption>) -> Vec<Command> {
-        let now = caption.and_then(|caption| {
-            let (lesson, question) = (caption.id.to_string(), question_of(caption)?);
-            Some(OpenQuestion { lesson, question, is_answered: !caption.asks() })
-        });
-        let same = |put: &OpenQuestion, now: &OpenQuestion| {
-            (&put.lesson, put.question.number) == (&now.lesson, now.question.number)
-                && put.is_answered <= now.is_answered
-        };
-        let commands = match (&self.put, &now) {
-            (Some(put), Some(now)) if same(put, now) => {
-                let is_answered = now.is_answered && !put.is_answered;
-                let right = now.question.right.filter(|_| put.question.right.is_none());
-                let because = || now.question.because.clone();
-                let right = right.map(|choice| Command::Right { choice, because: because() });
-                let reveal = is_answered.then_some(Command::Reveal);
-                reveal.into_iter().chain(right).collect()
+    /// Adds the commands that take the class from the question it was last asked to `current`.
+    fn update_question(&mut self, current: Option<LessonQuestion>, commands: &mut Vec<Command>) {
+        let previous = self.asked.take();
+        match (previous, current) {
+            (Some(previous), Some(current)) if current.continues(&previous) => {
+                if current.is_answered && !previous.is_answered {
+                    commands.push(Command::Reveal);
+                }
+                if previous.question.right.is_none()
+                    && let Some(choice) = current.question.right
+                {
+                    let because = current.question.because.clone();
+                    commands.push(Command::Right { choice, because });
+                }
+                self.asked = Some(current);
             }
-            // Don't put a question that the host answered before the class saw it.
-            (put, Some(now)) if now.is_answered => {
-                let withdraw = put.as_ref().map(|_| Command::Withdraw);
-                self.put = None;
-                return withdraw.into_iter().collect();
+            (_, Some(current)) if !current.is_answered => {
+                let ClassQuestion { text, choices, .. } = &current.question;
+                let is_of_lesson = true;
+                if let Some(ask) = Command::put(text, choices, is_of_lesson) {
+                    commands.push(ask);
+                }
+                self.asked = Some(current);
             }
-            (_, Some(now)) => {
-                Command::put(&now.question.text, &now.question.choices, true).into_iter().collect()
-            }
-            (Some(_), None) => vec![Command::Withdraw],
-            (None, None) => Vec::new(),
-        };
-        self.put = now;
-        commands
+            // Either this step has no question, or the host answered it before the class saw it.
+            (Some(_), _) => commands.push(Command::Withdraw),
+            (None, _) => {}
+        }
+    }
+}
+
+impl LessonQuestion {
+    fn from_caption(caption: &Caption) -> Option<Self> {
+        let question = question_of(caption)?;
+        Some(Self { lesson_id: caption.id.to_string(), question, is_answered: !caption.asks() })
+    }
+
+    /// Whether this is still the question `previous`. A reopened question counts as a new one.
+    fn continues(&self, previous: &Self) -> bool {
+        let is_same_step = self.lesson_id == previous.lesson_id
+            && self.question.number == previous.question.number;
+        let is_reopened = previous.is_answered && !self.is_answered;
+        is_same_step && !is_reopened
     }
 }
 
