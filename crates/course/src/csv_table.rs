@@ -1,10 +1,12 @@
-//! Tables that a teacher opens in a spreadsheet.
+//! Writes CSV files for a teacher to open in a spreadsheet. The cells can contain text from
+//! students, so anything that looks like a formula is escaped.
 
 /// The conventions that the teacher's spreadsheet expects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CsvStyle {
     /// The separator between cells, which is a comma by default.
     pub delimiter: Option<char>,
+    /// Whether to write `1,5` instead of `1.5`.
     pub decimal_comma: bool,
 }
 
@@ -27,6 +29,7 @@ impl<'a, T> CsvTable<'a, T> {
         Self { items, headers: Vec::new(), rows: vec![Vec::new(); items.len()] }
     }
 
+    /// Adds a column, calling `cell` to get the text for each item.
     pub(crate) fn add(&mut self, header: &str, cell: impl Fn(&T) -> String) {
         self.headers.push(header.to_string());
         for (row, item) in self.rows.iter_mut().zip(self.items) {
@@ -48,31 +51,32 @@ impl<'a, T> CsvTable<'a, T> {
         }
     }
 
+    /// Returns the text of the file, starting with the header row.
     pub(crate) fn finish(self, delimiter: Option<char>) -> String {
         as_csv([self.headers].into_iter().chain(self.rows), delimiter)
     }
 }
 
-/// The records as CSV, with a byte order mark, by which spreadsheets recognize UTF-8. No cell
-/// becomes a formula.
+/// Formats `records` as CSV, escaping any cell that looks like a formula. The text starts with a
+/// byte order mark so that spreadsheets recognize it as UTF-8.
 pub(crate) fn as_csv(
     records: impl IntoIterator<Item = Vec<String>>,
     delimiter: Option<char>,
 ) -> String {
-    let mut writer = csv::WriterBuilder::new()
-        .delimiter(delimiter.and_then(|delimiter| u8::try_from(delimiter).ok()).unwrap_or(b','))
-        .from_writer(Vec::new());
+    let delimiter = delimiter.and_then(|delimiter| u8::try_from(delimiter).ok()).unwrap_or(b',');
+    let mut writer = csv::WriterBuilder::new().delimiter(delimiter).from_writer(Vec::new());
     for record in records {
         // Writing to memory never fails.
         let _ = writer.write_record(record.iter().map(|cell| escape_formula(cell)));
     }
+
     let bytes = writer.into_inner().unwrap_or_default();
     format!("\u{feff}{}", String::from_utf8_lossy(&bytes))
 }
 
-/// A number as a cell, which is empty if there is none.
-pub fn cell(number: Option<impl ToString>) -> String {
-    number.map(|number| number.to_string()).unwrap_or_default()
+/// Formats an optional value for a table cell, which is left empty for `None`.
+pub fn cell(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
 }
 
 /// Escapes untrusted text so that a spreadsheet can't run it as a formula. Numbers stay numbers.

@@ -1,9 +1,10 @@
-//! The plans of lectures: lists of lessons, challenges and free play.
+//! Ready-made lecture plans, which schedule lessons, challenges, free play, and homework.
 
 use crate::catalog::Entry;
 use crate::course_file::lesson::Slug;
 use crate::homework::{Assignment, Part};
 
+/// The schedule for a lecture that lasts `minutes`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct LecturePlan {
     pub minutes: usize,
@@ -23,13 +24,14 @@ impl LecturePlan {
     }
 }
 
+/// One item on a lecture's schedule.
 #[derive(Debug, PartialEq, Eq)]
 pub struct LecturePart {
-    /// When it begins.
+    /// When this part starts, in minutes from the start of the lecture.
     pub minute: usize,
-    /// The id of a lesson or a challenge; `None` for free play on the cluster that is shown.
+    /// The ID of a lesson or challenge, or `None` for free play on the current cluster.
     pub id: Option<&'static str>,
-    /// The question or task for the room: after a lesson, or during any other part.
+    /// A question or task for the class. It comes after a lesson, but during any other part.
     pub prompt: &'static str,
 }
 

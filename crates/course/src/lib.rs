@@ -45,6 +45,28 @@
 //! handed in, and [`SubmissionGrader`] grades them. The [`Gradebook`] adds up each
 //! student's points.
 //!
+//! # Which type runs what
+//!
+//! - [`Player`] runs a lesson at the student's pace, and stops at each question.
+//! - [`Rehearsal`] runs a whole lesson at once, and keeps what each step shows.
+//! - [`ScenePlayer`] runs a script only as far as the moment that a thumbnail shows.
+//! - `ScriptPlayback` runs a challenge's setup or solution at full speed. [`Preparation`] uses it
+//!   to get an [`Attempt`] ready.
+//! - `Playthrough` replays a recording rather than a script, and needs no playground. It stops
+//!   after every event so that claims can be checked.
+//!
+//! # Which type grades what
+//!
+//! - [`Grader`] tracks a challenge's goals in a run that may still grow or be rewound.
+//! - [`Grading`] grades one finished run. It checks the run's start and actions, and then replays
+//!   it with a `Grader`.
+//! - [`SubmissionGrader`] grades a whole class's submissions for any kind of task. It knows the
+//!   assignment and the students, and it notices copies.
+//! - [`PendingGrade`] is the remaining work on one of those submissions. It uses a `Grading` for a
+//!   challenge, and a `PracticeGrading` for a set of practice problems.
+//! - [`ClassGrader`] and [`AnswerGrading`] wrap `SubmissionGrader` and `PendingGrade`,
+//!   respectively, to preserve the library's released interface.
+//!
 //! # Other material
 //!
 //! - A [`RuleCounterexample`] uses a run with two branches to show why Raft needs a rule.

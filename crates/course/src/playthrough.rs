@@ -1,5 +1,5 @@
-//! Replays a recording event by event and tracks the clients' answers. Used to grade challenges and
-//! to decide the outcomes of questions.
+//! Replays a recording one event at a time, so that claims can be checked at every instant. This is
+//! how challenges are graded, and how a lesson finds the correct answer to a question.
 
 use kvorum_playground::LogLine;
 use kvorum_playground::history::branch::{BranchHistory, Destination};
@@ -10,66 +10,76 @@ use kvorum_script::recording::{Instant, Recording, RunPosition};
 use kvorum_script::{Answers, Claim, UnmetExpectation};
 use kvorum_sim::check::Metric;
 
-/// The most events that a page plays again while the user waits: a second of work.
+/// The most events that the app replays while the user waits. They take about a second.
 pub(super) const MAX_EVENTS: u64 = 300_000;
 
-/// A recording, played up to a position.
+/// A recording that has been replayed up to some position.
+///
+/// `Player`, `Rehearsal`, `ScenePlayer`, and `ScriptPlayback` all run scripts in a playground. This
+/// type only repeats actions that were already recorded, and it uses its own copy of the cluster,
+/// so it never affects what the user sees.
 #[derive(Clone, Debug)]
 pub(super) struct Playthrough {
     history: BranchHistory,
     playback: Playback,
+    /// The responses that clients have received, for claims such as `answer ok`.
     answers: Answers,
 }
 
 impl Playthrough {
-    /// The beginning of a recording.
+    /// Creates a replay that's at the start of `recording`.
     pub(super) fn new(recording: &Recording, behavior: Behavior) -> Self {
         let (history, playback) =
             BranchHistory::of(recording.clone(), behavior.into(), Instant::default());
         Self { history, playback, answers: Answers::default() }
     }
 
-    /// A recording, played up to a position.
+    /// Replays `recording` up to `position`.
     pub(super) fn at(recording: &Recording, behavior: Behavior, position: RunPosition) -> Self {
-        let mut run = Self::new(recording, behavior);
-        while run.step_to(position) {}
-        run
+        let mut replay = Self::new(recording, behavior);
+        while replay.step_to(position) {}
+        replay
     }
 
     pub(super) fn position(&self) -> RunPosition {
         self.playback.position()
     }
 
-    /// Whether `recording` matches the part played so far, so that the replay can continue with it.
+    /// Whether `recording` matches everything replayed so far, so that it can take over from here.
     pub(super) fn can_go_on_with(&self, recording: &Recording) -> bool {
-        let done = self.playback.done;
-        let own = &self.history.recording;
-        own.cluster_config == recording.cluster_config
-            && own.actions.get(..done) == recording.actions.get(..done)
+        let actions_done = self.playback.done;
+        let current = &self.history.recording;
+        current.cluster_config == recording.cluster_config
+            && current.actions.get(..actions_done) == recording.actions.get(..actions_done)
     }
 
-    /// Switches to a recording that matches the part played so far.
+    /// Takes the remaining actions from `recording`, which must match everything replayed so far.
     pub(super) fn go_on_with(&mut self, recording: &Recording) {
         if self.history.recording.actions != recording.actions {
             self.history.recording.actions.clone_from(&recording.actions);
         }
     }
 
-    /// Plays the next event or action toward a position. Returns whether there was one.
+    /// Replays the next event or action on the way to `position`. Returns `false` if there's
+    /// nothing left to replay, or if the replay has diverged from the recording.
     pub(super) fn step_to(&mut self, position: RunPosition) -> bool {
         if self.history.differs_from.is_some() {
             // The replay has diverged from the recording, so further events would be meaningless.
             return false;
         }
-        let (done, to) = (self.playback.done, Destination::Position(position));
-        let Some(finished) = self.history.go_on_to(&mut self.playback, to) else {
-            self.history.arrive(&mut self.playback, to);
+
+        let actions_before = self.playback.done;
+        let destination = Destination::Position(position);
+        let Some(finished_requests) = self.history.go_on_to(&mut self.playback, destination) else {
+            self.history.arrive(&mut self.playback, destination);
             return false;
         };
-        for timed in &self.history.recording.actions[done..self.playback.done] {
+
+        // Track the clients' requests and responses, because a claim can refer to the latest one.
+        for timed in &self.history.recording.actions[actions_before..self.playback.done] {
             self.answers.did(&timed.action);
         }
-        for request in &finished {
+        for request in &finished_requests {
             if let Some((_, answer)) = &request.answer {
                 self.answers.ended(request.client, answer);
             }
@@ -77,28 +87,26 @@ impl Playthrough {
         true
     }
 
-    /// Checks that a claim holds now.
-    ///
-    /// The error describes the actual state.
+    /// Checks whether `claim` holds at the current position. The error describes the actual state.
     pub(super) fn check(&mut self, claim: &Claim) -> Result<(), UnmetExpectation> {
         claim.check(&mut self.playback.run, self.answers.of_last_asker())
     }
 
-    /// The current value of a counter.
-    pub(super) fn count(&self, counted: Metric) -> u64 {
-        self.playback.run.count(counted)
+    pub(super) fn count(&self, metric: Metric) -> u64 {
+        self.playback.run.count(metric)
     }
 
-    /// The number of the next sentence.
+    /// Returns the ID that the next line in the event log will get.
     pub(super) fn next_sentence(&self) -> u64 {
         self.playback.event_log.numbers().end
     }
 
-    /// The event log from sentence `from` on, without details, as far as it is retained.
+    /// Like [`Self::lines`], but skips the detail lines and returns the others as sentences.
     pub(super) fn sentences(&self, from: u64) -> Vec<Sentence> {
         self.lines(from).filter(|line| !line.is_detail()).map(LogLine::sentence).collect()
     }
 
+    /// Returns the lines that the event log still retains, starting at the ID `from`.
     pub(super) fn lines(&self, from: u64) -> impl Iterator<Item = LogLine<'_>> {
         self.playback.event_log.lines(from, 0)
     }

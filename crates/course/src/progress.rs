@@ -1,4 +1,4 @@
-//! A visitor's progress in the course, by the ids of lessons and challenges.
+//! Tracks and stores how far a student has come in each lesson, challenge, and exercise.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Duration;
@@ -8,41 +8,41 @@ use crate::challenge::grading::SolutionPoint;
 use crate::course_file::lesson::Slug;
 use crate::exercises::Exercise;
 
-/// The version of the storage format; other versions are refused.
+/// The version of the storage format. Any other version is rejected.
 const VERSION: u32 = 1;
 
 /// The maximum size of the stored text, in bytes.
 const MAX_BYTES: usize = 262_144;
 
-/// A visitor's progress in lessons, challenges and exercises.
+/// A student's progress in lessons, challenges, and exercises, keyed by their IDs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     pub lessons: SortedMap<Slug, LessonProgress>,
     /// The best solution of each challenge and exercise. For an exercise, `actions` counts the
     /// changed lines.
     pub challenges: SortedMap<Slug, BestResult>,
-    /// The challenges whose solutions were shown.
+    /// The challenges whose solutions the student has watched.
     pub watched: Vec<Slug>,
-    /// How long the visitor has worked on each task, in seconds.
+    /// How long the student has worked on each task, in seconds.
     pub worked: SortedMap<Slug, u32>,
 }
 
-/// How far a lesson was taken.
+/// How far a student has come in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LessonProgress {
-    /// The step at which it was left, from 1.
+    /// The step where the student left off, counting from 1.
     pub step: usize,
-    /// Whether it was ever taken to its end.
+    /// Whether the student has ever finished the lesson.
     pub done: bool,
 }
 
-/// A solution of a challenge.
+/// A student's best solution to a challenge or exercise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BestResult {
     pub actions: usize,
-    /// Cluster time.
+    /// How much cluster time the solution took.
     pub time: Duration,
-    /// Whether it was ever solved without a hint.
+    /// Whether any of the student's solutions, not necessarily the best, was found without hints.
     pub without_hints: bool,
 }
 
@@ -61,74 +61,77 @@ struct ProgressFile {
 impl Progress {
     /// Records the current step of a lesson. Returns whether that changed anything.
     pub fn at_step(&mut self, lesson: &Slug, step: usize, is_done: bool) -> bool {
-        let known = self.lessons.or_default(lesson.clone());
-        let new = LessonProgress { step, done: known.done || is_done };
-        std::mem::replace(known, new) != new
+        let progress = self.lessons.or_default(lesson.clone());
+        let updated = LessonProgress { step, done: progress.done || is_done };
+        std::mem::replace(progress, updated) != updated
     }
 
-    /// Notes that the solution of a challenge was shown.
+    /// Records that the student has watched the solution to a challenge.
     pub fn watch(&mut self, challenge: &Slug) {
         if !self.watched.contains(challenge) {
             self.watched.push(challenge.clone());
         }
     }
 
-    /// Notes more work on a task.
+    /// Adds to the time that the student has spent on a task.
     pub fn work(&mut self, task: &Slug, seconds: u32) {
         let worked = self.worked.or_default(task.clone());
         *worked = worked.saturating_add(seconds);
     }
 
-    /// How long the visitor has worked on a task, in minutes: at least one.
+    /// Returns the time spent on a task, rounded up to whole minutes. The result is at least 1.
     pub fn minutes(&self, task: &Slug) -> u32 {
         self.worked.get(task).map_or(0, |seconds| seconds.div_ceil(60)).max(1)
     }
 
-    /// Notes a solution: fewer actions are better, then less time.
+    /// Records a solution to a challenge, for which the student took `hints` hints.
     pub fn solved(&mut self, challenge: &Slug, solved: SolutionPoint, hints: usize) {
         let new =
             BestResult { actions: solved.actions, time: solved.time, without_hints: hints == 0 };
-        self.improve(challenge, new);
+        self.keep_best_result(challenge, new);
     }
 
     /// Records that a program with this many changed lines has passed an exercise.
     pub fn built(&mut self, exercise: &Slug, lines: usize, hints: usize) {
-        self.improve(
-            exercise,
-            BestResult { actions: lines, time: Duration::ZERO, without_hints: hints == 0 },
-        );
+        let new = BestResult { actions: lines, time: Duration::ZERO, without_hints: hints == 0 };
+        self.keep_best_result(exercise, new);
     }
 
-    /// The numbers of solved challenges and of solved exercises.
+    /// Returns the number of solved challenges, followed by the number of passed exercises.
     pub fn solved_and_built(&self) -> (usize, usize) {
-        let built = self.challenges.keys().filter_map(Exercise::of).count();
-        (self.challenges.len() - built, built)
+        let exercises = self.challenges.keys().filter_map(Exercise::of).count();
+        (self.challenges.len() - exercises, exercises)
     }
 
-    fn improve(&mut self, challenge: &Slug, new: BestResult) {
-        let known = self.challenges.or_insert_with(challenge.clone(), || new);
-        let without_hints = known.without_hints || new.without_hints;
-        if (new.actions, new.time) < (known.actions, known.time) {
-            *known = new;
+    /// Keeps `new` if it beats the task's best result, which takes fewer actions, or the same
+    /// number in less time. Credit for solving the task without hints is kept either way.
+    fn keep_best_result(&mut self, task: &Slug, new: BestResult) {
+        let best = self.challenges.or_insert_with(task.clone(), || new);
+        let without_hints = best.without_hints || new.without_hints;
+        if (new.actions, new.time) < (best.actions, best.time) {
+            *best = new;
         }
-        known.without_hints = without_hints;
+        best.without_hints = without_hints;
     }
 
-    /// Merges in another progress, keeping the better result of each item.
+    /// Merges `other` into this progress, keeping the better result for each item.
     pub fn merge(&mut self, other: &Self) {
         for (lesson, theirs) in &other.lessons {
-            let own = self.lessons.or_default(lesson.clone());
-            own.done |= theirs.done;
-            own.step = own.step.max(theirs.step);
+            let ours = self.lessons.or_default(lesson.clone());
+            ours.done = ours.done || theirs.done;
+            ours.step = ours.step.max(theirs.step);
         }
+
         for (challenge, theirs) in &other.challenges {
-            self.improve(challenge, *theirs);
+            self.keep_best_result(challenge, *theirs);
         }
+
         for (task, theirs) in &other.worked {
-            // The same file may be loaded twice.
-            let own = self.worked.or_default(task.clone());
-            *own = (*own).max(*theirs);
+            // Don't add the times, because loading the same file twice would then double them.
+            let ours = self.worked.or_default(task.clone());
+            *ours = (*ours).max(*theirs);
         }
+
         for challenge in &other.watched {
             self.watch(challenge);
         }
@@ -141,7 +144,7 @@ impl Progress {
         serde_json::to_string(&file).unwrap_or_default()
     }
 
-    /// Parses the output of [`Progress::to_text`]; `None` if it is damaged, too long or of another
+    /// Parses the output of [`Self::to_text`], unless it's damaged, too long, or in another
     /// version.
     pub fn parse(text: &str) -> Option<Self> {
         if text.len() > MAX_BYTES {

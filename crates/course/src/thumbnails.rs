@@ -1,4 +1,4 @@
-//! The instant of a run that stands for a lesson, a counterexample or an incident in a thumbnail.
+//! Chooses the moment that each thumbnail shows, and runs a cluster up to that moment.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::View;
@@ -10,8 +10,8 @@ use crate::catalog::counterexamples::RuleCounterexample;
 use crate::catalog::incidents::Incident;
 use crate::exercises::Exercise;
 
-/// For each exercise, a script that lets the built-in Raft do what the exercise's program must
-/// learn.
+/// For each exercise, a script in which the built-in Raft does what the student's program will have
+/// to do. Semicolons separate the lines.
 const EXERCISE_SCRIPTS: [&str; crate::exercises::EXERCISES.len()] = [
     "cluster 1; wait leader; set city Rome",
     "cluster 2; timeout n1; wait leader; set city Rome; wait agree; kill n1",
@@ -25,8 +25,9 @@ const EXERCISE_SCRIPTS: [&str; crate::exercises::EXERCISES.len()] = [
      200ms",
 ];
 
-/// The lessons whose subject shows best at another question than their last, with its index.
-const QUESTIONS: [(&str, usize); 8] = [
+/// A thumbnail normally shows a lesson's last question. These lessons are better illustrated by the
+/// question with the given index.
+const THUMBNAIL_QUESTIONS: [(&str, usize); 8] = [
     ("one-copy", 1),
     ("first-election", 0),
     ("split-vote", 0),
@@ -40,27 +41,27 @@ const QUESTIONS: [(&str, usize); 8] = [
 /// The subject of a thumbnail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
-    /// Both branches of the rule's counterexample, when the property breaks.
+    /// Both branches of the rule's counterexample, at the moment of the violation.
     Counterexample(Rule),
     /// An incident, at the end of its story.
     Incident(&'static Incident),
-    /// A lesson at one of its questions, or a challenge at its start, which gives away no solution.
+    /// A lesson at one of its questions, or a challenge at its start, which spoils nothing.
     Course(&'static Entry),
     Exercise(&'static Exercise),
 }
 
 impl Scene {
-    /// The picture of the table that compares the protocols: Raft, after the loss of its leader.
+    /// Returns the scene for the protocol comparison, which shows Raft after losing its leader.
     pub fn protocol_comparison() -> Self {
         Self::Course(Entry::named("leader-lost").unwrap_or(&crate::catalog::LESSONS[0]))
     }
 
-    /// Whether its nodes run a program, which needs the JavaScript engine.
+    /// Whether the scene's nodes run a program, which requires the JavaScript engine.
     pub fn needs_engine(self) -> bool {
         matches!(self, Self::Course(entry) if entry.text.contains("\nprogram "))
     }
 
-    /// For each picture, the input that leads a new playground to it.
+    /// Returns the input that leads a new playground to each of the thumbnail's clusters.
     fn inputs(self, has_engine: bool) -> Vec<Input> {
         let script = match self {
             Self::Counterexample(rule) => {
@@ -71,15 +72,13 @@ impl Scene {
             Self::Incident(incident) => {
                 Entry::named(incident.id).map_or("", |story| story.text).to_string()
             }
-            Self::Course(entry @ Entry { id, text }) => {
-                let mut questions = text.match_indices("\n#predict ").map(|(start, _)| start);
-                let end = match QUESTIONS.iter().find(|(lesson, _)| lesson == id) {
-                    _ if self.needs_engine() && !has_engine => text.find("\nprogram "),
-                    _ if entry.is_challenge() => text.find("\n#: "),
-                    Some((_, index)) => questions.nth(*index),
-                    None => questions.last(),
+            Self::Course(entry) => {
+                let end = if self.needs_engine() && !has_engine {
+                    entry.text.find("\nprogram ")
+                } else {
+                    thumbnail_offset(entry)
                 };
-                text[..end.unwrap_or(text.len())].to_string()
+                entry.text[..end.unwrap_or(entry.text.len())].to_string()
             }
             Self::Exercise(exercise) => EXERCISE_SCRIPTS[exercise.number - 1].replace("; ", "\n"),
         };
@@ -87,51 +86,75 @@ impl Scene {
     }
 }
 
+/// Returns the byte offset at which to stop a script for its thumbnail. That's a challenge's task
+/// or one of a lesson's questions. Returns `None` if the script has no such line.
+fn thumbnail_offset(entry: &Entry) -> Option<usize> {
+    if entry.is_challenge() {
+        return entry.text.find("\n#: ");
+    }
+
+    let mut questions = entry.text.match_indices("\n#predict ").map(|(offset, _)| offset);
+    match THUMBNAIL_QUESTIONS.iter().find(|(lesson, _)| *lesson == entry.id) {
+        Some((_, index)) => questions.nth(*index),
+        None => questions.last(),
+    }
+}
+
+/// Returns the input that opens `branch` on its own, at its last instant.
 fn open_at_end(branch: ArchivedBranch, behavior: Option<Behavior>) -> Input {
     let branches = vec![ArchivedBranch { shown: branch.played, ..branch }];
     Input::Open(Box::new(Archive { behavior, branches, ..Archive::default() }))
 }
 
-/// Plays a scene in small pieces, so that a page stays responsive meanwhile.
+/// Runs a [`Scene`] in small batches so that the app stays responsive.
+///
+/// Unlike [`Player`](crate::Player) and [`Rehearsal`](crate::Rehearsal), it knows nothing about a
+/// lesson's steps. It runs a plain script or opens a saved run, and keeps only the final view.
 #[derive(Debug)]
 pub struct ScenePlayer {
+    /// The inputs for the clusters that haven't been started yet.
     inputs: std::vec::IntoIter<Input>,
+    /// The cluster that's currently running.
     playground: Option<Playground>,
+    /// The final views of the clusters that have finished.
     views: Vec<View>,
 }
 
 impl ScenePlayer {
-    /// Without the engine, a scene ends before its nodes get their program.
+    /// Prepares to run `scene`. If the JavaScript engine isn't available, the scene ends just
+    /// before its nodes would load their program.
     pub fn new(scene: Scene, has_engine: bool) -> Self {
         Self { inputs: scene.inputs(has_engine).into_iter(), playground: None, views: Vec::new() }
     }
 
-    /// Plays the next piece. After the last one, returns the scene's clusters: two for a
-    /// counterexample, else one.
+    /// Runs the next batch of events. Once the scene is complete, returns the views to draw, of
+    /// which there are two for a counterexample and one for anything else.
     pub fn advance(&mut self) -> Option<&[View]> {
         if let Some(playground) = &mut self.playground {
-            if !advance(playground) {
+            if !run_batch(playground) {
                 self.views.push(playground.view());
                 self.playground = None;
             }
             return None;
         }
+
         let Some(input) = self.inputs.next() else { return Some(&self.views) };
         let playground = self.playground.insert(Playground::new(1, 1).in_small_pieces());
-        // A script that fails stops where it is, and that instant is the scene.
+        // If the script fails, the thumbnail shows the moment at which it stopped.
         let _ = playground.apply(Input::Speed(Speed::UNBOUNDED));
         let _ = playground.apply(input);
         None
     }
 }
 
-/// Continues a script, or the opening of a run. Returns whether there was more to do.
-fn advance(playground: &mut Playground) -> bool {
+/// Continues running a script or opening a run. Returns `false` once that has ended or failed.
+fn run_batch(playground: &mut Playground) -> bool {
     let has_script = playground.script_progress().is_some();
     if has_script && !playground.is_playing() {
-        // A broken property pauses the run, but the script has to continue.
+        // A violation pauses the run, but the script has to continue.
         let _ = playground.apply(Input::Play);
     }
-    (has_script || playground.progress().is_some())
-        && playground.apply(Input::Advance(RealTime::from_micros(1))).is_ok()
+
+    let has_work = has_script || playground.progress().is_some();
+    has_work && playground.apply(Input::Advance(RealTime::from_micros(1))).is_ok()
 }

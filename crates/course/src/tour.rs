@@ -1,7 +1,8 @@
-//! The tour for new users: four acts for the user to perform, each followed by an explanation.
+//! The tour for new users. Each of its four acts asks the user to watch or do something, and then
+//! explains what happened.
 //!
-//! An act is done when the cluster shows it, however the user did it: by a button, a card, a key or
-//! the console.
+//! The tour looks only at the cluster to decide when an act is done, so it doesn't matter whether
+//! the user clicks a button, presses a key, or types in the console.
 
 use kvorum_playground::view::{AnswerKind, Status, View};
 use kvorum_raft::NodeId;
@@ -18,7 +19,7 @@ pub struct Act {
     pub answer: &'static str,
 }
 
-/// The acts, in their order.
+/// The tour's acts, in order.
 pub const ACTS: [Act; 4] = [
     Act {
         title: "Watch an election",
@@ -57,44 +58,51 @@ pub const ACTS: [Act; 4] = [
     },
 ];
 
+// The indexes of the first three acts in `ACTS`.
+const ELECTION_ACT: usize = 0;
+const WRITE_ACT: usize = 1;
+const KILL_ACT: usize = 2;
+
 /// A user's progress on the tour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tour {
+    /// The index of the current act in [`ACTS`].
     act: usize,
     is_done: bool,
-    /// The leader when the act began, or the first one after that.
-    leader: Option<NodeId>,
-    /// The latest request when the act began.
-    request: u64,
-    /// Whether the user has done the first part of it.
-    is_begun: bool,
-    /// Whether a node that led was seen to be down.
-    is_killed: bool,
-    /// Whether the network was seen to be cut.
-    is_cut: bool,
+    /// The leader when the act began or, if there was none, the first one elected after that.
+    first_leader: Option<NodeId>,
+    /// The ID of the latest request when the act began. Only later writes count.
+    last_earlier_request: u64,
+    /// Whether the user has done the first part of the act, and its result is still to come.
+    is_under_way: bool,
+    /// Whether `first_leader` has been down during this act.
+    has_leader_crashed: bool,
+    /// Whether any link has been cut during this act.
+    has_seen_partition: bool,
 }
 
 impl Tour {
     /// Begins the first act.
     pub fn begin(view: &View) -> Self {
-        Self::at(0, view)
+        Self::begin_act(ELECTION_ACT, view)
     }
 
-    fn at(act: usize, view: &View) -> Self {
+    /// Begins the act with the index `act`, which the cluster may already have completed.
+    fn begin_act(act: usize, view: &View) -> Self {
         let mut tour = Self {
             act,
             is_done: false,
-            leader: view.summary.leader,
-            request: view.request_traces.first().map_or(0, |request| request.id),
-            is_begun: false,
-            is_killed: false,
-            is_cut: false,
+            first_leader: view.summary.leader,
+            last_earlier_request: view.request_traces.first().map_or(0, |request| request.id),
+            is_under_way: false,
+            has_leader_crashed: false,
+            has_seen_partition: false,
         };
         tour.look(view);
         tour
     }
 
-    /// The act, and its number from 1.
+    /// Returns the current act and its number, counting from 1.
     pub fn act(&self) -> (&'static Act, usize) {
         (&ACTS[self.act], self.act + 1)
     }
@@ -104,68 +112,80 @@ impl Tour {
         self.is_done
     }
 
-    /// The text to show now.
+    /// Returns the text to show, which depends on how far the user has come in the act.
     pub fn text(&self) -> &'static str {
         let act = &ACTS[self.act];
-        match (self.is_done, self.is_begun) {
+        match (self.is_done, self.is_under_way) {
             (true, _) => act.answer,
             (false, true) => act.meanwhile,
             (false, false) => act.ask,
         }
     }
 
-    /// Whether the user has something to choose now, to begin the act or to go on with it.
+    /// Whether the tour is waiting for the user rather than the cluster. The last act keeps waiting
+    /// after it's under way, because the user also has to heal the partition.
     pub fn is_asking(&self) -> bool {
-        !self.is_done && (!self.is_begun || self.is_last())
+        !self.is_done && (!self.is_under_way || self.is_last())
     }
 
     pub fn is_last(&self) -> bool {
         self.act + 1 == ACTS.len()
     }
 
-    /// Goes on to the next act; `None` after the last.
+    /// Begins the next act, or returns `None` if this is the last one.
     pub fn next(&self, view: &View) -> Option<Self> {
-        (!self.is_last()).then(|| Self::at(self.act + 1, view))
+        (!self.is_last()).then(|| Self::begin_act(self.act + 1, view))
     }
 
-    /// Goes back to the act before; the first begins again.
+    /// Begins the previous act. During the first act, this restarts it.
     pub fn back(&self, view: &View) -> Self {
-        Self::at(self.act.saturating_sub(1), view)
+        Self::begin_act(self.act.saturating_sub(1), view)
     }
 
-    /// Checks whether the act is done. Once done, it stays done.
+    /// Updates the act's progress from the cluster's state. Once an act is done, it stays done.
     pub fn look(&mut self, view: &View) {
         let leader = view.summary.leader;
-        self.leader = self.leader.or(leader);
-        let (is_begun, is_done) = match self.act {
-            0 => (false, leader.is_some()),
-            1 => {
-                let new = view
-                    .request_traces
-                    .iter()
-                    .filter(|request| request.id > self.request && request.is_write());
-                let mut answers = new.map(|write| write.answer.as_ref());
-                let is_pending = answers.clone().any(|answer| answer.is_none());
-                (
-                    is_pending,
-                    answers.any(|answer| {
-                        answer.is_some_and(|answer| answer.kind == AnswerKind::Success)
-                    }),
-                )
-            }
-            2 => {
-                let is_down =
-                    |id| view.nodes.iter().any(|node| node.id == id && node.status == Status::Down);
-                self.is_killed |= self.leader.is_some_and(is_down);
-                (self.is_killed, self.is_killed && leader.is_some() && leader != self.leader)
-            }
-            _ => {
-                self.is_cut |= !view.cuts.is_empty();
-                (!view.cuts.is_empty(), self.is_cut && view.cuts.is_empty() && leader.is_some())
-            }
+        self.first_leader = self.first_leader.or(leader);
+
+        let is_done_now = match self.act {
+            ELECTION_ACT => leader.is_some(),
+            WRITE_ACT => self.track_write(view),
+            KILL_ACT => self.track_leader_crash(view),
+            _ => self.track_partition(view),
         };
-        self.is_begun = is_begun;
-        self.is_done |= is_done;
+        self.is_done = self.is_done || is_done_now;
+    }
+
+    /// Notes whether a write from this act is pending, and returns whether one has succeeded.
+    fn track_write(&mut self, view: &View) -> bool {
+        let mut responses = view
+            .request_traces
+            .iter()
+            .filter(|request| request.id > self.last_earlier_request && request.is_write())
+            .map(|write| write.answer.as_ref());
+
+        self.is_under_way = responses.clone().any(|response| response.is_none());
+        responses.any(|response| response.is_some_and(|reply| reply.kind == AnswerKind::Success))
+    }
+
+    /// Notes whether the leader has crashed, and returns whether another node has replaced it.
+    fn track_leader_crash(&mut self, view: &View) -> bool {
+        let is_down =
+            |id| view.nodes.iter().any(|node| node.id == id && node.status == Status::Down);
+        self.has_leader_crashed = self.has_leader_crashed || self.first_leader.is_some_and(is_down);
+        self.is_under_way = self.has_leader_crashed;
+
+        let leader = view.summary.leader;
+        self.has_leader_crashed && leader.is_some() && leader != self.first_leader
+    }
+
+    /// Notes any partition, and returns whether one has healed and the cluster has a leader.
+    fn track_partition(&mut self, view: &View) -> bool {
+        let is_partitioned = !view.cuts.is_empty();
+        self.has_seen_partition = self.has_seen_partition || is_partitioned;
+        self.is_under_way = is_partitioned;
+
+        self.has_seen_partition && !is_partitioned && view.summary.leader.is_some()
     }
 }
 
