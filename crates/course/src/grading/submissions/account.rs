@@ -1,4 +1,4 @@
-//! The student's account in the name of a file that was downloaded from Moodle or Canvas.
+//! Identifies a student from the name of a file that was downloaded from Moodle or Canvas.
 //!
 //! The formats are those of Moodle's `mod/assign/classes/downloader.php`, and of Canvas's
 //! `lib/content_zipper.rb` and `app/models/quizzes/quiz_submission_zipper.rb`.
@@ -10,20 +10,22 @@ use crate::homework::names::NameMatch;
 
 /// Moodle's name for every student under anonymous marking, in a few languages. These are only
 /// needed for a download with a single student, which [`anonymous_downloads`] can't recognize.
-const PARTICIPANT: [&str; 7] =
+const PARTICIPANT_WORDS: [&str; 7] =
     ["participant", "teilnehmer", "partecipante", "deelnemer", "uczestnik", "deltagare", "参加者"];
 
 /// Canvas puts this before the student's ID in the name of a late submission.
 const LATE_MARK: &str = "LATE";
 
-/// The length of the id that Canvas gives a submission under anonymous grading.
+/// The length of the ID that Canvas gives a submission under anonymous grading.
 const ANONYMOUS_ID_LENGTH: usize = 5;
+
+const MIN_USER_ID_DIGITS: usize = 2;
+const MIN_UPLOAD_ID_DIGITS: usize = 3;
 
 /// A student on a learning platform.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Account {
-    /// The name, which includes the id if the platform hides the real one. It is empty if Canvas
-    /// has deleted all its letters.
+    /// The name, with the ID added if it's a placeholder. Canvas may have removed all of it.
     pub(crate) name: String,
     pub(crate) id: String,
     /// The folder or archive that a Moodle submission is in, or `None` for Canvas. Moodle renumbers
@@ -34,18 +36,25 @@ pub(crate) struct Account {
 }
 
 impl Account {
-    /// The account in the path of a submission. A table with a name like Canvas's is more likely
-    /// the teacher's list of the class.
+    /// Finds the account in a submission's path. `is_table` says whether the file is a table.
     pub(super) fn of(path: &str, is_table: bool) -> Option<Self> {
-        moodle(path).or_else(|| {
-            // Canvas has no folders, but a student can upload an archive.
-            let inner = path.split_once(".zip/").and_then(|(_, inner)| inner.split_once(".zip/"));
-            let upload = inner.and_then(|(upload, _)| canvas(upload));
-            upload.or_else(|| canvas(path).filter(|_| !is_table))
-        })
+        if let Some(account) = moodle_account(path) {
+            return Some(account);
+        }
+
+        // Canvas's download has no folders, but it can contain an archive that a student uploaded.
+        if let Some((_, inside_download)) = path.split_once(".zip/")
+            && let Some((uploaded_archive, _)) = inside_download.split_once(".zip/")
+            && let Some(account) = canvas_account(uploaded_archive)
+        {
+            return Some(account);
+        }
+
+        // A table whose name fits Canvas's format is more likely to be the teacher's class list.
+        if is_table { None } else { canvas_account(path) }
     }
 
-    /// Whether it is the account that Canvas makes for a teacher's *Student View*.
+    /// Whether this is the account that Canvas creates for a teacher's *Student View*.
     pub(super) fn is_test_student(&self) -> bool {
         !self.is_on_moodle() && ["studenttest", "student test"].contains(&&*self.name)
     }
@@ -97,8 +106,8 @@ pub(super) fn anonymous_downloads(submissions: &[Submission]) -> BTreeSet<String
     downloads.into_keys().collect()
 }
 
-/// `Ada Okafor_101_assignsubmission_file`, which is a folder or the beginning of a file's name.
-fn moodle(path: &str) -> Option<Account> {
+/// Parses `Ada Okafor_101_assignsubmission_file`, which is a folder or the start of a file name.
+fn moodle_account(path: &str) -> Option<Account> {
     let (before, _) = path.split_once("_assignsubmission")?;
     let (download, prefix) = before.rsplit_once('/').unwrap_or(("", before));
     let (name, id) = prefix.rsplit_once('_').filter(|(_, id)| is_number(id))?;
@@ -110,40 +119,23 @@ fn moodle(path: &str) -> Option<Account> {
         is_late: false,
     };
 
-    let is_hidden =
-        !name.contains(' ') && PARTICIPANT.iter().any(|word| name.to_lowercase().starts_with(word));
-    Some(if is_hidden { account.into_anonymous() } else { account })
+    let is_placeholder = !name.contains(' ')
+        && PARTICIPANT_WORDS.iter().any(|word| name.to_lowercase().starts_with(word));
+    Some(if is_placeholder { account.into_anonymous() } else { account })
 }
 
-/// `okaforada_11_901_answer.txt`, with the ids of the user and the upload;
-/// `okaforada_LATE_11_text.html` and `…_link.html`; `anon_x7Kp2_901_answer.txt`; from a quiz,
-/// `okafor_ada11_question_5_901_answer.txt`.
+/// Parses the name of a file from Canvas, which has one of these forms for user 11 and upload 901:
 ///
-/// Canvas deletes the signs of a name, and for a quiz all letters beyond ASCII. So a file can be
-/// `_11_901_answer.txt`.
-fn canvas(path: &str) -> Option<Account> {
+/// * `okaforada_11_901_answer.txt` is an uploaded file.
+/// * `okaforada_LATE_11_text.html` is a late text entry. A URL entry ends in `link.html`.
+/// * `anon_x7Kp2_901_answer.txt` is graded anonymously.
+/// * `okafor_ada11_question_5_901_answer.txt` was uploaded in a quiz.
+fn canvas_account(path: &str) -> Option<Account> {
     let file = path.rsplit('/').next()?;
     let parts: Vec<&str> = file.split('_').filter(|part| *part != LATE_MARK).collect();
-    let is_typed = |part: &str| part.starts_with("text.html") || part.starts_with("link.html");
-    // A short word before two numbers is more likely the name of a task, as in `hw_12_345_a.txt`.
-    let account = |at: usize, id| {
-        let name = parts[..at].join(" ");
-        let is_name = name.len() > 2 || (at > 0 && name.is_empty());
-        is_name.then_some((name, id))
-    };
-    let (name, id) = (0..parts.len()).find_map(|at| match parts[at..] {
-        ["anon", id, next, ..] if at == 0 && id.len() == ANONYMOUS_ID_LENGTH => {
-            (is_typed(next) || is_number(next)).then(|| Some((format!("anon {id}"), id)))
-        }
-        [last, "question", question, upload, _, ..] if is_number(question) && is_number(upload) => {
-            let end = last.trim_end_matches(|letter: char| letter.is_ascii_digit());
-            let id = &last[end.len()..];
-            are_ids(id, upload).then(|| Some(([&parts[..at], &[end]].concat().join(" "), id)))
-        }
-        [id, last] if is_typed(last) && is_id(id, 2) => Some(account(at, id)),
-        [id, upload, _, ..] if are_ids(id, upload) => Some(account(at, id)),
-        _ => None,
-    })??;
+    let (name, id) = canvas_name_and_id(&parts)?;
+
+    // Canvas writes names in lowercase, but an anonymous ID can contain capitals.
     let name = name.trim_matches([' ', '-']).to_string();
     let is_anonymous = name.starts_with("anon ");
     if !is_anonymous && name != name.to_lowercase() {
@@ -156,6 +148,52 @@ fn canvas(path: &str) -> Option<Account> {
     Some(Account { name, id: id.to_string(), moodle_download: None, is_anonymous, is_late })
 }
 
+/// Looks for the IDs among the parts of a Canvas file name. The student's name precedes them.
+fn canvas_name_and_id<'a>(parts: &[&'a str]) -> Option<(String, &'a str)> {
+    let is_entry = |part: &str| part.starts_with("text.html") || part.starts_with("link.html");
+
+    for start in 0..parts.len() {
+        let before = &parts[..start];
+        match parts[start..] {
+            ["anon", id, next, ..] if start == 0 && id.len() == ANONYMOUS_ID_LENGTH => {
+                if !is_entry(next) && !is_number(next) {
+                    continue;
+                }
+                return Some((format!("anon {id}"), id));
+            }
+            // In a quiz, the ID is attached to the last word of the name.
+            [word_and_id, "question", question, upload, _, ..]
+                if is_number(question) && is_number(upload) =>
+            {
+                let word = word_and_id.trim_end_matches(|c: char| c.is_ascii_digit());
+                let id = &word_and_id[word.len()..];
+                if !are_ids(id, upload) {
+                    continue;
+                }
+                return Some(([before, &[word]].concat().join(" "), id));
+            }
+            [id, last] if is_entry(last) && is_id(id, MIN_USER_ID_DIGITS) => {
+                return Some((canvas_name(before)?, id));
+            }
+            [id, upload, _, ..] if are_ids(id, upload) => return Some((canvas_name(before)?, id)),
+            _ => {}
+        }
+    }
+    None
+}
+
+/// Joins the words in front of a Canvas ID, or returns `None` if they don't look like a name.
+fn canvas_name(words: &[&str]) -> Option<String> {
+    let name = words.join(" ");
+
+    // Canvas removes punctuation from names, and in a quiz it removes all non-ASCII characters.
+    // That can leave nothing, as in `_11_901_answer.txt`.
+    let was_erased = !words.is_empty() && name.is_empty();
+
+    // A short word is more likely to be the name of a task, as in `hw_12_345_a.txt`.
+    if name.len() > 2 || was_erased { Some(name) } else { None }
+}
+
 fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
@@ -164,10 +202,9 @@ fn is_id(text: &str, min_digits: usize) -> bool {
     is_number(text) && text.len() >= min_digits && !text.starts_with('0')
 }
 
-/// Whether two numbers are the ids of a user and an upload, and not the week or date in a name that
-/// somebody chose.
+/// Whether two numbers look like the IDs of a user and an upload, rather than a week or a date.
 fn are_ids(user: &str, upload: &str) -> bool {
     let is_year = |number: &str| number.len() == 4 && number.starts_with("20");
     let is_date = is_year(upload) || (is_year(user) && upload.len() <= 4);
-    is_id(user, 2) && is_id(upload, 3) && !is_date
+    is_id(user, MIN_USER_ID_DIGITS) && is_id(upload, MIN_UPLOAD_ID_DIGITS) && !is_date
 }

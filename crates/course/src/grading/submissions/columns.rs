@@ -1,52 +1,53 @@
-//! Finds a student's name, email address and id among the columns of a table.
+//! Guesses which columns of a table contain a student's name, email address, and ID.
 //!
-//! A wrong column, such as the tutor's address, would make one student of a whole class. So a
-//! header counts as that of an address or id only if all its words are known.
+//! Teachers write their own headers, so we compare each header's words with the lists below.
+//! Picking the wrong column, such as "Tutor's email", would merge a whole class into one student.
+//! A header therefore counts as an address or an ID only if we know all of its words, as in "What
+//! is your email address?" For a name, one word is enough unless another word contradicts it.
 
 use crate::grading::submissions::account::Account;
 use crate::grading::submissions::identity::{Identity, words};
 use crate::homework::names::{NameMatch, joined_key};
 
 /// Parts of words that mark a column of names, in a few languages.
-const NAME_MARKS: &str = "name student nom teilnehm person apellido 氏名 姓名";
+const NAME_STEMS: &str = "name student nom teilnehm person apellido 氏名 姓名";
 
-/// Words that give a column of names to something other than the student.
-const OTHER_NAMES: &str = "group team partner tutor teacher instructor course class section \
-    school file assignment challenge comment comments link answer gruppenname dateiname filename \
-    ta tas gsi assistant grader marker lecturer professor supervisor advisor mentor teammate \
-    tutors tutorin dozent dozenten betreuer tuteur enseignant profesor";
+/// Words that show that a column is about someone or something other than the student.
+const OTHER_SUBJECT_WORDS: &str = "group team partner tutor teacher instructor course class \
+    section school file assignment challenge comment comments link answer gruppenname dateiname \
+    filename ta tas gsi assistant grader marker lecturer professor supervisor advisor mentor \
+    teammate tutors tutorin dozent dozenten betreuer tuteur enseignant profesor";
 
-/// The words of a header that can only mean the student's own name, besides the fillers below.
+/// A header that consists of these words and fillers can only mean the student's own name.
 const OWN_NAME_WORDS: &str = "student full first last given family middle surname forename \
     firstname lastname preferred and vorname nachname dein ihr prénom nom votre nombre apellido \
     apellidos";
 
-/// Words that mark a column of email addresses, of logins, and of other ids.
+/// Words that mark a column of email addresses, of logins, and of other IDs.
 const EMAIL_WORDS: &str = "email mail messagerie courriel correo メールアドレス 邮箱";
 const LOGIN_WORDS: &str = "username login netid nutzername benutzername";
 const ID_WORDS: &str = "id identifier identifiant uid userid studentid matrikelnummer matrikelnr \
     matrikel 学籍番号 学号";
 
-/// `Student number` is an id, but neither word is one by itself.
+/// `Student number` means an ID, although neither word does by itself.
 const OWNER_WORDS: &str = "student étudiant participant candidate roll registration matriculation";
 const NUMBER_WORDS: &str = "number numéro no nr";
 
-/// The other words that may be in the header of an address or id.
-const FILLERS: &str = "what is your the please enter e s d de address adresse dirección \
+const FILLER_WORDS: &str = "what is your the please enter e s d de address adresse dirección \
     electrónico user name sis university school campus canvas moodle";
 
-/// The meanings of a table's columns, each as indexes into a row.
+/// Says which columns identify a student. Each number is an index into a row's cells.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Columns {
     names: Vec<usize>,
-    /// Names that may be somebody else's. They count only in a row without any of `names`.
-    spare_names: Vec<usize>,
+    /// Names that may be someone else's. They're used only if a row has none of the `names`.
+    fallback_names: Vec<usize>,
     emails: Vec<usize>,
     ids: Vec<(usize, IdKind)>,
     /// The columns whose headers say nothing about the student.
     others: Vec<usize>,
     /// All columns except a quiz's scores.
-    all: Vec<usize>,
+    non_scores: Vec<usize>,
     /// The submission status in Moodle's grading worksheet.
     status: Option<usize>,
 }
@@ -55,53 +56,83 @@ pub(super) struct Columns {
 enum IdKind {
     Login,
     Number,
-    /// A plain `ID`: the student's in Canvas's gradebook, but the response's in Microsoft Forms.
+    /// Just `ID`, which is the student's in Canvas but the response's in Microsoft Forms.
     Plain,
 }
 
+enum HeaderKind {
+    Name,
+    Email,
+    Id(IdKind),
+    Other,
+}
+
+impl HeaderKind {
+    fn of(header: &str) -> Self {
+        let words = words(header);
+        let has = |list: &str| has_any(&words, list);
+        let is_known = are_all_known(&words);
+
+        if is_known && has(EMAIL_WORDS) {
+            return Self::Email;
+        }
+        if is_known && (has(LOGIN_WORDS) || (has("user") && has("name"))) {
+            return Self::Id(IdKind::Login);
+        }
+        if words == ["id"] {
+            return Self::Id(IdKind::Plain);
+        }
+        if is_known && mentions_id(&words) {
+            return Self::Id(IdKind::Number);
+        }
+        if has(OTHER_SUBJECT_WORDS) {
+            return Self::Other;
+        }
+
+        // A form may explain the format in words that we don't know: `Student number (7 digits)`.
+        let main_words = main_words(header);
+        if are_all_known(&main_words) && mentions_id(&main_words) {
+            return Self::Id(IdKind::Number);
+        }
+
+        let has_name_stem = |word: &String| NAME_STEMS.split(' ').any(|stem| word.contains(stem));
+        if words.iter().any(has_name_stem) && !has(EMAIL_WORDS) { Self::Name } else { Self::Other }
+    }
+}
+
 impl Columns {
-    pub(super) fn new(heads: &[String]) -> Self {
-        let status = heads.iter().position(|head| head == "Status");
+    pub(super) fn new(headers: &[String]) -> Self {
+        let status = headers.iter().position(|header| header == "Status");
         let mut columns = Self { status, ..Self::default() };
-        let is_form = heads.iter().any(|head| words(head) == ["completion", "time"]);
-        for (place, head) in heads.iter().enumerate().filter(|(_, head)| !is_score(head, heads)) {
-            columns.all.push(place);
-            let words = words(head);
-            let has = |list: &str| words.iter().any(|word| is_in(word, list));
-            let lists = [EMAIL_WORDS, LOGIN_WORDS, ID_WORDS, OWNER_WORDS, NUMBER_WORDS, FILLERS];
-            let are_known = |words: &[String]| {
-                words.iter().all(|word| lists.iter().any(|list| is_in(word, list)))
-            };
-            let is_known = are_known(&words);
-            let is_name = |word: &String| NAME_MARKS.split(' ').any(|mark| word.contains(mark));
-            // A form explains the format: `Student number (7 digits)`.
-            let bare = main_words(head);
-            let is_id = (is_known && names_id(&words))
-                || (are_known(&bare) && names_id(&bare) && !has(OTHER_NAMES));
-            if is_known && has(EMAIL_WORDS) {
-                columns.emails.push(place);
-            } else if is_known && (has(LOGIN_WORDS) || (has("user") && has("name"))) {
-                // Google Forms calls the verified address `Username`.
-                columns.emails.push(place);
-                columns.ids.push((place, IdKind::Login));
-            } else if words == ["id"] {
-                if !is_form {
-                    columns.ids.push((place, IdKind::Plain));
+        let is_ms_form = headers.iter().any(|header| words(header) == ["completion", "time"]);
+
+        for (column, header) in headers.iter().enumerate() {
+            if is_score_column(header, headers) {
+                continue;
+            }
+            columns.non_scores.push(column);
+
+            match HeaderKind::of(header) {
+                HeaderKind::Name => columns.names.push(column),
+                HeaderKind::Email => columns.emails.push(column),
+                HeaderKind::Id(IdKind::Login) => {
+                    // Google Forms calls the verified email address `Username`.
+                    columns.emails.push(column);
+                    columns.ids.push((column, IdKind::Login));
                 }
-            } else if is_id {
-                columns.ids.push((place, IdKind::Number));
-            } else if words.iter().any(is_name) && !has(OTHER_NAMES) && !has(EMAIL_WORDS) {
-                columns.names.push(place);
-            } else {
-                columns.others.push(place);
+                HeaderKind::Id(IdKind::Plain) if is_ms_form => {}
+                HeaderKind::Id(kind) => columns.ids.push((column, kind)),
+                HeaderKind::Other => columns.others.push(column),
             }
         }
-        // No list has every other thing with a name. A whole name of the student needs no more.
+
+        // We can't list everything else that might have a name. So if the student's whole name is
+        // in columns that clearly mean it, the unclear columns are only a fallback.
         let (own, unclear): (Vec<usize>, Vec<usize>) =
-            columns.names.iter().partition(|place| is_own_name(&heads[**place]));
-        if own.len() > 1 || own.iter().any(|place| is_whole_name(&heads[*place])) {
+            columns.names.iter().partition(|column| is_own_name(&headers[**column]));
+        if own.len() > 1 || own.iter().any(|column| is_whole_name(&headers[*column])) {
             columns.names = own;
-            columns.spare_names = unclear;
+            columns.fallback_names = unclear;
         }
         columns
     }
@@ -122,142 +153,169 @@ impl Columns {
         Identity { email: self.email(cells, &name), id: self.id(cells), name }
     }
 
-    /// The label for a row's student. Without a column of names or student ids, that is the first
-    /// cell with a word.
+    /// Returns the best label for a row's student. If the table has no column of names or student
+    /// numbers, we guess that the first cell with a word in it is the name.
     pub(super) fn label(&self, cells: &[String]) -> String {
         let Identity { name, email, id } = self.identity(None, cells);
+
         let may_guess = self.names.is_empty()
             && self.ids.iter().all(|(_, kind)| *kind != IdKind::Number)
             && !cells.iter().any(|cell| is_anonymous(cell));
-        let is_word = |cell: &&str| {
-            may_guess
-                && cell.contains(char::is_alphabetic)
-                && !is_time(cell)
-                && !cell.contains("://")
+        let could_be_name = |cell: &&str| {
+            cell.contains(char::is_alphabetic) && !is_timestamp(cell) && !cell.contains("://")
         };
-        let guess = filled(&self.all, cells).find(is_word).unwrap_or_default().to_string();
-        [name, guess, email, id].into_iter().find(|cell| !cell.is_empty()).unwrap_or_default()
+        let mut candidates = filled_cells(&self.non_scores, cells);
+        let guess = if may_guess { candidates.find(could_be_name) } else { None };
+
+        let labels = [name, guess.unwrap_or_default().to_string(), email, id];
+        labels.into_iter().find(|label| !label.is_empty()).unwrap_or_default()
     }
 
-    /// Joins first and last names. A form that records the name may also ask for it, and that
-    /// repetition is left out.
     fn name(&self, cells: &[String]) -> String {
+        let has_name = filled_cells(&self.names, cells).next().is_some();
+        let columns = if has_name { &self.names } else { &self.fallback_names };
+
         let mut name = String::new();
-        let has_own = filled(&self.names, cells).next().is_some();
-        for cell in filled(if has_own { &self.names } else { &self.spare_names }, cells) {
+        for cell in filled_cells(columns, cells) {
+            // A form that records the student's full name may also ask for it.
             let known = words(&name);
-            if known.len() < 2 || !words(cell).iter().any(|word| known.contains(word)) {
+            let is_repeat = known.len() >= 2 && words(cell).iter().any(|word| known.contains(word));
+            if !is_repeat {
                 name = format!("{name} {cell}");
             }
         }
         name.trim().to_string()
     }
 
-    /// Under an unknown header, an address counts only if it has a part of the student's name.
+    /// Returns a row's email address in lowercase, or an empty string. An address under an unknown
+    /// header could be anyone's, so it counts only if it contains part of the student's `name`.
     fn email(&self, cells: &[String], name: &str) -> String {
-        let is_own = |cell: &&str| {
+        let resembles_name = |cell: &&str| {
             let mailbox = cell.split('@').next().unwrap_or_default();
-            let mut parts = mailbox.split(|letter: char| !letter.is_alphabetic());
+            let mut parts = mailbox.split(|c: char| !c.is_alphabetic());
             parts.any(|part| NameMatch::of(name, &joined_key(part)) != NameMatch::None)
         };
-        let others = filled(&self.others, cells).filter(is_own);
-        let email = filled(&self.emails, cells).chain(others).find(|cell| is_email(cell));
+
+        let others = filled_cells(&self.others, cells).filter(resembles_name);
+        let email = filled_cells(&self.emails, cells).chain(others).find(|cell| is_email(cell));
         email.unwrap_or_default().to_lowercase()
     }
 
+    /// Returns the first usable ID or login in a row, or an empty string.
     fn id(&self, cells: &[String]) -> String {
-        // In every language, a response of Microsoft Forms has a start time and a completion time.
-        let is_response = cells.iter().filter(|cell| is_time(cell)).count() > 1;
-        let id = |(place, kind): &(usize, IdKind)| {
-            let cell = filled(std::slice::from_ref(place), cells).next()?;
+        // Microsoft Forms uses its `ID` column to number the responses. In every language, we can
+        // recognize a response by its start time and completion time.
+        let is_form_response = cells.iter().filter(|cell| is_timestamp(cell)).count() > 1;
+
+        let id_in_column = |(column, kind): &(usize, IdKind)| {
+            let cell = filled_cells(std::slice::from_ref(column), cells).next()?;
             match kind {
-                IdKind::Login => Some(cell).filter(|cell| cell.len() > 1 && is_token(cell)),
-                IdKind::Plain if is_response => None,
-                IdKind::Plain | IdKind::Number => number(cell),
+                IdKind::Login => Some(cell).filter(|cell| is_login(cell)),
+                IdKind::Plain if is_form_response => None,
+                IdKind::Plain | IdKind::Number => parse_id(cell),
             }
         };
-        self.ids.iter().find_map(id).unwrap_or_default().to_string()
+        self.ids.iter().find_map(id_in_column).unwrap_or_default().to_string()
     }
 }
 
-/// Leaves out a form's explanation, as in `Name (as on your card)`.
-fn main_words(head: &str) -> Vec<String> {
-    words(head.split(['(', '[']).next().unwrap_or_default())
+/// Returns a header's words without the explanation in a header like `Name (as on your card)`.
+fn main_words(header: &str) -> Vec<String> {
+    words(header.split(['(', '[']).next().unwrap_or_default())
 }
 
-fn is_own_name(head: &str) -> bool {
-    main_words(head).iter().all(|word| is_in(word, OWN_NAME_WORDS) || is_in(word, FILLERS))
+/// Whether a name column's header clearly means all or part of the student's own name.
+fn is_own_name(header: &str) -> bool {
+    are_all_listed(&main_words(header), &[OWN_NAME_WORDS, FILLER_WORDS])
 }
 
-fn is_whole_name(head: &str) -> bool {
-    main_words(head).iter().all(|word| is_in(word, "student full dein ihr") || is_in(word, FILLERS))
+/// Whether a name column's header means the whole name, as `Your name` does but `Surname` doesn't.
+fn is_whole_name(header: &str) -> bool {
+    are_all_listed(&main_words(header), &["student full dein ihr", FILLER_WORDS])
 }
 
-fn names_id(words: &[String]) -> bool {
-    let has = |list: &str| words.iter().any(|word| is_in(word, list));
-    has(ID_WORDS) || (has(OWNER_WORDS) && has(NUMBER_WORDS))
+/// Whether each of these words is one that we expect in the header of an email address or an ID.
+fn are_all_known(words: &[String]) -> bool {
+    let lists = [EMAIL_WORDS, LOGIN_WORDS, ID_WORDS, OWNER_WORDS, NUMBER_WORDS, FILLER_WORDS];
+    are_all_listed(words, &lists)
 }
 
-fn is_in(word: &str, list: &str) -> bool {
+fn mentions_id(words: &[String]) -> bool {
+    has_any(words, ID_WORDS) || (has_any(words, OWNER_WORDS) && has_any(words, NUMBER_WORDS))
+}
+
+fn are_all_listed(words: &[String], lists: &[&str]) -> bool {
+    words.iter().all(|word| lists.iter().any(|list| is_listed(word, list)))
+}
+
+fn has_any(words: &[String], list: &str) -> bool {
+    words.iter().any(|word| is_listed(word, list))
+}
+
+fn is_listed(word: &str, list: &str) -> bool {
     list.split(' ').any(|known| known == word)
 }
 
-/// The cells at these places that say something.
-fn filled<'c>(places: &[usize], cells: &'c [String]) -> impl Iterator<Item = &'c str> {
-    let cells = places.iter().filter_map(|place| cells.get(*place)).map(|cell| cell.trim());
+/// Yields a row's trimmed cells in these columns, except those that are empty or say "anonymous".
+fn filled_cells<'c>(columns: &[usize], cells: &'c [String]) -> impl Iterator<Item = &'c str> {
+    let cells = columns.iter().filter_map(|column| cells.get(*column)).map(|cell| cell.trim());
     cells.filter(|cell| !cell.is_empty() && !is_anonymous(cell))
 }
 
-/// Whether a quiz added this column to a question: Google's `Name [Score]`, or Microsoft's
-/// `Points - Name`. Other languages are recognized by the question's own column.
-fn is_score(head: &str, heads: &[String]) -> bool {
-    let google = head.strip_suffix(']').and_then(|head| head.rsplit_once(" ["));
-    let microsoft = head.split_once(" - ").map(|(word, question)| (question, word));
+/// Whether a quiz added this column to a question, like Google's `Name [Score]` or Microsoft's
+/// `Points - Name`. In other languages, we can tell because the question has its own column too.
+fn is_score_column(header: &str, headers: &[String]) -> bool {
+    let google = header.strip_suffix(']').and_then(|header| header.rsplit_once(" ["));
+    let microsoft = header.split_once(" - ").map(|(word, question)| (question, word));
     google.into_iter().chain(microsoft).any(|(question, word)| {
-        is_in(&word.to_lowercase(), "score points feedback")
-            || heads.iter().any(|head| head.eq_ignore_ascii_case(question))
+        is_listed(&word.to_lowercase(), "score points feedback")
+            || headers.iter().any(|other| other.eq_ignore_ascii_case(question))
     })
 }
 
-/// Whether a cell is what Microsoft Forms writes for somebody who is not signed in.
+/// Whether a cell is what Microsoft Forms writes for someone who isn't signed in.
 fn is_anonymous(cell: &str) -> bool {
-    is_in(
-        &cell.trim().to_lowercase(),
-        "anonymous anonym anonyme anónimo anônimo anonimo anoniem 匿名",
-    )
+    const WORDS: &str = "anonymous anonym anonyme anónimo anônimo anonimo anoniem 匿名";
+    is_listed(&cell.trim().to_lowercase(), WORDS)
 }
 
-/// A timestamp can contain letters: `2031/03/14 9:26:53 PM GMT+1`.
-fn is_time(cell: &str) -> bool {
+/// Whether a cell looks like a date and time, such as `2031/03/14 9:26:53 PM GMT+1`.
+fn is_timestamp(cell: &str) -> bool {
     cell.starts_with(|c: char| c.is_ascii_digit()) && cell.contains(':')
 }
 
 fn is_email(cell: &str) -> bool {
-    let parts = cell.split_once('@').filter(|_| !cell.contains([' ', '/']));
-    parts.is_some_and(|(mailbox, host)| !mailbox.is_empty() && !host.is_empty())
+    let Some((mailbox, host)) = cell.split_once('@') else { return false };
+    !mailbox.is_empty() && !host.is_empty() && !cell.contains([' ', '/'])
 }
 
-fn is_token(cell: &str) -> bool {
-    cell.chars().all(|letter| letter.is_alphanumeric() || "._-".contains(letter))
+fn is_login(cell: &str) -> bool {
+    cell.len() > 1 && cell.chars().all(|c| c.is_alphanumeric() || "._-".contains(c))
 }
 
-/// The id in a cell. `0`, `n/a` and a number that a spreadsheet has rounded to `1.23E+11` are none.
-fn number(cell: &str) -> Option<&str> {
-    /// A longer text before the digits is a word, as in `Participant 101` of Moodle's grading
-    /// worksheet.
+/// Extracts the ID from a cell. Returns `None` for a placeholder such as `0` or `n/a`, and for a
+/// number that a spreadsheet has rounded to `1.23E+11`.
+fn parse_id(cell: &str) -> Option<&str> {
+    /// Longer text before the digits is a word rather than part of the ID, as in `Participant 101`
+    /// in Moodle's grading worksheet.
     const MAX_PREFIX_BYTES: usize = 7;
-    // Some exports write every number with a fraction.
+
+    // Some exports write every number with a decimal place.
     let cell = cell.strip_suffix(".0").unwrap_or(cell);
+
     let prefix = cell.trim_end_matches(|c: char| c.is_ascii_digit());
     let is_word = prefix.len() > MAX_PREFIX_BYTES && !prefix.contains(|c: char| c.is_ascii_digit());
     let id = if is_word { &cell[prefix.len()..] } else { cell };
-    (id.contains(|c| matches!(c, '1'..='9')) && !id.contains(['+', ':'])).then_some(id)
+
+    let has_nonzero_digit = id.contains(|c| matches!(c, '1'..='9'));
+    let is_rounded_or_time = id.contains(['+', ':']);
+    if has_nonzero_digit && !is_rounded_or_time { Some(id) } else { None }
 }
 
-/// Whether a cell holds the address of an uploaded file, as forms write it in place of the file.
-pub(super) fn is_file_address(cell: &str) -> bool {
-    const MARKS: &str =
+/// Whether a cell contains the URL of an uploaded file, which is all that a form's table shows.
+pub(super) fn is_upload_url(cell: &str) -> bool {
+    const UPLOAD_HINTS: &str =
         "drive sharepoint 1drv dropbox docs.google upload /files/ pluginfile .txt .zip";
     let cell = cell.trim().to_lowercase();
-    cell.starts_with("http") && MARKS.split(' ').any(|mark| cell.contains(mark))
+    cell.starts_with("http") && UPLOAD_HINTS.split(' ').any(|hint| cell.contains(hint))
 }

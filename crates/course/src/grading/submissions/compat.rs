@@ -27,29 +27,28 @@ use crate::homework::{Assignment, BadHomework};
 /// The `mistake` of a practice submission that the teacher should look at.
 const FLAGGED: &str = "flagged";
 
-/// An answer and how it was graded.
+/// A flat version of [`GradedSubmission`], with the same fields for every kind of task.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct GradeRow {
-    /// The file and its line, or the number of the argument.
+    /// Where the submission was found, such as `class.csv:4` or `link 2`.
     pub from: String,
-    /// The name that a platform or a table gives; or else the name in the link, or the text beside
-    /// it.
+    /// The name from a platform or a table, or else the name in the link or the text beside it.
     pub name: String,
+    /// The task's ID, even if the task is an exercise or a practice set.
     pub challenge: String,
     pub passed: bool,
-    /// Why it did not pass.
+    /// Why the submission didn't pass.
     pub why: String,
     pub actions: Option<usize>,
     pub par: Option<usize>,
     pub hints: Option<usize>,
-    /// Cluster time from the start to the solution.
+    /// The simulated time that it took to solve the challenge.
     pub seconds: Option<f64>,
-    /// Another student's answer with the same run or program, if neither skill nor chance explains
-    /// that.
+    /// The source of the submission that this one seems to be copied from.
     pub same_as: String,
-    /// Whether the student saw the solution first; self-reported.
+    /// Whether the student saw the solution first, as reported by their browser.
     pub watched: bool,
-    /// How long the student worked; self-reported.
+    /// How long the student worked, as reported by their browser.
     pub minutes: Option<u32>,
     /// For an exercise: its number, the number of trials passed, and the number of lines changed.
     /// For a practice set, `storms` is the number of correct answers and the other two are `None`.
@@ -59,13 +58,13 @@ pub struct GradeRow {
     pub storms: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lines: Option<usize>,
-    /// Why the program did not pass, in words that are equal for equal mistakes.
+    /// Why the program didn't pass, worded identically for all students who made the same mistake.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub mistake: String,
     /// The trial that shows the mistake.
     #[serde(skip)]
     pub storm: Option<Bookmark>,
-    /// The other cells of its row in a table.
+    /// The other cells in the submission's row, if it came from a table.
     #[serde(skip)]
     pub cells: Vec<String>,
     /// The student's name according to a table or a learning platform.
@@ -189,6 +188,7 @@ impl GradeRow {
         }
     }
 
+    /// Returns the score if this row is for a practice set, which stores it in `storms`.
     fn score(&self) -> Option<Score> {
         let set = AssignedSet::parse(&self.challenge)?.ok()?;
         let correct = u32::try_from(self.storms?).ok()?;
@@ -251,7 +251,8 @@ pub fn grades_as_csv(rows: &[GradeRow], of: &Submissions) -> String {
     write_csv(&from_rows(rows), rows, &of.columns, &PointValues::default(), style)
 }
 
-/// Grades the submissions of one class.
+/// The library's released wrapper around [`SubmissionGrader`]. It grades a class in the same way,
+/// but its results are [`GradeRow`]s instead of [`GradedSubmission`]s.
 #[derive(Clone, Debug, Default)]
 pub struct ClassGrader(SubmissionGrader);
 
@@ -277,6 +278,7 @@ impl ClassGrader {
         self.0.trials(answers)
     }
 
+    /// Stores the verdict for one of the programs from [`Self::trials`].
     pub fn learn(&mut self, trial: &ExerciseProgram, verdict: Verdict) {
         self.0.learn(trial, verdict);
     }
@@ -292,7 +294,8 @@ impl ClassGrader {
     }
 }
 
-/// A submission that is being graded.
+/// The library's released wrapper around [`PendingGrade`]. It grades the one submission that was
+/// passed to [`ClassGrader::begin`], and produces a [`GradeRow`] instead of a [`GradedSubmission`].
 #[derive(Debug)]
 pub struct AnswerGrading(PendingGrade);
 

@@ -38,7 +38,9 @@ pub fn listed_answers<'a>(
     for student in roster(graded, columns) {
         let is_class_list_row = |row: &GradedSubmission| {
             row.is_blank()
-                && student.work(graded).any(|other| !other.is_blank() && file(other) != file(row))
+                && student
+                    .work(graded)
+                    .any(|other| !other.is_blank() && source_file(other) != source_file(row))
         };
         let class_list_row = student.work(graded).find(|row| is_class_list_row(row));
 
@@ -65,7 +67,8 @@ pub fn listed_answers<'a>(
     listed.into_values().collect()
 }
 
-fn file(submission: &GradedSubmission) -> &str {
+/// Returns a submission's source without the line number.
+fn source_file(submission: &GradedSubmission) -> &str {
     submission.source.rsplit_once(':').map_or(&submission.source, |(file, _line)| file)
 }
 
@@ -80,8 +83,8 @@ pub fn submissions_as_csv(
     write_csv(graded, &rows, columns, values, style)
 }
 
-/// `rows` are the same submissions as `graded`. They're passed separately because a library user
-/// may have edited them in ways that a [`GradedSubmission`] can't represent.
+/// Writes the CSV for both the current and the released API. `rows` are the same submissions as
+/// `graded`, but a library user may have edited them in ways that `graded` can't represent.
 pub(super) fn write_csv(
     graded: &[GradedSubmission],
     rows: &[GradeRow],
@@ -114,6 +117,7 @@ pub(super) fn write_csv(
     table.finish(style.delimiter)
 }
 
+/// Adds the fields of [`GradeRow`] as columns. The exercise fields appear only if they're used.
 fn add_row_fields(table: &mut CsvTable<'_, ListedAnswer<'_>>, rows: &[GradeRow], style: CsvStyle) {
     let mut add = |header: &str, field: &dyn Fn(&GradeRow) -> String| {
         table.add(header, |answer| field(&rows[answer.index]));

@@ -150,6 +150,7 @@ impl GradedSubmission {
         self.has_late_status || self.account.as_ref().is_some_and(|account| account.is_late)
     }
 
+    /// Whether this is a practice set that earns no points and that the teacher should look at.
     pub fn is_flagged(&self) -> bool {
         self.can_be_accepted() || matches!(self.result, TaskResult::Ungraded(Ungraded::Flagged(_)))
     }

@@ -19,13 +19,18 @@ use crate::grading::submissions::graded::{
 use crate::grading::submissions::identity::Identity;
 use crate::grading::submissions::pending::{Job, PendingGrade, Replay};
 use crate::grading::submissions::practice::{Authorship, Flag, PracticeGrading};
-use crate::grading::submissions::roster::roster_by;
+use crate::grading::submissions::roster::roster_with_columns;
 use crate::grading::submissions::{NoAnswer, Submission, Submissions};
 use crate::homework::names::{NameMatch, names_fit, use_different_scripts};
 use crate::homework::practice::{AssignedSet, PracticeSubmission};
 use crate::homework::{Answer, Assignment, BadHomework};
 
-/// Grades the submissions of one class.
+/// Grades a whole class, and so handles what involves more than one submission: the assigned tasks,
+/// who handed in what, copied work, and the verdicts for programs.
+///
+/// Unlike [`Grading`](crate::Grading), it doesn't replay runs itself. Instead, [`Self::begin`]
+/// returns a [`PendingGrade`] for each submission. [`ClassGrader`](crate::ClassGrader) wraps this
+/// type for the library's released API.
 #[derive(Clone, Debug, Default)]
 pub struct SubmissionGrader {
     /// A submission for one of these challenges must have been made for exactly this text.
@@ -89,7 +94,9 @@ impl SubmissionGrader {
         let mut seen = BTreeSet::new();
         let needs_testing = |program: &ExerciseProgram| {
             let text = program.to_string();
-            self.accepts(program.stage) && !self.verdicts.contains_key(&text) && seen.insert(text)
+            self.accepts_exercise(program.stage)
+                && !self.verdicts.contains_key(&text)
+                && seen.insert(text)
         };
 
         submissions
@@ -99,6 +106,7 @@ impl SubmissionGrader {
             .collect()
     }
 
+    /// Stores the verdict for one of the programs from [`Self::trials`].
     pub fn learn(&mut self, program: &ExerciseProgram, verdict: Verdict) {
         self.verdicts.insert(program.to_string(), verdict);
     }
@@ -134,7 +142,7 @@ impl SubmissionGrader {
             return Vec::new();
         }
 
-        let mut roster = roster_by(graded, &self.columns);
+        let mut roster = roster_with_columns(graded, &self.columns);
         roster.sort_unstable_by_key(|student| student.submissions.first().copied());
 
         let mut missing = Vec::new();
@@ -158,10 +166,11 @@ impl SubmissionGrader {
         challenges.chain(exercises).chain(sets)
     }
 
-    fn accepts(&self, exercise: &Exercise) -> bool {
+    fn accepts_exercise(&self, exercise: &Exercise) -> bool {
         !self.has_assignment || self.exercises.contains(&exercise)
     }
 
+    /// Returns the account for a submission, marked as anonymous if its whole download is.
     fn account(&self, submission: &Submission) -> Option<Account> {
         let account = submission.account()?;
         match &account.moodle_download {
@@ -172,6 +181,7 @@ impl SubmissionGrader {
         }
     }
 
+    /// Fills in what `graded` needs from the answer, and starts the right job for its kind of task.
     /// `listed` is the student according to a platform or a table, and may be empty.
     fn begin_task(
         &mut self,
@@ -180,7 +190,7 @@ impl SubmissionGrader {
         graded: &mut GradedSubmission,
     ) -> Result<Job, Ungraded> {
         graded.task = answer.challenge.to_string();
-        graded.same_as = self.originals.signed_by_other(answer, &listed.name);
+        graded.same_as = self.originals.original_of_link(answer, &listed.name);
 
         // Without some name, a student's second submission would look like a copy of the first.
         let name = if graded.listed_name.is_empty() { &graded.name } else { &graded.listed_name };
@@ -205,6 +215,7 @@ impl SubmissionGrader {
         }
     }
 
+    /// Checks that a practice set was assigned and whose it is, and returns the job that scores it.
     fn begin_practice(
         &mut self,
         practice: PracticeSubmission,
@@ -227,6 +238,7 @@ impl SubmissionGrader {
         Ok(Job::Practice(PracticeGrading::new(practice, authorship)))
     }
 
+    /// Decides whether the name `typed` into a practice set fits the student who is `listed`.
     fn check_name(&self, typed: &str, listed: &str, account: Option<&Account>) -> Authorship {
         if !self.uploaders.is_empty() {
             if self.uploaders.iter().any(|uploader| names_fit(typed, &uploader.name)) {
@@ -247,6 +259,7 @@ impl SubmissionGrader {
         Authorship::Flagged(Flag::OtherName)
     }
 
+    /// Marks `graded` as a copy if it uses another student's variant of the practice set.
     fn mark_shared_variant(
         &mut self,
         practice: &PracticeSubmission,
@@ -259,11 +272,11 @@ impl SubmissionGrader {
         let is_own_name = NameMatch::of(&practice.name, &student.name) == NameMatch::Whole;
         if graded.same_as.is_none() && !is_own_name {
             graded.same_as =
-                self.originals.owner_of_name(&practice.name, &graded.task).or(original);
+                self.originals.source_of_name_owner(&practice.name, &graded.task).or(original);
         }
     }
 
-    /// Tests the program right away if it has no verdict yet.
+    /// Grades an exercise and checks for copying. A program without a verdict is tested right away.
     fn grade_program(
         &mut self,
         answer: &Answer,
@@ -273,7 +286,7 @@ impl SubmissionGrader {
         let program = answer.trial().ok_or(BadHomework::Damaged)?;
         let exercise = program.stage;
         let code = program.source.text();
-        if !self.accepts(exercise) {
+        if !self.accepts_exercise(exercise) {
             return Err(BadHomework::NotAssigned);
         }
 
@@ -299,6 +312,7 @@ impl SubmissionGrader {
         })
     }
 
+    /// Finds the challenge that an answer is for, and prepares to replay the student's run.
     fn begin_replay(
         &mut self,
         answer: &Answer,
@@ -361,6 +375,7 @@ fn placeholder(task: &str, student: &Identity, other: &GradedSubmission) -> Grad
     }
 }
 
+/// Describes a program's failure, along with a run that the teacher can open to see it.
 fn program_failure(exercise: &Exercise, failure: &ExerciseFailure) -> Failure {
     // A missing reply or leader violates no property, so the replay needs a note to explain it.
     let note = format!("Not passed: {failure}.").replace('`', "\"");

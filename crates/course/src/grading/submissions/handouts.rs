@@ -1,7 +1,8 @@
-//! Finds the teacher's assignment among the handouts that come with the answers.
+//! Finds the teacher's assignment among the files that come with the submissions.
 //!
-//! Students hand in that file too, by mistake or with other tasks in it. So it counts only if no
-//! platform has named it after a student and no other one differs, and the teacher is told.
+//! Students may hand in the handout too, by mistake or with other tasks in it. We therefore use a
+//! handout only if no platform has named it after a student and all the others have the same tasks,
+//! and we tell the teacher that we did.
 
 use kvorum_script::has_program;
 
@@ -10,8 +11,9 @@ use crate::grading::submissions::account::Account;
 use crate::grading::submissions::{NoAnswer, Submissions};
 use crate::homework::{ANSWER_MARK, Assignment, Part};
 
-const SEVERAL: &str = "these files contain different assignments, so select yours separately";
-const PROGRAM: &str = "its assignment runs a program, so select it separately if it's yours";
+const CONFLICTING_ASSIGNMENTS: &str =
+    "these files contain different assignments, so select yours separately";
+const RUNS_A_PROGRAM: &str = "its assignment runs a program, so select it separately if it's yours";
 
 /// The handouts that may be the teacher's, each with the name of its file.
 #[derive(Debug, Default)]
@@ -38,32 +40,36 @@ impl Handouts {
 
     /// Reports the files as skipped, for when the teacher has already chosen an assignment.
     pub fn skip_all(self, class: &mut Submissions) {
-        for (name, _) in &self.0 {
-            class.skip(name, &NoAnswer::Assignment.to_string());
-        }
+        self.skip_because(&NoAnswer::Assignment.to_string(), class);
     }
 
-    /// The assignment to grade by. Notes in `class` what became of each file.
+    /// Returns the assignment to grade against, if the handouts agree on one that's safe to use.
+    /// Reports in `class` whether each file was used or skipped.
     pub fn choose(self, class: &mut Submissions) -> Option<Assignment> {
         let (_, first) = self.0.first()?;
-        let refusal = if self.0.iter().any(|(_, other)| other.parts != first.parts) {
-            Some(SEVERAL)
-        } else {
-            first.parts.iter().any(runs_own_program).then_some(PROGRAM)
-        };
-        for (name, _) in &self.0 {
-            match refusal {
-                Some(why) => class.skip(name, why),
-                None => class
-                    .doubts
-                    .push((name.clone(), "this file was used as your assignment".into())),
-            }
+        if self.0.iter().any(|(_, other)| other.parts != first.parts) {
+            self.skip_because(CONFLICTING_ASSIGNMENTS, class);
+            return None;
         }
-        refusal.is_none().then(|| first.clone())
+        if first.parts.iter().any(runs_own_program) {
+            self.skip_because(RUNS_A_PROGRAM, class);
+            return None;
+        }
+
+        for (name, _) in &self.0 {
+            class.doubts.push((name.clone(), "this file was used as your assignment".into()));
+        }
+        Some(first.clone())
+    }
+
+    fn skip_because(&self, reason: &str, class: &mut Submissions) {
+        for (name, _) in &self.0 {
+            class.skip(name, reason);
+        }
     }
 }
 
-/// Grading can't stop the program of a challenge, so only the teacher may supply one.
+/// Grading can't stop a custom challenge's program, so only the teacher may supply one.
 fn runs_own_program(part: &Part) -> bool {
     matches!(
         (part, part.file()),

@@ -1,20 +1,20 @@
 //! A student's identity, according to a learning platform or a form.
 //!
-//! It is a type of its own because the released types of homework can't get new fields.
+//! This is a separate type because the library's released homework types can't gain fields.
 
 use crate::homework::names::unordered_key;
 
-/// A student's name, email address and id. Each is empty if it is unknown.
+/// A student's name, email address, and ID. Each is empty if it's unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Identity {
     pub name: String,
     pub email: String,
-    /// A platform's number for the student, or the student id or login in a table.
+    /// A platform's number for the student, or the student ID or login in a table.
     pub id: String,
 }
 
 impl Identity {
-    /// Whether an email address or an id tells this student from a namesake.
+    /// Whether we have an email address or an ID to distinguish this student from a namesake.
     pub fn is_unique(&self) -> bool {
         !self.email.is_empty() || !self.id.is_empty()
     }
@@ -30,15 +30,15 @@ impl Identity {
             || text == self.id
     }
 
-    /// The email address and the id, as far as they are known.
+    /// Joins the email address and the ID with a comma, leaving out whichever is unknown.
     pub fn contact(&self) -> String {
-        let gap = if self.email.is_empty() || self.id.is_empty() { "" } else { ", " };
-        format!("{}{gap}{}", self.email, self.id)
+        let separator = if self.email.is_empty() || self.id.is_empty() { "" } else { ", " };
+        format!("{}{separator}{}", self.email, self.id)
     }
 }
 
-/// The words of a text, in lowercase and without punctuation.
+/// Splits a text into lowercase words, dropping the punctuation.
 pub(crate) fn words(text: &str) -> Vec<String> {
-    let words = text.split(|letter: char| !letter.is_alphanumeric());
+    let words = text.split(|c: char| !c.is_alphanumeric());
     words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }

@@ -8,13 +8,20 @@ use crate::grading::submissions::graded::{ChallengeResult, Failure, GradedSubmis
 use crate::grading::submissions::practice::PracticeGrading;
 use crate::homework::{Answer, BadHomework};
 
-/// A submission that is being graded.
+/// One submission of any kind that is being graded, as returned by
+/// [`SubmissionGrader::begin`](crate::SubmissionGrader::begin).
+///
+/// Unlike [`Grading`], which only replays a run against a challenge, it also covers exercises and
+/// practice sets, and its result names the student. [`AnswerGrading`](crate::AnswerGrading) wraps
+/// this type for the library's released API.
 #[derive(Debug)]
 pub struct PendingGrade {
+    /// Everything that's known about the submission, apart from its result.
     pub(super) graded: GradedSubmission,
     pub(super) job: Job,
 }
 
+/// The work that remains before a submission has a result.
 #[derive(Debug)]
 pub(super) enum Job {
     Replay(Box<Replay>),
@@ -22,6 +29,8 @@ pub(super) enum Job {
     Done(TaskResult),
 }
 
+/// The job for a challenge. It adds two checks to a [`Grading`]: that the replay confirms the
+/// student's answer, and that the run isn't a copy.
 #[derive(Debug)]
 pub(super) struct Replay {
     pub(super) answer: Answer,

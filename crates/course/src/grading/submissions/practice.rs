@@ -56,7 +56,7 @@ pub(crate) enum Flag {
 }
 
 impl Flag {
-    /// Includes the score so that the teacher knows what accepting the submission would mean.
+    /// Explains the flag to the teacher, with the score that accepting the submission would give.
     pub(super) fn describe(self, typed_name: &str, score: Option<Score>) -> String {
         let score = score.map(|score| format!(" ({score})")).unwrap_or_default();
         match self {
@@ -90,7 +90,8 @@ impl From<Error> for Ungraded {
     }
 }
 
-/// A practice submission that is being graded a few problems at a time.
+/// The job that a `PendingGrade` runs for a practice set. Unlike a challenge's `Grading`, it has no
+/// run to replay, so it checks the student's responses a few problems at a time.
 #[derive(Debug)]
 pub(super) struct PracticeGrading {
     submission: PracticeSubmission,
@@ -107,10 +108,10 @@ impl PracticeGrading {
 
     /// Does about as much work as replaying this many events, and returns the result if it's done.
     pub(super) fn advance(&mut self, events: u32) -> Option<TaskResult> {
-        let budget = events.div_ceil(EVENTS_PER_PROBLEM) as usize;
-        for index in (self.checked.len()..self.problems.len()).take(budget) {
+        let max_problems = events.div_ceil(EVENTS_PER_PROBLEM) as usize;
+        for index in (self.checked.len()..self.problems.len()).take(max_problems) {
             let response = self.submission.responses.get(index).and_then(Option::as_ref);
-            match check(self.problems[index], response) {
+            match check_response(self.problems[index], response) {
                 Ok(answer) => self.checked.push(answer),
                 Err(error) => return Some(TaskResult::Ungraded(self.explain(error))),
             }
@@ -122,6 +123,7 @@ impl PracticeGrading {
         Some(TaskResult::Practice(self.result()))
     }
 
+    /// Explains why the set can't be scored after checking a problem failed with `error`.
     fn explain(&self, error: Error) -> Ungraded {
         match self.authorship {
             // If someone edited the seed, that's why the responses don't fit the problems.
@@ -146,7 +148,8 @@ impl PracticeGrading {
         }
     }
 
-    /// The gradebook groups students by the reason, so it doesn't contain the score.
+    /// Explains why the set didn't pass. The gradebook groups students by this reason, so it
+    /// doesn't contain the score.
     fn failure(&self) -> Failure {
         if self.checked.iter().any(|answer| answer.response.is_none()) {
             return Failure::new("the set wasn't finished");
@@ -168,7 +171,8 @@ impl PracticeGrading {
     }
 }
 
-fn check(problem: ProblemId, response: Option<&Response>) -> Result<CheckedAnswer, Error> {
+/// Generates a problem again and checks the response. A missing or incomplete one counts as wrong.
+fn check_response(problem: ProblemId, response: Option<&Response>) -> Result<CheckedAnswer, Error> {
     if let Some(response) = response
         && let Outcome::Checked(feedback) = Problem::generate(problem)?.check(response)?
     {

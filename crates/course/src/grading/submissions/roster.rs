@@ -1,7 +1,7 @@
-//! Decides which answers belong to one student.
+//! Groups graded submissions by student.
 //!
-//! An email address or an id decides first. An answer without one goes by its name: to the only
-//! student of that name, or else to a student of its own.
+//! We match on an email address or an ID if there is one. Any other submission goes to the only
+//! identified student with its name, or else is grouped with the others that have that name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,10 +30,13 @@ impl RosterEntry {
 
 /// Lists the students in alphabetical order. `headers` describe the submissions' cells.
 pub(crate) fn roster(graded: &[GradedSubmission], headers: &[String]) -> Vec<RosterEntry> {
-    roster_by(graded, &Columns::new(headers))
+    roster_with_columns(graded, &Columns::new(headers))
 }
 
-pub(super) fn roster_by(graded: &[GradedSubmission], columns: &Columns) -> Vec<RosterEntry> {
+pub(super) fn roster_with_columns(
+    graded: &[GradedSubmission],
+    columns: &Columns,
+) -> Vec<RosterEntry> {
     let names = graded.iter().flat_map(|submission| [&*submission.name, &*submission.listed_name]);
     let mut roster = Roster { name_keys: NameKeys::new(names), ..Roster::default() };
 
@@ -46,7 +49,7 @@ pub(super) fn roster_by(graded: &[GradedSubmission], columns: &Columns) -> Vec<R
 
         let identity = columns.identity(None, &submission.cells);
         if identity.is_unique() {
-            let student = roster.find(&identity);
+            let student = roster.find_by_email_or_id(&identity);
             roster.add(student, Identity { name: submission.name.clone(), ..identity }, index);
         } else {
             unidentified.push(index);
@@ -55,7 +58,7 @@ pub(super) fn roster_by(graded: &[GradedSubmission], columns: &Columns) -> Vec<R
 
     roster.add_accounts(graded, columns);
     roster.add_by_name(graded, &unidentified);
-    roster.sorted()
+    roster.into_sorted()
 }
 
 /// The students found so far. The maps contain indexes into `students`.
@@ -87,7 +90,7 @@ impl Roster {
             }
 
             // Moodle renumbers students for each assignment, so only names connect two downloads.
-            let mut student = self.find(&identity);
+            let mut student = self.find_by_email_or_id(&identity);
             let has_namesake = namesakes.contains(&self.name_keys.key(&account.name));
             if student.is_none() && account.is_on_moodle() && !has_namesake {
                 student = self.only_student_named(&account.name);
@@ -99,6 +102,7 @@ impl Roster {
         }
     }
 
+    /// Adds a submission from a Moodle download that hides names, so only the ID can be matched.
     fn add_anonymous(&mut self, identity: Identity, download: &str, index: usize) {
         // The same number in another download may belong to someone else.
         let student = self.students_with_id(&identity).find(|student| {
@@ -112,23 +116,25 @@ impl Roster {
     /// Adds the submissions that have neither an email address nor an ID.
     fn add_by_name(&mut self, graded: &[GradedSubmission], indexes: &[usize]) {
         let labels = self.labels(graded);
-        let mut added = BTreeMap::new();
+        let mut new_students = BTreeMap::new();
 
         for &index in indexes {
             let name = squeeze_spaces(labels[index]);
             let key = self.name_keys.key(&name);
-            let student = self.only_student_named(&name).or_else(|| added.get(&key).copied());
+            let student =
+                self.only_student_named(&name).or_else(|| new_students.get(&key).copied());
             let student = self.add(student, Identity { name, ..Identity::default() }, index);
-            added.insert(key, student);
+            new_students.insert(key, student);
         }
     }
 
-    fn find(&self, identity: &Identity) -> Option<usize> {
+    fn find_by_email_or_id(&self, identity: &Identity) -> Option<usize> {
         let by_email = self.by_email.get(&identity.email).copied();
         by_email.or_else(|| self.students_with_id(identity).next())
     }
 
-    /// IDs get mistyped, and two systems can use the same one, so the name has to fit as well.
+    /// Yields the known students who have this ID and could be the same person. IDs get mistyped,
+    /// and two systems can use the same one, so the name has to fit as well.
     fn students_with_id(&self, identity: &Identity) -> impl Iterator<Item = usize> {
         self.by_id.get(&identity.id).into_iter().flatten().copied().filter(|student| {
             let known = &self.students[*student].identity;
@@ -137,6 +143,8 @@ impl Roster {
         })
     }
 
+    /// Finds the student with this name among those with an email address or ID, unless it's
+    /// shared.
     fn only_student_named(&self, name: &str) -> Option<usize> {
         let students = self.by_name.get(&self.name_keys.key(name))?;
         if students.len() == 1 { students.first().copied() } else { None }
@@ -174,7 +182,7 @@ impl Roster {
         student
     }
 
-    fn sorted(self) -> Vec<RosterEntry> {
+    fn into_sorted(self) -> Vec<RosterEntry> {
         let mut sorted = BTreeMap::new();
         for (index, mut student) in self.students.into_iter().enumerate() {
             student.submissions.sort_unstable();

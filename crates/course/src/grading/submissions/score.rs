@@ -60,7 +60,7 @@ impl Points {
     pub const ONE: Self = Self(100);
     const MAX: Self = Self(100_000 * Self::ONE.0);
 
-    /// Whole points are written as integers.
+    /// Converts the points to a JSON number, which is an integer if they're whole.
     pub(crate) fn to_json(self) -> Value {
         if self.0.is_multiple_of(100) { json!(self.0 / 100) } else { json!(self.0 as f64 / 100.0) }
     }
@@ -94,6 +94,7 @@ impl FromStr for Points {
             return Err(InvalidPoints);
         }
 
+        // Pad the fraction to two digits, so that "1.5" is parsed as 150 hundredths.
         match format!("0{whole}{fraction:0<2}").parse().map(Self) {
             Ok(points) if points <= Self::MAX => Ok(points),
             _ => Err(InvalidPoints),

@@ -1,4 +1,4 @@
-//! The files and rows that are not read. A student who sent nothing else still gets a row.
+//! Decides which files to skip, and gives a row to each student who sent nothing else.
 
 use std::collections::BTreeSet;
 
@@ -35,16 +35,15 @@ impl SkipReason {
     }
 }
 
-/// The folder in which macOS packs the attributes of files.
-const MAC_FOLDER: &str = "__MACOSX/";
+/// The folder in which macOS stores file attributes when it creates an archive.
+const MACOS_METADATA_FOLDER: &str = "__MACOSX/";
 
 impl Submissions {
-    pub(super) fn skip(&mut self, name: &str, why: &str) {
-        self.skipped.push((name.to_string(), why.to_string()));
+    pub(super) fn skip(&mut self, name: &str, reason: &str) {
+        self.skipped.push((name.to_string(), reason.to_string()));
     }
 
-    /// Call this after the last file: it adds a row for each student who sent only files that were
-    /// skipped.
+    /// Adds a row for each student whose files were all skipped. Call this after the last file.
     pub fn complete(&mut self) {
         let key = |account: Account| (account.moodle_download, account.id);
         let mut accounts_with_row: BTreeSet<_> =
@@ -56,7 +55,7 @@ impl Submissions {
                 (Some(SkipReason::NotText), Some(account)) => {
                     accounts_with_row.insert(key(account))
                 }
-                (Some(SkipReason::NotText), None) => !self.has_submission_beside(&name),
+                (Some(SkipReason::NotText), None) => !self.has_submission_in_same_folder(&name),
                 _ => false,
             };
             if needs_row {
@@ -76,7 +75,7 @@ impl Submissions {
         }
     }
 
-    fn has_submission_beside(&self, path: &str) -> bool {
+    fn has_submission_in_same_folder(&self, path: &str) -> bool {
         let Some((folder, _)) = path.rsplit_once('/') else { return false };
         let prefix = format!("{folder}/");
         self.answers.iter().any(|submission| submission.from.starts_with(&prefix))
@@ -86,27 +85,32 @@ impl Submissions {
 /// Returns the real student who uploaded a skipped file, if there is one.
 fn uploader(path: &str, reason: Option<SkipReason>) -> Option<Account> {
     let is_generated = matches!(reason, Some(SkipReason::SummaryRow | SkipReason::TestStudent));
-    if is_generated || path.contains(MAC_FOLDER) {
+    if is_generated || path.contains(MACOS_METADATA_FOLDER) {
         return None;
     }
     Account::of(path, false).filter(|account| !account.is_test_student())
 }
 
+/// Whether a decoded file is a PDF or has a null character near its start.
 pub(super) fn is_binary(text: &str) -> bool {
-    text.chars().take(1_000).any(|c| c == '\0') || text.starts_with("%PDF")
+    const SAMPLE_CHARS: usize = 1_000;
+    text.chars().take(SAMPLE_CHARS).any(|c| c == '\0') || text.starts_with("%PDF")
 }
 
-/// Whether a file was added by an operating system or an editor, and not by a person. A hidden text
-/// with an answer is a student's.
-pub(super) fn is_system_file(name: &str, bytes: &[u8]) -> bool {
-    let file = name.rsplit(['/', '\\']).next().unwrap_or_default();
-    let known = ["desktop.ini", "thumbs.db", "icon\r"];
-    let has_answer = || {
+/// Whether a file was created by an operating system or an editor rather than by a person.
+pub(super) fn is_system_file(path: &str, bytes: &[u8]) -> bool {
+    const SYSTEM_FILES: [&str; 3] = ["desktop.ini", "thumbs.db", "icon\r"];
+
+    let file = path.rsplit(['/', '\\']).next().unwrap_or_default();
+    let is_office_lock_file = file.starts_with("~$");
+
+    // A hidden file is a student's after all if it contains a submission link.
+    let has_submission = || {
         let (text, _) = decode(bytes);
         !is_binary(&text) && text.contains(ANSWER_MARK)
     };
-    file.starts_with("~$")
-        || known.contains(&&*file.to_lowercase())
-        || name.contains(MAC_FOLDER)
-        || (file.starts_with('.') && !has_answer())
+    is_office_lock_file
+        || SYSTEM_FILES.contains(&&*file.to_lowercase())
+        || path.contains(MACOS_METADATA_FOLDER)
+        || (file.starts_with('.') && !has_submission())
 }
