@@ -1,10 +1,12 @@
-//! *Build it*: eight exercises ("stages" in URLs and file formats) in which a student writes Raft.
-//! `docs/learn/build-it.md` describes them.
+//! The eight exercises of *Build it*, in which a student writes Raft. URLs and file formats call
+//! them "stages," and `docs/learn/build-it.md` describes them.
 //!
-//! An [`Exercise`] has a program with gaps (`versions.rs` derives it and its solution from one
-//! source), and a scenario of faults that targets those gaps (`scenarios.rs`, played by
-//! `runner.rs`). An [`ExerciseProgram`] runs a student's program through short trials of that
-//! scenario and gives a [`Verdict`]. `similarity.rs` compares programs.
+//! An [`Exercise`] consists of a program with gaps and a scenario of faults that targets those
+//! gaps. `table.rs` lists the exercises, `versions.rs` derives their starter code and solutions,
+//! and `scenarios.rs` defines their scenarios, which `runner.rs` runs.
+//!
+//! An [`ExerciseProgram`] puts a student's program through many short trials of the scenario and
+//! returns a [`Verdict`]. If it fails, `clues/` guesses why. `similarity.rs` compares programs.
 
 mod clues;
 mod runner;
@@ -24,10 +26,13 @@ pub use verdict::{
     ExerciseFailure, ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict,
 };
 
+/// The exercises before this one build a single-node store and a primary with a backup.
+const FIRST_RAFT_EXERCISE: usize = 3;
+
 /// An exercise on the way from a single-node store to Raft.
 #[derive(Debug)]
 pub struct Exercise {
-    /// From 1.
+    /// The exercise's position in the course, starting at 1.
     pub number: usize,
     pub id: &'static str,
     pub title: &'static str,
@@ -35,17 +40,18 @@ pub struct Exercise {
     pub missing: &'static str,
     /// A description of the faults in its trials.
     pub storms: &'static str,
-    /// From weak to strong.
+    /// The hints, from the gentlest to the most revealing.
     pub hints: [&'static str; 3],
+    /// The main point that the student should take away.
     pub remember: &'static str,
-    /// An estimate, for somebody who knows JavaScript and has taken the relevant lessons.
+    /// The estimated time for someone who knows JavaScript and has taken the relevant lessons.
     pub minutes: usize,
-    /// `easy`, `medium` or `hard`.
+    /// `easy`, `medium`, or `hard`.
     pub difficulty: &'static str,
-    /// If the exercise ends with a trial that no solution survives ([`ExerciseProgram::epilogue`]),
-    /// its explanation.
+    /// The explanation of a final trial that no solution survives, if the exercise has one. See
+    /// [`ExerciseProgram::epilogue`].
     pub epilogue: Option<&'static str>,
-    /// All versions of its program.
+    /// The marked-up source that contains every version of the program.
     source: &'static str,
     scenario: ExerciseScenario,
 }
@@ -59,68 +65,82 @@ impl PartialEq for Exercise {
 impl Eq for Exercise {}
 
 impl Exercise {
-    /// The exercise with this id or number.
+    /// Looks up an exercise by its ID or number.
     pub fn named(name: &str) -> Option<&'static Self> {
         EXERCISES.iter().find(|exercise| exercise.id == name || name.parse() == Ok(exercise.number))
     }
 
-    /// The exercise with this id, as used in progress, assignments and answers.
+    /// Looks up an exercise by the ID that's used in progress, assignments, and submissions.
     pub fn of(id: &Slug) -> Option<&'static Self> {
         EXERCISES.iter().find(|exercise| exercise.id == id.as_str())
     }
 
+    /// The exercise's ID as a [`Slug`].
+    ///
     /// # Panics
     ///
-    /// Never: a test reads every id.
+    /// Panics if the ID is invalid, which a test rules out for every exercise.
     pub fn slug(&self) -> Slug {
         Slug::new(self.id).expect("the id of a stage")
     }
 
-    /// `Exercise 3: Elect a leader`.
+    /// The heading that students see, such as `Exercise 3: Elect a leader`.
     pub fn heading(&self) -> String {
         format!("Exercise {}: {}", self.number, self.title)
     }
 
-    /// `Stage 3: Elect a leader`. This form must not change, because it's part of the hashed
-    /// programs and it names the exercise in exported grades.
+    /// A heading such as `Stage 3: Elect a leader`. This form must not change, because it's part of
+    /// the hashed programs and it names the exercise in exported grades.
     pub(crate) fn stable_heading(&self) -> String {
         format!("Stage {}: {}", self.number, self.title)
     }
 
+    /// The exercise after this one, or `None` for the last one.
     pub fn next(&self) -> Option<&'static Self> {
+        // Numbers start at 1, so this exercise's number is the next one's index.
         EXERCISES.get(self.number)
     }
 
     /// The size of the cluster on which a student tries the program by hand.
     pub fn nodes(&self) -> u32 {
-        self.scenario.sizes[0]
+        self.scenario.cluster_sizes[0]
     }
 
-    /// The starter code: the program with its gaps, and without the code of later exercises.
+    /// The starter code, which has this exercise's gaps and none of the later exercises' code.
     pub fn start(&self) -> String {
         self.program(false)
     }
 
+    /// The starter code with its gaps filled in.
     pub fn solution(&self) -> String {
         self.program(true)
     }
 
+    /// Extracts the starter code or the solution, and puts the heading above it.
     fn program(&self, is_solved: bool) -> String {
         let text = versions::version(self.source, (self.number, is_solved));
         format!("// {}. Fill in the gaps marked TODO.\n//\n{text}", self.stable_heading())
     }
 
-    /// Whether a program is the page's example `raft.js`, which passes the later exercises, too.
+    /// Whether a program is a copy of the app's example `raft.js`, which would pass any of the
+    /// exercises about Raft.
     pub(super) fn is_example(&self, program: &str) -> bool {
-        CodeFingerprint::of(program)
-            == CodeFingerprint::of(&versions::version(self.source, (EXERCISES.len() + 1, false)))
-            && self.number > 2
+        if self.number < FIRST_RAFT_EXERCISE {
+            return false;
+        }
+
+        // The example is the version that follows the last exercise.
+        let example = versions::version(self.source, (EXERCISES.len() + 1, false));
+        CodeFingerprint::of(program) == CodeFingerprint::of(&example)
     }
 
-    /// How many lines of the program with gaps were added, replaced or removed, apart from comments
-    /// and spacing. The count starts from the edition of the gaps that is closest to the program.
+    /// Counts the lines of the starter code that were added, replaced, or removed, ignoring
+    /// comments and spacing. The student may have begun with the first edition of that code, so
+    /// this compares the program with whichever edition is closer.
     pub fn lines_changed(&self, program: &str) -> usize {
-        let (start, first) = (self.start(), versions::first_edition(self.source, self.number));
-        similarity::lines_changed(&start, program).min(similarity::lines_changed(&first, program))
+        let first_edition = versions::first_edition(self.source, self.number);
+        let from_current = similarity::lines_changed(&self.start(), program);
+        let from_first = similarity::lines_changed(&first_edition, program);
+        from_current.min(from_first)
     }
 }

@@ -1,8 +1,9 @@
-//! A running trial, and the building blocks of the scenarios in `scenarios.rs`.
+//! Runs one trial, and provides the building blocks for the scenarios in `scenarios.rs`.
 //!
-//! A trial steers (it makes a certain node time out, but continues if another one wins) and demands
-//! (a leader, an answer). The demands make a program fail that does nothing, and every correct
-//! program meets them.
+//! A scenario can steer the cluster or require something of it. Steering never fails: if the
+//! scenario makes one node time out and another node wins the election, the trial simply continues.
+//! A requirement, such as a leader or a response, ends the trial if it isn't met in time. Every
+//! correct program meets the requirements, and they keep a program from passing by doing nothing.
 
 use std::ops::RangeInclusive;
 
@@ -19,61 +20,71 @@ use kvorum_sim::cluster::{
 use kvorum_sim::program::Source;
 
 /// The number of the random stream that trials use.
-const STREAM: u64 = 40;
+const RNG_STREAM: u64 = 40;
 
-/// How long a trial waits for a demand to be met, in milliseconds. Shorter than the clients'
-/// timeout.
-const DEMAND_TIMEOUT_MS: u64 = 2_000;
+/// How long a trial waits for a requirement to be met. This is shorter than the clients' timeout.
+const REQUIREMENT_TIMEOUT_MS: u64 = 2_000;
 
-/// How long a steady leader may take for an answer, in milliseconds. Shorter than the time after
-/// which a client asks again.
-const PROMPT_ANSWER_MS: u64 = 450;
+/// How long a stable leader may take to respond. This is shorter than the clients' retry interval.
+const LEADER_RESPONSE_TIMEOUT_MS: u64 = 450;
 
-/// About twenty times the events that a solution needs.
+/// A trial fails after this many events, which is about twenty times what a solution needs.
 const MAX_EVENTS: u64 = 3_000;
+
+/// How many elections [`TrialRunner::try_to_elect`] starts, and how long it waits for each one.
+const MAX_ELECTION_ATTEMPTS: u32 = 3;
+const ELECTION_WAIT_MS: u64 = 45;
+
+const PPM_PER_PERCENT: u32 = 10_000;
 
 /// Why a trial ends early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Halt {
-    /// A property is broken.
-    Broken,
-    /// The program has not met a demand, which the sentence describes.
-    Unmet(&'static str),
-    /// The trial has too many events.
-    Endless,
-    /// The caller has canceled the trial.
-    Stopped,
+    /// The checker found a violation of a property.
+    Violation,
+    /// The program didn't meet a requirement. The text explains this to the student.
+    UnmetRequirement(&'static str),
+    /// The trial exceeded [`MAX_EVENTS`].
+    TooManyEvents,
+    /// The caller canceled the trial.
+    Canceled,
 }
 
-pub(super) type Flow<T = ()> = Result<T, Halt>;
+/// The result of a part of a scenario, in which an error ends the trial.
+pub(super) type TrialResult<T = ()> = Result<T, Halt>;
 
+/// One trial in progress, on a simulated cluster that runs the student's program.
+///
+/// [`Player`](crate::Player) and [`Rehearsal`](crate::Rehearsal) follow the script of a lesson. A
+/// trial has no script. Instead, a scenario function calls these methods, choosing its faults at
+/// random and reacting to what the cluster does.
 pub(super) struct TrialRunner<'a> {
     pub(super) replay: Replay,
-    /// The explanation of a wrong answer to a client in the current phase of the trial.
-    pub(super) wrong_answer: Option<&'static str>,
+    /// What to tell the student if a client gets a wrong response in this phase of the trial.
+    pub(super) wrong_response_reason: Option<&'static str>,
     now: Time,
     rng: Rng,
-    /// How many values and clients were used.
-    values: u32,
-    clients: u32,
-    goes_on: &'a dyn Fn() -> bool,
+    values_used: u32,
+    clients_used: u32,
+    /// Returns false once the caller wants to cancel the trial.
+    should_continue: &'a dyn Fn() -> bool,
 }
 
 impl<'a> TrialRunner<'a> {
+    /// Starts a cluster and loads the program on every node.
     pub(super) fn new(
         config: ClusterConfig,
         source: &Source,
-        goes_on: &'a dyn Fn() -> bool,
+        should_continue: &'a dyn Fn() -> bool,
     ) -> Self {
-        let (replay, rng) = (Replay::new(config), Rng::new(config.seed, STREAM));
         let mut trial = Self {
-            replay,
-            wrong_answer: None,
+            replay: Replay::new(config),
+            wrong_response_reason: None,
             now: Time::ZERO,
-            rng,
-            values: 0,
-            clients: 0,
-            goes_on,
+            rng: Rng::new(config.seed, RNG_STREAM),
+            values_used: 0,
+            clients_used: 0,
+            should_continue,
         };
         trial.act(Action::Program { nodes: Vec::new(), source: source.clone() });
         trial
@@ -83,64 +94,97 @@ impl<'a> TrialRunner<'a> {
         self.replay.run().cluster()
     }
 
+    /// Draws a random number. The order of the draws determines which trial a seed produces.
     pub(super) fn draw(&mut self, range: RangeInclusive<u64>) -> u64 {
         self.rng.range(range)
     }
 
-    /// True with probability 1 / `cases`.
+    /// Returns true with a probability of 1 in `cases`.
     pub(super) fn one_in(&mut self, cases: u64) -> bool {
         self.draw(1..=cases) == 1
     }
 
     /// All nodes, in a random order.
-    pub(super) fn nodes(&mut self) -> Vec<NodeId> {
+    pub(super) fn shuffled_nodes(&mut self) -> Vec<NodeId> {
         let mut nodes = Vec::new();
         for number in 1..=self.cluster().cluster_config().nodes {
-            let place = self.draw(0..=nodes.len() as u64);
-            nodes.insert(usize::try_from(place).unwrap_or(0), NodeId(number));
+            let position = self.draw(0..=nodes.len() as u64);
+            nodes.insert(usize::try_from(position).unwrap_or(0), NodeId(number));
         }
         nodes
     }
 
-    /// Performs an action, unless a property is broken; in that case the next wait ends the trial.
+    /// Performs an action, unless a property has been violated. In that case, the next wait ends
+    /// the trial.
     pub(super) fn act(&mut self, action: Action) {
         if self.replay.run().violation().is_none() {
             self.replay.act(self.now, &action);
         }
     }
 
-    /// Lets time pass until a condition holds, for at most so many milliseconds. Returns whether it
-    /// does.
-    pub(super) fn until(&mut self, millis: u64, holds: impl Fn(&Cluster) -> bool) -> Flow<bool> {
-        let (end, goes_on) = (self.now + Duration::from_millis(millis), self.goes_on);
-        let halt = |run: &Run| match run.violation() {
-            Some(_) => Some(Halt::Broken),
-            None if run.cluster().events() > MAX_EVENTS => Some(Halt::Endless),
-            None => (!goes_on()).then_some(Halt::Stopped),
+    /// Runs the cluster until `condition` holds or the timeout expires, and returns whether the
+    /// condition was met.
+    pub(super) fn wait_until(
+        &mut self,
+        timeout_ms: u64,
+        condition: impl Fn(&Cluster) -> bool,
+    ) -> TrialResult<bool> {
+        let should_continue = self.should_continue;
+        let reason_to_halt = |run: &Run| {
+            if run.violation().is_some() {
+                Some(Halt::Violation)
+            } else if run.cluster().events() > MAX_EVENTS {
+                Some(Halt::TooManyEvents)
+            } else if should_continue() {
+                None
+            } else {
+                Some(Halt::Canceled)
+            }
         };
-        let is_over = self.replay.pass(end, |run| halt(run).is_none() && !holds(run.cluster()));
-        self.now = if is_over { end } else { self.now.max(self.cluster().now()) };
-        halt(self.replay.run()).map_or(Ok(!is_over), Err)
+
+        let deadline = self.now + Duration::from_millis(timeout_ms);
+        let keeps_waiting = |run: &Run| reason_to_halt(run).is_none() && !condition(run.cluster());
+        let timed_out = self.replay.pass(deadline, keeps_waiting);
+        self.now = if timed_out { deadline } else { self.now.max(self.cluster().now()) };
+
+        match reason_to_halt(self.replay.run()) {
+            Some(halt) => Err(halt),
+            None => Ok(!timed_out),
+        }
     }
 
-    pub(super) fn wait(&mut self, millis: RangeInclusive<u64>) -> Flow {
+    /// Runs the cluster for a random number of milliseconds in this range.
+    pub(super) fn wait(&mut self, millis: RangeInclusive<u64>) -> TrialResult {
         let millis = self.draw(millis);
-        self.until(millis, |_| false).map(drop)
+        self.wait_until(millis, |_| false).map(drop)
     }
 
-    fn demand(&mut self, unmet: &'static str, holds: impl Fn(&Cluster) -> bool) -> Flow {
-        if self.until(DEMAND_TIMEOUT_MS, holds)? { Ok(()) } else { Err(Halt::Unmet(unmet)) }
+    /// Waits for `condition`, and fails the trial with the message `failure` if it takes too long.
+    fn require(
+        &mut self,
+        failure: &'static str,
+        condition: impl Fn(&Cluster) -> bool,
+    ) -> TrialResult {
+        if self.wait_until(REQUIREMENT_TIMEOUT_MS, condition)? {
+            Ok(())
+        } else {
+            Err(Halt::UnmetRequirement(failure))
+        }
     }
 
-    /// Sets the latency of all links in milliseconds, and how many percent of the messages arrive
-    /// twice.
-    pub(super) fn network(&mut self, latency: RangeInclusive<u64>, twice: u32) {
-        let duplicate = Chance::from_ppm(twice * 10_000);
-        self.act(Action::Network(LinkChange { duplicate, ..latency_change(latency) }));
+    /// Sets the latency of all links, and the percentage of messages that arrive twice.
+    pub(super) fn set_network(&mut self, latency_ms: RangeInclusive<u64>, duplicate_percent: u32) {
+        let duplicate = Chance::from_ppm(duplicate_percent * PPM_PER_PERCENT);
+        self.act(Action::Network(LinkChange { duplicate, ..latency_change(latency_ms) }));
     }
 
-    pub(super) fn link(&mut self, from: NodeId, to: NodeId, latency: RangeInclusive<u64>) {
-        self.act(Action::Link { from, to, change: latency_change(latency) });
+    pub(super) fn set_link_latency(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        latency_ms: RangeInclusive<u64>,
+    ) {
+        self.act(Action::Link { from, to, change: latency_change(latency_ms) });
     }
 
     /// Cuts these nodes off from the others, replacing any earlier partition.
@@ -148,128 +192,159 @@ impl<'a> TrialRunner<'a> {
         self.act(Action::Partition(vec![nodes.to_vec()]));
     }
 
-    /// The node crashes and starts again.
+    /// Crashes a node and restarts it.
     pub(super) fn reboot(&mut self, node: NodeId) {
         for action in scenarios::reboot(&[node]) {
             self.act(action);
         }
     }
 
-    /// Lets a node time out until it leads, a few times at most.
-    pub(super) fn favor(&mut self, node: NodeId) -> Flow {
-        for _ in 0..3 {
+    /// Makes a node time out until it becomes the leader. If it still hasn't won after a few
+    /// elections, the trial continues anyway.
+    pub(super) fn try_to_elect(&mut self, node: NodeId) -> TrialResult {
+        for _ in 0..MAX_ELECTION_ATTEMPTS {
             self.act(Action::Timeout(node));
-            if self.until(45, |cluster| cluster.leader() == Some(node))? {
+            if self.wait_until(ELECTION_WAIT_MS, |cluster| cluster.leader() == Some(node))? {
                 break;
             }
         }
         Ok(())
     }
 
-    /// Demands a leader that is not among these nodes.
-    pub(super) fn leader(&mut self, but: &[NodeId]) -> Flow<NodeId> {
-        let leader = |cluster: &Cluster| cluster.leader().filter(|leader| !but.contains(leader));
-        let unmet = "a connected majority fails to elect a leader within two seconds";
-        self.demand(unmet, |cluster| leader(cluster).is_some())?;
-        leader(self.cluster()).ok_or(Halt::Unmet(unmet))
+    /// Requires the cluster to have a leader that isn't one of the `excluded` nodes, and returns
+    /// it.
+    pub(super) fn require_leader(&mut self, excluded: &[NodeId]) -> TrialResult<NodeId> {
+        let eligible_leader =
+            |cluster: &Cluster| cluster.leader().filter(|leader| !excluded.contains(leader));
+        let failure = "a connected majority fails to elect a leader within two seconds";
+        self.require(failure, |cluster| eligible_leader(cluster).is_some())?;
+        eligible_leader(self.cluster()).ok_or(Halt::UnmetRequirement(failure))
     }
 
-    /// Sends a request and demands its answer.
-    pub(super) fn ask(&mut self, via: NodeId, operation: Option<Operation>) -> Flow {
-        let unmet = "a client gets no response within two seconds";
-        self.ask_or(unmet, via, operation)
-    }
-
-    /// Like `ask`, with a custom sentence for a missing answer.
-    pub(super) fn ask_or(
+    /// Sends a request to the node `via`, and requires a response.
+    pub(super) fn request_and_wait(
         &mut self,
-        unmet: &'static str,
         via: NodeId,
         operation: Option<Operation>,
-    ) -> Flow {
-        self.request(YOU, Some(via), operation);
-        self.answer(YOU, unmet)
+    ) -> TrialResult {
+        let failure = "a client gets no response within two seconds";
+        self.request_or_fail_with(failure, via, operation)
     }
 
-    /// Demands an answer from a leader with a connected majority. Unless it is deposed, it must
-    /// answer before the client asks again, because a second entry would hide that the last one is
-    /// never committed.
-    pub(super) fn ask_leader(&mut self, leader: NodeId, operation: Option<Operation>) -> Flow {
-        self.request(YOU, Some(leader), operation);
-        let is_over =
-            |cluster: &Cluster| has_answer(cluster, YOU) || cluster.leader() != Some(leader);
-        if !self.until(PROMPT_ANSWER_MS, is_over)? {
-            return Err(Halt::Unmet(
+    /// Like [`Self::request_and_wait`], but reports a missing response with the message `failure`.
+    pub(super) fn request_or_fail_with(
+        &mut self,
+        failure: &'static str,
+        via: NodeId,
+        operation: Option<Operation>,
+    ) -> TrialResult {
+        self.send_request(YOU, Some(via), operation);
+        self.require_response(YOU, failure)
+    }
+
+    /// Sends a request to a leader that's connected to a majority, and requires a prompt response.
+    ///
+    /// Unless the leader is deposed, it has to respond before the client retries. A retry would add
+    /// a second entry, which would hide a bug that never commits the last entry.
+    pub(super) fn request_from_leader(
+        &mut self,
+        leader: NodeId,
+        operation: Option<Operation>,
+    ) -> TrialResult {
+        self.send_request(YOU, Some(leader), operation);
+        let responded_or_deposed =
+            |cluster: &Cluster| has_response(cluster, YOU) || cluster.leader() != Some(leader);
+        if !self.wait_until(LEADER_RESPONSE_TIMEOUT_MS, responded_or_deposed)? {
+            return Err(Halt::UnmetRequirement(
                 "the leader doesn't respond to a request, even though a majority is connected",
             ));
         }
-        self.answer(
+        self.require_response(
             YOU,
             "a client gets no response within two seconds, even though a majority is connected",
         )
     }
 
-    /// Demands that a client has its answer.
-    pub(super) fn answer(&mut self, client: ClientId, unmet: &'static str) -> Flow {
-        self.demand(unmet, |cluster| has_answer(cluster, client))
+    /// Requires a response to the client's request, and reports a missing one with `failure`.
+    pub(super) fn require_response(
+        &mut self,
+        client: ClientId,
+        failure: &'static str,
+    ) -> TrialResult {
+        self.require(failure, |cluster| has_response(cluster, client))
     }
 
-    /// Sends a request from a new client without waiting for the answer. Without `via`, the client
-    /// asks n1 first and any node later.
-    pub(super) fn send_request(
+    /// Sends a request from a new client without waiting for the response. If `via` is `None`, the
+    /// client tries n1 first and may retry with any node.
+    pub(super) fn request_in_background(
         &mut self,
         via: Option<NodeId>,
         operation: Option<Operation>,
     ) -> ClientId {
-        self.clients += 1;
-        let client = ClientId::named(self.clients).unwrap_or(YOU);
-        self.request(client, via, operation);
+        self.clients_used += 1;
+        let client = ClientId::named(self.clients_used).unwrap_or(YOU);
+        self.send_request(client, via, operation);
         client
     }
 
-    fn request(&mut self, client: ClientId, via: Option<NodeId>, operation: Option<Operation>) {
+    /// Sends a request. The operation is `None` only if its key or value was invalid.
+    fn send_request(
+        &mut self,
+        client: ClientId,
+        via: Option<NodeId>,
+        operation: Option<Operation>,
+    ) {
         if let Some(operation) = operation {
             self.act(Action::Request { client, operation, via });
         }
     }
 
-    /// A write of a value that no other write has.
-    pub(super) fn set(&mut self, key: &str) -> Option<Operation> {
-        Some(Operation::Write(Command::Set { key: Key::new(key).ok()?, value: self.value()? }))
+    /// Builds a write of a value that no other write uses.
+    pub(super) fn set_op(&mut self, key: &str) -> Option<Operation> {
+        Some(Operation::Write(Command::Set { key: Key::new(key).ok()?, value: self.next_value()? }))
     }
 
-    /// A write to a fresh key, starting with `k1`, so executing it twice does no harm.
-    pub(super) fn set_another(&mut self) -> Option<Operation> {
-        self.set(&format!("k{}", self.values + 1))
+    /// Builds a write to an unused key, so executing it twice does no harm. The key has the same
+    /// number as its value, as in `k1 = v1`.
+    pub(super) fn set_new_key_op(&mut self) -> Option<Operation> {
+        self.set_op(&format!("k{}", self.values_used + 1))
     }
 
-    /// A compare and set that expects the value which was used last.
-    pub(super) fn cas(&mut self, key: &str) -> Option<Operation> {
-        let old = Value::new(format!("v{}", self.values)).ok()?;
-        Some(Operation::Write(Command::Cas { key: Key::new(key).ok()?, old, new: self.value()? }))
+    /// Builds a compare-and-set that expects the most recently used value.
+    pub(super) fn cas_op(&mut self, key: &str) -> Option<Operation> {
+        let old = Value::new(format!("v{}", self.values_used)).ok()?;
+        Some(Operation::Write(Command::Cas {
+            key: Key::new(key).ok()?,
+            old,
+            new: self.next_value()?,
+        }))
     }
 
-    /// A random operation on a key.
-    pub(super) fn any(&mut self, key: &str) -> Option<Operation> {
+    /// Builds a random operation. Sets and compare-and-sets are twice as likely as reads and
+    /// deletes.
+    pub(super) fn random_op(&mut self, key: &str) -> Option<Operation> {
         match self.draw(0..=5) {
-            0 => get(key),
+            0 => get_op(key),
             1 => Some(Operation::Write(Command::Delete { key: Key::new(key).ok()? })),
-            2 | 3 => self.cas(key),
-            _ => self.set(key),
+            2 | 3 => self.cas_op(key),
+            _ => self.set_op(key),
         }
     }
 
-    fn value(&mut self) -> Option<Value> {
-        self.values += 1;
-        Value::new(format!("v{}", self.values)).ok()
+    /// Returns `v1`, then `v2`, and so on.
+    fn next_value(&mut self) -> Option<Value> {
+        self.values_used += 1;
+        Value::new(format!("v{}", self.values_used)).ok()
     }
 }
 
-pub(super) fn get(key: &str) -> Option<Operation> {
+/// Builds a linearizable read.
+pub(super) fn get_op(key: &str) -> Option<Operation> {
     Some(Operation::Read { key: Key::new(key).ok()?, consistency: Consistency::Linearizable })
 }
 
-fn has_answer(cluster: &Cluster, client: ClientId) -> bool {
+/// Whether the client is no longer waiting for any request.
+fn has_response(cluster: &Cluster, client: ClientId) -> bool {
     cluster.request_traces().all(|request| request.client != client)
 }
 

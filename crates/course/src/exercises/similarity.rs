@@ -1,129 +1,178 @@
-//! Compares programs by their tokens, ignoring comments and whitespace, to detect copies and count
-//! changed lines.
+//! Compares programs by their tokens, to detect copies and to count changed lines.
+//!
+//! Someone who copies a program can easily rename things and reformat it. So before we compare two
+//! programs, we reduce each to a skeleton without comments, spacing, optional punctuation, or
+//! variable names. For example, `let a = b.x;` and `const sum = item.x` both become `_ = _ . x`.
+
+use std::collections::BTreeMap;
 
 use kvorum_determinism::digest::Digest;
 use strsim::generic_levenshtein;
 
 use crate::exercises::Exercise;
 
-/// A program is distinctive if it differs from the starter code in `MIN_TOKENS_FROM_STARTER`
-/// tokens, and from the solution in `MIN_TOKENS_FROM_SOLUTION` tokens. Below that, students who
-/// fill a small gap correctly write the same code by chance.
+/// To be distinctive, a program has to differ from the starter code and from the solution by this
+/// many tokens. Students who fill in a small gap correctly often write the same code by chance.
 const MIN_TOKENS_FROM_STARTER: usize = 25;
 const MIN_TOKENS_FROM_SOLUTION: usize = 8;
 
+/// The words that a skeleton keeps, separated by spaces.
 const KEYWORDS: &str = "break case continue default delete do else false for function if in new \
     null of return switch this true typeof undefined while";
 
-/// A hash that is equal for programs that differ only in names, comments and layout.
+/// A hash that is equal for programs that differ only in names, comments, and layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct CodeFingerprint(u64);
 
 impl CodeFingerprint {
     pub(crate) fn of(program: &str) -> Self {
-        // Fields and methods are numbered in the order of their first use.
-        let mut fields = std::collections::BTreeMap::new();
-        let digest = skeleton(program).into_iter().fold(Digest::default(), |digest, token| {
-            let next = fields.len() as u64;
-            match token {
-                Token::Field(name) => {
-                    digest.then(&fields.entry(name).or_insert(next).to_le_bytes())
+        // Fields and methods are numbered in the order of their first use, so that renaming them
+        // doesn't change the hash.
+        let mut field_numbers = BTreeMap::new();
+        let mut digest = Digest::default();
+        for token in skeleton(program) {
+            digest = match token {
+                SkeletonToken::Field(name) => {
+                    let next_number = field_numbers.len() as u64;
+                    let number = *field_numbers.entry(name).or_insert(next_number);
+                    digest.then(&number.to_le_bytes())
                 }
-                Token::Other(text) => digest.then(text.as_bytes()),
-            }
-        });
+                SkeletonToken::Other(text) => digest.then(text.as_bytes()),
+            };
+        }
         Self(digest.0)
     }
 
-    /// Whether two students would hardly write this program independently.
+    /// Whether two students would be unlikely to write this program independently.
     pub(crate) fn is_distinctive(exercise: &Exercise, program: &str) -> bool {
-        let own = skeleton(program);
-        let differs = |other: &str, min: usize| {
-            let theirs = skeleton(other);
-            Self::of(other) != Self::of(program)
-                && (own.len().abs_diff(theirs.len()) >= min || distance(&own, &theirs) >= min)
-        };
-        differs(&exercise.start(), MIN_TOKENS_FROM_STARTER)
-            && differs(&exercise.solution(), MIN_TOKENS_FROM_SOLUTION)
+        differs_by(program, &exercise.start(), MIN_TOKENS_FROM_STARTER)
+            && differs_by(program, &exercise.solution(), MIN_TOKENS_FROM_SOLUTION)
     }
 }
 
+/// Whether the skeletons of two programs are at least `min_tokens` edits apart.
+fn differs_by(program: &str, other: &str, min_tokens: usize) -> bool {
+    // Skeletons keep the names of fields, so renaming those would otherwise count as a difference.
+    if CodeFingerprint::of(program) == CodeFingerprint::of(other) {
+        return false;
+    }
+
+    // The difference in length is a cheap lower bound for the edit distance.
+    let ours = skeleton(program);
+    let theirs = skeleton(other);
+    ours.len().abs_diff(theirs.len()) >= min_tokens || edit_distance(&ours, &theirs) >= min_tokens
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Token<'t> {
-    /// A name after a dot.
+enum SkeletonToken<'t> {
+    /// A name that follows a dot.
     Field(&'t str),
     Other(&'t str),
 }
 
-/// The tokens, without those that are a matter of style. All variables get the same name.
-fn skeleton(program: &str) -> Vec<Token<'_>> {
+/// Lists a program's tokens without those that are a matter of style. Strings lose their quotes,
+/// and every variable is named `_`.
+fn skeleton(program: &str) -> Vec<SkeletonToken<'_>> {
     let mut skeleton = Vec::new();
-    for (_, text) in tokens(program) {
-        let is_name = text.starts_with(|first: char| is_in_word(first) && !first.is_ascii_digit());
-        skeleton.push(match text {
-            ";" | "," | "{" | "}" | "let" | "const" | "var" => continue,
-            _ if !is_name => Token::Other(text.trim_matches(['"', '\'', '`'])),
-            _ if skeleton.last() == Some(&Token::Other(".")) => Token::Field(text),
-            _ if KEYWORDS.split(' ').any(|keyword| keyword == text) => Token::Other(text),
-            _ => Token::Other("_"),
-        });
+    for Token { text, .. } in tokenize(program) {
+        if matches!(text, ";" | "," | "{" | "}" | "let" | "const" | "var") {
+            continue;
+        }
+
+        let is_name =
+            text.starts_with(|first: char| is_word_char(first) && !first.is_ascii_digit());
+        let token = if !is_name {
+            SkeletonToken::Other(text.trim_matches(['"', '\'', '`']))
+        } else if skeleton.last() == Some(&SkeletonToken::Other(".")) {
+            SkeletonToken::Field(text)
+        } else if KEYWORDS.split(' ').any(|keyword| keyword == text) {
+            SkeletonToken::Other(text)
+        } else {
+            SkeletonToken::Other("_")
+        };
+        skeleton.push(token);
     }
     skeleton
 }
 
+/// Counts the lines that were added, replaced, or removed, ignoring comments and spacing.
 pub(super) fn lines_changed(before: &str, after: &str) -> usize {
-    let lines = |program| -> Vec<String> {
-        let tokens = tokens(program);
-        let lines = tokens.chunk_by(|(one, _), (other, _)| one == other);
-        lines.map(|line| line.iter().map(|(_, text)| *text).collect()).collect()
-    };
-    distance(&lines(before), &lines(after))
+    edit_distance(&code_lines(before), &code_lines(after))
 }
 
-/// The edit distance. Skips the common prefix and suffix, which are most of two programs.
-fn distance<T: PartialEq>(one: &[T], other: &[T]) -> usize {
-    let is_same = |(one, other): &(&T, &T)| one == other;
-    let front = one.iter().zip(other).take_while(is_same).count();
-    let (one, other) = (&one[front..], &other[front..]);
-    let back = one.iter().rev().zip(other.iter().rev()).take_while(is_same).count();
-    let middle = |all| <[T]>::iter(all).rev().skip(back).collect::<Vec<&T>>();
-    generic_levenshtein(&middle(one), &middle(other))
+/// Lists the lines that contain code, with their comments and spacing removed.
+fn code_lines(program: &str) -> Vec<String> {
+    let tokens = tokenize(program);
+    let lines = tokens.chunk_by(|token, next| token.line == next.line);
+    lines.map(|line| line.iter().map(|token| token.text).collect()).collect()
 }
 
-fn is_in_word(letter: char) -> bool {
-    letter.is_alphanumeric() || letter == '_' || letter == '$'
+/// Computes the Levenshtein distance. It skips the common prefix and suffix first, because they
+/// make up most of two programs for the same exercise.
+fn edit_distance<T: PartialEq>(left: &[T], right: &[T]) -> usize {
+    let is_same = |(left, right): &(&T, &T)| left == right;
+
+    let prefix_length = left.iter().zip(right).take_while(is_same).count();
+    let left = &left[prefix_length..];
+    let right = &right[prefix_length..];
+
+    // Reversing both sequences doesn't change the distance between them.
+    let suffix_length = left.iter().rev().zip(right.iter().rev()).take_while(is_same).count();
+    let without_suffix = |items| <[T]>::iter(items).rev().skip(suffix_length).collect::<Vec<&T>>();
+    generic_levenshtein(&without_suffix(left), &without_suffix(right))
 }
 
-/// Splits a program into words, string literals and single symbols, each with its line. Programs
-/// have no regular expressions.
-fn tokens(program: &str) -> Vec<(usize, &str)> {
-    let (mut tokens, mut line, mut rest) = (Vec::new(), 0, program);
+/// A word, a string literal, or a single symbol.
+struct Token<'t> {
+    /// The line on which the token starts, counting from 0.
+    line: usize,
+    text: &'t str,
+}
+
+/// Splits a program into tokens, skipping comments and whitespace. Programs can't contain regular
+/// expressions, so a slash needs no other special treatment.
+fn tokenize(program: &str) -> Vec<Token<'_>> {
+    let mut tokens = Vec::new();
+    let mut line = 0;
+    let mut rest = program;
+
     while let Some(first) = rest.chars().next() {
-        let (length, counts) = match first {
+        // The length is `None` for something that continues to the end of the program.
+        let (length, is_token) = match first {
             '/' if rest.starts_with("//") => (rest.find('\n'), false),
-            '/' if rest.starts_with("/*") => (rest[2..].find("*/").map(|end| end + 4), false),
-            '"' | '\'' | '`' => (quoted(rest, first), true),
-            _ if is_in_word(first) => (rest.find(|letter| !is_in_word(letter)), true),
+            '/' if rest.starts_with("/*") => {
+                (rest[2..].find("*/").map(|body_length| body_length + "/**/".len()), false)
+            }
+            '"' | '\'' | '`' => (string_literal_length(rest, first), true),
+            _ if is_word_char(first) => (rest.find(|next| !is_word_char(next)), true),
             _ => (Some(first.len_utf8()), !first.is_whitespace()),
         };
+
         let (text, after) = rest.split_at(length.unwrap_or(rest.len()));
-        if counts {
-            tokens.push((line, text));
+        if is_token {
+            tokens.push(Token { line, text });
         }
-        (line, rest) = (line + text.matches('\n').count(), after);
+        line += text.matches('\n').count();
+        rest = after;
     }
     tokens
 }
 
-/// The length of the string literal at the start of `text`.
-fn quoted(text: &str, quote: char) -> Option<usize> {
+fn is_word_char(character: char) -> bool {
+    character.is_alphanumeric() || character == '_' || character == '$'
+}
+
+/// The length in bytes of the string literal that `text` starts with, including both quotes.
+/// Returns `None` if the literal is never closed.
+fn string_literal_length(text: &str, quote: char) -> Option<usize> {
     let mut is_escaped = false;
-    let ends = |letter: char| {
-        let ends = letter == quote && !is_escaped;
-        is_escaped = letter == '\\' && !is_escaped;
-        ends
-    };
-    text[1..].find(ends).map(|end| end + 2)
+    for (offset, character) in text.char_indices().skip(1) {
+        if character == quote && !is_escaped {
+            return Some(offset + 1);
+        }
+        is_escaped = character == '\\' && !is_escaped;
+    }
+    None
 }
 
 #[cfg(test)]

@@ -3,7 +3,8 @@
 use crate::exercises::scenarios::ExerciseScenario;
 use crate::exercises::{Exercise, scenarios};
 
-const RAFT: &str = include_str!("../../../../content/programs/stages/raft.js");
+/// The source that exercises 3 to 8 share.
+const RAFT_SOURCE: &str = include_str!("../../../../content/programs/stages/raft.js");
 
 /// All exercises, in order.
 pub static EXERCISES: [Exercise; 8] = [
@@ -83,7 +84,7 @@ pub static EXERCISES: [Exercise; 8] = [
         minutes: 15,
         difficulty: "medium",
         epilogue: None,
-        source: RAFT,
+        source: RAFT_SOURCE,
         scenario: ExerciseScenario::new(&[3, 4, 5], scenarios::election),
     },
     Exercise {
@@ -107,7 +108,7 @@ pub static EXERCISES: [Exercise; 8] = [
         minutes: 15,
         difficulty: "medium",
         epilogue: None,
-        source: RAFT,
+        source: RAFT_SOURCE,
         scenario: ExerciseScenario::new(&[3], scenarios::vote),
     },
     Exercise {
@@ -132,7 +133,7 @@ pub static EXERCISES: [Exercise; 8] = [
         minutes: 20,
         difficulty: "medium",
         epilogue: None,
-        source: RAFT,
+        source: RAFT_SOURCE,
         scenario: ExerciseScenario::new(&[3], scenarios::log),
     },
     Exercise {
@@ -157,7 +158,7 @@ pub static EXERCISES: [Exercise; 8] = [
         minutes: 25,
         difficulty: "hard",
         epilogue: None,
-        source: RAFT,
+        source: RAFT_SOURCE,
         scenario: ExerciseScenario::new(&[3], scenarios::repair),
     },
     Exercise {
@@ -187,7 +188,7 @@ pub static EXERCISES: [Exercise; 8] = [
         minutes: 35,
         difficulty: "hard",
         epilogue: None,
-        source: RAFT,
+        source: RAFT_SOURCE,
         scenario: ExerciseScenario::new(&[3, 4, 3, 5], scenarios::commit),
     },
     Exercise {
@@ -212,7 +213,7 @@ pub static EXERCISES: [Exercise; 8] = [
         minutes: 15,
         difficulty: "medium",
         epilogue: None,
-        source: RAFT,
+        source: RAFT_SOURCE,
         scenario: ExerciseScenario::new(&[3], scenarios::once),
     },
 ];

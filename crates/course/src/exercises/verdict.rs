@@ -1,5 +1,7 @@
-//! Runs a program through the trials of an exercise. The verdict depends only on the exercise and
-//! the program's text, so the student's page, the teacher's page and the CLI agree.
+//! Runs a program through the trials of an exercise, and explains why it failed.
+//!
+//! The verdict depends only on the exercise and the program's text, so the student's browser, the
+//! teacher's browser, and the `kvorum` command all agree.
 
 use std::fmt;
 
@@ -12,157 +14,210 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 use kvorum_sim::program::{Source, engine};
 use serde::{Deserialize, Serialize};
 
-use crate::exercises::clues::{Clue, Steps};
-use crate::exercises::runner::{Flow, Halt, TrialRunner};
+use crate::exercises::clues::{Clue, StepHistory};
+use crate::exercises::runner::{Halt, TrialResult, TrialRunner};
 use crate::exercises::{Exercise, scenarios};
 
-/// The number of trials per exercise.
+/// The number of trials that a program has to pass.
 pub const TRIALS_PER_EXERCISE: u64 = 200;
 
-/// How long a grader waits for the trials of one program. A solution needs one or two seconds; only
-/// a program whose steps are hundreds of times slower reaches this limit.
+/// How long a grader waits for all the trials of one program. A solution needs a second or two, so
+/// only a program whose steps are hundreds of times slower reaches this limit.
 pub const TIME_LIMIT: RealTime = RealTime::from_secs(60);
 
-/// When a grader kills the worker of a program. A worker keeps [`TIME_LIMIT`] itself, unless it
-/// hangs inside a step.
+/// How long a grader waits before it kills the worker that runs a program. The worker enforces
+/// [`TIME_LIMIT`] itself, unless it hangs inside a step.
 pub const KILL_TIMEOUT: RealTime = RealTime::from_secs(75);
 
-/// The effort for shrinking a failed trial: about a second.
+/// The budget for shrinking a failed trial, which takes about a second.
 const SHRINK_EFFORT: Effort = Effort(8_000);
 
 /// The real time that it takes to watch a failed trial.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(15);
 
-/// A program that is handed in for an exercise.
+/// A student's program for an exercise, ready to be tested.
+///
+/// A challenge is graded by replaying the student's own run (see [`Grading`](crate::Grading)). An
+/// exercise has no such run, so this type generates trials and returns a [`Verdict`]. It knows
+/// nothing about students or points, which are left to
+/// [`SubmissionGrader`](crate::SubmissionGrader).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExerciseProgram {
     pub stage: &'static Exercise,
     pub source: Source,
 }
 
-/// The result of a program's trials.
+/// The result of a program's trials. It's the counterpart of a challenge's [`Grade`](crate::Grade).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
-    /// The number of trials passed. No more are run after one in which the program stopped with an
-    /// error.
+    /// The number of trials that the program passed. The remaining trials are skipped after one in
+    /// which the program stops with an error or causes too many events.
     pub storms: u64,
-    /// `None` if it has passed all.
+    /// The failure that's easiest to understand, or `None` if the program passed every trial.
     pub failed: Option<ExerciseFailure>,
 }
 
-/// Why a program does not pass.
+/// Why a program didn't pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExerciseFailure {
-    /// A sentence without a full stop.
+    /// A sentence without the final period.
     pub why: String,
-    /// The same without nodes and numbers: equal for equal mistakes.
+    /// The same sentence without node names and numbers, so that equal mistakes can be grouped.
     pub mistake: String,
     /// The probable cause, if no single step is wrong.
     pub clue: Option<Clue>,
-    /// The line of the clue, or else the line of the first wrong step and those of its callers.
+    /// The clue's line if it has one. Otherwise, the lines of the first wrong step and its callers.
     pub lines: Vec<u32>,
     /// The URL fragment of the smallest failing trial, at the instant of the failure.
     pub link: Option<String>,
 }
 
-/// A trial that a program has not passed.
+/// A trial that the program didn't pass.
 struct FailedTrial {
     /// `None` if the trial ran to its end, but contains a step that Raft forbids.
     halt: Option<Halt>,
-    wrong_answer: Option<&'static str>,
+    /// How the scenario explains a wrong response in the phase where the trial ended.
+    wrong_response_reason: Option<&'static str>,
     replay: Replay,
 }
 
+/// The ways in which a trial can fail, from the easiest to understand to the hardest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum FailureKind {
+    /// The program stopped with an error, or caused too many events.
+    ErrorOrFlood,
+    Violation,
+    WrongStep,
+    UnmetRequirement,
+}
+
 impl ExerciseProgram {
-    /// Runs so many trials. `goes_on` is called very often with the number of finished trials, and
-    /// returns false to cancel.
-    pub fn play(&self, trials: u64, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
-        self.judge(trials, goes_on, false)
+    /// Runs the first `trials` trials. `should_continue` is called very often with the number of
+    /// finished trials. If it returns false, the verdict is [`Verdict::too_slow`].
+    pub fn play(&self, trials: u64, should_continue: &dyn Fn(u64) -> bool) -> Verdict {
+        let should_shrink = false;
+        self.run_trials(trials, should_continue, should_shrink)
     }
 
-    /// Runs all trials, and shrinks the one that failed.
-    pub fn play_and_shrink(&self, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
-        self.judge(TRIALS_PER_EXERCISE, goes_on, true)
+    /// Like [`Self::play`], but runs all the trials and tries to shrink the reported one.
+    pub fn play_and_shrink(&self, should_continue: &dyn Fn(u64) -> bool) -> Verdict {
+        let should_shrink = self.stage.scenario.shrinks;
+        self.run_trials(TRIALS_PER_EXERCISE, should_continue, should_shrink)
     }
 
-    /// Runs the partition that follows exercise 2, in which even a solution loses data.
+    /// Runs the partition that follows exercise 2, in which even a solution loses data. Returns
+    /// `None` if the exercise has no epilogue.
     pub fn epilogue(&self) -> Option<ExerciseFailure> {
         self.stage.epilogue?;
-        Some(self.play_trial(0, scenarios::partition, &|| true)?.to_failure())
+        let failed_trial = self.run_trial(0, scenarios::partition, &|| true)?;
+        Some(failed_trial.to_failure())
     }
 
-    fn judge(&self, trials: u64, goes_on: &dyn Fn(u64) -> bool, shrinks: bool) -> Verdict {
-        match engine().map(|engine| engine.check(&self.source)) {
-            Some(Ok(())) => {}
-            Some(Err(failure)) => {
-                let lines = failure.place.iter().map(|(line, _)| *line).collect();
-                let why = format!("the program can't run: {}", failure.why);
-                let failed = ExerciseFailure {
-                    why,
-                    lines,
-                    ..ExerciseFailure::because("the program can't run")
-                };
-                return Verdict { storms: 0, failed: Some(failed) };
-            }
-            None => return Verdict::not_played("no engine is available to run the program"),
+    /// Runs one trial per seed, and reports the failure that's easiest to understand.
+    fn run_trials(
+        &self,
+        trials: u64,
+        should_continue: &dyn Fn(u64) -> bool,
+        should_shrink: bool,
+    ) -> Verdict {
+        if let Some(failure) = self.check_source() {
+            return Verdict { storms: 0, failed: Some(failure) };
         }
-        let (mut passed, mut clearest) = (0, None::<FailedTrial>);
+
+        let scenario = self.stage.scenario.run;
+        let mut passed = 0;
+        let mut clearest: Option<FailedTrial> = None;
         for seed in 0..trials {
-            let Some(trial) = self.play_trial(seed, self.stage.scenario.play, &|| goes_on(seed))
-            else {
+            let Some(trial) = self.run_trial(seed, scenario, &|| should_continue(seed)) else {
                 passed += 1;
                 continue;
             };
-            if trial.halt == Some(Halt::Stopped) {
+            if trial.halt == Some(Halt::Canceled) {
                 return Verdict::too_slow();
             }
-            // Errors and floods take long, and the next trial would only repeat them.
-            let is_last = trial.rank().0 == 0;
-            clearest = clearest.filter(|known| known.rank() <= trial.rank()).or(Some(trial));
-            if is_last {
+
+            let kind = trial.kind();
+            if clearest.as_ref().is_none_or(|clearest| trial.rank() < clearest.rank()) {
+                clearest = Some(trial);
+            }
+
+            // These trials are slow, and the next one would only fail in the same way.
+            if kind == FailureKind::ErrorOrFlood {
                 break;
             }
         }
-        let shrinks = shrinks && self.stage.scenario.shrinks;
+
         let failed = clearest.map(|trial| {
-            shrinks.then(|| self.shrunk(&trial)).flatten().unwrap_or_else(|| trial.to_failure())
+            let shrunk = if should_shrink { self.shrink_failure(&trial) } else { None };
+            shrunk.unwrap_or_else(|| trial.to_failure())
         });
         Verdict { storms: passed, failed }
     }
 
-    fn play_trial(
-        &self,
-        seed: u64,
-        play: fn(&mut TrialRunner) -> Flow,
-        goes_on: &dyn Fn() -> bool,
-    ) -> Option<FailedTrial> {
-        let sizes = self.stage.scenario.sizes;
-        let nodes = sizes[usize::try_from(seed % sizes.len() as u64).unwrap_or(0)];
-        let mut trial = TrialRunner::new(ClusterConfig { nodes, seed }, &self.source, goes_on);
-        let halt = play(&mut trial).err();
-        let TrialRunner { replay, wrong_answer, .. } = trial;
-        let has_failed = halt.is_some() || replay.run().wrong_step().is_some();
-        has_failed.then_some(FailedTrial { halt, wrong_answer, replay })
+    /// Returns a failure if the program can't run at all.
+    fn check_source(&self) -> Option<ExerciseFailure> {
+        let Some(engine) = engine() else {
+            return Some(ExerciseFailure::because("no engine is available to run the program"));
+        };
+
+        let error = engine.check(&self.source).err()?;
+        Some(ExerciseFailure {
+            why: format!("the program can't run: {}", error.why),
+            lines: error.place.iter().map(|(line, _)| *line).collect(),
+            ..ExerciseFailure::because("the program can't run")
+        })
     }
 
-    /// A smaller trial that breaks the same property. Shrinking can stray into faults that belong
-    /// to a later exercise, so the result counts only if this exercise's solution survives it.
-    fn shrunk(&self, trial: &FailedTrial) -> Option<ExerciseFailure> {
+    /// Runs a scenario with one seed. Returns `None` if the program passes.
+    fn run_trial(
+        &self,
+        seed: u64,
+        scenario: fn(&mut TrialRunner) -> TrialResult,
+        should_continue: &dyn Fn() -> bool,
+    ) -> Option<FailedTrial> {
+        let sizes = self.stage.scenario.cluster_sizes;
+        let nodes = sizes[usize::try_from(seed % sizes.len() as u64).unwrap_or(0)];
+        let config = ClusterConfig { nodes, seed };
+
+        let mut trial = TrialRunner::new(config, &self.source, should_continue);
+        let halt = scenario(&mut trial).err();
+
+        let TrialRunner { replay, wrong_response_reason, .. } = trial;
+        let has_failed = halt.is_some() || replay.run().wrong_step().is_some();
+        has_failed.then_some(FailedTrial { halt, wrong_response_reason, replay })
+    }
+
+    /// Looks for a smaller trial that violates the same property, and describes its failure.
+    fn shrink_failure(&self, trial: &FailedTrial) -> Option<ExerciseFailure> {
         let (_, violation) = trial.replay.run().violation()?;
         let effort =
             if violation.property == Property::Program { Effort(0) } else { SHRINK_EFFORT };
-        let small = shrink(&trial.recording(), violation.property, effort, |_| {})?;
-        let mut solved = Replay::new(small.recording.cluster_config);
-        let source = Source::new(self.stage.solution());
-        solved.act(Time::ZERO, &Action::Program { nodes: Vec::new(), source });
-        for timed in small.recording.actions.iter().skip(1) {
-            solved.pass(timed.when.at, |_| true);
-            solved.act(timed.when.at, &timed.action);
+        let shrunk = shrink(&trial.recording(), violation.property, effort, |_| {})?;
+
+        // Shrinking can stray into faults that only a later exercise can survive.
+        if !self.solution_survives(&shrunk.recording, shrunk.shown.at) {
+            return None;
         }
-        solved.pass(small.shown.at, |_| true);
-        let is_fair = solved.run().violation().is_none() && solved.run().wrong_step().is_none();
-        let (violation, step) = (Some(small.violation), small.wrong_step.as_ref());
-        is_fair.then(|| trial.failure_at(violation, step, small.recording, small.shown))
+
+        let wrong_step = shrunk.wrong_step.as_ref();
+        Some(trial.failure_at(Some(shrunk.violation), wrong_step, shrunk.recording, shrunk.shown))
+    }
+
+    /// Whether this exercise's solution gets through the same actions without a violation or a
+    /// wrong step.
+    fn solution_survives(&self, recording: &Recording, end: Time) -> bool {
+        let mut replay = Replay::new(recording.cluster_config);
+        let source = Source::new(self.stage.solution());
+        replay.act(Time::ZERO, &Action::Program { nodes: Vec::new(), source });
+
+        // Skip the first action, which loads the student's program.
+        for timed in recording.actions.iter().skip(1) {
+            replay.pass(timed.when.at, |_| true);
+            replay.act(timed.when.at, &timed.action);
+        }
+        replay.pass(end, |_| true);
+
+        replay.run().violation().is_none() && replay.run().wrong_step().is_none()
     }
 
     /// Parses the output of [`Display`](fmt::Display).
@@ -172,7 +227,7 @@ impl ExerciseProgram {
     }
 }
 
-/// The exercise's id, and the program from the second line on.
+/// Writes the exercise's ID on the first line, followed by the program.
 impl fmt::Display for ExerciseProgram {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}\n{}", self.stage.id, self.source.text())
@@ -180,11 +235,12 @@ impl fmt::Display for ExerciseProgram {
 }
 
 impl Verdict {
-    /// Serializes the verdict, for a worker to report it.
+    /// Serializes the verdict so that a worker can report it.
     pub fn to_text(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }
 
+    /// Parses the output of [`Self::to_text`].
     pub fn parse(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok()
     }
@@ -194,24 +250,27 @@ impl Verdict {
         Self::not_played("the program is too slow to be graded")
     }
 
-    /// The verdict on a program whose trials could not be run.
+    /// The verdict on a program whose trials couldn't be run.
     pub fn not_played(why: &str) -> Self {
         Self { storms: 0, failed: Some(ExerciseFailure::because(why)) }
     }
 }
 
 impl FailedTrial {
-    /// Lower is easier to understand: an error, then a broken property, a forbidden step, and a
-    /// missing result. Shorter trials win ties.
-    fn rank(&self) -> (u8, usize, u64) {
-        let kind = match (self.replay.run().violation(), self.halt) {
-            (Some((_, Violation { property: Property::Program, .. })), _) => 0,
-            (_, Some(Halt::Endless)) => 0,
-            (Some(_), _) => 1,
-            (None, None) => 2,
-            (None, Some(_)) => 3,
-        };
-        (kind, self.replay.actions().len(), self.replay.instant().events)
+    fn kind(&self) -> FailureKind {
+        match (self.replay.run().violation(), self.halt) {
+            (Some((_, Violation { property: Property::Program, .. })), _)
+            | (_, Some(Halt::TooManyEvents)) => FailureKind::ErrorOrFlood,
+            (Some(_), _) => FailureKind::Violation,
+            (None, None) => FailureKind::WrongStep,
+            (None, Some(_)) => FailureKind::UnmetRequirement,
+        }
+    }
+
+    /// A sort key that puts the easiest failure to understand first. Among failures of the same
+    /// kind, it prefers fewer actions and then fewer events.
+    fn rank(&self) -> (FailureKind, usize, u64) {
+        (self.kind(), self.replay.actions().len(), self.replay.instant().events)
     }
 
     fn recording(&self) -> Recording {
@@ -219,63 +278,93 @@ impl FailedTrial {
         Recording { cluster_config, actions: self.replay.actions().to_vec() }
     }
 
+    /// Describes the failure without shrinking the trial. Its link shows the end of the trial, or
+    /// the first wrong step if no property was violated.
     fn to_failure(&self) -> ExerciseFailure {
         let violation = self.replay.run().violation().map(|(_, violation)| *violation);
-        let (step, mut recording) = (self.replay.run().wrong_step(), self.recording());
-        let shown = match (&step, violation) {
+        let wrong_step = self.replay.run().wrong_step();
+        let shown = match (&wrong_step, violation) {
             (Some(step), None) => Instant { events: step.events, at: step.at },
             _ => self.replay.instant(),
         };
+
+        let mut recording = self.recording();
         recording.actions.retain(|timed| timed.when <= shown);
-        self.failure_at(violation, step.as_ref(), recording, shown)
+        self.failure_at(violation, wrong_step.as_ref(), recording, shown)
     }
 
-    /// The failure that this recording shows at this instant.
+    /// Describes the failure that `recording` reaches at the instant `shown`. The recording is
+    /// either this trial or a shrunk version of it.
     fn failure_at(
         &self,
         violation: Option<Violation>,
-        step: Option<&WrongStep>,
+        wrong_step: Option<&WrongStep>,
         recording: Recording,
         shown: Instant,
     ) -> ExerciseFailure {
-        let why = self.why(violation, step);
-        let steps = || Steps::of(&recording, shown);
-        let clue = match (violation.map(|violation| violation.property), step, self.halt) {
-            (None, None, Some(Halt::Unmet(_))) => steps().why_nothing_happens(),
-            (None, None, Some(Halt::Endless)) => steps().repeated_refusal(),
-            (Some(Property::Linearizability), ..) | (Some(_), None, _) => {
-                steps().why_data_is_lost()
-            }
-            // A replay of an endless step would take long.
-            (Some(Property::Program), ..) => None,
-            _ => steps().unsaved_entry(),
-        };
+        let why = self.why(violation, wrong_step);
+        let clue = self.find_clue(violation, wrong_step, &recording, shown);
         let lines = match clue.as_ref().and_then(|clue| clue.line) {
             Some(line) => vec![line],
-            None => step.iter().flat_map(|step| &step.lines).map(|(line, _)| *line).collect(),
+            None => wrong_step.iter().flat_map(|step| &step.lines).map(|(line, _)| *line).collect(),
         };
+
         let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYBACK_TIME);
         let link = Bookmark { speed, ..Bookmark::new(recording, shown) }.to_fragment();
-        ExerciseFailure { mistake: in_general(&why), why, clue, lines, link: Some(link) }
+        ExerciseFailure { mistake: generalize(&why), why, clue, lines, link: Some(link) }
     }
 
-    fn why(&self, violation: Option<Violation>, step: Option<&WrongStep>) -> String {
-        let is_answer =
+    /// Replays the recording to look for the mistakes that typically cause this kind of failure.
+    fn find_clue(
+        &self,
+        violation: Option<Violation>,
+        wrong_step: Option<&WrongStep>,
+        recording: &Recording,
+        end: Instant,
+    ) -> Option<Clue> {
+        let history = || StepHistory::replay(recording, end);
+        let property = violation.map(|violation| violation.property);
+        match (property, wrong_step, self.halt) {
+            (None, None, Some(Halt::UnmetRequirement(_))) => history().explain_stall(),
+            (None, None, Some(Halt::TooManyEvents)) => history().find_repeated_rejection(),
+            (Some(Property::Linearizability), ..) | (Some(_), None, _) => {
+                history().explain_data_loss()
+            }
+            // The step may be an endless loop, which would take a long time to replay.
+            (Some(Property::Program), ..) => None,
+            _ => history().find_unsaved_entry(),
+        }
+    }
+
+    /// Words the reason for the failure, using the most specific information available.
+    fn why(&self, violation: Option<Violation>, wrong_step: Option<&WrongStep>) -> String {
+        let is_wrong_response =
             violation.is_some_and(|violation| violation.property == Property::Linearizability);
-        match (self.wrong_answer.filter(|_| is_answer), step, violation, self.halt) {
-            (Some(meaning), ..) => meaning.to_string(),
-            (_, Some(step), ..) => format!("{} {}", step.node, step.what),
-            (_, _, Some(violation), _) => violation.evidence.to_string(),
-            (.., Some(Halt::Unmet(unmet))) => unmet.to_string(),
-            _ => "the nodes use far more messages or timers than they need".to_string(),
+
+        if is_wrong_response && let Some(reason) = self.wrong_response_reason {
+            reason.to_string()
+        } else if let Some(step) = wrong_step {
+            format!("{} {}", step.node, step.what)
+        } else if let Some(violation) = violation {
+            violation.evidence.to_string()
+        } else if let Some(Halt::UnmetRequirement(failure)) = self.halt {
+            failure.to_string()
+        } else {
+            "the nodes use far more messages or timers than they need".to_string()
         }
     }
 }
 
 impl ExerciseFailure {
+    /// A failure that has a reason, but no trial to show.
     fn because(why: &str) -> Self {
-        let (why, mistake) = (why.to_string(), why.to_string());
-        Self { why, mistake, clue: None, lines: Vec::new(), link: None }
+        Self {
+            why: why.to_string(),
+            mistake: why.to_string(),
+            clue: None,
+            lines: Vec::new(),
+            link: None,
+        }
     }
 
     /// Whether the reason for this failure is just a description of `step`. This type is released
@@ -291,39 +380,50 @@ impl ExerciseFailure {
     }
 }
 
-/// `line 85: n2 votes for n1 in term 1, but has already voted for n2`.
+/// For example, `line 85: n2 votes for n1 in term 1, but has already voted for n2`.
 impl fmt::Display for ExerciseFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.lines.iter().take(1).try_for_each(|line| write!(f, "line {line}: "))?;
+        if let Some(line) = self.lines.first() {
+            write!(f, "line {line}: ")?;
+        }
         f.write_str(&self.why)?;
-        self.clue.iter().try_for_each(|clue| write!(f, " ({})", clue.words))
+        if let Some(clue) = &self.clue {
+            write!(f, " ({})", clue.words)?;
+        }
+        Ok(())
     }
 }
 
-/// A sentence without its nodes and numbers.
-fn in_general(sentence: &str) -> String {
-    let is_number = |word: &str| word.parse::<u64>().is_ok();
-    let general = |word: &str| {
-        let start = word.find(char::is_alphanumeric).unwrap_or(word.len());
-        let (before, rest) = word.split_at(start);
-        let (bare, after) = rest.split_at(rest.find([',', ':', '\'', ')']).unwrap_or(rest.len()));
-        let general = match bare.strip_prefix('n') {
-            Some(number) if is_number(number) => "a node",
-            _ if is_number(bare) => "N",
-            _ => bare,
-        };
-        format!("{before}{general}{after}")
+/// Removes the node names and numbers from a sentence, so that equal mistakes read the same.
+fn generalize(sentence: &str) -> String {
+    sentence.split(' ').map(generalize_word).collect::<Vec<_>>().join(" ")
+}
+
+/// Replaces a node name with "a node" and a number with "N," keeping the punctuation around it.
+fn generalize_word(word: &str) -> String {
+    let core_start = word.find(char::is_alphanumeric).unwrap_or(word.len());
+    let (prefix, rest) = word.split_at(core_start);
+    let core_length = rest.find([',', ':', '\'', ')']).unwrap_or(rest.len());
+    let (core, suffix) = rest.split_at(core_length);
+
+    let is_number = |text: &str| text.parse::<u64>().is_ok();
+    let replacement = if core.strip_prefix('n').is_some_and(is_number) {
+        "a node"
+    } else if is_number(core) {
+        "N"
+    } else {
+        core
     };
-    sentence.split(' ').map(general).collect::<Vec<_>>().join(" ")
+    format!("{prefix}{replacement}{suffix}")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::in_general;
+    use super::generalize;
 
     #[test]
     fn the_same_mistake_on_different_nodes_reads_the_same() {
-        let general = in_general("n1 wins n2's vote in term 3, but its last entry (11) is older");
+        let general = generalize("n1 wins n2's vote in term 3, but its last entry (11) is older");
         assert_eq!(general, "a node wins a node's vote in term N, but its last entry (N) is older");
     }
 }

@@ -1,41 +1,60 @@
-//! One source for the programs of several exercises, with and without their solutions, so that they
-//! can't drift apart.
+//! Derives the starter code and solutions of several exercises from one source, so that they can't
+//! drift apart.
 //!
-//! A line `//# FIRST..LAST` names the versions that contain the lines below it. `5` is exercise 5
-//! with its gaps, `5+` its solution. An omitted bound is open, `//#` alone means all versions, and
-//! `//# never` none.
+//! A marker line, `//# FIRST..LAST`, says which versions include the lines below it. Version `5` is
+//! the starter code for exercise 5, and `5+` is its solution. Either bound can be omitted. `//#`
+//! alone means all versions, and `//# never` means none.
 //!
-//! Drafts and answers keep the starter code with which they began. Where a mark differs for the
-//! first edition of that code, its range follows a `|`.
+//! Drafts and submissions keep the starter code that they began with. If a marker had another range
+//! in the first edition of that code, the old range follows a `|`, as in `//# 7.. | 6..`.
 
-/// An exercise's number, and whether its gaps are filled.
+/// An exercise's number, and whether its gaps are filled. As a tuple, a solution sorts after its
+/// starter code and before the next exercise.
 pub(super) type Version = (usize, bool);
 
+/// Extracts one version of the program from the source.
 pub(super) fn version(source: &str, wanted: Version) -> String {
-    select(source, |mark| contains(mark.split('|').next().unwrap_or(mark).trim(), wanted))
+    select_lines(source, |marker| {
+        let current_range = marker.split('|').next().unwrap_or(marker);
+        range_contains(current_range.trim(), wanted)
+    })
 }
 
-/// The first edition of an exercise's starter code.
+/// Extracts the first edition of an exercise's starter code.
 pub(super) fn first_edition(source: &str, number: usize) -> String {
-    select(source, |mark| contains(mark.rsplit('|').next().unwrap_or(mark).trim(), (number, false)))
+    select_lines(source, |marker| {
+        let original_range = marker.rsplit('|').next().unwrap_or(marker);
+        range_contains(original_range.trim(), (number, false))
+    })
 }
 
-fn select(source: &str, is_wanted: impl Fn(&str) -> bool) -> String {
-    let (mut text, mut is_in) = (String::new(), true);
+/// Keeps the lines before the first marker and those below a wanted marker, but not the markers.
+fn select_lines(source: &str, is_wanted: impl Fn(&str) -> bool) -> String {
+    let mut selected = String::new();
+    let mut is_included = true;
     for line in source.split_inclusive('\n') {
-        match line.trim().strip_prefix("//#") {
-            Some(mark) => is_in = is_wanted(mark),
-            None if is_in => text += line,
-            None => {}
+        if let Some(marker) = line.trim().strip_prefix("//#") {
+            is_included = is_wanted(marker);
+        } else if is_included {
+            selected += line;
         }
     }
-    text
+    selected
 }
 
-fn contains(range: &str, wanted: Version) -> bool {
-    let read = |end: &str| Some((end.trim_end_matches('+').parse().ok()?, end.ends_with('+')));
+/// Whether a range such as `3+..5` includes a version. An empty range includes every version, and
+/// any other text without `..` includes none.
+fn range_contains(range: &str, wanted: Version) -> bool {
     let Some((first, last)) = range.split_once("..") else { return range.is_empty() };
-    read(first).is_none_or(|first| first <= wanted) && read(last).is_none_or(|last| wanted <= last)
+    parse_bound(first).is_none_or(|first| first <= wanted)
+        && parse_bound(last).is_none_or(|last| wanted <= last)
+}
+
+/// Parses a version such as `5` or `5+`. Returns `None` for an omitted bound.
+fn parse_bound(bound: &str) -> Option<Version> {
+    let number = bound.trim_end_matches('+').parse().ok()?;
+    let is_solved = bound.ends_with('+');
+    Some((number, is_solved))
 }
 
 #[cfg(test)]
