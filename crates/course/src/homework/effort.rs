@@ -1,4 +1,4 @@
-//! Estimates of the duration and difficulty of lessons, challenges and exercises.
+//! Estimates the duration and difficulty of an assignment's parts.
 
 use std::fmt;
 
@@ -8,14 +8,15 @@ use crate::exercises::Exercise;
 use crate::homework::practice::AssignedSet;
 use crate::homework::{Assignment, Part};
 
+/// An estimate of how long a task takes and how hard it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Effort {
     pub minutes: usize,
-    /// `easy`, `medium` or `hard`; `None` for a teacher's own lesson and for a practice set.
+    /// `easy`, `medium`, or `hard`. A teacher's own lesson and a practice set have no difficulty.
     pub difficulty: Option<&'static str>,
 }
 
-/// `easy, 4 min`.
+/// For example, `easy, 4 min`.
 impl fmt::Display for Effort {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(difficulty) = self.difficulty {
@@ -38,31 +39,38 @@ impl Exercise {
 }
 
 impl Part {
-    /// `None` for a part that can't be read.
+    /// Estimates the effort for this part. Returns `None` if it's unknown or can't be parsed.
     pub fn effort(&self) -> Option<Effort> {
         if let Some(set) = AssignedSet::of(self) {
             return Some(Effort { minutes: set.minutes(), difficulty: None });
         }
-        let text = match self {
-            Self::Known(id) => {
-                let entry = Entry::named(id.as_str()).map(Entry::effort);
-                return entry.or_else(|| self.stage().map(Exercise::effort));
-            }
-            Self::Own(text) => text,
-        };
-        Some(match CourseFile::parse(text).ok()? {
-            CourseFile::Lesson(_) => Effort { minutes: reading_minutes(text), difficulty: None },
-            // Each action of the solution has to be found.
-            CourseFile::Challenge(challenge) => Effort {
-                minutes: 2 + challenge.par,
-                difficulty: Some(match challenge.par {
-                    ..=3 => "easy",
-                    4..=7 => "medium",
-                    _ => "hard",
-                }),
+
+        match self {
+            Self::Known(id) => match Entry::named(id.as_str()) {
+                Some(entry) => Some(entry.effort()),
+                None => self.stage().map(Exercise::effort),
             },
-        })
+            Self::Own(text) => match CourseFile::parse(text).ok()? {
+                CourseFile::Lesson(_) => {
+                    Some(Effort { minutes: reading_minutes(text), difficulty: None })
+                }
+                CourseFile::Challenge(challenge) => Some(own_challenge_effort(challenge.par)),
+            },
+        }
     }
+}
+
+/// Estimates a teacher's own challenge from the number of actions in its solution, because the
+/// student has to find each of them.
+fn own_challenge_effort(par: usize) -> Effort {
+    const BASE_MINUTES: usize = 2;
+
+    let difficulty = match par {
+        ..=3 => "easy",
+        4..=7 => "medium",
+        _ => "hard",
+    };
+    Effort { minutes: BASE_MINUTES + par, difficulty: Some(difficulty) }
 }
 
 impl Assignment {

@@ -1,9 +1,10 @@
-//! Homework: an assignment that a teacher gives out, and the answer that a student hands in. Both
-//! are links; Kvorum sends nothing itself.
+//! Defines the [`Assignment`] that a teacher hands out and the submission, or [`Answer`], that a
+//! student hands in. Both are links, because Kvorum doesn't send anything itself.
 //!
-//! An answer is a recording with the digest of the challenge's text. It is graded by replaying it,
-//! so it can't claim a result that its run does not reach. The answer to an exercise has a program
-//! instead (`programs.rs`), and the answer to a practice set has responses (`practice.rs`).
+//! A submission for a challenge contains a recording and the digest of the challenge's text. It's
+//! graded by replaying the recording, so it can't claim a result that its run doesn't reach. A
+//! submission for an exercise contains a program instead (`programs.rs`), and one for a practice
+//! set contains responses (`practice.rs`).
 
 pub(crate) mod effort;
 pub(crate) mod names;
@@ -33,95 +34,100 @@ use crate::course_file::{CourseError, CourseFile};
 use crate::homework::practice::AssignedSet;
 use crate::walkthrough::Talk;
 
-/// The prefixes of the URL fragments of an assignment and of an answer.
+/// The prefix of an assignment's URL fragment.
 pub const ASSIGNMENT_MARK: &str = "assignment=";
+/// The prefix of a submission's URL fragment.
 pub const ANSWER_MARK: &str = "answer=";
 
 /// The version of both link formats.
 const VERSION: &str = "1";
 
-/// The maximum number of parts of an assignment, and the maximum length of a name or a note, in
-/// characters.
+/// A link to an assignment with more parts than this is rejected.
 pub const MAX_ASSIGNMENT_PARTS: usize = 40;
-const MAX_NOTE_CHARS: usize = 300;
 
-/// The fragment of the first link to an assignment or an answer in a text.
+/// The maximum length of an assignment's title or note, and of a student's name.
+const MAX_FIELD_CHARS: usize = 300;
+
+/// Finds a link to an assignment in a text, or else a link to a submission, and returns its
+/// fragment.
 pub fn homework_in(text: &str) -> Option<String> {
     [ASSIGNMENT_MARK, ANSWER_MARK].into_iter().find_map(|mark| fragment(text, mark))
 }
 
-/// Whether a challenge is one of the course. A teacher's own challenge is not, even if it reuses
-/// such an id.
+/// Whether a challenge is part of the course. A teacher's own challenge isn't, even if it reuses a
+/// built-in ID.
 fn is_built_in(challenge: &Challenge) -> bool {
     Entry::named(challenge.id().as_str()).is_some_and(|entry| entry.text == challenge.text)
 }
 
-/// An assignment that a teacher gives out.
+/// An assignment that a teacher hands out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
     pub title: String,
     /// The teacher's free text, such as the deadline.
     pub note: String,
     pub parts: Vec<Part>,
-    /// Whether the page shows the solution of a part only to a student who has solved it.
+    /// Whether the app shows the solution of a part only to a student who has solved it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub locks_solutions: bool,
 }
 
-/// A lesson, a challenge, an exercise, or a practice set of an assignment.
+/// A lesson, challenge, exercise, or practice set in an assignment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Part {
-    /// The id of a built-in one.
+    /// The ID of a built-in lesson, challenge, or exercise, or of a practice set.
     Known(Slug),
     /// The full text of a teacher's own file.
     Own(String),
 }
 
-/// A student's submission: the run that solved a challenge, or an attempt at it.
+/// A student's submission for a challenge, an exercise, or a practice set, whether or not they
+/// solved it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The student's name, as typed; may be empty.
+    /// The student's name as they typed it, which may be empty.
     pub name: String,
+    /// The ID of the challenge, exercise, or practice set.
     pub challenge: Slug,
     /// The digest of the challenge's text.
     pub digest: Digest,
-    /// The number of hints taken; self-reported.
+    /// The number of hints taken. This is self-reported.
     pub hints: usize,
-    /// Whether the student saw the solution first; self-reported.
+    /// Whether the student watched the solution first. This is self-reported.
     pub watched: bool,
-    /// How long the student worked; self-reported. Older answers lack it.
+    /// How long the student worked. This is self-reported, and older submissions lack it.
     pub minutes: Option<u32>,
-    /// The run, up to where the challenge was solved.
+    /// The run, up to the point where the student solved the challenge or stopped.
     pub run: Bookmark,
-    /// The whole challenge, if it is not one of the course. For a practice set, the student's
-    /// responses as JSON.
+    /// The full text of the challenge, if it isn't built in. For a practice set, this holds the
+    /// student's responses as JSON.
     pub own: Option<String>,
 }
 
-/// Why a text is not a valid assignment or answer.
+/// Why a text isn't a valid assignment or submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BadHomework {
     /// The text contains no such link.
     NoLink,
-    /// Its version is not supported.
+    /// The link's format has an unsupported version.
     Version(String),
-    /// It is longer than such a link can be.
+    /// The link or one of its fields exceeds a limit.
     TooLong,
-    /// A part is missing or was changed.
+    /// Some of the link is missing or was changed.
     Damaged,
-    /// It was made by a newer version, whose behavior is not known here.
+    /// The run needs a simulation version that only a newer release has.
     Newer(UnknownBehavior),
-    /// There is no such lesson or challenge here.
+    /// This release has no lesson, challenge, or practice set with this ID.
     Unknown(String),
-    /// A lesson or challenge in it can't be read.
+    /// A lesson or challenge in the link can't be parsed.
     Unplayable(CourseError),
-    /// The answer was made for another text of the challenge.
+    /// The submission was made for a different text of the challenge.
     OtherText,
-    /// The challenge is not part of the assignment.
+    /// The challenge isn't part of the assignment.
     NotAssigned,
-    /// The answer embeds its own challenge with a program, which could run arbitrarily long.
+    /// The submission embeds its own challenge with a program, which could run arbitrarily long.
     OwnProgram,
-    /// The run in it can't be graded.
+    /// The submitted run can't be graded.
     Ungradable(GradingError),
 }
 
@@ -167,8 +173,8 @@ impl fmt::Display for BadHomework {
 impl std::error::Error for BadHomework {}
 
 impl From<UnpackError> for BadHomework {
-    fn from(unpackable: UnpackError) -> Self {
-        match unpackable {
+    fn from(error: UnpackError) -> Self {
+        match error {
             UnpackError::NoMark => Self::NoLink,
             UnpackError::Version(version) => Self::Version(version),
             UnpackError::TooLong => Self::TooLong,
@@ -178,7 +184,7 @@ impl From<UnpackError> for BadHomework {
 }
 
 impl Part {
-    /// The same part without the private notes of a talk.
+    /// Removes the teacher's private notes if this part is a walkthrough that has any.
     #[must_use]
     pub fn without_notes(self) -> Self {
         let Self::Own(text) = &self else { return self };
@@ -190,7 +196,7 @@ impl Part {
         }
     }
 
-    /// The lesson or challenge.
+    /// Parses the part's lesson or challenge. This fails for an exercise or a practice set.
     pub fn file(&self) -> Result<CourseFile, BadHomework> {
         let text = match self {
             Self::Known(id) => {
@@ -204,34 +210,38 @@ impl Part {
 }
 
 impl Assignment {
-    /// The index of the part with this id.
+    /// Returns the index of the part with this ID.
     pub fn place_of(&self, id: &Slug) -> Option<usize> {
-        let is_it = |part: &Part| match part {
+        let has_id = |part: &Part| match part {
             Part::Known(known) => known == id,
             Part::Own(_) => part.file().is_ok_and(|file| file.heading().id == *id),
         };
-        self.parts.iter().position(is_it)
+        self.parts.iter().position(has_id)
     }
 
-    /// Whether the solution of this task is locked.
+    /// Whether this assignment hides the task's solution until the student has solved it.
     pub fn locks(&self, id: &Slug) -> bool {
         self.locks_solutions && self.place_of(id).is_some()
     }
 
-    /// The fragment of a URL, without the `#`.
+    /// Encodes the assignment as a URL fragment, without the `#`.
     pub fn to_fragment(&self) -> String {
         pack(ASSIGNMENT_MARK, VERSION, &serde_json::to_string(self).unwrap_or_default())
     }
 
-    /// Reads a link, or only its fragment.
+    /// Parses a link or its fragment, and checks that every lesson and challenge in it is valid.
     pub fn parse(link: &str) -> Result<Self, BadHomework> {
         let text = unpack(ASSIGNMENT_MARK, VERSION, link)?;
         let assignment: Self = serde_json::from_str(&text).map_err(|_| BadHomework::Damaged)?;
-        let words = [&assignment.title, &assignment.note];
-        let is_long = words.iter().any(|words| words.chars().count() > MAX_NOTE_CHARS);
-        if is_long || assignment.parts.len() > MAX_ASSIGNMENT_PARTS {
+
+        let is_too_long = |text: &str| text.chars().count() > MAX_FIELD_CHARS;
+        if is_too_long(&assignment.title)
+            || is_too_long(&assignment.note)
+            || assignment.parts.len() > MAX_ASSIGNMENT_PARTS
+        {
             return Err(BadHomework::TooLong);
         }
+
         let has_file = |part: &&Part| part.stage().is_none() && AssignedSet::of(part).is_none();
         for part in assignment.parts.iter().filter(has_file) {
             part.file()?;
@@ -240,7 +250,7 @@ impl Assignment {
     }
 }
 
-/// The serialized fields of an answer, except for its run.
+/// The serialized fields of a submission, except for its run.
 #[derive(Serialize, Deserialize)]
 struct AnswerHeader {
     name: String,
@@ -252,12 +262,13 @@ struct AnswerHeader {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     minutes: Option<u32>,
     own: Option<String>,
+    /// The responses to a practice set, which [`Answer`] keeps in `own`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     practice: Option<Value>,
 }
 
 impl Answer {
-    /// The answer for a challenge that a recording has solved.
+    /// Creates the submission for a recording that solves a challenge.
     pub fn new(
         challenge: &Challenge,
         recording: &Recording,
@@ -269,7 +280,7 @@ impl Answer {
         answer
     }
 
-    /// The answer of a student who came as far as `end`, and did not solve the challenge.
+    /// Creates the submission of a student who got as far as `end` without solving the challenge.
     pub fn unsolved(
         challenge: &Challenge,
         recording: &Recording,
@@ -290,41 +301,45 @@ impl Answer {
         }
     }
 
-    /// The fragment of a URL, without the `#`.
+    /// Encodes the submission as a URL fragment, without the `#`. The packed text consists of a
+    /// line of JSON followed by the run.
     pub fn to_fragment(&self) -> String {
-        let practice = practice::work_in(self);
-        let head = AnswerHeader {
+        let practice = practice::practice_json(self);
+        let own = if practice.is_some() { None } else { self.own.clone() };
+        let header = AnswerHeader {
             name: self.name.clone(),
             challenge: self.challenge.clone(),
             digest: self.digest.0,
             hints: self.hints,
             watched: self.watched,
             minutes: self.minutes,
-            own: self.own.clone().filter(|_| practice.is_none()),
+            own,
             practice,
         };
-        let head = serde_json::to_string(&head).unwrap_or_default();
-        pack(ANSWER_MARK, VERSION, &format!("{head}\n{}", self.run.to_text()))
+
+        let header = serde_json::to_string(&header).unwrap_or_default();
+        pack(ANSWER_MARK, VERSION, &format!("{header}\n{}", self.run.to_text()))
     }
 
-    /// Reads a link, or only its fragment.
+    /// Parses a link or its fragment. This doesn't check the challenge or replay the run.
     pub fn parse(link: &str) -> Result<Self, BadHomework> {
         let text = unpack(ANSWER_MARK, VERSION, link)?;
-        let (head, run) = text.split_once('\n').ok_or(BadHomework::Damaged)?;
+        let (header, run) = text.split_once('\n').ok_or(BadHomework::Damaged)?;
         let AnswerHeader { name, challenge, digest, hints, watched, minutes, own, practice } =
-            serde_json::from_str(head).map_err(|_| BadHomework::Damaged)?;
-        let own = own.or_else(|| practice.filter(Value::is_object).map(|work| work.to_string()));
-        if name.chars().count() > MAX_NOTE_CHARS {
+            serde_json::from_str(header).map_err(|_| BadHomework::Damaged)?;
+        if name.chars().count() > MAX_FIELD_CHARS {
             return Err(BadHomework::TooLong);
         }
-        let run = Bookmark::from_text(run).map_err(|bad| match bad {
+
+        let own = own.or_else(|| practice.filter(Value::is_object).map(|json| json.to_string()));
+        let run = Bookmark::from_text(run).map_err(|error| match error {
             BadLink::Newer(unknown) => BadHomework::Newer(unknown),
             _ => BadHomework::Damaged,
         })?;
         Ok(Self { name, challenge, digest: Digest(digest), hints, watched, minutes, run, own })
     }
 
-    /// The run, to be opened where it was solved.
+    /// Returns a bookmark that opens the run at the point where it was solved.
     pub fn to_watch(&self) -> Bookmark {
         let mut run = self.run.clone();
         // Opening a run honors `done` only if more actions follow at the same instant, so drop the
@@ -335,10 +350,10 @@ impl Answer {
         run
     }
 
-    /// The challenge that it was made for.
+    /// Loads the challenge that this submission was made for.
     ///
-    /// Fails if the challenge is unknown or invalid, has a different text here, or is embedded and
-    /// runs a program.
+    /// Fails if the challenge is unknown or invalid, if its text is different in this release, or
+    /// if it's embedded in the submission and runs a program.
     pub fn challenge(&self) -> Result<Rc<Challenge>, BadHomework> {
         let text = match (&self.own, Entry::named(self.challenge.as_str())) {
             (Some(own), _) => own,
@@ -346,6 +361,7 @@ impl Answer {
             (None, None) => return Err(BadHomework::Unknown(self.challenge.to_string())),
         };
         let challenge = Challenge::parse(text).map_err(BadHomework::Unplayable)?;
+
         self.check_text(&challenge)?;
         if self.own.is_some() && has_program(challenge.set_up.text()) {
             return Err(BadHomework::OwnProgram);
@@ -353,35 +369,41 @@ impl Answer {
         Ok(Rc::new(challenge))
     }
 
-    /// Checks that the answer was made for this text of the challenge.
+    /// Checks that the submission was made for this challenge, in its current wording or an
+    /// accepted earlier one.
     pub fn check_text(&self, challenge: &Challenge) -> Result<(), BadHomework> {
-        let is_same =
+        let digest_matches =
             challenge.digest() == self.digest || old_digests::had_digest(challenge, self.digest);
-        if is_same && *challenge.id() == self.challenge {
+        if digest_matches && *challenge.id() == self.challenge {
             Ok(())
         } else {
             Err(BadHomework::OtherText)
         }
     }
 
-    /// Starts to replay and grade the run.
+    /// Starts grading the run, so that the caller can replay it a little at a time. Pass the result
+    /// to [`Self::confirm`].
     pub fn grading(&self, challenge: &Rc<Challenge>) -> Result<Grading, BadHomework> {
         Grading::of(challenge, &self.run).map_err(BadHomework::Ungradable)
     }
 
-    /// Checks that the replay solved the challenge with the digest that the answer claims.
-    pub fn confirm(&self, graded: Grade) -> Result<Grade, BadHomework> {
-        match graded.solved {
+    /// Rejects a grade if the replay solved the challenge, but with a different digest than the
+    /// submission claims.
+    pub fn confirm(&self, grade: Grade) -> Result<Grade, BadHomework> {
+        match grade.solved {
             Some(solved) if Some(solved.digest) != self.run.digest => {
                 Err(BadHomework::Ungradable(GradingError::Diverged))
             }
-            _ => Ok(graded),
+            _ => Ok(grade),
         }
     }
 
-    /// Plays the run again and grades it.
+    /// Replays and grades the whole run in one call, whereas [`Self::grading`] works incrementally.
+    ///
+    /// Both look only at this one run of a challenge. To grade any kind of task, and to compare a
+    /// submission with the rest of the class, use [`SubmissionGrader`](crate::SubmissionGrader).
     pub fn grade(&self, challenge: &Rc<Challenge>) -> Result<Grade, BadHomework> {
-        let graded = self.grading(challenge)?.finish().map_err(BadHomework::Ungradable)?;
-        self.confirm(graded)
+        let grade = self.grading(challenge)?.finish().map_err(BadHomework::Ungradable)?;
+        self.confirm(grade)
     }
 }

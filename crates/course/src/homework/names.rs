@@ -16,7 +16,7 @@ const MAX_WORDS: usize = 12;
 const MAX_JOINED_WORDS: usize = 3;
 
 /// Shorter fragments occur in unrelated names by chance, like the "li" in "Collins".
-const MIN_DISTINCTIVE_LETTERS: usize = 4;
+const MIN_DISTINCTIVE_CHARS: usize = 4;
 
 /// How many of a name's words another name contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,18 +61,20 @@ pub(crate) fn names_fit(name: &str, listed_name: &str) -> bool {
 
 /// Whether two spellings have all the same words, so that they count as one student's name.
 pub fn same_name(name: &str, other: &str) -> bool {
-    let sorted = |name: &str| Vec::from_iter(BTreeSet::from_iter(name_words(name))).join(" ");
-    let name = sorted(name);
-    let other = sorted(other);
+    let sorted_words = |name: &str| Vec::from_iter(BTreeSet::from_iter(name_words(name))).join(" ");
+    let name = sorted_words(name);
+    let other = sorted_words(other);
 
+    // Removing the accents can change the order of the words, so sort them again.
     let keys = NameKeys::new([&*name, &*other].into_iter());
-    sorted(&keys.key(&name)) == sorted(&keys.key(&other))
+    sorted_words(&keys.key(&name)) == sorted_words(&keys.key(&other))
 }
 
 /// Whether just one of the names is in the Latin alphabet, so it could transliterate the other.
 pub(crate) fn use_different_scripts(name: &str, other: &str) -> bool {
     let has_letters = |name: &str| name.contains(char::is_alphabetic);
-    let is_latin = |name: &str| fold(name).contains(|letter: char| letter.is_ascii_alphabetic());
+    let is_latin =
+        |name: &str| fold(name).contains(|character: char| character.is_ascii_alphabetic());
     has_letters(name) && has_letters(other) && is_latin(name) != is_latin(other)
 }
 
@@ -92,10 +94,12 @@ pub(crate) fn joined_key(name: &str) -> String {
 /// accents do count for a name that the class has with two different sets of them.
 #[derive(Default)]
 pub(crate) struct NameKeys {
+    /// For each name without its accents, the accented spellings that occur in the class.
     accented_spellings: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl NameKeys {
+    /// Collects the accented spellings among all the names in a class.
     pub(crate) fn new<'a>(names: impl Iterator<Item = &'a str>) -> Self {
         let mut keys = Self::default();
         for name in names {
@@ -108,6 +112,7 @@ impl NameKeys {
         keys
     }
 
+    /// Returns a key that's equal for all spellings of one student's name.
     pub(crate) fn key(&self, name: &str) -> String {
         let folded = fold(name);
         match self.accented_spellings.get(&folded) {
@@ -120,7 +125,7 @@ impl NameKeys {
 /// Removes differences in case, spacing, and Unicode encoding, but keeps the accents.
 #[inline(never)] // Keeps the Unicode tables out of the app's first download.
 pub(crate) fn normalize(name: &str) -> String {
-    let visible = name.chars().filter(|letter| !is_invisible(*letter));
+    let visible = name.chars().filter(|character| !is_invisible(*character));
     // Going through uppercase also turns "ß" into "ss", "ς" into "σ", and "ı" into "i".
     let lowercase = visible.nfkd().flat_map(char::to_uppercase).flat_map(char::to_lowercase);
     let composed: String = lowercase.nfc().collect();
@@ -131,14 +136,14 @@ pub(crate) fn normalize(name: &str) -> String {
 #[inline(never)] // Keeps the Unicode tables out of the app's first download.
 fn fold(name: &str) -> String {
     let mut folded = String::new();
-    for letter in normalize(name).nfd() {
+    for character in normalize(name).nfd() {
         // Class 0 includes the vowel signs of Indic scripts, which aren't optional.
-        if canonical_combining_class(letter) != 0 {
+        if canonical_combining_class(character) != 0 {
             continue;
         }
 
         // Unicode doesn't decompose ligatures or letters with a stroke.
-        match letter {
+        match character {
             'đ' | 'ð' => folded.push('d'),
             'ħ' => folded.push('h'),
             'ł' => folded.push('l'),
@@ -146,7 +151,7 @@ fn fold(name: &str) -> String {
             'æ' => folded.push_str("ae"),
             'œ' => folded.push_str("oe"),
             'þ' => folded.push_str("th"),
-            _ => folded.push(letter),
+            _ => folded.push(character),
         }
     }
 
@@ -155,9 +160,9 @@ fn fold(name: &str) -> String {
 }
 
 /// Matches soft hyphens, zero-width characters, and text direction marks.
-fn is_invisible(letter: char) -> bool {
+fn is_invisible(character: char) -> bool {
     matches!(
-        letter,
+        character,
         '\u{ad}'
             | '\u{200b}'..='\u{200f}'
             | '\u{202a}'..='\u{202e}'
@@ -166,27 +171,33 @@ fn is_invisible(letter: char) -> bool {
     )
 }
 
+/// Splits a name into normalized words, dropping its punctuation.
 #[inline(never)] // Keeps the Unicode tables out of the app's first download.
 fn name_words(name: &str) -> Vec<String> {
     normalize(name)
-        .split(|letter: char| !letter.is_alphanumeric() && !is_combining_mark(letter))
+        .split(|character: char| !character.is_alphanumeric() && !is_combining_mark(character))
         .filter(|word| !word.is_empty())
         .take(MAX_WORDS)
         .map(str::to_string)
         .collect()
 }
 
+/// Whether a word is a single character. In an East Asian name, that can be a whole word.
 fn is_initial(word: &str) -> bool {
     word.chars().count() == 1 && !is_east_asian(word)
 }
 
-/// Chinese, Japanese, and Korean names are usually written without spaces.
+/// Whether a word has Chinese, Japanese, or Korean characters. Such names are usually written
+/// without spaces.
 fn is_east_asian(word: &str) -> bool {
-    word.contains(|letter| matches!(letter, '\u{3040}'..='\u{9fff}' | '\u{ac00}'..='\u{d7af}'))
+    word.contains(
+        |character| matches!(character, '\u{3040}'..='\u{9fff}' | '\u{ac00}'..='\u{d7af}'),
+    )
 }
 
+/// Whether a fragment is too long to occur in an unrelated name by chance.
 fn is_distinctive(fragment: &str) -> bool {
-    fragment.chars().count() >= MIN_DISTINCTIVE_LETTERS
+    fragment.chars().count() >= MIN_DISTINCTIVE_CHARS
 }
 
 /// Lists the ways to write a word without accents, such as "muller", "mueller", and "mller".
@@ -199,8 +210,8 @@ fn spellings(word: &str) -> Vec<String> {
     }
 
     let mut with_digraphs = word.to_string();
-    for (letter, digraph) in DIGRAPHS {
-        with_digraphs = with_digraphs.replace(letter, digraph);
+    for (character, digraph) in DIGRAPHS {
+        with_digraphs = with_digraphs.replace(character, digraph);
     }
 
     let mut spellings = vec![fold(word), fold(&with_digraphs)];
@@ -215,7 +226,8 @@ fn ascii_only(word: &str) -> String {
     word.chars().filter(char::is_ascii).collect()
 }
 
-/// Canvas's quizzes delete every non-ASCII letter, which turns "Đức Lê" into "l c".
+/// Whether `listed_words` is what remains of `words` without its non-ASCII characters. Canvas's
+/// quizzes delete those, which turns "Đức Lê" into "l c".
 fn is_ascii_remainder(listed_words: &[String], words: &[String]) -> bool {
     let remainders: BTreeSet<String> =
         words.iter().map(|word| ascii_only(word)).filter(|word| !word.is_empty()).collect();
@@ -272,6 +284,9 @@ fn is_short_form(words: &[String], listed_words: &[String]) -> bool {
     is_distinctive(word) && listed_words.iter().any(|listed| fold(listed).starts_with(&fold(word)))
 }
 
+/// Finds the words that occur in a name written without spaces, such as "okaforada". Short matches
+/// in the middle could be chance, so they only count if some word is distinctive or is at either
+/// end.
 fn words_in_joined_name<'a>(words: &'a [String], joined: &str) -> Vec<&'a String> {
     let mut found = Vec::new();
     let mut is_convincing = false;

@@ -1,5 +1,5 @@
-//! Accepts answers to earlier wordings of the built-in challenges. The goals are the same, so they
-//! are graded like any other answer.
+//! Accepts submissions for earlier wordings of the built-in challenges. Their goals are the same,
+//! so they're graded like any other submission.
 
 use kvorum_determinism::digest::Digest;
 
@@ -43,8 +43,8 @@ const OLD_DIGESTS: [(&str, u64); 28] = [
     ("unsaved-vote", 0x4af8_1abc_4fd7_e050),
 ];
 
-/// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own
-/// challenge, even if it reuses a built-in id.
+/// Whether an earlier wording of this built-in challenge had this digest. This is always false for
+/// a teacher's own challenge, even if it reuses a built-in ID.
 pub(super) fn had_digest(challenge: &Challenge, digest: Digest) -> bool {
     OLD_DIGESTS.contains(&(challenge.id().as_str(), digest.0)) && is_built_in(challenge)
 }

@@ -1,4 +1,4 @@
-//! Practice sets as homework.
+//! Lets a practice set be assigned and submitted as homework.
 //!
 //! An assignment names its set with a reserved ID, and each student solves the variant of that set
 //! that belongs to their name. A submission holds the student's responses but no score, because the
@@ -25,7 +25,7 @@ const MAX_SEED: u64 = 999_999;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AssignedSet {
     id: Slug,
-    set: ProblemSet,
+    problems: ProblemSet,
 }
 
 impl AssignedSet {
@@ -33,15 +33,16 @@ impl AssignedSet {
     /// student's answers to one will also count toward the other.
     pub fn new(kinds: Kinds, count: u32, seed_text: &str) -> Result<Self, Error> {
         let seed = Digest::of(seed_text.as_bytes()).0 % (MAX_SEED + 1);
-        let set = ProblemSet::new(kinds, count, seed)?;
-        Ok(Self { id: Slug::new(&set.to_slug()?).ok_or(Error::DamagedSlug)?, set })
+        let problems = ProblemSet::new(kinds, count, seed)?;
+        let id = Slug::new(&problems.to_slug()?).ok_or(Error::DamagedSlug)?;
+        Ok(Self { id, problems })
     }
 
-    /// Returns `None` if the ID doesn't have the prefix of a practice set.
+    /// Parses the ID of a practice set. Returns `None` if it doesn't have the reserved prefix.
     pub(crate) fn parse(id: &str) -> Option<Result<Self, Error>> {
-        let set = ProblemSet::from_slug(id)?;
+        let problems = ProblemSet::from_slug(id)?;
         let id = Slug::new(id)?;
-        Some(set.map(|set| Self { id, set }))
+        Some(problems.map(|problems| Self { id, problems }))
     }
 
     /// The set, if this part is one. A set has no [`file`](Part::file).
@@ -62,20 +63,21 @@ impl AssignedSet {
 
     /// The set that all the students' variants are derived from.
     pub fn problems(&self) -> ProblemSet {
-        self.set
+        self.problems
     }
 
     pub fn title(&self) -> String {
-        self.set.title()
+        self.problems.title()
     }
 
     /// An estimate that allows two minutes for solving each problem and reading its feedback.
     pub fn minutes(&self) -> usize {
-        2 * self.set.count() as usize
+        2 * self.problems.count() as usize
     }
 }
 
-/// A student's responses to their variant of an assigned set.
+/// A student's responses to their variant of an assigned set. It has no score, which only grading
+/// adds, in a [`PracticeResult`](crate::PracticeResult).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PracticeSubmission {
     pub set: AssignedSet,
@@ -89,10 +91,12 @@ pub struct PracticeSubmission {
 }
 
 impl PracticeSubmission {
+    /// Creates a submission with an attempt number of 0, as used by sets that don't have attempts.
     pub fn new(set: AssignedSet, name: &str, responses: Vec<Option<Response>>) -> Self {
         Self::for_attempt(set, name, 0, responses)
     }
 
+    /// Creates a submission for the variant that this student gets on this attempt.
     pub fn for_attempt(
         set: AssignedSet,
         name: &str,
@@ -100,12 +104,12 @@ impl PracticeSubmission {
         responses: Vec<Option<Response>>,
     ) -> Self {
         let name = name.trim().to_string();
-        let attempt = if set.set.has_attempts() { attempt } else { 0 };
-        let seed = set.set.variant_for_attempt(&name, attempt).seed();
+        let attempt = if set.problems.has_attempts() { attempt } else { 0 };
+        let seed = set.problems.variant_for_attempt(&name, attempt).seed();
         Self { set, name, attempt, seed, responses }
     }
 
-    /// Reads the submission in an answer. Returns `None` if the answer is for another kind of task.
+    /// Extracts the responses from an [`Answer`]. Returns `None` if it's for another kind of task.
     pub fn of(answer: &Answer) -> Option<Result<Self, Error>> {
         if !is_practice(answer) {
             return None;
@@ -114,21 +118,24 @@ impl PracticeSubmission {
         Some(set.and_then(|set| Self::read(set, answer)))
     }
 
+    /// Parses the JSON that [`Self::to_answer`] wrote, and checks that it fits the set.
     fn read(set: AssignedSet, answer: &Answer) -> Result<Self, Error> {
-        let work = work_in(answer).ok_or(Error::DamagedResponse)?;
-        // The version comes first because another version may write the other fields differently.
-        let version = u32::deserialize(&work["generator"]).map_err(|_| Error::DamagedResponse)?;
-        let (kinds, count) = (set.set.kinds(), set.set.count());
-        ProblemSet::with_version(version, kinds, count, 0)?;
-        let seed = work["seed"].as_u64().ok_or(Error::DamagedResponse)?;
-        let responses = Vec::<Option<Response>>::deserialize(&work["responses"])
+        let fields = practice_json(answer).ok_or(Error::DamagedResponse)?;
+
+        // Check the version first, because another version may write the other fields differently.
+        let version = u32::deserialize(&fields["generator"]).map_err(|_| Error::DamagedResponse)?;
+        let count = set.problems.count();
+        ProblemSet::with_version(version, set.problems.kinds(), count, 0)?;
+
+        let seed = fields["seed"].as_u64().ok_or(Error::DamagedResponse)?;
+        let responses = Vec::<Option<Response>>::deserialize(&fields["responses"])
             .map_err(|_| Error::DamagedResponse)?;
-        if version != set.set.version() || responses.len() > count as usize {
+        if version != set.problems.version() || responses.len() > count as usize {
             return Err(Error::DamagedResponse);
         }
 
-        let attempt = if set.set.has_attempts() {
-            u32::deserialize(&work["attempt"]).map_err(|_| Error::DamagedResponse)?
+        let attempt = if set.problems.has_attempts() {
+            u32::deserialize(&fields["attempt"]).map_err(|_| Error::DamagedResponse)?
         } else {
             0
         };
@@ -137,29 +144,31 @@ impl PracticeSubmission {
 
     /// The problems that were answered.
     pub fn variant(&self) -> ProblemSet {
-        self.set.set.with_seed(self.seed)
+        self.set.problems.with_seed(self.seed)
     }
 
     /// Whether a student with this name gets the problems that were answered.
     pub fn is_variant_for(&self, name: &str) -> bool {
-        self.set.set.variant_for_attempt(name, self.attempt) == self.variant()
+        self.set.problems.variant_for_attempt(name, self.attempt) == self.variant()
     }
 
+    /// The number of problems that have a response.
     pub fn answered(&self) -> usize {
         self.responses.iter().flatten().count()
     }
 
+    /// Wraps the responses in an [`Answer`], which can be handed in as a link.
     pub fn to_answer(&self) -> Answer {
-        let mut work = json!({
-            "generator": self.set.set.version(),
+        let mut fields = json!({
+            "generator": self.set.problems.version(),
             "responses": self.responses,
             "seed": self.seed,
         });
-        if self.set.set.has_attempts() {
-            work["attempt"] = self.attempt.into();
+        if self.set.problems.has_attempts() {
+            fields["attempt"] = self.attempt.into();
         }
 
-        // Every answer has a run, so this one gets an empty run that any release can read.
+        // Every submission has a run, so this one gets an empty run that any release can read.
         let cluster_config = ClusterConfig { nodes: 1, seed: 0 };
         let recording = Recording { cluster_config, actions: Vec::new() };
         Answer {
@@ -170,19 +179,22 @@ impl PracticeSubmission {
             watched: false,
             minutes: None,
             run: Bookmark { behavior: None, ..Bookmark::new(recording, Instant::default()) },
-            own: Some(work.to_string()),
+            own: Some(fields.to_string()),
         }
     }
 }
 
-/// A teacher's own challenge may have an ID that starts with the reserved prefix, but its text is
-/// never a JSON object.
+/// Whether a submission is for a practice set. A teacher's own challenge may also have an ID with
+/// the reserved prefix, but its text is never a JSON object.
 fn is_practice(answer: &Answer) -> bool {
     answer.challenge.as_str().starts_with(SLUG_PREFIX)
         && answer.own.as_ref().is_none_or(|own| own.starts_with('{'))
 }
 
-/// The value of the `practice` key in the answer's link.
-pub(super) fn work_in(answer: &Answer) -> Option<Value> {
-    serde_json::from_str(answer.own.as_ref().filter(|_| is_practice(answer))?).ok()
+/// The value of the `practice` key in a submission's link, or `None` for another kind of task.
+pub(super) fn practice_json(answer: &Answer) -> Option<Value> {
+    if !is_practice(answer) {
+        return None;
+    }
+    serde_json::from_str(answer.own.as_ref()?).ok()
 }

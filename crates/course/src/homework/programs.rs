@@ -1,5 +1,7 @@
-//! Exercises as homework. The run of such an answer has one action, which loads the program; the
-//! grader runs the exercise's trials on it.
+//! Lets an exercise be assigned and submitted as homework.
+//!
+//! The run in such a submission has a single action, which loads the student's program. The grader
+//! extracts that program and runs the exercise's trials on it.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::{Bookmark, Program};
@@ -20,18 +22,20 @@ impl Part {
 }
 
 impl Answer {
-    /// The answer that submits a program for an exercise, whether it passes or not.
-    pub fn for_stage(trial: &ExerciseProgram) -> Self {
-        let action = Program { nodes: Vec::new(), source: trial.source.clone() }.into_action();
-        let cluster_config = ClusterConfig { nodes: trial.stage.nodes(), seed: 0 };
+    /// Creates the submission of a program for an exercise, whether or not the program passes.
+    pub fn for_stage(program: &ExerciseProgram) -> Self {
+        let action = Program { nodes: Vec::new(), source: program.source.clone() }.into_action();
+        let cluster_config = ClusterConfig { nodes: program.stage.nodes(), seed: 0 };
         let actions = vec![TimedAction { when: Instant::default(), action }];
-        // The run only carries the program. Without a behavior, a teacher's earlier version can
-        // read it too.
+
+        // The run only carries the program. It names no simulation version, so that a teacher with
+        // an earlier release can read it too.
         let run = Bookmark::new(Recording { cluster_config, actions }, Instant::default());
         let run = Bookmark { behavior: None, ..run };
+
         Self {
             name: String::new(),
-            challenge: trial.stage.slug(),
+            challenge: program.stage.slug(),
             digest: Digest(0),
             hints: 0,
             watched: false,
@@ -41,12 +45,17 @@ impl Answer {
         }
     }
 
-    /// The exercise that this answer is for, if any.
+    /// The exercise that this submission is for, if any.
     pub fn stage(&self) -> Option<&'static Exercise> {
-        Exercise::of(&self.challenge).filter(|_| self.own.is_none())
+        // A teacher's own challenge may reuse the ID of an exercise.
+        if self.own.is_some() {
+            return None;
+        }
+        Exercise::of(&self.challenge)
     }
 
-    /// The answer's exercise and program.
+    /// Extracts the submitted program. Returns `None` if this isn't a submission for an exercise,
+    /// or if its run loads no program.
     pub fn trial(&self) -> Option<ExerciseProgram> {
         Some(ExerciseProgram {
             stage: self.stage()?,

@@ -1,4 +1,4 @@
-//! The solutions that a student can hand in: the best answer to each challenge.
+//! Stores a student's solutions until they're ready to hand them in.
 //!
 //! Several students may share a browser, so each solution records whose it is. One that was saved
 //! before anyone entered a name belongs to whoever enters theirs first.
@@ -14,10 +14,11 @@ use crate::homework::Answer;
 use crate::homework::names::same_name;
 use crate::homework::practice::PracticeSubmission;
 
-/// The version of the storage format; other versions are refused.
+/// The version of the storage format. Other versions are rejected.
 const VERSION: u32 = 1;
 
-/// The best answer to each challenge, and the latest to each exercise.
+/// Each student's best submission for each challenge, latest submission for each exercise, and
+/// attempts at each practice set.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Solutions {
     /// The current student's name, exactly as they typed it.
@@ -26,7 +27,7 @@ pub struct Solutions {
     saved: Vec<Solution>,
 }
 
-/// A stored answer.
+/// A stored submission. The field names are part of the storage format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Solution {
     challenge: Slug,
@@ -36,9 +37,9 @@ struct Solution {
     hints: usize,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     watched: bool,
-    /// Cluster time.
+    /// The simulated time that the solution took.
     time: Duration,
-    /// The answer's link.
+    /// The submission's link.
     link: String,
     /// The name of the student who saved it, or empty if they hadn't entered one.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -68,11 +69,13 @@ impl Solution {
         }
     }
 
+    /// Whether this student saved the solution. One without an owner belongs to everyone.
     fn belongs_to(&self, student: &str) -> bool {
         self.owner.is_empty() || same_name(&self.owner, student)
     }
 
-    /// Returns `None` if the link is damaged or the challenge's text has changed since.
+    /// Parses the stored submission. Returns `None` if its link is damaged, or if it was made for a
+    /// text of the challenge that's no longer accepted.
     fn answer(&self) -> Option<Answer> {
         let answer = Answer::parse(&self.link).ok()?;
         let is_valid = match PracticeSubmission::of(&answer) {
@@ -82,20 +85,20 @@ impl Solution {
         is_valid.then_some(answer)
     }
 
-    /// Lower is better: solved without watching the solution, then fewer actions, fewer hints, and
-    /// less time.
+    /// A sort key that puts the best solution first. Not having watched the solution matters most,
+    /// followed by fewer actions, fewer hints, and less time.
     fn cost(&self) -> (bool, usize, usize, Duration) {
         (self.watched, self.actions, self.hints, self.time)
     }
 }
 
 impl Solutions {
-    /// Adds an answer, unless a better one to the same challenge is stored and still counts.
+    /// Saves a submission for a challenge, unless the student has a better one that still counts.
     pub fn add(&mut self, answer: &Answer, solved: SolutionPoint) {
         let new = Solution::new(answer, self.owner(), solved.actions, solved.time);
-        let previous = self.remove_own(&answer.challenge);
+        let previous = self.take_own_solution(&answer.challenge);
 
-        // An answer to an earlier wording of a built-in challenge counts despite its digest.
+        // A solution to an earlier wording of a built-in challenge counts despite its digest.
         let still_counts = |old: &Solution| {
             old.text == new.text || old.answer().is_some_and(|old| old.own == answer.own)
         };
@@ -103,18 +106,19 @@ impl Solutions {
         self.saved.push(better.unwrap_or(new));
     }
 
-    /// Adds the answer to an exercise. It always replaces an earlier one: the student decides which
-    /// program is better.
+    /// Saves a submission for an exercise. It always replaces the earlier one, because it's up to
+    /// the student to decide which program is better.
     pub fn replace(&mut self, answer: &Answer) {
-        self.remove_own(&answer.challenge);
+        self.take_own_solution(&answer.challenge);
         self.saved.push(Solution::new(answer, self.owner(), 0, Duration::ZERO));
     }
 
-    /// The current student's answer to each task, most recently solved first. Omits answers to
-    /// challenges whose text has changed since.
+    /// The current student's submission for each task, most recently solved first. Omits those that
+    /// no longer count because the challenge's text has changed.
     pub fn answers(&self) -> Vec<Answer> {
         let mut seen_tasks = BTreeSet::new();
-        let latest = self.own().rev().filter(|solution| seen_tasks.insert(&solution.challenge));
+        let latest =
+            self.own_solutions().rev().filter(|solution| seen_tasks.insert(&solution.challenge));
         latest.filter_map(Solution::answer).collect()
     }
 
@@ -125,7 +129,8 @@ impl Solutions {
         serde_json::to_string(&file).unwrap_or_default()
     }
 
-    /// Parses the output of [`Solutions::to_text`]; `None` if it is damaged or of another version.
+    /// Parses the output of [`Solutions::to_text`]. Returns `None` if the text is damaged or has
+    /// another version.
     pub fn parse(text: &str) -> Option<Self> {
         let SolutionsFile { kvorum_solutions, solutions, student } =
             serde_json::from_str(text).ok()?;
@@ -147,7 +152,8 @@ impl Solutions {
         self.claim_from("");
     }
 
-    /// Gives the current student the solutions that were saved under another name.
+    /// Gives the current student the solutions that were saved under `other_name` or without a
+    /// name.
     pub fn claim_from(&mut self, other_name: &str) {
         let owner = self.owner().to_string();
         for solution in &mut self.saved {
@@ -160,10 +166,10 @@ impl Solutions {
     /// Whether this task has saved solutions, but none by the current student.
     pub fn belongs_to_others(&self, task: &Slug) -> bool {
         let is_for_task = |solution: &Solution| solution.challenge == *task;
-        self.saved.iter().any(is_for_task) && !self.own().any(is_for_task)
+        self.saved.iter().any(is_for_task) && !self.own_solutions().any(is_for_task)
     }
 
-    /// The other students' answers, most recent first. Each has its owner's name.
+    /// The other students' submissions, most recent first. Each has its owner's name.
     pub fn answers_of_others(&self) -> impl Iterator<Item = Answer> {
         let others = self.saved.iter().rev().filter(|solution| !solution.belongs_to(self.owner()));
         others.filter_map(|solution| {
@@ -178,7 +184,7 @@ impl Solutions {
 
     /// The current student's attempts at a practice set, oldest first.
     pub fn attempts(&self, set: &Slug) -> Vec<Answer> {
-        let attempts = self.own().filter(|solution| solution.challenge == *set);
+        let attempts = self.own_solutions().filter(|solution| solution.challenge == *set);
         attempts.filter_map(Solution::answer).collect()
     }
 
@@ -187,12 +193,13 @@ impl Solutions {
         self.student().unwrap_or_default().trim()
     }
 
-    fn own(&self) -> impl DoubleEndedIterator<Item = &Solution> {
+    /// The current student's solutions, oldest first.
+    fn own_solutions(&self) -> impl DoubleEndedIterator<Item = &Solution> {
         self.saved.iter().filter(|solution| solution.belongs_to(self.owner()))
     }
 
     /// Removes and returns the current student's latest solution to a task.
-    fn remove_own(&mut self, task: &Slug) -> Option<Solution> {
+    fn take_own_solution(&mut self, task: &Slug) -> Option<Solution> {
         let index = self.saved.iter().rposition(|solution| {
             solution.challenge == *task && solution.belongs_to(self.owner())
         })?;
