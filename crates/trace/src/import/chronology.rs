@@ -1,5 +1,5 @@
-//! Finds the direction in which a file runs, and completes dates. Merging needs both before it
-//! compares times.
+//! Makes timestamps comparable before the logs are merged, by filling in incomplete dates and
+//! detecting files that list their newest line first, as `journalctl -r` does.
 
 use std::collections::BTreeMap;
 
@@ -7,53 +7,72 @@ use super::line_notes::Treatment;
 use super::statement::ParsedLogs;
 use super::timestamp::{self, Precision};
 
-/// Gives each time without a day or a year those of the next line that has them, or else of the
-/// last one.
+/// Fills in the day or year of each timestamp that's less complete than others in its run. The
+/// missing part comes from the next complete timestamp, or from the last one if none follows.
 pub(super) fn complete_dates(logs: &mut ParsedLogs<'_>) {
     for run in &mut logs.runs {
+        // On a tie, `max_by_key` returns the last timestamp, which is where the loop below starts.
         let times = run.statements.iter().filter_map(|statement| statement.at);
-        let Some(mut model) = times.max_by_key(|at| Precision::of(*at)) else { continue };
-        let (best, mut dated) = (Precision::of(model), Vec::new());
+        let Some(mut reference) = times.max_by_key(|at| Precision::of(*at)) else { continue };
+        let best_precision = Precision::of(reference);
+
+        let mut completed_lines = Vec::new();
         for statement in run.statements.iter_mut().rev() {
-            match statement.at {
-                Some(at) if Precision::of(at) == best => model = at,
-                Some(at) => {
-                    statement.at = Some(timestamp::completed(at, model));
-                    dated.push(statement.place);
-                }
-                None => {}
+            let Some(at) = statement.at else { continue };
+            if Precision::of(at) == best_precision {
+                reference = at;
+            } else {
+                statement.at = Some(timestamp::complete_date(at, reference));
+                completed_lines.push(statement.place);
             }
         }
-        for place in dated.into_iter().rev() {
+
+        // The note quotes the first line that was added, so restore the original order.
+        for place in completed_lines.into_iter().rev() {
             logs.line_notes.add(Treatment::Dated, place);
         }
     }
 }
 
-/// For each file, whether its newest line comes first: the lines of its nodes go back more often
-/// than forward. If `trusts_terms`, terms decide between lines with the same time.
+/// Guesses, for each file, whether its newest line comes first.
+///
+/// Each pair of consecutive statements by the same node casts a vote: +1 if the time advances, and
+/// -1 if it goes back. If `trusts_terms` is set, terms vote too where the time stands still.
 pub(super) fn newest_first(logs: &ParsedLogs<'_>, trusts_terms: bool) -> Vec<bool> {
-    let mut balances = vec![0_i64; logs.files()];
+    let mut scores = vec![0_i64; logs.file_count()];
     for run in &logs.runs {
-        let mut lasts = BTreeMap::new();
+        let mut previous = BTreeMap::new();
         for statement in &run.statements {
-            let (file, at) = (statement.place.file, statement.at);
-            let (last, last_term) = lasts.entry((file, statement.speaker)).or_insert((at, None));
-            let step = match last.zip(at) {
-                Some((last, at)) if timestamp::passes_midnight(last, at) => 0,
-                Some((last, at)) => {
-                    i64::from(last < at) - i64::from(timestamp::is_before(at, last))
-                }
-                None => 0,
-            };
-            *last = at.or(*last);
-            if step != 0 {
-                (balances[file], *last_term) = (balances[file] + step, None);
+            let file = statement.place.file;
+            let at = statement.at;
+            let (last_at, last_term) =
+                previous.entry((file, statement.speaker)).or_insert((at, None));
+
+            let direction = last_at.zip(at).map_or(0, |(last, at)| time_direction(last, at));
+            *last_at = at.or(*last_at);
+            if direction != 0 {
+                scores[file] += direction;
+                *last_term = None;
             }
-            if let Some(term) = statement.fact.term().filter(|_| trusts_terms) {
-                balances[file] += last_term.replace(term).map_or(0, |last| term.cmp(&last) as i64);
+
+            if trusts_terms && let Some(term) = statement.fact.term() {
+                scores[file] += last_term.replace(term).map_or(0, |last| term.cmp(&last) as i64);
             }
         }
     }
-    balances.into_iter().map(|balance| balance < 0).collect()
+    scores.into_iter().map(|score| score < 0).collect()
+}
+
+/// Returns 1 if time advances from `previous` to `current`, -1 if it goes back, and 0 if the
+/// timestamps don't show which.
+fn time_direction(previous: u64, current: u64) -> i64 {
+    if timestamp::spans_midnight(previous, current) {
+        0
+    } else if previous < current {
+        1
+    } else if timestamp::is_before(current, previous) {
+        -1
+    } else {
+        0
+    }
 }

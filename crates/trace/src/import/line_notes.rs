@@ -1,5 +1,4 @@
-//! Counts the lines that were left out or corrected, so that the notes of an import can mention
-//! them.
+//! Counts the lines that were skipped or corrected, so that an import's notes can report them.
 
 use std::collections::BTreeMap;
 
@@ -8,23 +7,29 @@ use kvorum_determinism::text::counts::counted;
 use super::statement::SourceLine;
 use super::{LogFile, lines};
 
-/// The way in which a reader changed or skipped a line that it recognized.
+/// How and why a recognized line was skipped or corrected. The notes appear in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Treatment {
+    /// Skipped because it's truncated.
     Cut,
+    /// Skipped because the node that wrote it is unknown.
     NoWriter,
+    /// Skipped because its Raft group is unknown.
     NoGroup,
+    /// Skipped because it appears twice in overlapping logs.
     Repeated,
+    /// Its date was taken from nearby lines.
     Dated,
+    /// Moved because parts of its file are out of order.
     Moved,
 }
 
-/// The lines with one treatment.
+/// The lines that were skipped or corrected in the same way.
 #[derive(Debug)]
 struct Tally<'a> {
     count: u64,
     first: SourceLine<'a>,
-    /// The file and the number of the last line, which may have several statements.
+    /// The file index and line number of the line that was counted last.
     last: (usize, usize),
 }
 
@@ -32,12 +37,19 @@ struct Tally<'a> {
 pub(super) struct LineNotes<'a>(BTreeMap<Treatment, Tally<'a>>);
 
 impl<'a> LineNotes<'a> {
+    /// Counts a line as skipped or corrected. A line can have several statements, so consecutive
+    /// calls for the same line count only once.
     pub(super) fn add(&mut self, treatment: Treatment, place: SourceLine<'a>) {
-        let last = (place.file, place.line);
-        let tally = self.0.entry(treatment).or_insert(Tally { count: 1, first: place, last });
-        tally.count += u64::from(std::mem::replace(&mut tally.last, last) != last);
+        let location = (place.file, place.line);
+        let new_tally = Tally { count: 1, first: place, last: location };
+        let tally = self.0.entry(treatment).or_insert(new_tally);
+        if tally.last != location {
+            tally.last = location;
+            tally.count += 1;
+        }
     }
 
+    /// Returns a note for each kind of correction, with the number of lines and the first of them.
     pub(super) fn sentences(&self, files: &[LogFile<'_>]) -> Vec<String> {
         let sentence = |(treatment, tally): (&Treatment, &Tally<'_>)| {
             let (verb, detail) = match treatment {
@@ -50,8 +62,9 @@ impl<'a> LineNotes<'a> {
                 }
                 Treatment::Moved => ("Moved", "because parts of the file are out of order"),
             };
-            let (count, first) = (counted(tally.count, "line", "lines"), tally.first);
-            format!("{verb} {count} {detail}, beginning with {}", lines::quoted(first, files))
+            let count = counted(tally.count, "line", "lines");
+            let first_line = lines::quote(tally.first, files);
+            format!("{verb} {count} {detail}, beginning with {first_line}")
         };
         self.0.iter().map(sentence).collect()
     }

@@ -1,37 +1,48 @@
-//! Splits log files into lines, and handles the prefixes that log collectors add.
+//! Splits log files into lines, detects truncated lines, and reads the prefixes that log collectors
+//! add. This module also cleans up lines for display.
 
 use std::collections::BTreeSet;
 
 use super::statement::SourceLine;
 use super::{LogFile, timestamp};
 
-/// The longest text that the event log gets from a line, in characters.
+/// The event log shows at most this many characters of a line.
 const MAX_SHOWN_CHARS: usize = 200;
 
-/// An empty comment, which takes the place of a row so that the lines after it keep their numbers.
+/// An empty comment. It replaces a line that was removed, so that later lines keep their numbers.
 pub(super) const PADDING: &str = "#";
 
-/// The lines of a text, except empty ones and comments.
+/// The character that starts a terminal's color code, as in `ESC[31m`.
+const ESCAPE: char = '\u{1b}';
+const RESET_COLOR: &str = "\u{1b}[0m";
+const NO_BREAK_SPACE: char = '\u{a0}';
+
+/// Returns the trimmed lines of a file, skipping empty lines and comments.
 pub(super) fn lines(file: usize, text: &str) -> impl Iterator<Item = SourceLine<'_>> {
-    let places = (1..).zip(text.lines()).map(move |(line, text)| SourceLine { file, line, text });
-    let trimmed = places.map(|line| SourceLine { text: line.text.trim_matches(is_blank), ..line });
-    trimmed.filter(|line| !line.text.is_empty() && !line.text.starts_with('#'))
+    (1..)
+        .zip(text.lines())
+        .map(move |(line, text)| SourceLine { file, line, text: text.trim_matches(is_blank) })
+        .filter(|line| !line.text.is_empty() && !line.text.starts_with('#'))
 }
 
-/// Includes the byte order mark, which concatenated files have in the middle.
-fn is_blank(letter: char) -> bool {
-    letter.is_whitespace() || letter == '\u{feff}'
+/// Whether a character is whitespace or a byte order mark, which can appear on any line of
+/// concatenated files.
+fn is_blank(character: char) -> bool {
+    character.is_whitespace() || character == '\u{feff}'
 }
 
-/// The lines of all files, one file after the other: the oldest first, since a log may go on in
-/// another file.
-pub(super) fn all<'a>(
+/// Returns the lines of all files, one file at a time. A log may continue in another file, so the
+/// files are sorted by their first timestamp. Those marked in `newest_first` are read backward.
+pub(super) fn oldest_first<'a>(
     files: &[LogFile<'a>],
     newest_first: Vec<bool>,
 ) -> impl Iterator<Item = SourceLine<'a>> + use<'a> {
-    let began = |text: &str| text.lines().take(100).find_map(timestamp::of_line);
-    let files = files.iter().enumerate().map(|(file, log)| (began(log.text), file, log.text));
+    const MAX_LINES_TO_SEARCH: usize = 100;
+    let start_of = |text: &str| text.lines().take(MAX_LINES_TO_SEARCH).find_map(timestamp::of_line);
+    let files = files.iter().enumerate().map(|(file, log)| (start_of(log.text), file, log.text));
+
     BTreeSet::from_iter(files).into_iter().flat_map(move |(_, file, text)| {
+        // One of these two ends up empty, which gives both directions the same iterator type.
         let mut forward = lines(file, text);
         let backward: Vec<_> =
             if newest_first[file] { forward.by_ref().collect() } else { Vec::new() };
@@ -39,129 +50,186 @@ pub(super) fn all<'a>(
     })
 }
 
-/// The number of a text's first line, if that has lost its time to a cut: the next line has one.
+/// Returns the number of the first line if its beginning seems to be cut off, because it has no
+/// timestamp although the next line has one.
 pub(super) fn cut_first(text: &str) -> Option<usize> {
-    let mut all = lines(0, text);
-    let (first, second) = (all.next()?, all.next()?);
+    let mut remaining = lines(0, text);
+    let first = remaining.next()?;
+    let second = remaining.next()?;
+
     let has_time = |line: SourceLine<'_>| timestamp::of_line(line.text).is_some();
     (!has_time(first) && has_time(second)).then_some(first.line)
 }
 
-/// The number of a text's last line, if that breaks off within a name or a field: elsewhere, its
-/// end is only the beginning of a longer word.
+/// Returns the number of the last line if it seems to be cut off in the middle of a name or field.
+///
+/// The evidence is that the line's ending appears earlier in the text, but only as the start of
+/// something longer. For example, the text ends in `peer=10.0`, and other lines have
+/// `peer=10.0.0.2`.
 pub(super) fn cut_last(text: &str) -> Option<usize> {
     let text = text.trim_end();
-    let mut spaces = text.rmatch_indices(' ').map(|(place, _)| place);
-    let last = spaces.next()?;
-    // A smaller number and an empty field may well be whole.
-    if text[last + 1..].parse::<u64>().is_ok() || text.ends_with('=') {
+    let mut spaces = text.rmatch_indices(' ').map(|(position, _)| position);
+    let last_space = spaces.next()?;
+    let last_word = &text[last_space + 1..];
+
+    // A number or an empty field can be complete even if other lines have longer ones.
+    if last_word.parse::<u64>().is_ok() || text.ends_with('=') {
         return None;
     }
-    let is_plain_word = text[last + 1..].chars().all(char::is_alphabetic);
-    let (before, end) = text.split_at(if is_plain_word { spaces.next()? } else { last });
-    let mut continuations = before.split(end).skip(1).peekable();
-    let is_cut = continuations.peek().is_some()
-        && continuations.all(|rest| {
-            rest.trim_start_matches(['.', ':', '-', '=']).starts_with(char::is_alphanumeric)
-        });
-    is_cut.then(|| text.lines().count())
+
+    // If the last word has only letters, search for it together with the word before it.
+    let is_plain_word = last_word.chars().all(char::is_alphabetic);
+    let ending_start = if is_plain_word { spaces.next()? } else { last_space };
+    let (earlier_text, ending) = text.split_at(ending_start);
+
+    let continues_word = |rest: &str| {
+        rest.trim_start_matches(['.', ':', '-', '=']).starts_with(char::is_alphanumeric)
+    };
+    let mut continuations = earlier_text.split(ending).skip(1).peekable();
+    let is_truncated = continuations.peek().is_some() && continuations.all(continues_word);
+    is_truncated.then(|| text.lines().count())
 }
 
-/// Whether this is the last line of its file, which a kill may have cut off.
+/// Whether this is the last line of its file, which may be incomplete if the process was killed.
 pub(super) fn is_last(place: SourceLine<'_>, files: &[LogFile<'_>]) -> bool {
-    files[place.file].text.trim_end().ends_with(place.text)
-        && lines(place.file, files[place.file].text)
-            .last()
-            .is_some_and(|line| line.line == place.line)
+    let text = files[place.file].text;
+    // The first check is cheap, and usually avoids scanning the whole file.
+    text.trim_end().ends_with(place.text)
+        && lines(place.file, text).last().is_some_and(|last| last.line == place.line)
 }
 
-/// The container, pod or host that a line comes from, if the line names it: `web-1 | ...` of docker
-/// compose, `[pod/web-1/etcd] ...` of kubectl, `... web-1 etcd[812]: ...` of journalctl and syslog.
+/// Returns the container, pod, or host in a line's prefix. It's `web-1` in each of these examples:
+///
+/// * Docker Compose: `web-1 | ...`
+/// * kubectl: `[pod/web-1/etcd] ...`
+/// * journalctl and syslog: `Apr  5 17:08:49 web-1 etcd[812]: ...`, with or without the process ID
 pub(super) fn origin(line: &str) -> Option<&str> {
-    let mut before: Option<&str> = None;
+    const MAX_PREFIX_WORDS: usize = 6;
+    // In syslog, the process follows the month, day, time, and host.
+    const SYSLOG_PROCESS_COLUMN: usize = 4;
+
+    // Syslog's date has a fixed width, so its time of day is always at the same offset.
     let is_syslog =
         line.get(6..16).is_some_and(|time| time.ends_with(' ') && timestamp::has_time(time));
-    for (column, word) in line.split_whitespace().take(6).enumerate() {
-        if let Some(pod) = word.strip_prefix("[pod/") {
-            return pod.split('/').next();
+    let is_host = |word: &str| word.starts_with(char::is_lowercase) && !word.ends_with(':');
+
+    let mut previous_word: Option<&str> = None;
+    for (column, word) in line.split_whitespace().take(MAX_PREFIX_WORDS).enumerate() {
+        if let Some(pod_path) = word.strip_prefix("[pod/") {
+            return pod_path.split('/').next();
         }
-        let is_process = word.strip_suffix("]:").and_then(|rest| rest.rsplit_once('['));
-        let is_process = is_process.is_some_and(|(_, id)| id.parse::<u32>().is_ok());
-        let follows_host = is_syslog
-            && column == 4
-            && before
-                .is_some_and(|host| host.starts_with(char::is_lowercase) && !host.ends_with(':'));
-        if is_process || follows_host && word.ends_with(':') || word == "|" {
-            // Older versions of etcd write the level as one letter before a bar.
-            return before.filter(|word| word.len() > 1);
+
+        let is_syslog_process = is_syslog
+            && column == SYSLOG_PROCESS_COLUMN
+            && previous_word.is_some_and(is_host)
+            && word.ends_with(':');
+        if is_process_with_id(word) || is_syslog_process || word == "|" {
+            // A single character is a log level, which older versions of etcd write before a bar.
+            return previous_word.filter(|name| name.len() > 1);
         }
-        before = Some(word).filter(|word| *word != "\u{1b}[0m").or(before);
+
+        if word != RESET_COLOR {
+            previous_word = Some(word);
+        }
     }
     None
 }
 
-/// Like [`origin`], but also a name in a column before the line: `web-1 etcd {"level"...` of stern,
-/// or `web-1.log:2024-04-05...` of grep.
+/// Whether a word has the form `etcd[812]:`.
+fn is_process_with_id(word: &str) -> bool {
+    let name_and_id = word.strip_suffix("]:").and_then(|rest| rest.rsplit_once('['));
+    name_and_id.is_some_and(|(_, id)| id.parse::<u32>().is_ok())
+}
+
+/// Like [`origin`], but also accepts a bare name before the log record, as stern and grep print it.
 pub(super) fn source(line: &str) -> Option<&str> {
-    let begins_line = |word: &str| match word.as_bytes() {
+    // A JSON record has no prefix, so anything in it that looks like one is part of its content.
+    if line.starts_with("{\"") {
+        return None;
+    }
+    if starts_record(line) {
+        return origin(line);
+    }
+    origin(line).or_else(|| name_before_record(line))
+}
+
+/// Finds the name in a prefix such as stern's `web-1 etcd {"level"...` or grep's
+/// `web-1.log:2024-04-05...`. It prefers a word with a digit, and then one with a dash or a dot.
+fn name_before_record(line: &str) -> Option<&str> {
+    const MAX_PREFIX_WORDS: usize = 3;
+
+    let words = || {
+        let words = line.split([' ', '\t', NO_BREAK_SPACE, ':']).filter(|word| !word.is_empty());
+        words.map(without_colors)
+    };
+    let prefix_len = words().take(MAX_PREFIX_WORDS + 1).position(starts_record)?;
+
+    let names = || words().take(prefix_len).filter(|word| word.starts_with(char::is_alphabetic));
+    let numbered_name = names().find(|name| name.contains(|c: char| c.is_ascii_digit()));
+    numbered_name.or_else(|| names().find(|name| name.contains(['-', '.'])))
+}
+
+/// Whether `text` starts like a log record, with JSON or with a year such as `2024-` or `2024/`.
+fn starts_record(text: &str) -> bool {
+    match text.as_bytes() {
         [b'{', b'"', ..] => true,
         [b'1' | b'2', _, _, digit, b'-' | b'/', ..] => digit.is_ascii_digit(),
         _ => false,
-    };
-    if begins_line(line) {
-        return origin(line).filter(|_| !line.starts_with('{'));
     }
-    let column = || {
-        let words = || {
-            line.split([' ', '\t', '\u{a0}', ':']).filter(|word| !word.is_empty()).map(uncolored)
-        };
-        let columns = words().take(4).position(begins_line)?;
-        let names = || words().take(columns).filter(|word| word.starts_with(char::is_alphabetic));
-        let numbered = names().find(|name| name.contains(|c: char| c.is_ascii_digit()));
-        numbered.or_else(|| names().find(|name| name.contains(['-', '.'])))
-    };
-    origin(line).or_else(column)
 }
 
-/// A word without the codes of colors around it.
-fn uncolored(word: &str) -> &str {
-    let mut pieces = word.split('\u{1b}');
-    let first = pieces.next().filter(|first| !first.is_empty());
-    let after_color = || {
-        pieces.filter_map(|piece| Some(piece.split_once('m')?.1)).find(|piece| !piece.is_empty())
-    };
-    first.or_else(after_color).unwrap_or_default()
+/// Strips the color codes around a word, so that `ESC[31mweb-1ESC[0m` becomes `web-1`.
+fn without_colors(word: &str) -> &str {
+    let mut pieces = word.split(ESCAPE);
+    let before_first_code = pieces.next().unwrap_or_default();
+    if !before_first_code.is_empty() {
+        return before_first_code;
+    }
+
+    // Every other piece starts with the rest of a color code, which ends in `m`.
+    let mut texts = pieces.filter_map(|piece| Some(piece.split_once('m')?.1));
+    texts.find(|text| !text.is_empty()).unwrap_or_default()
 }
 
-/// A line with its place: `etcd.log, line 3: words`.
-pub(super) fn quoted(place: SourceLine<'_>, files: &[LogFile<'_>]) -> String {
+/// Quotes a line with its location, as in `etcd.log, line 3: some text`.
+pub(super) fn quote(place: SourceLine<'_>, files: &[LogFile<'_>]) -> String {
     let mut text = String::new();
     tidy(place.text, &mut text);
     format!("{}, line {}: {}", files[place.file].title(), place.line, printable(&text))
 }
 
-/// The name of a file without its folder and extension.
-pub(super) fn stem(file: &str) -> &str {
-    let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
+/// Returns a file's name without its folder.
+pub(super) fn file_name(path: &str) -> &str {
+    path.rsplit(['/', '\\']).next().unwrap_or(path)
+}
+
+/// Returns a file's name without its folder or extensions. A name that starts with a dot is kept.
+pub(super) fn stem(path: &str) -> &str {
+    let name = file_name(path);
     name.split('.').next().filter(|stem| !stem.is_empty()).unwrap_or(name)
 }
 
-/// Copies a line without its colors, and with one space between its words.
-pub(super) fn tidy(line: &str, tidy: &mut String) {
-    tidy.clear();
-    for (number, piece) in line.split('\u{1b}').enumerate() {
-        let color = piece.find('m').filter(|_| number > 0 && piece.starts_with('['));
-        let piece = &piece[color.map_or(0, |end| end + 1)..];
-        for (number, word) in piece.split([' ', '\t', '\u{a0}']).enumerate() {
-            if number > 0 && !tidy.is_empty() && !tidy.ends_with(' ') {
-                tidy.push(' ');
+/// Overwrites `output` with a copy of `line` that has no color codes and one space between words.
+pub(super) fn tidy(line: &str, output: &mut String) {
+    output.clear();
+    for (piece_index, piece) in line.split(ESCAPE).enumerate() {
+        let starts_with_code = piece_index > 0 && piece.starts_with('[');
+        let text = match piece.split_once('m') {
+            Some((_, after_code)) if starts_with_code => after_code,
+            _ => piece,
+        };
+
+        for (word_index, word) in text.split([' ', '\t', NO_BREAK_SPACE]).enumerate() {
+            if word_index > 0 && !output.is_empty() && !output.ends_with(' ') {
+                output.push(' ');
             }
-            tidy.push_str(word);
+            output.push_str(word);
         }
     }
 }
 
-/// Truncates a text and removes control characters, for the event log and terminals.
+/// Truncates `text` and removes its control characters, so that it's safe to show in the event log
+/// or a terminal.
 pub(super) fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len().min(MAX_SHOWN_CHARS));
     shown.extend(text.trim().chars().filter(|c| !c.is_control()).take(MAX_SHOWN_CHARS));

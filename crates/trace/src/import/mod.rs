@@ -1,9 +1,15 @@
-//! Converts existing logs to a trace: logs of etcd, of hashicorp/raft and of MIT's course, the
-//! trace of etcd's raft library, and a simple format that any program can write with a few lines of
-//! code. `docs/test-your-system/logs.md` describes them.
+//! Converts existing logs to a trace. `docs/test-your-system/logs.md` describes the supported
+//! formats, such as the logs of etcd and hashicorp/raft.
 //!
-//! A reader in `formats/` turns lines into statements (`statement.rs`). `merge/` merges the
-//! statements of all nodes into one order, and turns them into trace events.
+//! Logs are often incomplete, overlapping, or out of order, so an import has to guess. It takes
+//! three steps, starting at [`import_with_omissions`]:
+//!
+//! 1. `collector_wrappers.rs` undoes what a log collector or a terminal did to the lines.
+//! 2. A reader in `formats/` turns each line into statements (`statement.rs`), such as "this node
+//!    is the leader of term 3."
+//! 3. `merge/` puts the statements of all nodes in one order and turns them into trace events.
+//!
+//! The files may cover several runs, such as the tests of a suite, but only one is imported.
 
 mod chronology;
 mod collector_wrappers;
@@ -28,12 +34,13 @@ use super::format::{MAX_TRACE_BYTES, System, TraceError, TraceEvent, TraceEventK
 pub use self::formats::Patterns;
 pub use self::timestamp::date;
 
-/// How many lines that were not understood are quoted, and among how many of each file they are
-/// chosen.
+/// How many unrecognized lines are quoted as examples.
 const MAX_QUOTED_LINES: usize = 3;
+
+/// The examples are chosen from this many unrecognized lines at the start of each file.
 const MAX_SEARCHED_LINES: usize = 500;
 
-/// Why JSON in another layout is not read, as a part of a sentence.
+/// The advice for JSON that is indented or in an array. It has no final period.
 pub const ONE_OBJECT_A_LINE: &str = "Kvorum reads JSON with one object per line. Convert an array \
     with `jq -c '.[]'`, or indented objects with `jq -c .`";
 
@@ -41,7 +48,7 @@ pub const ONE_OBJECT_A_LINE: &str = "Kvorum reads JSON with one object per line.
 pub const WHOLE_SECONDS: &str =
     "Most timestamps have only whole seconds, so times and durations may be off by a second.";
 
-/// The note on a violation among nodes whose ids another Raft group may have too.
+/// The note for a violation that may only be the result of mixing up two Raft groups.
 const SHARED_IDS: &str = "Several Raft groups may share these IDs, and each group has its own \
     terms. If the lines come from more than one group, ignore this violation and import each group \
     separately.";
@@ -54,46 +61,46 @@ pub struct LogFile<'a> {
 }
 
 impl<'a> LogFile<'a> {
-    /// Its name in a note. A file that is opened alone has no name.
+    /// What to call the file in a note. A file that's opened on its own has an empty name.
     fn title(&self) -> &'a str {
         if self.name.is_empty() { "the file" } else { self.name }
     }
 }
 
-/// How files are read.
+/// Settings for an import.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// A table for lines that no reader knows. Without it, the format is recognized.
+    /// Patterns that describe a custom log format. Without them, the format is detected.
     pub patterns: Option<Patterns>,
-    /// The names in a program's messages.
+    /// The names that a program uses in its Raft messages.
     pub dialect: Dialect,
     /// The run to import, counted from 1, if the files have several. The default is the first that
-    /// violates a property, else the first whose test failed, else the last.
+    /// violates a property, then the first whose test failed, and otherwise the last.
     pub run: Option<usize>,
 }
 
-/// The trace that files contain, and how it was made.
+/// An imported trace, with details about how it was made.
 #[derive(Clone, Debug)]
 pub struct Import {
     pub events: Vec<TraceEvent>,
-    /// The name of the format: `logs of etcd`.
+    /// The name of the format, such as `etcd logs`.
     pub format: &'static str,
     /// The number of each node, and its name in the files.
     pub nodes: Vec<(u32, String)>,
     /// For each file, the number of lines that were understood.
     pub understood: Vec<usize>,
-    /// Sentences about what was chosen, corrected or left out.
+    /// Sentences that explain what was chosen, corrected, or skipped.
     pub notes: Vec<String>,
 }
 
 /// The parts of the files that an [`Import`] does not contain.
 #[derive(Clone, Debug)]
 pub struct Omissions {
-    /// Some of the lines that were not understood, each with its place; warnings and errors first.
+    /// A few unrecognized lines, each with its location. Warnings and errors come first.
     pub lines: Vec<String>,
     /// The number and the title of every other run.
     pub runs: Vec<(usize, String)>,
-    /// Whether most times lack the fractions of their seconds.
+    /// Whether most timestamps have only whole seconds.
     pub lacks_fractions: bool,
 }
 
@@ -102,11 +109,8 @@ pub struct Omissions {
 pub enum ImportError {
     /// No line was understood.
     Unknown,
-    Line {
-        file: String,
-        line: usize,
-        why: String,
-    },
+    /// A line couldn't be read.
+    Line { file: String, line: usize, why: String },
     /// The requested run does not exist. Contains the number of runs.
     NoSuchRun(usize),
 }
@@ -124,17 +128,22 @@ impl fmt::Display for ImportError {
 
 impl std::error::Error for ImportError {}
 
-/// Whether a text has a format that [`read`] and [`import`] know.
+/// Whether `text` is in a format that [`read`] and [`import`] support.
 pub fn is_log(text: &str) -> bool {
     Format::of(text).is_some() || collector_wrappers::original(text).is_some()
 }
 
-/// Reads one file. Fails at the first unreadable line, or if no line is understood.
+/// Whether `text` looks like a trace, or like a log that can be converted to one.
+pub fn is_trace(text: &str) -> bool {
+    super::format::is_own(text) || is_log(text)
+}
+
+/// Converts one log to a trace. Fails at the first unreadable line, or if no line is understood.
 pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
     read_with_notes(text).map(|import| import.events)
 }
 
-/// Like [`read`], and also returns the notes.
+/// Like [`read`], but also returns the notes.
 pub(crate) fn read_with_notes(text: &str) -> Result<Import, TraceError> {
     if text.len() > MAX_TRACE_BYTES {
         return Err(TraceError::TooLong);
@@ -146,13 +155,37 @@ pub(crate) fn read_with_notes(text: &str) -> Result<Import, TraceError> {
     }
 }
 
-/// Merges the files of one cluster, all in the first format that is recognized. Fails at the first
-/// unreadable line, or if no line is understood.
+/// Merges a cluster's logs into a trace. All files are read in the first format that's recognized.
+/// Fails at the first unreadable line, or if no line is understood.
 pub fn import(files: &[LogFile<'_>], options: &Options) -> Result<Import, ImportError> {
     import_with_omissions(files, options).map(|(import, _)| import)
 }
 
-/// Like [`import`], for callers that show the notes and no [`Omissions`].
+/// Imports files that were dropped onto the app together, or returns `None` if they aren't logs.
+/// A file whose name ends in `.patterns` describes the format of the others. The error is a
+/// sentence fragment.
+pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
+    let (pattern_files, mut logs): (Vec<LogFile<'_>>, Vec<_>) =
+        files.iter().partition(|file| file.name.ends_with(".patterns"));
+    // Comparing lengths first puts `node2.log` before `node10.log`.
+    logs.sort_by_key(|log| (log.name.len(), log.name));
+
+    let mut options = Options::default();
+    if let Some(file) = pattern_files.first() {
+        match Patterns::parse(file.text) {
+            Ok(patterns) => options.patterns = Some(patterns),
+            Err(why) => return Some(Err(format!("{}, {why}", file.name))),
+        }
+    }
+
+    match import_with_all_notes(&logs, &options) {
+        Err(ImportError::Unknown) if pattern_files.is_empty() => None,
+        result => Some(result.map_err(|error| error.to_string())),
+    }
+}
+
+/// Like [`import`], but adds the note about whole seconds, for callers that don't show
+/// [`Omissions`].
 fn import_with_all_notes(files: &[LogFile<'_>], options: &Options) -> Result<Import, ImportError> {
     let (mut import, omissions) = import_with_omissions(files, options)?;
     if omissions.lacks_fractions {
@@ -161,145 +194,138 @@ fn import_with_all_notes(files: &[LogFile<'_>], options: &Options) -> Result<Imp
     Ok(import)
 }
 
-/// Like [`import`], and also returns what it has left out.
+/// Like [`import`], but also returns what was left out of the trace.
 pub fn import_with_omissions(
     files: &[LogFile<'_>],
     options: &Options,
 ) -> Result<(Import, Omissions), ImportError> {
-    // A table is written for the lines as they are.
-    let original = |file: &LogFile<'_>| {
-        options.patterns.is_none().then(|| collector_wrappers::original(file.text))?
-    };
-    let originals: Vec<_> = files.iter().map(original).collect();
-    let (mut files, mut notes) = (files.to_vec(), Vec::new());
+    // Custom patterns are written for the lines as they appear in the files.
+    if options.patterns.is_some() {
+        return import_unwrapped(files, options);
+    }
+
+    let originals: Vec<_> =
+        files.iter().map(|file| collector_wrappers::original(file.text)).collect();
+    let mut files = files.to_vec();
+    let mut repair_notes = Vec::new();
     for (file, original) in files.iter_mut().zip(&originals) {
         let Some(Original { text, note }) = original else { continue };
         file.text = text;
-        notes.extend(note.as_ref().map(|note| format!("In {}, {note}", file.title())));
+        if let Some(note) = note {
+            repair_notes.push(format!("In {}, {note}", file.title()));
+        }
     }
-    let (mut import, omissions) = import_originals(&files, options)?;
-    import.notes.extend(notes);
+
+    let (mut import, omissions) = import_unwrapped(&files, options)?;
+    import.notes.extend(repair_notes);
     Ok((import, omissions))
 }
 
-fn import_originals(
+/// Builds a trace for each run in the files and returns one of them. Any wrapping by a log
+/// collector or a terminal must already have been removed.
+fn import_unwrapped(
     files: &[LogFile<'_>],
     options: &Options,
 ) -> Result<(Import, Omissions), ImportError> {
-    let format = options.patterns.clone().map(Format::Table);
-    let format = format.or_else(|| files.iter().find_map(|file| Format::of(file.text)));
-    let format = format.ok_or(ImportError::Unknown)?;
-    // A reader would take the objects of such an array for one.
-    let is_array =
-        |text: &str| text.starts_with("[{") && (text.contains("},{") || text.contains("}, {"));
+    let format = match &options.patterns {
+        Some(patterns) => Format::Table(patterns.clone()),
+        None => files.iter().find_map(|file| Format::of(file.text)).ok_or(ImportError::Unknown)?,
+    };
+    let mut logs = parse(&format, files)?;
+    let understood = logs.understood_counts();
+    let lines = quote_unrecognized_lines(&logs, files);
+    let lacks_fractions = lacks_fractions(&logs);
+
+    let mut traces = Vec::new();
+    for mut run in logs.runs {
+        let own_names = run.own_names.take();
+        let names = own_names.as_ref().unwrap_or(&logs.names);
+        let merger = TraceMerger { format: &format, files, names, dialect: &options.dialect };
+        traces.extend(merger.merge(run, &mut logs.line_notes));
+    }
+
+    let run_count = traces.len();
+    let run = choose_run(&traces, options.run)?;
+    let titles = (1..).zip(&traces).map(|(number, trace)| (number, trace.title.clone()));
+    let other_runs = titles.filter(|(number, _)| *number != run).collect();
+    let MergedTrace { title, mut events, nodes, notes: run_notes, .. } =
+        traces.swap_remove(run - 1);
+
+    let mut notes = logs.notes;
+    if let Some(TraceEvent { what: TraceEventKind::Begun(info), .. }) = events.first_mut() {
+        if run_count > 1 {
+            info.engine += &format!(", run {run} of {run_count}");
+            notes.push(format!("There are {run_count} runs. This is run {run}, from {title}"));
+        }
+        if lacks_fractions && info.system == System::Logs {
+            info.engine += Resolution::Seconds.suffix();
+        }
+    }
+    notes.extend(run_notes);
+    notes.extend(logs.line_notes.sentences(files));
+
+    // Programs that embed etcd's raft library often reuse small IDs in every Raft group.
+    let has_small_ids = nodes.iter().all(|(_, name)| name.parse::<u8>().is_ok());
+    if matches!(format, Format::Etcd(_)) && has_small_ids && has_violation(&events) {
+        notes.push(SHARED_IDS.to_string());
+    }
+
+    let import = Import { events, format: format.names().0, nodes, understood, notes };
+    Ok((import, Omissions { lines, lacks_fractions, runs: other_runs }))
+}
+
+/// Turns the files' lines into statements, or fails at the first unreadable line.
+fn parse<'a>(format: &Format, files: &[LogFile<'a>]) -> Result<ParsedLogs<'a>, ImportError> {
     let error_at = |place: SourceLine<'_>, why| ImportError::Line {
         file: files[place.file].name.into(),
         line: place.line,
         why,
     };
-    let mut firsts =
-        files.iter().enumerate().filter_map(|(file, log)| lines::lines(file, log.text).next());
-    if let Some(first) = firsts.find(|line| is_array(line.text)) {
-        return Err(error_at(first, ONE_OBJECT_A_LINE.to_string()));
+
+    // A reader would mistake all the objects in a one-line array for a single object.
+    for (file, log) in files.iter().enumerate() {
+        if let Some(first_line) = lines::lines(file, log.text).next()
+            && is_array_of_objects(first_line.text)
+        {
+            return Err(error_at(first_line, ONE_OBJECT_A_LINE.to_string()));
+        }
     }
+
     let mut logs = format.read(files);
-    if let Some((place, why)) = logs.mistake {
-        return Err(error_at(place, why));
-    }
-    let (understood, lines) = (logs.counts(), unknown_lines(&logs, files));
-    let lacks_fractions = lacks_fractions(&logs);
-    let traces = logs.runs.into_iter().flat_map(|mut run| {
-        let own_names = run.own_names.take();
-        let names = own_names.as_ref().unwrap_or(&logs.names);
-        let merger = TraceMerger { format: &format, files, names, dialect: &options.dialect };
-        merger.merge(run, &mut logs.line_notes)
-    });
-    let mut traces: Vec<_> = traces.collect();
-    let (runs, mut notes) = (traces.len(), logs.notes);
-    let chosen = match options.run {
-        _ if runs == 0 => return Err(ImportError::Unknown),
-        Some(run) if (1..=runs).contains(&run) => run - 1,
-        Some(_) => return Err(ImportError::NoSuchRun(runs)),
-        None if runs == 1 => 0,
-        None => default_run(&traces),
-    };
-    let titles = (1..).zip(&traces).map(|(run, trace)| (run, trace.title.clone()));
-    let others = titles.filter(|(run, _)| *run != chosen + 1).collect();
-    let omissions = Omissions { lines, lacks_fractions, runs: others };
-    let MergedTrace { title, mut events, nodes, notes: own_notes, .. } = traces.swap_remove(chosen);
-    if let Some(TraceEventKind::Begun(about)) =
-        events.first_mut().map(|event| &mut event.what).filter(|_| runs > 1)
-    {
-        let run = chosen + 1;
-        about.engine += &format!(", run {run} of {runs}");
-        notes.push(format!("There are {runs} runs. This is run {run}, from {title}"));
-    }
-    if let Some(TraceEventKind::Begun(about)) = events.first_mut().map(|event| &mut event.what)
-        && lacks_fractions
-        && about.system == System::Logs
-    {
-        about.engine += Resolution::Seconds.suffix();
-    }
-    notes.extend(own_notes);
-    notes.extend(logs.line_notes.sentences(files));
-    let has_small_ids = nodes.iter().all(|(_, name)| name.parse::<u8>().is_ok());
-    if matches!(format, Format::Etcd(_)) && has_small_ids && is_broken(&events) {
-        notes.push(SHARED_IDS.to_string());
-    }
-    Ok((Import { events, format: format.names().0, nodes, understood, notes }, omissions))
-}
-
-/// Whether most times are written in whole seconds.
-fn lacks_fractions(logs: &ParsedLogs<'_>) -> bool {
-    /// To read every line's time again would take long.
-    const SAMPLES: usize = 1_000;
-    let timed = || {
-        logs.runs.iter().flat_map(|run| &run.statements).filter(|statement| statement.at.is_some())
-    };
-    let is_whole = |statement: &Statement<'_>| {
-        statement.at.is_some_and(|at| at.is_multiple_of(timestamp::SECOND))
-            && !timestamp::has_fraction(statement.place.text)
-    };
-    let samples = timed().step_by(timed().count() / SAMPLES + 1);
-    samples.map(|statement| if is_whole(statement) { 1 } else { -1 }).sum::<i64>() > 0
-}
-
-fn unknown_lines<'a>(logs: &ParsedLogs<'_>, files: &[LogFile<'a>]) -> Vec<String> {
-    const LEVELS: [&str; 6] = ["warn", "WARN", " W | ", "error", "ERR", " E | "];
-    let of_file = |(file, log): (usize, &LogFile<'a>)| {
-        let unknown = lines::lines(file, log.text).filter(|place| !logs.is_understood(*place));
-        unknown.take(MAX_SEARCHED_LINES)
-    };
-    let (warnings, others): (Vec<_>, Vec<_>) = files
-        .iter()
-        .enumerate()
-        .flat_map(of_file)
-        .partition(|place| LEVELS.iter().any(|level| place.text.contains(level)));
-    let chosen = warnings.into_iter().chain(others).take(MAX_QUOTED_LINES);
-    chosen.map(|place| lines::quoted(place, files)).collect()
-}
-
-/// Merges files that were chosen together, in the order of their names; `None` if they are no logs.
-/// One whose name ends with `.patterns` is the table for the others. The error is a part of a
-/// sentence.
-pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
-    let (tables, mut logs): (Vec<LogFile<'_>>, Vec<_>) =
-        files.iter().partition(|file| file.name.ends_with(".patterns"));
-    logs.sort_by_key(|log| (log.name.len(), log.name));
-    let parse = |file: &LogFile<'_>| {
-        Patterns::parse(file.text).map_err(|why| format!("{}, {why}", file.name))
-    };
-    let patterns = match tables.first().map(parse).transpose() {
-        Ok(patterns) => patterns,
-        Err(why) => return Some(Err(why)),
-    };
-    match import_with_all_notes(&logs, &Options { patterns, ..Options::default() }) {
-        Err(ImportError::Unknown) if tables.is_empty() => None,
-        imported => Some(imported.map_err(|why| why.to_string())),
+    match logs.first_error.take() {
+        Some((place, why)) => Err(error_at(place, why)),
+        None => Ok(logs),
     }
 }
 
-fn is_broken(events: &[TraceEvent]) -> bool {
+/// Whether a line looks like a JSON array with more than one object.
+fn is_array_of_objects(line: &str) -> bool {
+    line.starts_with("[{") && (line.contains("},{") || line.contains("}, {"))
+}
+
+/// Returns the number of the run to import, counted from 1. Unless a run was requested, this
+/// prefers the first one with a violation, then the first failed test, and then the last run.
+fn choose_run(traces: &[MergedTrace], requested: Option<usize>) -> Result<usize, ImportError> {
+    let run_count = traces.len();
+    if run_count == 0 {
+        return Err(ImportError::Unknown);
+    }
+
+    match requested {
+        Some(run) if (1..=run_count).contains(&run) => Ok(run),
+        Some(_) => Err(ImportError::NoSuchRun(run_count)),
+        // With only one choice, there's no need to replay the trace.
+        None if run_count == 1 => Ok(1),
+        None => {
+            let violating = traces.iter().position(|trace| has_violation(&trace.events));
+            let failing = violating.or_else(|| traces.iter().position(|trace| trace.has_failed));
+            Ok(failing.map_or(run_count, |index| index + 1))
+        }
+    }
+}
+
+/// Replays a trace to find out whether it violates any property.
+fn has_violation(events: &[TraceEvent]) -> bool {
     let mut cluster = Cluster::default();
     for event in events {
         cluster.apply(event);
@@ -307,16 +333,39 @@ fn is_broken(events: &[TraceEvent]) -> bool {
     !cluster.broken().is_empty()
 }
 
-fn default_run(traces: &[MergedTrace]) -> usize {
-    let failed = || traces.iter().position(|trace| trace.has_failed);
-    traces
-        .iter()
-        .position(|trace| is_broken(&trace.events))
-        .or_else(failed)
-        .unwrap_or(traces.len() - 1)
+/// Whether most timestamps have only whole seconds. Parsing every line again would be slow, so this
+/// checks an evenly spaced sample.
+fn lacks_fractions(logs: &ParsedLogs<'_>) -> bool {
+    const MAX_SAMPLES: usize = 1_000;
+
+    let timestamped = || {
+        logs.runs.iter().flat_map(|run| &run.statements).filter(|statement| statement.at.is_some())
+    };
+    // Only the text tells `10:00:00` from `10:00:00.000`.
+    let has_whole_seconds = |statement: &Statement<'_>| {
+        statement.at.is_some_and(|at| at.is_multiple_of(timestamp::SECOND))
+            && !timestamp::has_fraction(statement.place.text)
+    };
+
+    let samples = timestamped().step_by(timestamped().count() / MAX_SAMPLES + 1);
+    let votes = samples.map(|statement| if has_whole_seconds(statement) { 1 } else { -1 });
+    votes.sum::<i64>() > 0
 }
 
-/// Whether a file looks like a trace, or like a log of which one can be made.
-pub fn is_trace(text: &str) -> bool {
-    super::format::is_own(text) || is_log(text)
+/// Quotes a few of the lines that the reader didn't understand, preferring warnings and errors.
+fn quote_unrecognized_lines<'a>(logs: &ParsedLogs<'_>, files: &[LogFile<'a>]) -> Vec<String> {
+    const PROBLEM_LEVELS: [&str; 6] = ["warn", "WARN", " W | ", "error", "ERR", " E | "];
+
+    let unrecognized_in = |(file, log): (usize, &LogFile<'a>)| {
+        let unknown = lines::lines(file, log.text).filter(|place| !logs.is_understood(*place));
+        unknown.take(MAX_SEARCHED_LINES)
+    };
+    let (problems, others): (Vec<_>, Vec<_>) = files
+        .iter()
+        .enumerate()
+        .flat_map(unrecognized_in)
+        .partition(|place| PROBLEM_LEVELS.iter().any(|level| place.text.contains(level)));
+
+    let examples = problems.into_iter().chain(others).take(MAX_QUOTED_LINES);
+    examples.map(|place| lines::quote(place, files)).collect()
 }

@@ -1,4 +1,5 @@
-//! The content of log lines, independent of their format.
+//! What log lines say, independent of their format. The readers in `formats/` turn each line into
+//! [`Statement`]s and collect them in [`ParsedLogs`], from which `merge/` builds a trace.
 
 use kvorum_sim::cluster::MAX_NODES;
 
@@ -14,8 +15,9 @@ pub(super) type Name = u32;
 /// A line of a file.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SourceLine<'a> {
+    /// The file's index among the imported files.
     pub(super) file: usize,
-    /// From 1.
+    /// The line number, counted from 1.
     pub(super) line: usize,
     pub(super) text: &'a str,
 }
@@ -24,12 +26,14 @@ pub(super) struct SourceLine<'a> {
 #[derive(Debug)]
 pub(super) struct Statement<'a> {
     pub(super) place: SourceLine<'a>,
-    /// In microseconds, by the node's clock.
+    /// The line's timestamp in microseconds, according to the node's own clock.
     pub(super) at: Option<u64>,
+    /// The node that wrote the line.
     pub(super) speaker: Name,
     pub(super) fact: Fact,
 }
 
+/// Something that a line reveals. "The node" is the node that wrote the line.
 #[derive(Clone, Debug)]
 pub(super) enum Fact {
     /// The node's process starts. `is_empty` is true only if the line shows an empty disk.
@@ -41,7 +45,7 @@ pub(super) enum Fact {
     Gap,
     /// The node's state. Nodes in the report are [`Name`]s, not yet numbers.
     State(Box<Report>),
-    /// The node sends a message, which has this fate unless the receiver logs it.
+    /// The node sends a message. The given outcome applies unless the receiver logs its arrival.
     Sends(Box<PeerMessage>, Fate),
     /// The node sends a message in a program's own JSON.
     Writes {
@@ -49,8 +53,8 @@ pub(super) enum Fact {
         body: String,
         fate: Fate,
     },
-    /// The node receives a message. With `is_proof`, it counts as sent even if the sender does not
-    /// log it.
+    /// The node receives a message. If `is_proof` is set, the message is added to the trace even
+    /// if the sender didn't log it.
     Receives {
         packet: Box<PeerMessage>,
         is_proof: bool,
@@ -62,7 +66,7 @@ pub(super) enum Fact {
     Members(Vec<(Name, MemberStatus)>),
     /// The node's lines up to here have named all voters.
     ListsVoters,
-    /// A candidate needs so many votes.
+    /// A candidate needs this many votes to win.
     Quorum(u64),
     /// The line names another node, which may or may not be a member.
     Mentions(Name),
@@ -75,19 +79,20 @@ pub(super) enum Fact {
         request: u64,
         answer: TraceAnswer,
     },
-    /// Words for the event log.
+    /// Text for the event log.
     Prints(String),
-    /// Words for the event log that may explain a change of leader.
+    /// Text for the event log that may explain a leader change.
     Symptom(Box<SymptomLine>),
-    /// A retracted statement.
+    /// The placeholder for a statement that was retracted.
     Nothing,
 }
 
+/// A line that may explain a leader change, such as a warning about a slow disk.
 #[derive(Clone, Debug)]
 pub(super) struct SymptomLine {
     pub(super) kind: SymptomKind,
     pub(super) peer: Option<Name>,
-    /// The term in which the line shows the peer.
+    /// The peer's term, according to this line.
     pub(super) peer_term: Option<u64>,
     pub(super) words: String,
 }
@@ -102,7 +107,7 @@ pub(super) struct PeerMessage {
 /// A node's membership status, in the order in which it can advance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum MemberStatus {
-    /// It belongs to the cluster, with or without a vote.
+    /// The node is a member, but it's unknown whether it can vote.
     Listed,
     Learner,
     Voter,
@@ -127,8 +132,8 @@ impl Fact {
         Self::Receives { packet: Box::new(PeerMessage { peer, message }), is_proof }
     }
 
-    /// The term that the speaker claims to lead, if any; 0 if the term is unknown.
-    pub(super) fn leads(&self) -> Option<u64> {
+    /// If the node says that it's the leader, returns its term, or 0 if the term is unknown.
+    pub(super) fn leader_term(&self) -> Option<u64> {
         match self {
             Self::State(state) if state.role == Some(Role::Leader) => {
                 Some(state.term.unwrap_or_default())
@@ -137,7 +142,7 @@ impl Fact {
         }
     }
 
-    /// The speaker's term, if the fact shows it.
+    /// The node's current term, if this fact is a state that includes it.
     pub(super) fn term(&self) -> Option<u64> {
         match self {
             Self::State(report) => report.term.filter(|term| *term > 0),
@@ -145,7 +150,7 @@ impl Fact {
         }
     }
 
-    /// Whether it says nothing about the state of Raft on any node.
+    /// Whether this fact is only informational, and doesn't change any node's Raft state.
     pub(super) fn is_remark(&self) -> bool {
         matches!(
             self,
@@ -159,8 +164,8 @@ impl Fact {
         )
     }
 
-    /// The other nodes that the fact mentions.
-    pub(super) fn names(&self) -> Vec<Name> {
+    /// The nodes that this fact refers to, such as a message's peer or a state's leader.
+    pub(super) fn mentioned_nodes(&self) -> Vec<Name> {
         match self {
             Self::State(report) => report.vote.into_iter().chain(report.leader).collect(),
             Self::Sends(packet, _) | Self::Receives { packet, .. } => vec![packet.peer],
@@ -168,23 +173,23 @@ impl Fact {
                 vec![*name]
             }
             Self::Symptom(line) => line.peer.into_iter().collect(),
-            Self::Members(all) => all.iter().map(|(name, _)| *name).collect(),
+            Self::Members(members) => members.iter().map(|(name, _)| *name).collect(),
             _ => Vec::new(),
         }
     }
 }
 
-/// A message of which only the kind and the term are known.
+/// Creates a message for which only the kind and the term are known.
 pub(super) fn message(kind: Kind, term: u64) -> RaftMessage {
     RaftMessage { kind, term, ..RaftMessage::default() }
 }
 
-/// The life of one cluster. The output of a test suite has several.
+/// The statements from the lifetime of one cluster. A test suite's output has several runs.
 #[derive(Debug, Default)]
 pub(super) struct Run<'a> {
-    /// The line that announces it.
+    /// The line that announces the run, such as the name of a test.
     pub(super) title: Option<SourceLine<'a>>,
-    /// Which cluster it is, if the files mix several: `the cluster of Nomad`.
+    /// A description of the cluster, if the files mix several.
     pub(super) cluster: Option<String>,
     /// The names of its nodes, if they are not in [`ParsedLogs::names`].
     pub(super) own_names: Option<Vec<String>>,
@@ -197,44 +202,45 @@ pub(super) struct Run<'a> {
 #[derive(Debug, Default)]
 pub(super) struct ParsedLogs<'a> {
     pub(super) names: Vec<String>,
-    /// The first one has the lines that no title precedes in their file.
+    /// The first run collects the lines that don't follow a title in their file.
     pub(super) runs: Vec<Run<'a>>,
-    /// By file and number, whether a line was understood.
+    /// Whether each line was understood, indexed by file and then by line number.
     understood: Vec<Vec<bool>>,
     /// For each file, whether it is read from its end.
     newest_first: Vec<bool>,
-    /// Remarks on the result for the user, as sentences.
+    /// Sentences that explain the result to the user.
     pub(super) notes: Vec<String>,
     pub(super) line_notes: LineNotes<'a>,
     /// The first line that can't be read, and why.
-    pub(super) mistake: Option<(SourceLine<'a>, String)>,
+    pub(super) first_error: Option<(SourceLine<'a>, String)>,
 }
 
 impl<'a> ParsedLogs<'a> {
+    /// Prepares to read one file for each item of `newest_first`, which says whether to reverse it.
     pub(super) fn new(newest_first: Vec<bool>) -> Self {
         let understood = vec![Vec::new(); newest_first.len()];
         Self { runs: vec![Run::default()], understood, newest_first, ..Self::default() }
     }
 
-    /// Forgets all lines that were read.
+    /// Forgets everything that was read, except for the direction of each file.
     pub(super) fn clear(&mut self) {
         *self = Self::new(std::mem::take(&mut self.newest_first));
     }
 
-    pub(super) fn files(&self) -> usize {
+    pub(super) fn file_count(&self) -> usize {
         self.understood.len()
     }
 
-    /// The lines of all files, the oldest first.
+    /// Returns the lines of all files, from oldest to newest.
     pub(super) fn lines(
         &self,
         files: &[LogFile<'a>],
     ) -> impl Iterator<Item = SourceLine<'a>> + use<'a> {
-        lines::all(files, self.newest_first.clone())
+        lines::oldest_first(files, self.newest_first.clone())
     }
 
     /// The number of understood lines in each file.
-    pub(super) fn counts(&self) -> Vec<usize> {
+    pub(super) fn understood_counts(&self) -> Vec<usize> {
         self.understood
             .iter()
             .map(|lines| lines.iter().filter(|is_understood| **is_understood).count())
@@ -256,7 +262,7 @@ impl<'a> ParsedLogs<'a> {
         if self.newest_first[place.file] { usize::MAX - place.line } else { place.line }
     }
 
-    /// Records that a recognized line is not used.
+    /// Records that a line was recognized but skipped, so it no longer counts as understood.
     pub(super) fn leave_out(&mut self, treatment: Treatment, place: SourceLine<'a>) {
         if let Some(is_understood) = self.understood[place.file].get_mut(place.line) {
             *is_understood = false;
@@ -264,22 +270,33 @@ impl<'a> ParsedLogs<'a> {
         self.line_notes.add(treatment, place);
     }
 
-    /// Like `name`, for a node that a line only mentions. Addresses change, so such names must
-    /// leave room for the others.
+    /// Like `name`, but for a node that a line only mentions. Addresses change, so there can be
+    /// many such names. To leave room for the nodes that write lines, this returns `None` for a new
+    /// name once half of the limit is used up.
     pub(super) fn mentioned(&mut self, name: &str) -> Option<Name> {
         let has_room = self.names.len() < MAX_NODES / 2;
-        (has_room || self.names.iter().any(|known| known == name)).then(|| self.name(name))
+        if has_room || self.names.iter().any(|known| known == name) {
+            Some(self.name(name))
+        } else {
+            None
+        }
     }
 
+    /// Returns the index of a node's name, and adds the name if it's new.
     pub(super) fn name(&mut self, name: &str) -> Name {
-        let known = self.names.iter().position(|known| known == name);
-        if known.is_none() && self.names.len() <= MAX_NODES {
+        if let Some(index) = self.names.iter().position(|known| known == name) {
+            return index as Name;
+        }
+
+        // Keep one name beyond the limit, so that `add_facts` can report it. Any further names
+        // share its index.
+        if self.names.len() <= MAX_NODES {
             self.names.push(name.to_string());
         }
-        known.unwrap_or(self.names.len() - 1) as Name
+        (self.names.len() - 1) as Name
     }
 
-    /// Records the facts that a node states in a line.
+    /// Records the facts that a node states in a line, or an error if there are too many nodes.
     pub(super) fn add_facts(
         &mut self,
         (place, at): (SourceLine<'a>, Option<u64>),
@@ -290,28 +307,33 @@ impl<'a> ParsedLogs<'a> {
             let why = format!(
                 "Kvorum can show at most {MAX_NODES} nodes, and `{name}` would exceed that limit"
             );
-            return self.refuse(place, why);
+            self.refuse(place, why);
+            return;
         }
+
         let statements = facts.into_iter().map(|fact| Statement { place, at, speaker, fact });
         self.run_at(place).statements.extend(statements);
     }
 
-    /// Begins another run with this line.
+    /// Starts a new run, whose title is the given line.
     pub(super) fn begin_run(&mut self, title: SourceLine<'a>) {
         self.runs.push(Run { title: Some(title), ..Run::default() });
-        self.run_at(title);
+        self.mark_understood(title);
     }
 
-    /// Returns the run that a line belongs to, and counts the line as understood.
+    /// Marks a line as understood and returns the run that it belongs to.
     pub(super) fn run_at(&mut self, place: SourceLine<'a>) -> &mut Run<'a> {
         self.mark_understood(place);
-        let last = self.runs.len() - 1;
-        let Run { title, cluster, .. } = &self.runs[last];
-        let is_begun = cluster.is_some() || title.is_some_and(|title| title.file == place.file);
-        &mut self.runs[if is_begun { last } else { 0 }]
+
+        // A title applies only to the rest of its own file, but a named cluster can span files.
+        let latest = self.runs.len() - 1;
+        let Run { title, cluster, .. } = &self.runs[latest];
+        let is_in_latest = cluster.is_some() || title.is_some_and(|title| title.file == place.file);
+        &mut self.runs[if is_in_latest { latest } else { 0 }]
     }
 
+    /// Makes the import fail at this line. Only the first error is kept.
     pub(super) fn refuse(&mut self, place: SourceLine<'a>, why: String) {
-        self.mistake.get_or_insert((place, why));
+        self.first_error.get_or_insert((place, why));
     }
 }

@@ -1,213 +1,289 @@
-//! Parses the timestamps of log lines, in many loggers' formats, to microseconds.
+//! Parses the timestamps that many different loggers write, as microseconds since 1970.
+//!
+//! Instead of trying a list of formats, the parser looks for `HH:MM:SS` near the start of a line.
+//! It then checks for a date before that, and for a fraction and a time zone after it.
+//!
+//! A timestamp without a date falls on January 1, 1970, and one without a year falls in 1972. That
+//! way, [`Precision::of`] can tell from the number alone which parts were missing.
 
 use serde_json::Value;
 
+// Durations in microseconds.
 pub(super) const SECOND: u64 = 1_000_000;
 pub(super) const DAY: u64 = 86_400 * SECOND;
 
 /// A timestamp must begin within this many bytes of a line's start.
 const MAX_TIMESTAMP_OFFSET: usize = 160;
 
+/// A whole number above this is too large to be a Unix time in seconds.
+const MAX_UNIX_SECONDS: u64 = 9_999_999_999;
+
+/// The keys that hold the timestamp in a JSON line.
 const JSON_KEYS: [&str; 2] = ["\"ts\":", "\"@timestamp\":"];
 
 const MONTHS: [&[u8]; 12] = [
     b"Jan", b"Feb", b"Mar", b"Apr", b"May", b"Jun", b"Jul", b"Aug", b"Sep", b"Oct", b"Nov", b"Dec",
 ];
 
-/// The year assumed for dates without one: a leap year.
+/// The year assumed for dates without one. It's a leap year, so February 29 is valid.
 const DEFAULT_YEAR: i64 = 1972;
 
-/// How much of a date a parsed time has.
+/// How much of the date a timestamp includes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Precision {
+    /// Only the time of day.
     Time,
+    /// The month and day, but not the year.
     Day,
+    /// The full date.
     Year,
 }
 
 impl Precision {
+    /// Infers how complete a timestamp was from the date that it was parsed to.
     pub(super) fn of(at: u64) -> Self {
         match (at / DAY) as i64 {
             ..=1 => Self::Time,
-            day if day <= days(DEFAULT_YEAR + 1, 1, 1) => Self::Day,
+            day if day <= days_since_epoch(DEFAULT_YEAR + 1, 1, 1) => Self::Day,
             _ => Self::Year,
         }
     }
 }
 
-/// A time that lacks its day or its year, with those that bring it nearest to `model`.
-pub(super) fn completed(at: u64, model: u64) -> u64 {
-    let (day, (year, ..)) = ((model / DAY) as i64, civil((model / DAY) as i64));
-    let (_, month, day_of_month) = civil((at / DAY) as i64);
-    let candidates = [-1, 0, 1].map(|step| match Precision::of(at) {
-        Precision::Time => day + step,
-        _ => days(year + step, month, day_of_month),
+/// Fills in the missing day or year of `at`, so that it's as close as possible to `reference`.
+pub(super) fn complete_date(at: u64, reference: u64) -> u64 {
+    let reference_day = (reference / DAY) as i64;
+    let (reference_year, ..) = calendar_date(reference_day);
+    let (_, month, day_of_month) = calendar_date((at / DAY) as i64);
+
+    // Midnight or New Year may lie between the two, so also try the adjacent days or years.
+    let candidate_days = [-1, 0, 1].map(|offset| match Precision::of(at) {
+        Precision::Time => reference_day + offset,
+        _ => days_since_epoch(reference_year + offset, month, day_of_month),
     });
-    let times =
-        candidates.map(|day| (day.max(0) as u64).saturating_mul(DAY).saturating_add(at % DAY));
-    times.into_iter().min_by_key(|time| time.abs_diff(model)).unwrap_or(at)
+    let candidates =
+        candidate_days.map(|day| (day.max(0) as u64).saturating_mul(DAY).saturating_add(at % DAY));
+    candidates.into_iter().min_by_key(|time| time.abs_diff(reference)).unwrap_or(at)
 }
 
-/// Whether a time is before another. Some lines of a log may have whole seconds, and others
-/// fractions.
+/// Whether `at` is certainly earlier than `other`. A log can mix timestamps with and without
+/// fractions, so `10:00:00` doesn't count as earlier than `10:00:00.500`.
 pub(super) fn is_before(at: u64, other: u64) -> bool {
-    at < if at.is_multiple_of(SECOND) { other - other % SECOND } else { other }
+    if at.is_multiple_of(SECOND) { at < other - other % SECOND } else { at < other }
 }
 
-/// Whether two times without a date are on both sides of midnight.
-pub(super) fn passes_midnight(one: u64, other: u64) -> bool {
+/// Whether two timestamps without dates seem to be on opposite sides of midnight, because they're
+/// more than 12 hours apart.
+pub(super) fn spans_midnight(one: u64, other: u64) -> bool {
     one.max(other) < DAY && one.abs_diff(other) > DAY / 2
 }
 
-/// Whether a time comes from a date without a year, as syslog writes it.
+/// Whether a timestamp was parsed from a date without a year, as syslog writes it.
 pub(super) fn lacks_year(at: u64) -> bool {
-    civil((at / DAY) as i64).0 == DEFAULT_YEAR
+    let (year, ..) = calendar_date((at / DAY) as i64);
+    year == DEFAULT_YEAR
 }
 
-/// Milliseconds since 1970 as `2024-04-05 15:08:49.602`, or as `Apr 05 15:08:49.602` if the year is
-/// unknown.
+/// Formats milliseconds since 1970 as `2024-04-05 15:08:49.602`, or as `Apr 05 15:08:49.602` if the
+/// year is unknown.
 pub fn date(millis: u64) -> String {
-    let (year, month, day) = civil((millis / (DAY / 1_000)) as i64);
-    let (hours, minutes, seconds) =
-        (millis / 3_600_000 % 24, millis / 60_000 % 60, millis / 1_000 % 60);
-    let day = match year {
+    let (year, month, day) = calendar_date((millis / (DAY / 1_000)) as i64);
+    let date = match year {
         DEFAULT_YEAR => format!("{} {day:02}", String::from_utf8_lossy(MONTHS[month as usize - 1])),
         _ => format!("{year}-{month:02}-{day:02}"),
     };
-    format!("{day} {hours:02}:{minutes:02}:{seconds:02}.{:03}", millis % 1_000)
+
+    let hours = millis / 3_600_000 % 24;
+    let minutes = millis / 60_000 % 60;
+    let seconds = millis / 1_000 % 60;
+    format!("{date} {hours:02}:{minutes:02}:{seconds:02}.{:03}", millis % 1_000)
 }
 
-/// The line's JSON timestamp, or else the most complete timestamp near its start.
+/// Returns a line's JSON timestamp, or else the most complete timestamp near its start.
 pub(super) fn of_line(line: &str) -> Option<u64> {
-    let in_json = JSON_KEYS.into_iter().find_map(|key| of_json(&json_value(line, key)?));
+    let in_json = JSON_KEYS.into_iter().find_map(|key| of_json(&json_value_after(line, key)?));
     in_json.or_else(|| of_text(line))
 }
 
-fn json_value(line: &str, key: &str) -> Option<Value> {
-    serde_json::from_str(line.split_once(key)?.1.split([',', '}']).next()?).ok()
+/// Parses the JSON value between `key` and the next comma or brace, ignoring the rest of the line.
+fn json_value_after(line: &str, key: &str) -> Option<Value> {
+    let (_, rest) = line.split_once(key)?;
+    let value = rest.split([',', '}']).next()?;
+    serde_json::from_str(value).ok()
 }
 
 /// Whether a line has a time of day near its start.
 pub(super) fn has_time(line: &str) -> bool {
-    stamps(line).next().is_some()
+    timestamps_in(line).next().is_some()
 }
 
-/// Whether a line's time is written more exactly than in seconds, even if it is `10:00:00.000`.
+/// Whether a line's timestamp is more precise than a second, even if it's `10:00:00.000`.
 pub(super) fn has_fraction(line: &str) -> bool {
-    let in_text =
-        |text: &str| stamps(text).map(|(score, _)| score).max().is_some_and(|score| score % 2 == 1);
-    match JSON_KEYS.into_iter().chain(["\"time\":"]).find_map(|key| json_value(line, key)) {
+    let in_text = |text: &str| most_complete_timestamp(text).is_some_and(|best| best.has_fraction);
+
+    let mut keys = JSON_KEYS.into_iter().chain(["\"time\":"]);
+    match keys.find_map(|key| json_value_after(line, key)) {
         Some(Value::String(date)) => in_text(&date),
-        // A whole number beyond the seconds of our time counts a smaller unit.
-        Some(Value::Number(number)) => number.as_u64().is_none_or(|number| number > 9_999_999_999),
+        // The number either has decimals or counts a unit that's smaller than a second.
+        Some(Value::Number(number)) => number.as_u64().is_none_or(|count| count > MAX_UNIX_SECONDS),
         _ => in_text(line),
     }
 }
 
-/// A date, seconds with a fraction, or a whole number of a smaller unit.
+/// Converts a JSON timestamp, which is either a date or a number in an unknown unit. The size of a
+/// present-day Unix time reveals its unit.
 pub(super) fn of_json(time: &Value) -> Option<u64> {
     let number = match time {
         Value::String(date) => return of_text(date),
         Value::Number(number) => number,
         _ => return None,
     };
+
     match number.as_u64() {
-        // The magnitude of a present-day Unix time reveals its unit. Small numbers are nanoseconds
-        // since the program started.
-        Some(secs @ 1_400_000_000..=9_999_999_999) => Some(secs * SECOND),
+        Some(seconds @ 1_400_000_000..=MAX_UNIX_SECONDS) => Some(seconds * SECOND),
         Some(millis @ 1_400_000_000_000..=9_999_999_999_999) => Some(millis * 1_000),
         Some(micros @ 1_400_000_000_000_000..=9_999_999_999_999_999) => Some(micros),
+        // Any other whole number counts nanoseconds, since 1970 or since the program started.
         Some(nanos) => Some(nanos / 1_000),
+        // A number with decimals counts seconds, or milliseconds if it's too large for that.
         None => {
-            number.as_f64().and_then(|number| scaled(number, if number < 1e11 { 1e6 } else { 1e3 }))
+            let count = number.as_f64()?;
+            let micros_per_unit = if count < 1e11 { 1e6 } else { 1e3 };
+            scaled(count, micros_per_unit)
         }
     }
 }
 
-/// Converts `count` units of `unit` microseconds each to microseconds.
-pub(super) fn scaled(count: f64, unit: f64) -> Option<u64> {
-    let micros = (count * unit).round();
-    (0.0..1e17).contains(&micros).then_some(micros as u64)
+/// Converts `count` units to microseconds. Returns `None` if the result is negative or absurdly
+/// large.
+pub(super) fn scaled(count: f64, micros_per_unit: f64) -> Option<u64> {
+    /// About 3,000 years.
+    const MAX_MICROS: f64 = 1e17;
+
+    let micros = (count * micros_per_unit).round();
+    (0.0..MAX_MICROS).contains(&micros).then_some(micros as u64)
 }
 
-/// A line can have two times, if journalctl or docker has put its own before it.
+/// A timestamp that was found in plain text.
+struct TextTimestamp {
+    micros: u64,
+    precision: Precision,
+    has_fraction: bool,
+}
+
+/// Returns the time in microseconds of the most complete timestamp near the start of `text`.
 fn of_text(text: &str) -> Option<u64> {
-    stamps(text).rev().max_by_key(|(completeness, _)| *completeness).map(|(_, micros)| micros)
+    most_complete_timestamp(text).map(|timestamp| timestamp.micros)
 }
 
-fn stamps(text: &str) -> impl DoubleEndedIterator<Item = (u8, u64)> {
-    (0..text.len().min(MAX_TIMESTAMP_OFFSET)).filter_map(|at| stamp(text.as_bytes(), at))
+/// Picks the most complete timestamp near the start of `text`, or the first one on a tie. There can
+/// be two, because journalctl and Docker put their own before the program's.
+fn most_complete_timestamp(text: &str) -> Option<TextTimestamp> {
+    timestamps_in(text).rev().max_by_key(|timestamp| (timestamp.precision, timestamp.has_fraction))
 }
 
-/// Parses a timestamp whose hours begin at `at`, as in `2024-04-05T17:08:49.602+02:00` or
-/// `Apr  5 17:08:49`. Returns a score for its completeness, which is odd if it has a fraction, and
-/// the time.
-fn stamp(text: &[u8], at: usize) -> Option<(u8, u64)> {
-    if text.get(at + 2) != Some(&b':') || text.get(at + 5) != Some(&b':') {
+/// Finds all timestamps near the start of `text`.
+fn timestamps_in(text: &str) -> impl DoubleEndedIterator<Item = TextTimestamp> {
+    let offsets = 0..text.len().min(MAX_TIMESTAMP_OFFSET);
+    offsets.filter_map(|offset| parse_timestamp(text.as_bytes(), offset))
+}
+
+/// Parses a timestamp such as `2024-04-05T17:08:49.602+02:00` or `Apr  5 17:08:49`. `start` is the
+/// offset of the hours, so the date comes before it.
+fn parse_timestamp(text: &[u8], start: usize) -> Option<TextTimestamp> {
+    const MICROSECOND_DIGITS: usize = 6;
+
+    if text.get(start + 2) != Some(&b':') || text.get(start + 5) != Some(&b':') {
         return None;
     }
-    let two = |at| number(text, at, 2);
-    let (hours, minutes, seconds) = (two(at)?, two(at + 3)?, two(at + 6)?);
-    let (fraction, rest) = match &text[at + 8..] {
+    let hours = parse_digits(text, start, 2)?;
+    let minutes = parse_digits(text, start + 3, 2)?;
+    let seconds = parse_digits(text, start + 6, 2)?;
+
+    let (fraction, rest) = match &text[start + "HH:MM:SS".len()..] {
         [b'.' | b',', rest @ ..] => {
             rest.split_at(rest.iter().take_while(|byte| byte.is_ascii_digit()).count())
         }
         rest => (&[][..], rest),
     };
-    let digits = fraction.len().min(6);
-    let micros = number(fraction, 0, digits)? * 10_i64.pow(6 - digits as u32);
-    let (known, days) = day_before(&text[..at]).unwrap_or((0, 0));
-    let offset = zone(rest).filter(|_| known > 0).unwrap_or_default();
-    let seconds = ((days * 24 + hours) * 60 + minutes - offset) * 60 + seconds;
-    let completeness = 2 * known + u8::from(digits > 0);
-    Some((completeness, u64::try_from(seconds * 1_000_000 + micros).ok()?))
+    let digits = fraction.len().min(MICROSECOND_DIGITS);
+    let missing_digits = (MICROSECOND_DIGITS - digits) as u32;
+    let fraction_micros = parse_digits(fraction, 0, digits)? * 10_i64.pow(missing_digits);
+
+    // Without a date, subtracting the time zone could make the time negative.
+    let (precision, days) = parse_trailing_date(&text[..start]).unwrap_or((Precision::Time, 0));
+    let zone_minutes =
+        if precision == Precision::Time { 0 } else { parse_time_zone(rest).unwrap_or_default() };
+
+    let total_seconds = ((days * 24 + hours) * 60 + minutes - zone_minutes) * 60 + seconds;
+    let micros = u64::try_from(total_seconds * 1_000_000 + fraction_micros).ok()?;
+    Some(TextTimestamp { micros, precision, has_fraction: digits > 0 })
 }
 
-/// Parses the date at the end of a text. Returns a score (2 with a year, 1 without) and the days
-/// since 1970.
-fn day_before(text: &[u8]) -> Option<(u8, i64)> {
-    let with_year = || {
-        let date = text.last_chunk::<11>()?;
-        Some((2, days(number(date, 0, 4)?, number(date, 5, 2)?, number(date, 8, 2)?)))
-    };
-    with_year().or_else(|| {
-        let date = text.last_chunk::<7>()?;
-        let month = MONTHS.iter().position(|month| date.starts_with(month))?;
-        let day = number(date, 4, 2).or_else(|| number(date, 5, 1))?;
-        Some((1, days(DEFAULT_YEAR, month as i64 + 1, day)))
-    })
+/// Parses the date at the end of `text`, which is followed by one separator, as in `2024-04-05T` or
+/// `Apr  5 `. Returns how complete it is, and the number of days since 1970.
+fn parse_trailing_date(text: &[u8]) -> Option<(Precision, i64)> {
+    if let Some(date) = text.last_chunk::<11>()
+        && let Some(year) = parse_digits(date, 0, 4)
+        && let Some(month) = parse_digits(date, 5, 2)
+        && let Some(day) = parse_digits(date, 8, 2)
+    {
+        return Some((Precision::Year, days_since_epoch(year, month, day)));
+    }
+
+    // Syslog leaves out the year, and may pad the day with a space.
+    let date = text.last_chunk::<7>()?;
+    let month_index = MONTHS.iter().position(|month| date.starts_with(month))?;
+    let day = parse_digits(date, 4, 2).or_else(|| parse_digits(date, 5, 1))?;
+    Some((Precision::Day, days_since_epoch(DEFAULT_YEAR, month_index as i64 + 1, day)))
 }
 
-/// Days since 1970. Years are counted from March, so that a leap day is the last day of its year.
-fn days(year: i64, month: i64, day: i64) -> i64 {
+/// Converts a date to the number of days since January 1, 1970.
+fn days_since_epoch(year: i64, month: i64, day: i64) -> i64 {
+    /// The number that the formula below gives to January 1, 1970.
+    const EPOCH_DAY: i64 = 719_469;
+
+    // Start each year in March, so that a leap day is the last day of its year.
     let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 719_469
+    let leap_days = year / 4 - year / 100 + year / 400;
+    // From March on, the months' lengths repeat every five months, which have 153 days in total.
+    let days_before_month = (153 * month + 2) / 5;
+    365 * year + leap_days + days_before_month + day - EPOCH_DAY
 }
 
-/// The year, the month and the day of the month: the inverse of [`days`].
-fn civil(day: i64) -> (i64, i64, i64) {
+/// Returns the year, month, and day of the month. This is the inverse of [`days_since_epoch`].
+fn calendar_date(days: i64) -> (i64, i64, i64) {
+    let has_begun = |year, month| days_since_epoch(year, month, 1) <= days;
+
     // 400 years have 146,097 days, so the estimate is off by one year at most.
-    let estimate = 1970 + day * 400 / 146_097;
-    let year =
-        (estimate..=estimate + 1).rfind(|year| days(*year, 1, 1) <= day).unwrap_or(estimate - 1);
-    let month = (1..=12).rfind(|month| days(year, *month, 1) <= day).unwrap_or(1);
-    (year, month, day - days(year, month, 1) + 1)
+    let estimate = 1970 + days * 400 / 146_097;
+    let year = (estimate..=estimate + 1).rfind(|year| has_begun(*year, 1)).unwrap_or(estimate - 1);
+    let month = (1..=12).rfind(|month| has_begun(year, *month)).unwrap_or(1);
+    (year, month, days - days_since_epoch(year, month, 1) + 1)
 }
 
-/// The minutes of `+0200` or `-04:30` at the beginning of a text.
-fn zone(text: &[u8]) -> Option<i64> {
-    let minutes = number(text, 3, 2).or_else(|| number(text, 4, 2));
-    let minutes = number(text, 1, 2)? * 60 + minutes.unwrap_or_default();
+/// Parses a UTC offset such as `+02`, `+0200`, or `-04:30` at the start of `text`, in minutes.
+fn parse_time_zone(text: &[u8]) -> Option<i64> {
+    let hours = parse_digits(text, 1, 2)?;
+    let minutes = parse_digits(text, 3, 2).or_else(|| parse_digits(text, 4, 2));
+    let offset = hours * 60 + minutes.unwrap_or_default();
     match text.first()? {
-        b'+' => Some(minutes),
-        b'-' => Some(-minutes),
+        b'+' => Some(offset),
+        b'-' => Some(-offset),
         _ => None,
     }
 }
 
-fn number(text: &[u8], at: usize, digits: usize) -> Option<i64> {
-    let add = |sum, byte: &u8| byte.is_ascii_digit().then(|| sum * 10 + i64::from(byte - b'0'));
-    text.get(at..at + digits)?.iter().try_fold(0, add)
+/// Parses exactly `count` decimal digits at offset `start`.
+fn parse_digits(text: &[u8], start: usize, count: usize) -> Option<i64> {
+    let mut number = 0;
+    for byte in text.get(start..start + count)? {
+        if !byte.is_ascii_digit() {
+            return None;
+        }
+        number = number * 10 + i64::from(byte - b'0');
+    }
+    Some(number)
 }
 
 #[cfg(test)]
@@ -234,7 +310,7 @@ mod tests {
     fn a_time_gets_the_nearest_day_and_year() {
         let model = of_text("2025-01-01 00:00:05").unwrap();
         for cut in ["23:59:58", "Dec 31 23:59:58"] {
-            let at = completed(of_text(cut).unwrap(), model);
+            let at = complete_date(of_text(cut).unwrap(), model);
             assert_eq!(date(at / 1_000), "2024-12-31 23:59:58.000", "{cut}");
         }
     }
