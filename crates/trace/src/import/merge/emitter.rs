@@ -1,4 +1,8 @@
-//! Turns the statements of a run, in their order, into the events of a trace.
+//! Turns the interleaved steps of a cluster into trace events.
+//!
+//! A trace needs details that logs leave out, so the emitter fills them in. It estimates when
+//! messages arrive, notices that a node must have stopped if it starts again, and infers who the
+//! leader is when the leader's own log is missing. It also drops repeated states and lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,46 +22,62 @@ use crate::import::statement::{Fact, Name, PeerMessage, SourceLine, SymptomLine}
 use crate::import::timestamp::{SECOND, has_fraction};
 use crate::import::{LogFile, lines};
 
-/// The time between lines with the same whole second, and of a message whose arrival has no line;
-/// in microseconds.
-const STEP: u64 = 1_000;
+/// The microseconds between lines whose timestamps don't tell them apart. It's also the assumed
+/// latency of a message whose arrival isn't logged.
+const LINE_SPACING: u64 = 1_000;
 
-/// Replaces `STEP` if no line has a timestamp: slow enough to watch.
-const SLOW_STEP: u64 = 300_000;
+/// Replaces `LINE_SPACING` if no line has a timestamp, so that the trace is slow enough to watch.
+const UNTIMED_LINE_SPACING: u64 = 300_000;
 
-/// No trace is longer than this: ten years.
+/// Times in a trace are capped at ten years.
 const MAX_TRACE_MICROS: u64 = 315_360_000 * SECOND;
 
-/// A node may log a lost peer many times a second. One line in this time counts as a symptom.
+/// A node may log a lost peer many times a second, so only one line per interval is a symptom.
 const LOST_PEER_INTERVAL: u64 = 10 * SECOND;
+
+/// A timeout that's logged within this time of a takeover is part of the leadership transfer.
+const TAKEOVER_WINDOW: u64 = SECOND / 10;
 
 /// The state of a node according to the events emitted so far.
 #[derive(Default)]
 struct NodeState {
-    has_state: bool,
+    /// Whether the node has ever been seen running.
+    has_run: bool,
     is_down: bool,
+    /// Whether the node's next report shouldn't be compared with its previous one.
     after_gap: bool,
     role: Option<Role>,
     term: u64,
-    report: Report,
-    printed: String,
-    /// When each symptom was emitted last.
-    symptoms: BTreeMap<Symptom, u64>,
+    last_report: Report,
+    last_printed: String,
+    /// When each symptom was last emitted.
+    symptom_times: BTreeMap<Symptom, u64>,
+}
+
+/// What's known about the message or request in a step, if the step has one.
+#[derive(Clone, Copy)]
+struct Delivery {
+    message_id: u64,
+    arrives_at: Time,
+    /// Whether both the sender and the receiver logged the message.
+    is_paired: bool,
 }
 
 pub(super) struct EventEmitter<'a> {
     roster: Roster,
     system: System,
+    /// Whether the format logs every start, and every line shows the node's current state.
     is_exact: bool,
     files: &'a [LogFile<'a>],
     interpreter: Interpreter,
     events: Vec<TraceEvent>,
+    /// The microseconds since the trace began.
     now: u64,
     nodes: BTreeMap<Name, NodeState>,
-    /// The terms and the leaders that the events have shown.
+    /// The term and leader of each leadership that has been reported.
     leaders: BTreeSet<(u64, Name)>,
-    /// The fates of messages whose arrival is not logged, by time and id.
-    endings: BTreeMap<(u64, u64), Fate>,
+    /// The outcomes of the messages whose arrival isn't logged, by due time and message ID.
+    pending_outcomes: BTreeMap<(u64, u64), Fate>,
 }
 
 impl<'a> EventEmitter<'a> {
@@ -72,47 +92,51 @@ impl<'a> EventEmitter<'a> {
             now: 0,
             nodes: BTreeMap::new(),
             leaders: BTreeSet::new(),
-            endings: BTreeMap::new(),
+            pending_outcomes: BTreeMap::new(),
         }
     }
 
-    /// `first` is the number that the first step has in [`Step::flight`], and `began` the trace's
-    /// time zero. Each step is dropped once it is emitted, so that the events can reuse its memory.
+    /// Converts the steps to events, whose times count from `time_zero`. `first_index` is the
+    /// position of the first step in the numbering that [`Step::send_index`] uses.
     pub(super) fn emit_all(
         mut self,
         steps: Vec<Step<'_>>,
-        first: usize,
-        began: u64,
+        first_index: usize,
+        time_zero: u64,
     ) -> Vec<TraceEvent> {
-        let (times, step) = times(&steps, began, self.system);
-        // A message arrives before the next line of its receiver, which may be the answer.
-        let (mut arrivals, mut next) = (vec![0; steps.len()], BTreeMap::new());
-        for (number, current) in steps.iter().enumerate().rev() {
-            let to = current.statement.fact.names().first().and_then(|to| next.get(to).copied());
-            arrivals[number] = to.unwrap_or(u64::MAX).min(times[number] + step);
-            next.insert(current.statement.speaker, times[number]);
+        let has_timestamps = steps.iter().any(|step| step.statement.at.is_some());
+        let spacing = if has_timestamps { LINE_SPACING } else { UNTIMED_LINE_SPACING };
+        let times = trace_times(&steps, time_zero, spacing, self.system);
+        let arrivals = arrival_times(&steps, first_index, &times, spacing);
+
+        // Draining frees the steps as we go, so that the events can reuse their memory.
+        for (index, step) in draining(steps).enumerate() {
+            let send_index = local_send_index(&step, first_index);
+            let delivery = Delivery {
+                message_id: send_index.unwrap_or(index) as u64 + 1,
+                arrives_at: Time::from_micros(arrivals[index]),
+                is_paired: send_index.is_some(),
+            };
+            self.advance_to(times[index]);
+            self.emit_step(&step, delivery);
         }
-        for (number, step) in steps.iter().enumerate() {
-            if let Some(sent) = step.flight.and_then(|sent| sent.checked_sub(first)) {
-                arrivals[sent] = times[number];
-            }
-        }
-        for (number, step) in draining(steps).enumerate() {
-            self.pass(times[number]);
-            let sent = step.flight.and_then(|sent| sent.checked_sub(first));
-            self.take(&step, sent.unwrap_or(number) as u64 + 1, arrivals[number], sent.is_some());
-        }
-        self.endings.retain(|_, fate| *fate != Fate::Unknown);
-        self.pass(self.endings.last_key_value().map_or(self.now, |((at, _), _)| *at));
+
+        // After the last line, finish only the messages whose outcome is known.
+        self.pending_outcomes.retain(|_, fate| *fate != Fate::Unknown);
+        let end = self.pending_outcomes.last_key_value().map_or(self.now, |((at, _), _)| *at);
+        self.advance_to(end);
         self.events
     }
 
-    /// Advances the clock, and ends the messages that are due.
-    fn pass(&mut self, time: u64) {
-        while let Some(ending) = self.endings.first_entry().filter(|ending| ending.key().0 <= time)
-        {
-            let ((at, id), fate) = ending.remove_entry();
-            self.now = at.max(self.now);
+    /// Advances the clock, and emits the outcome of each message that's due by then.
+    fn advance_to(&mut self, time: u64) {
+        while let Some(next) = self.pending_outcomes.first_entry() {
+            let (due_at, id) = *next.key();
+            if due_at > time {
+                break;
+            }
+            let fate = next.remove();
+            self.now = due_at.max(self.now);
             self.emit(TraceEventKind::Over { id, fate });
         }
         self.now = time;
@@ -122,231 +146,345 @@ impl<'a> EventEmitter<'a> {
         self.events.push(TraceEvent { at: Time::from_micros(self.now), what });
     }
 
-    fn known(&mut self, name: Name) -> &mut NodeState {
+    fn state_of(&mut self, name: Name) -> &mut NodeState {
         self.nodes.entry(name).or_default()
     }
 
-    /// `id` is that of the step's message; `is_paired` says whether both of its ends have a line.
-    fn take(&mut self, step: &Step<'_>, id: u64, arrival: u64, is_paired: bool) {
+    /// Emits the events that follow from one step.
+    fn emit_step(&mut self, step: &Step<'_>, delivery: Delivery) {
+        let Delivery { message_id: id, arrives_at, is_paired } = delivery;
         let speaker = step.statement.speaker;
-        let (node, arrives_at) = (self.roster.number(speaker), Time::from_micros(arrival));
+        let node = self.roster.number(speaker);
+
         match &step.statement.fact {
-            Fact::Starts { is_empty } => self.starts(speaker, *is_empty),
-            Fact::Ends => self.ends(speaker, ""),
-            Fact::Gap => self.known(speaker).after_gap = true,
+            Fact::Starts { is_empty } => self.start_node(speaker, *is_empty),
+            Fact::Ends => self.stop_node(speaker, ""),
+            Fact::Gap => self.state_of(speaker).after_gap = true,
             Fact::State(report) => {
-                self.reports(speaker, report);
-                self.infer_leaders(speaker, report);
+                self.report_state(speaker, report);
+                self.infer_leadership(speaker, report);
             }
-            Fact::Sends(packet, _) if !self.admit_message(speaker, packet, is_paired) => {}
-            Fact::Sends(packet, fate) => {
-                let (to, message) = (self.roster.number(packet.peer), packet.message.clone());
-                let mail = Mail { id, from: node, to, arrives_at, message };
-                self.sends(mail, Some(*fate).filter(|_| !is_paired));
-            }
+
+            Fact::Sends(packet, fate) => self.on_send(speaker, packet, *fate, delivery),
             Fact::Writes { to, body, fate } => {
-                self.runs(speaker);
-                let (to, body) = (self.roster.number(*to), body.parse().unwrap_or_default());
+                self.mark_running(speaker);
+                let to = self.roster.number(*to);
+                let body = body.parse().unwrap_or_default();
                 let message = self.interpreter.understand(node, to, &body);
-                self.sends(Mail { id, from: node, to, arrives_at, message }, Some(*fate));
+                self.emit_sent(Mail { id, from: node, to, arrives_at, message }, Some(*fate));
             }
             Fact::Receives { .. } if is_paired => {
-                self.emit(TraceEventKind::Over { id, fate: Fate::Arrived })
+                self.emit(TraceEventKind::Over { id, fate: Fate::Arrived });
             }
+            // The sender didn't log this message, so show it as sent and received at once.
             Fact::Receives { packet, is_proof: true } => {
-                let (from, message) = (self.roster.number(packet.peer), packet.message.clone());
+                let from = self.roster.number(packet.peer);
                 let arrives_at = Time::from_micros(self.now);
-                self.sends(Mail { id, from, to: node, arrives_at, message }, Some(Fate::Arrived));
-                self.pass(self.now);
+                let mail = Mail { id, from, to: node, arrives_at, message: packet.message.clone() };
+                self.emit_sent(mail, Some(Fate::Arrived));
+                self.advance_to(self.now);
             }
+
             fact @ (Fact::Member(..) | Fact::Members(_)) => {
-                if let Some(members) = self.roster.take(fact) {
+                if let Some(members) = self.roster.apply(fact) {
                     self.emit(members);
                 }
             }
+
             Fact::Asked { request, action } => {
-                let (request, action) = (*request, action.clone());
+                let request = *request;
+                let action = action.clone();
                 self.emit(TraceEventKind::Asked { request, action, to: node, arrives_at });
             }
             Fact::Answered { request, answer } => {
                 self.emit(TraceEventKind::Answered { request: *request, answer: answer.clone() });
             }
-            Fact::Prints(words) => self.prints(speaker, words, step.statement.place),
-            Fact::Symptom(line) => self.prints_symptom(speaker, line, step.statement.place),
+
+            Fact::Prints(text) => self.print_unless_repeated(speaker, text, step.statement.place),
+            Fact::Symptom(line) => self.print_symptom(speaker, line, step.statement.place),
+
             Fact::Receives { .. } | Fact::Mentions(_) | Fact::Nothing => {}
             Fact::ListsVoters | Fact::Quorum(_) => {}
         }
     }
 
-    fn sends(&mut self, mail: Mail, fate: Option<Fate>) {
-        self.endings.extend(fate.map(|fate| ((mail.arrives_at.as_micros(), mail.id), fate)));
+    /// Emits a message that its sender logged, unless it would make the trace misleading.
+    fn on_send(&mut self, sender: Name, packet: &PeerMessage, fate: Fate, delivery: Delivery) {
+        // A message would bring a removed node back into the cluster view.
+        if self.roster.is_removed(sender) {
+            return;
+        }
+        self.mark_running(sender);
+
+        if self.system == System::Logs {
+            let RaftMessage { kind, term, .. } = packet.message;
+            // A vote request for a new term shows that the sender has become a candidate.
+            if kind == Kind::Vote && self.state_of(sender).term < term {
+                let role = Some(Role::Candidate);
+                self.report_state(sender, &Report { role, term: Some(term), ..Report::default() });
+            }
+            if self.is_misleading(sender, &packet.message, delivery.is_paired) {
+                return;
+            }
+        }
+
+        let mail = Mail {
+            id: delivery.message_id,
+            from: self.roster.number(sender),
+            to: self.roster.number(packet.peer),
+            arrives_at: delivery.arrives_at,
+            message: packet.message.clone(),
+        };
+        // The outcome of a paired message is emitted with the receiver's step.
+        self.emit_sent(mail, if delivery.is_paired { None } else { Some(fate) });
+    }
+
+    /// Whether replaying a logged message would make Kvorum infer more than the line really says.
+    fn is_misleading(&mut self, sender: Name, message: &RaftMessage, is_paired: bool) -> bool {
+        let state = self.state_of(sender);
+        match message.kind {
+            // Another thread may log a vote request after the election is over, which would make
+            // the sender look like a candidate again.
+            Kind::Vote => state.term <= message.term && state.role != Some(Role::Candidate),
+            // The reason for a denial is inferred from the candidate's state, so the candidate's
+            // log has to show the response too.
+            Kind::VoteResp => message.reject && !is_paired,
+            _ => false,
+        }
+    }
+
+    /// Emits a sent message. If `fate` is given, it's emitted when the message is due to arrive.
+    fn emit_sent(&mut self, mail: Mail, fate: Option<Fate>) {
+        if let Some(fate) = fate {
+            self.pending_outcomes.insert((mail.arrives_at.as_micros(), mail.id), fate);
+        }
         self.emit(TraceEventKind::Sent(mail));
     }
 
-    /// Whether a message belongs in the trace. A logged message must not let the deduction infer
-    /// more than its line says.
-    fn admit_message(&mut self, speaker: Name, packet: &PeerMessage, is_paired: bool) -> bool {
-        let RaftMessage { kind, term, reject, .. } = packet.message;
-        // A message would bring a removed node back onto the stage.
-        if self.roster.is_removed(speaker) {
-            return false;
-        }
-        self.runs(speaker);
-        if self.system != System::Logs {
-            return true;
-        }
-        if kind == Kind::Vote && self.known(speaker).term < term {
-            let role = Some(Role::Candidate);
-            self.reports(speaker, &Report { role, term: Some(term), ..Report::default() });
-        }
-        let known = self.known(speaker);
-        match kind {
-            // Another thread may write the line when the election is over.
-            Kind::Vote => known.term > term || known.role == Some(Role::Candidate),
-            // The reason of a refusal is deduced from the candidate's state.
-            Kind::VoteResp => is_paired || !reject,
-            _ => true,
-        }
-    }
-
-    /// Handles a start. A killed process writes no last line, so its end is reported here.
-    fn starts(&mut self, name: Name, is_empty: bool) {
-        let node = self.roster.number(name);
-        if self.known(name).has_state {
-            self.ends(name, "Kvorum can't tell when, but it starts again now");
+    /// Handles the start of a node's process. `is_empty` says whether its disk is empty.
+    fn start_node(&mut self, name: Name, is_empty: bool) {
+        if self.state_of(name).has_run {
+            // A killed process logs nothing, so this may be the first sign that it had stopped.
+            self.stop_node(name, "Kvorum can't tell when, but it starts again now");
             if is_empty {
-                self.emit(TraceEventKind::Done { action: Action::Wipe(NodeId(node)).to_string() });
+                let node = NodeId(self.roster.number(name));
+                self.emit(TraceEventKind::Done { action: Action::Wipe(node).to_string() });
             }
         }
-        self.known(name).is_down |= is_empty && !self.roster.is_member(name);
-        self.runs(name);
-    }
 
-    fn ends(&mut self, name: Name, said: &str) {
-        let known = self.known(name);
-        if !known.is_down {
-            *known =
-                NodeState { is_down: true, has_state: known.has_state, ..NodeState::default() };
-            let node = self.roster.number(name);
-            self.emit(TraceEventKind::Ended { node, said: said.to_string() });
+        // Members are assumed to run from the beginning, but a node that joins needs a start event.
+        if is_empty && !self.roster.is_member(name) {
+            self.state_of(name).is_down = true;
         }
+        self.mark_running(name);
     }
 
-    /// Marks a node as running, because it has logged something.
-    fn runs(&mut self, name: Name) {
-        let known = self.known(name);
-        known.has_state = true;
-        if std::mem::take(&mut known.is_down) && !self.roster.is_removed(name) {
+    /// Reports that a node has stopped and forgets its state, unless it's already down.
+    fn stop_node(&mut self, name: Name, explanation: &str) {
+        let state = self.state_of(name);
+        if state.is_down {
+            return;
+        }
+        *state = NodeState { is_down: true, has_run: state.has_run, ..NodeState::default() };
+
+        let node = self.roster.number(name);
+        self.emit(TraceEventKind::Ended { node, said: explanation.to_string() });
+    }
+
+    /// Records that a node is running. If it was down, this emits its start, unless it has been
+    /// removed from the cluster.
+    fn mark_running(&mut self, name: Name) {
+        let state = self.state_of(name);
+        let was_down = state.is_down;
+        state.is_down = false;
+        state.has_run = true;
+
+        if was_down && !self.roster.is_removed(name) {
             self.emit(TraceEventKind::Started { node: self.roster.number(name) });
         }
     }
 
-    fn reports(&mut self, name: Name, report: &Report) {
-        self.runs(name);
-        if report.role == Some(Role::Leader) {
-            self.leaders.extend(report.term.map(|term| (term, name)));
+    /// Updates a node's state, and emits the report unless it repeats the previous one.
+    fn report_state(&mut self, name: Name, report: &Report) {
+        self.mark_running(name);
+        if let (Some(Role::Leader), Some(term)) = (report.role, report.term) {
+            self.leaders.insert((term, name));
         }
-        let number = |name| self.roster.number(name);
-        let (node, vote, leader) =
-            (number(name), report.vote.map(number), report.leader.map(number));
-        let is_rough = !self.is_exact || self.roster.is_silent(name);
-        let known = self.known(name);
-        let after_gap = std::mem::take(&mut known.after_gap) || is_rough;
-        let report = Report { node, vote, leader, after_gap, ..*report };
-        let term = report.term.unwrap_or(known.term);
-        known.role = report.role.or(known.role.filter(|_| term == known.term));
-        known.term = term;
-        if std::mem::replace(&mut known.report, report) != report {
+
+        // Reports can be compared only if they come from the node itself, in an exact format.
+        let follows_gap = std::mem::take(&mut self.state_of(name).after_gap);
+        let report = Report {
+            node: self.roster.number(name),
+            vote: report.vote.map(|candidate| self.roster.number(candidate)),
+            leader: report.leader.map(|leader| self.roster.number(leader)),
+            after_gap: follows_gap || !self.is_exact || self.roster.is_silent(name),
+            ..*report
+        };
+
+        // A role doesn't carry over into another term.
+        let state = self.state_of(name);
+        let term = report.term.unwrap_or(state.term);
+        if report.role.is_some() || term != state.term {
+            state.role = report.role;
+        }
+        state.term = term;
+
+        if state.last_report != report {
+            state.last_report = report;
             self.emit(TraceEventKind::Reported(report));
         }
     }
 
-    /// Infers leadership from the report of another node, if the leader's own lines don't show it.
-    fn infer_leaders(&mut self, speaker: Name, report: &Report) {
-        let Some(term) = report.term.filter(|_| self.system == System::Logs) else { return };
-        let is_old = |(name, state): &(&Name, &NodeState)| {
-            state.role == Some(Role::Leader) && state.term < term && self.roster.is_silent(**name)
+    /// Infers leader changes from a `witness`'s report, if the leaders' own logs don't show them.
+    fn infer_leadership(&mut self, witness: Name, report: &Report) {
+        if self.system != System::Logs {
+            return;
+        }
+        let Some(term) = report.term else { return };
+        self.retire_silent_leaders(term);
+
+        // A user's program may print the leader of an earlier term, so in an inexact format, we
+        // believe the witness only if the leader has no lines of its own.
+        let Some(leader) = report.leader else { return };
+        if !self.is_exact && !self.roster.is_silent(leader) {
+            return;
+        }
+        let is_already_known = self.leaders.contains(&(term, leader));
+        if is_already_known || self.state_of(leader).term > term {
+            return;
+        }
+
+        let witness = NodeId(self.roster.number(witness));
+        let line = format!("{witness} names it as the leader of term {term}");
+        self.emit(TraceEventKind::Printed { node: self.roster.number(leader), line });
+
+        // This report isn't the leader's own, so don't compare it with those before and after it.
+        self.state_of(leader).after_gap = true;
+        let role = Some(Role::Leader);
+        self.report_state(leader, &Report { role, term: Some(term), ..Report::default() });
+        self.state_of(leader).after_gap = true;
+    }
+
+    /// Resets the state of each leader from before `current_term` that has no log of its own. No
+    /// line will ever show it stepping down, so it would otherwise stay the leader forever.
+    fn retire_silent_leaders(&mut self, current_term: u64) {
+        let is_outdated = |(name, state): &(&Name, &NodeState)| {
+            state.role == Some(Role::Leader)
+                && state.term < current_term
+                && self.roster.is_silent(**name)
         };
-        let old: Vec<Name> = self.nodes.iter().filter(is_old).map(|(name, _)| *name).collect();
-        for name in old {
-            self.reports(name, &Report { term: Some(0), ..Report::default() });
-        }
-        // A program of the user may print the leader of an earlier term, so the leader's own lines
-        // count for more.
-        let is_trusted = |leader: &Name| self.is_exact || self.roster.is_silent(*leader);
-        if let Some(leader) = report.leader.filter(is_trusted)
-            && !self.leaders.contains(&(term, leader))
-            && self.known(leader).term <= term
-        {
-            let witness = NodeId(self.roster.number(speaker));
-            let line = format!("{witness} names it as the leader of term {term}");
-            self.emit(TraceEventKind::Printed { node: self.roster.number(leader), line });
-            // This report is not the leader's own, so it is not compared with those before and
-            // after it.
-            self.known(leader).after_gap = true;
-            let role = Some(Role::Leader);
-            self.reports(leader, &Report { role, term: Some(term), ..Report::default() });
-            self.known(leader).after_gap = true;
+        let outdated: Vec<Name> =
+            self.nodes.iter().filter(is_outdated).map(|(name, _)| *name).collect();
+
+        let unknown_state = Report { term: Some(0), ..Report::default() };
+        for name in outdated {
+            self.report_state(name, &unknown_state);
         }
     }
 
-    fn prints(&mut self, name: Name, words: &str, place: SourceLine<'_>) {
-        let known = self.known(name);
-        if known.printed != words {
-            words.clone_into(&mut known.printed);
-            self.emit_line(name, words, place);
+    /// Adds a line to the event log, unless it's the same as the node's previous line there.
+    fn print_unless_repeated(&mut self, name: Name, text: &str, place: SourceLine<'_>) {
+        let state = self.state_of(name);
+        if state.last_printed != text {
+            text.clone_into(&mut state.last_printed);
+            self.print(name, text, place);
         }
     }
 
-    fn prints_symptom(&mut self, name: Name, line: &SymptomLine, place: SourceLine<'_>) {
+    /// Adds a line to the event log, labeled with its symptom. If a recent symptom already accounts
+    /// for the line, it's printed without a label.
+    fn print_symptom(&mut self, name: Name, line: &SymptomLine, place: SourceLine<'_>) {
         let peer = line.peer.map(|peer| self.roster.number(peer)).filter(|number| *number > 0);
-        let (symptom, now) = (Symptom { kind: line.kind, peer: peer.map(NodeId) }, self.now);
-        let known = self.known(name);
-        let mut earlier = known.symptoms.iter().map(|(seen, at)| (*seen, now.saturating_sub(*at)));
-        let is_news = match symptom.kind {
-            SymptomKind::LostPeer => {
-                !earlier.any(|(seen, age)| seen == symptom && age < LOST_PEER_INTERVAL)
-            }
-            // etcd begins the election of a transfer with the same line as that after a timeout.
-            SymptomKind::Timeout => {
-                !earlier.any(|(seen, age)| seen.kind == SymptomKind::TakeOver && age < SECOND / 10)
-            }
-            _ => true,
-        };
-        if !is_news {
-            return self.prints(name, &line.words, place);
+        let symptom = Symptom { kind: line.kind, peer: peer.map(NodeId) };
+        let now = self.now;
+
+        let state = self.state_of(name);
+        if state.is_redundant(symptom, now) {
+            self.print_unless_repeated(name, &line.words, place);
+            return;
         }
-        known.symptoms.insert(symptom, now);
+
+        state.symptom_times.insert(symptom, now);
         if symptom.kind == SymptomKind::LostLeader {
-            // A report of the same leader is news again.
-            known.report.leader = None;
+            // If the node finds the same leader again, that report must not count as a repeat.
+            state.last_report.leader = None;
         }
-        known.printed.clone_from(&line.words);
-        self.emit_line(name, &format!("{symptom}: {}", line.words), place);
+        state.last_printed.clone_from(&line.words);
+        self.print(name, &format!("{symptom}: {}", line.words), place);
     }
 
-    fn emit_line(&mut self, name: Name, words: &str, place: SourceLine<'_>) {
-        let file = self.files[place.file].name;
-        let file = lines::printable(file.rsplit(['/', '\\']).next().unwrap_or(file));
+    /// Adds a line to the event log with its location, as in `some text (etcd.log, line 3)`.
+    fn print(&mut self, name: Name, text: &str, place: SourceLine<'_>) {
+        let file = lines::printable(lines::file_name(self.files[place.file].name));
         let comma = if file.is_empty() { "" } else { ", " };
-        let line = [words, " (", &file, comma, "line ", &place.line.to_string(), ")"].concat();
+        let line = [text, " (", &file, comma, "line ", &place.line.to_string(), ")"].concat();
         self.emit(TraceEventKind::Printed { node: self.roster.number(name), line });
     }
 }
 
-/// The time of each step since `began`, and the time between lines that have none of their own.
-fn times(steps: &[Step<'_>], began: u64, system: System) -> (Vec<u64>, u64) {
-    let step = if steps.iter().any(|step| step.statement.at.is_some()) { STEP } else { SLOW_STEP };
-    let (mut now, mut last) = (0, None);
-    let time = |current: &Step<'_>| {
-        let SourceLine { file, line, text } = current.statement.place;
-        let is_next = last.replace((file, line)).is_some_and(|last| last != (file, line));
-        let is_rough = current.statement.at.unwrap_or_default().is_multiple_of(SECOND)
+impl NodeState {
+    /// Whether one of the node's recent symptoms already accounts for this one.
+    fn is_redundant(&self, symptom: Symptom, now: u64) -> bool {
+        let mut ages = self.symptom_times.iter().map(|(seen, at)| (*seen, now.saturating_sub(*at)));
+        match symptom.kind {
+            SymptomKind::LostPeer => {
+                ages.any(|(seen, age)| seen == symptom && age < LOST_PEER_INTERVAL)
+            }
+            // etcd logs the same line for an election after a transfer as for one after a timeout.
+            SymptomKind::Timeout => {
+                ages.any(|(seen, age)| seen.kind == SymptomKind::TakeOver && age < TAKEOVER_WINDOW)
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Returns each step's time in the trace, in microseconds since `time_zero`. A line whose timestamp
+/// is missing or has only whole seconds is placed at least `spacing` after the previous line.
+fn trace_times(steps: &[Step<'_>], time_zero: u64, spacing: u64, system: System) -> Vec<u64> {
+    let mut times = Vec::with_capacity(steps.len());
+    let mut now = 0;
+    let mut previous_line = None;
+    for step in steps {
+        let SourceLine { file, line, text } = step.statement.place;
+        let is_new_line = previous_line.is_some_and(|previous| previous != (file, line));
+        previous_line = Some((file, line));
+
+        // Only the text tells `10:00:00` from `10:00:00.000`.
+        let is_imprecise = step.statement.at.unwrap_or_default().is_multiple_of(SECOND)
             && !(system == System::Logs && has_fraction(text));
-        now = (current.at - began)
-            .min(MAX_TRACE_MICROS)
-            .max(now + if is_next && is_rough { step } else { 0 });
-        now
-    };
-    (steps.iter().map(time).collect(), step)
+        let earliest = if is_new_line && is_imprecise { now + spacing } else { now };
+
+        now = (step.at - time_zero).min(MAX_TRACE_MICROS).max(earliest);
+        times.push(now);
+    }
+    times
+}
+
+/// Returns the time at which each step's message arrives, given the `times` of the steps. If the
+/// receiver didn't log the arrival, the message is assumed to take at most `latency`.
+fn arrival_times(steps: &[Step<'_>], first_index: usize, times: &[u64], latency: u64) -> Vec<u64> {
+    // A message must arrive by its receiver's next line, because that line may be the response.
+    let mut arrivals = vec![0; steps.len()];
+    let mut next_line_at: BTreeMap<Name, u64> = BTreeMap::new();
+    for (index, step) in steps.iter().enumerate().rev() {
+        let receiver = step.statement.fact.mentioned_nodes().first().copied();
+        let deadline = receiver.and_then(|receiver| next_line_at.get(&receiver).copied());
+        arrivals[index] = deadline.unwrap_or(u64::MAX).min(times[index] + latency);
+        next_line_at.insert(step.statement.speaker, times[index]);
+    }
+
+    // Both ends of a paired message point to the sender's step, and the receiver's comes last.
+    for (index, step) in steps.iter().enumerate() {
+        if let Some(send_index) = local_send_index(step, first_index) {
+            arrivals[send_index] = times[index];
+        }
+    }
+    arrivals
+}
+
+/// Returns [`Step::send_index`] relative to a trace that begins at `first_index`, or `None` if the
+/// message is unpaired or was sent before that trace began.
+fn local_send_index(step: &Step<'_>, first_index: usize) -> Option<usize> {
+    step.send_index?.checked_sub(first_index)
 }

@@ -1,5 +1,9 @@
-//! Filters out apparent violations that the logs don't prove: a correct cluster must never be
-//! accused.
+//! Prevents two kinds of false violations in the logs of a correct cluster.
+//!
+//! * If a cluster starts over with empty disks and appends to its old log files, it reuses term
+//!   numbers, so a term can seem to have two leaders. Such logs are split into separate traces.
+//! * A node logs its vote before saving and sending it. If it crashes in between, it's free to vote
+//!   for another candidate, so it can seem to vote twice. The first vote is then retracted.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,93 +11,121 @@ use super::order::Step;
 use crate::format::message::Kind;
 use crate::import::statement::{Fact, Name};
 
-/// Finds the steps at which a new cluster begins in files that were appended to: every later
-/// speaker starts with an empty disk, and one of them leads. The new cluster's terms are unrelated
-/// to the earlier ones.
-pub(super) fn beginnings(steps: &[Step<'_>]) -> Vec<usize> {
-    let (mut goes_on, elections) = (BTreeSet::new(), elections(steps));
-    let (mut beginnings, mut has_leader) = (Vec::new(), false);
-    for (number, Step { statement, .. }) in steps.iter().enumerate().rev() {
+/// Returns the indexes of the steps at which a new cluster begins. From such a step on, every node
+/// starts with an empty disk before it does anything else, and a leader is elected.
+pub(super) fn new_cluster_starts(steps: &[Step<'_>]) -> Vec<usize> {
+    let shows_election = find_elections(steps);
+
+    // Walk backward, tracking the nodes that are active later without first starting empty.
+    let mut starts = Vec::new();
+    let mut continuing_nodes = BTreeSet::new();
+    let mut has_later_election = false;
+    for (index, Step { statement, .. }) in steps.iter().enumerate().rev() {
         match &statement.fact {
             fact if fact.is_remark() => {}
             Fact::Starts { is_empty: true } => {
-                goes_on.remove(&statement.speaker);
-                if goes_on.is_empty() && std::mem::take(&mut has_leader) {
-                    beginnings.push(number);
+                continuing_nodes.remove(&statement.speaker);
+                if continuing_nodes.is_empty() && has_later_election {
+                    starts.push(index);
+                    has_later_election = false;
                 }
             }
             _ => {
-                goes_on.insert(statement.speaker);
-                has_leader |= elections[number];
+                continuing_nodes.insert(statement.speaker);
+                if shows_election[index] {
+                    has_later_election = true;
+                }
             }
         }
     }
-    // Lines without a leader are no run of their own: they belong to the cluster that starts after
-    // them.
-    beginnings.reverse();
-    let first = elections.iter().position(|is_election| *is_election);
-    beginnings.retain(|number| first.is_some_and(|first| first < *number));
-    beginnings
+    starts.reverse();
+
+    // Lines without any election don't make a run, so they stay with the cluster that follows them.
+    let first_election = shows_election.iter().position(|is_election| *is_election);
+    starts.retain(|start| first_election.is_some_and(|election| election < *start));
+    starts
 }
 
-/// For each step, whether it shows a leader that may be of a new cluster: its speaker leads, or it
-/// names the first leader or one that can't follow those before it. A node that rejoins with an
-/// empty disk names a leader of the old cluster.
-fn elections(steps: &[Step<'_>]) -> Vec<bool> {
-    let mut latest = None;
+/// For each step, whether it shows an election that could belong to a new cluster.
+///
+/// A leader's own report always counts. But a node that rejoins with an empty disk also names the
+/// old cluster's leader, so a follower's report counts only if it names the first leader in the
+/// logs, or one that can't be a successor of the previous leader.
+fn find_elections(steps: &[Step<'_>]) -> Vec<bool> {
+    let mut last_leadership: Option<(u64, Name)> = None;
     let shows_election = |Step { statement, .. }: &Step<'_>| {
+        if let Some(term) = statement.fact.leader_term() {
+            last_leadership = Some((term, statement.speaker));
+            return true;
+        }
+
         let Fact::State(report) = &statement.fact else { return false };
-        let leads = statement.fact.leads().map(|term| (term, statement.speaker));
-        let Some(named) = leads.or(report.term.zip(report.leader)) else { return false };
-        let before = latest.replace(named);
-        leads.is_some() || before.is_none_or(|before| named.0 <= before.0 && named != before)
+        let Some((term, leader)) = report.term.zip(report.leader) else { return false };
+        let Some((last_term, last_leader)) = last_leadership.replace((term, leader)) else {
+            return true;
+        };
+        term < last_term || (term == last_term && leader != last_leader)
     };
     steps.iter().map(shows_election).collect()
 }
 
-/// A node's vote in a term.
+/// A node's vote in one term.
 #[derive(Default)]
 struct Vote {
     candidate: Name,
-    /// How often the node had restarted.
-    life: usize,
-    /// Whether the vote had an effect: it was received, or the node became leader.
-    is_counted: bool,
+    /// How many starts, stops, and gaps the node's log had shown when it last mentioned the vote.
+    interruptions: usize,
+    /// Whether the vote had an effect, because it was received or the node became the leader.
+    had_effect: bool,
+    /// The indexes of the steps that show the vote.
     steps: Vec<usize>,
 }
 
-/// Nodes log a vote before they save and send it. A node that crashes in between may vote again, so
-/// its first vote is retracted, unless another node has received it.
-pub(super) fn take_back_unsent_votes(steps: &mut [Step<'_>]) {
-    let mut lives: BTreeMap<Name, usize> = BTreeMap::new();
+/// Retracts each vote that a node may have lost in a crash before it could save and send it. That's
+/// assumed if the vote had no effect, and the node voted differently in that term after a restart.
+pub(super) fn retract_unsent_votes(steps: &mut [Step<'_>]) {
+    let mut interruptions_by_node: BTreeMap<Name, usize> = BTreeMap::new();
     let mut votes: BTreeMap<(Name, u64), Vote> = BTreeMap::new();
-    let mut unsent = Vec::new();
-    for (number, Step { statement, flight, .. }) in steps.iter().enumerate() {
-        let (node, fact) = (statement.speaker, &statement.fact);
-        let life = lives.entry(node).or_default();
-        *life += usize::from(matches!(fact, Fact::Starts { .. } | Fact::Gap | Fact::Ends));
-        let Some((term, candidate)) = vote(node, fact) else { continue };
-        let new = || Vote { candidate, life: *life, ..Vote::default() };
-        let known = votes.entry((node, term)).or_insert_with(new);
-        if known.candidate != candidate && known.life != *life && !known.is_counted {
-            unsent.extend(std::mem::replace(known, new()).steps);
+    let mut steps_to_retract = Vec::new();
+    for (index, Step { statement, send_index, .. }) in steps.iter().enumerate() {
+        let node = statement.speaker;
+        let fact = &statement.fact;
+        let interruptions = interruptions_by_node.entry(node).or_default();
+        if matches!(fact, Fact::Starts { .. } | Fact::Gap | Fact::Ends) {
+            *interruptions += 1;
         }
-        if known.candidate == candidate {
-            known.life = *life;
-            known.is_counted |= flight.is_some() || fact.leads().is_some();
-            known.steps.push(number);
+
+        let Some((term, candidate)) = vote_in(node, fact) else { continue };
+        let new_vote = || Vote { candidate, interruptions: *interruptions, ..Vote::default() };
+        let vote = votes.entry((node, term)).or_insert_with(new_vote);
+
+        let may_have_restarted = vote.interruptions != *interruptions;
+        if vote.candidate != candidate && may_have_restarted && !vote.had_effect {
+            let unsent_vote = std::mem::replace(vote, new_vote());
+            steps_to_retract.extend(unsent_vote.steps);
+        }
+
+        if vote.candidate == candidate {
+            vote.interruptions = *interruptions;
+            vote.steps.push(index);
+            let was_received = send_index.is_some();
+            if was_received || fact.leader_term().is_some() {
+                vote.had_effect = true;
+            }
         }
     }
-    for number in unsent {
-        match &mut steps[number].statement.fact {
+
+    for index in steps_to_retract {
+        match &mut steps[index].statement.fact {
             Fact::State(report) => report.vote = None,
             fact => *fact = Fact::Nothing,
         }
     }
 }
 
-/// The term and the candidate, if a fact shows a vote of its speaker.
-fn vote(speaker: Name, fact: &Fact) -> Option<(u64, Name)> {
+/// Returns the term and the candidate if `fact` shows that `speaker` has voted. Requesting a vote
+/// implies a vote for itself.
+fn vote_in(speaker: Name, fact: &Fact) -> Option<(u64, Name)> {
     match fact {
         Fact::State(report) => report.term.zip(report.vote),
         Fact::Sends(packet, _) => match packet.message.kind {

@@ -1,4 +1,10 @@
-//! Merges the statements of all nodes into one trace, for every format.
+//! Merges the statements of all nodes into a trace, regardless of the logs' format:
+//!
+//! 1. `streams.rs` builds a stream for each node, which lists its statements in order.
+//! 2. `clusters.rs` separates the streams of unrelated clusters.
+//! 3. `order.rs` interleaves a cluster's streams into one list of steps.
+//! 4. `false_alarms.rs` deals with steps that only look like violations.
+//! 5. `roster.rs` numbers the nodes, and `emitter.rs` turns the steps into trace events.
 
 mod clusters;
 mod emitter;
@@ -11,11 +17,12 @@ mod streams;
 use kvorum_determinism::time::Time;
 
 use self::emitter::EventEmitter;
-use self::order::Step;
+use self::order::{ClockShift, Step};
 use self::roster::Roster;
+use self::streams::Stream;
 use super::formats::Format;
 use super::line_notes::LineNotes;
-use super::statement::{Fact, Name, Run, SourceLine, Statement};
+use super::statement::{Fact, Run, SourceLine};
 use super::timestamp::{SECOND, lacks_year};
 use super::{LogFile, lines};
 use crate::dialect::Dialect;
@@ -23,11 +30,11 @@ use crate::draining::draining;
 use crate::format::time_precision::Resolution;
 use crate::format::{System, SystemInfo, TraceEvent, TraceEventKind};
 
-/// Times before this are not dates: September 2001, in microseconds since 1970.
+/// September 2001, in microseconds since 1970. Earlier timestamps aren't treated as full dates.
 const MIN_DATE_MICROS: u64 = 1_000_000_000 * SECOND;
 
-/// No election takes this long, so one that ends so much later than that of a higher term has a
-/// wrong time.
+/// No election takes this long. If a node wins its term this long after a higher term was won, one
+/// of the timestamps must be wrong.
 const MAX_ELECTION_DELAY: u64 = 60 * SECOND;
 
 const NO_TIMES: &str = "The lines have no timestamps, so they're shown 300 ms apart. The order of \
@@ -35,11 +42,12 @@ const NO_TIMES: &str = "The lines have no timestamps, so they're shown 300 ms ap
 
 /// The trace of one cluster.
 pub(super) struct MergedTrace {
-    /// The location of its first line, and its title if it has one:
+    /// Where the run begins, and its description if it has one, as in
     /// `out.log, line 3: Test (3A): initial election`.
     pub(super) title: String,
     pub(super) has_failed: bool,
     pub(super) events: Vec<TraceEvent>,
+    /// The number of each node, and its name in the logs.
     pub(super) nodes: Vec<(u32, String)>,
     pub(super) notes: Vec<String>,
 }
@@ -53,125 +61,180 @@ pub(super) struct TraceMerger<'a> {
 }
 
 impl TraceMerger<'_> {
-    /// Returns a trace for each cluster in a run.
+    /// Returns a trace for each cluster in a run. A cluster that was restored from a snapshot or
+    /// started over with empty disks counts as a new one.
     pub(super) fn merge<'a>(&self, run: Run<'a>, notes: &mut LineNotes<'a>) -> Vec<MergedTrace> {
-        let streams = streams::streams(run.statements, self.format, notes);
+        let streams = streams::split_by_node(run.statements, self.format, notes);
+        // Each cluster is a list of periods, separated by restores from a snapshot.
         let clusters = if self.format.is_server() {
-            clusters::by_members(streams).into_iter().map(clusters::at_restores).collect()
+            let clusters = clusters::split_by_membership(streams);
+            clusters.into_iter().map(clusters::split_at_restores).collect()
         } else {
             vec![vec![streams]]
         };
-        let words = run.title.map(|title| lines::printable(title.text));
-        let words = words.or(run.cluster);
+        let run_label = run.title.map(|title| lines::printable(title.text)).or(run.cluster);
+
         let mut traces = Vec::new();
-        for (restores, streams) in
-            clusters.into_iter().flat_map(|cluster| cluster.into_iter().enumerate())
-        {
-            let words =
-                if restores > 0 { Some("restored from a snapshot") } else { words.as_deref() };
-            let words = words.map(|words| format!(": {words}")).unwrap_or_default();
-            for (first, trace) in self.split(streams) {
-                let place = run.title.unwrap_or(first);
-                let title =
-                    format!("{}, line {}{words}", self.files[place.file].title(), place.line);
-                traces.push(MergedTrace { title, has_failed: run.has_failed, ..trace });
+        for periods in clusters {
+            for (period, streams) in periods.into_iter().enumerate() {
+                let is_restored = period > 0;
+                let label = if is_restored {
+                    Some("restored from a snapshot")
+                } else {
+                    run_label.as_deref()
+                };
+                for (first_line, trace) in self.build_traces(streams) {
+                    let title = self.title(run.title.unwrap_or(first_line), label);
+                    traces.push(MergedTrace { title, has_failed: run.has_failed, ..trace });
+                }
             }
         }
         traces
     }
 
-    /// Returns one trace, plus another for each time that the nodes start over with empty disks;
-    /// each with its first line.
-    fn split<'a>(&self, streams: Vec<Vec<Statement<'a>>>) -> Vec<(SourceLine<'a>, MergedTrace)> {
+    /// Formats a trace's title, as in `out.log, line 3: Test (3A): initial election`.
+    fn title(&self, start: SourceLine<'_>, label: Option<&str>) -> String {
+        let suffix = label.map(|label| format!(": {label}")).unwrap_or_default();
+        format!("{}, line {}{suffix}", self.files[start.file].title(), start.line)
+    }
+
+    /// Interleaves the streams into a trace, and starts another trace whenever the nodes start over
+    /// with empty disks. Returns each trace with its first line.
+    fn build_traces<'a>(&self, streams: Vec<Stream<'a>>) -> Vec<(SourceLine<'a>, MergedTrace)> {
         let system = self.format.system();
-        let (steps, offsets) = order::merge(streams, system == System::Logs);
-        let ends = false_alarms::beginnings(&steps).into_iter().chain([steps.len()]);
-        let (mut traces, mut start, mut rest) = (Vec::new(), 0, draining(steps));
+        let waits_for_elections = system == System::Logs;
+        let (all_steps, clock_shifts) = order::interleave(streams, waits_for_elections);
+        let mut ends = false_alarms::new_cluster_starts(&all_steps);
+        ends.push(all_steps.len());
+
+        let mut traces = Vec::new();
+        let mut remaining = draining(all_steps);
+        let mut start = 0;
         for end in ends {
-            let mut steps: Vec<_> = rest.by_ref().take(end - start).collect();
-            let Some(first) = steps.first().map(|step| step.statement.place) else { break };
+            let mut steps: Vec<_> = remaining.by_ref().take(end - start).collect();
+            let Some(first_line) = steps.first().map(|step| step.statement.place) else { break };
             if system != System::Program {
-                false_alarms::take_back_unsent_votes(&mut steps);
+                false_alarms::retract_unsent_votes(&mut steps);
             }
-            traces.push((first, self.build(steps, start, &offsets)));
+            traces.push((first_line, self.build_trace(steps, start, &clock_shifts)));
             start = end;
         }
         traces
     }
 
-    fn build(&self, steps: Vec<Step<'_>>, first: usize, offsets: &[(Name, u64)]) -> MergedTrace {
-        let (roster, system) =
-            (Roster::of(&steps, self.names, self.format.is_server()), self.format.system());
-        let nodes = roster.names(self.names);
-        let behind = offsets.iter().filter(|(name, _)| roster.number(*name) > 0);
-        let notes = behind.map(|(name, offset)| {
-            let (node, seconds) = (roster.number(*name), offset / SECOND);
-            format!(
-                "n{node}'s clock is behind, so Kvorum shifted its timestamps by about {seconds} s."
-            )
-        });
-        let mut notes: Vec<_> = notes.chain(self.disorder(&steps)).collect();
-        let members = if roster.is_complete() {
-            vec![roster.members()]
-        } else {
-            let quorum = steps.iter().rev().find_map(|step| match step.statement.fact {
-                Fact::Quorum(votes) => {
-                    Some(format!("{votes}, according to the last line that mentions it"))
-                }
-                _ => None,
-            });
-            let quorum = quorum.as_deref().unwrap_or("unknown");
-            notes.push(format!(
-                "The list of members is unknown, so there may be more nodes. The quorum is \
-                 {quorum}."
-            ));
-            nodes.iter().map(|(node, _)| TraceEventKind::Started { node: *node }).collect()
-        };
-        let is_date =
-            |at: &u64| *at > MIN_DATE_MICROS || self.format.is_server() && lacks_year(*at);
-        let first_at = steps.first().map_or(0, |step| step.at);
-        let began_ms = if is_date(&first_at) { first_at / 1_000 } else { 0 };
-        // A line's date is the sum of `began_ms` and its time, so the times must count from that
-        // millisecond.
-        let began =
-            if began_ms > 0 && system == System::Logs { began_ms * 1_000 } else { first_at };
-        let mut engine = self.format.names().1.to_string();
+    /// Builds an untitled trace from one cluster's steps. `first_index` is the position of the
+    /// first one among all the interleaved steps.
+    fn build_trace(
+        &self,
+        steps: Vec<Step<'_>>,
+        first_index: usize,
+        clock_shifts: &[ClockShift],
+    ) -> MergedTrace {
+        let roster = Roster::new(&steps, self.names, self.format.is_server());
+        let nodes = roster.numbered_names(self.names);
+
+        let mut notes = clock_shift_notes(clock_shifts, &roster);
+        if self.format.is_server() {
+            notes.extend(time_zone_note(&steps));
+        }
+        if !roster.knows_all_members() {
+            notes.push(unknown_members_note(&steps));
+        }
+
+        let system = self.format.system();
+        let (_, software) = self.format.names();
+        let mut engine = software.to_string();
         if system == System::Logs && steps.iter().all(|step| step.statement.at.is_none()) {
             engine += Resolution::NoTimes.suffix();
             notes.push(NO_TIMES.to_string());
         }
-        let about =
-            TraceEventKind::Begun(SystemInfo { engine, began_ms, system, ..SystemInfo::default() });
-        let renamed =
-            nodes.iter().filter(|(node, name)| name.trim_start_matches('n') != node.to_string());
-        let names = renamed.map(|(node, name)| TraceEventKind::Printed {
-            node: *node,
-            line: format!("its own name is {}", lines::printable(name)),
-        });
-        let opening = [about].into_iter().chain(members).chain(names);
-        let opening: Vec<_> = opening.map(|what| TraceEvent { at: Time::ZERO, what }).collect();
-        let mut events = EventEmitter::new(roster, self).emit_all(steps, first, began);
+
+        // A line's date is shown as `began_ms` plus its time in the trace, so the times have to
+        // count from that exact millisecond.
+        let first_at = steps.first().map_or(0, |step| step.at);
+        let is_date =
+            first_at > MIN_DATE_MICROS || (self.format.is_server() && lacks_year(first_at));
+        let began_ms = if is_date { first_at / 1_000 } else { 0 };
+        let time_zero = if is_date && system == System::Logs { began_ms * 1_000 } else { first_at };
+
+        let info = SystemInfo { engine, began_ms, system, ..SystemInfo::default() };
+        let opening = opening_events(info, &roster, &nodes);
+        let mut events = EventEmitter::new(roster, self).emit_all(steps, first_index, time_zero);
         events.splice(..0, opening);
         MergedTrace { title: String::new(), has_failed: false, events, nodes, notes }
     }
+}
 
-    /// A note if the elections are out of order, which shows clocks that no line has corrected.
-    fn disorder(&self, steps: &[Step<'_>]) -> Option<String> {
-        let mut highest = (0, 0);
-        for step in steps.iter().filter(|_| self.format.is_server()) {
-            match step.statement.fact.leads().filter(|term| *term > 0) {
-                Some(term) if term > highest.0 => highest = (term, step.at),
-                Some(term) if term < highest.0 && step.at - highest.1 > MAX_ELECTION_DELAY => {
-                    return Some(format!(
-                        "The leader of term {term} was elected long after the leader of term {}. \
-                         If the logs use different time zones, the order and timing of events \
-                         across nodes are wrong.",
-                        highest.0
-                    ));
-                }
-                _ => {}
-            }
+/// Returns the events that open a trace. They introduce the system and its nodes, and give the
+/// original name of each node that Kvorum has renamed.
+fn opening_events(info: SystemInfo, roster: &Roster, nodes: &[(u32, String)]) -> Vec<TraceEvent> {
+    let mut events = Vec::new();
+    let mut emit = |what| events.push(TraceEvent { at: Time::ZERO, what });
+    emit(TraceEventKind::Begun(info));
+
+    if roster.knows_all_members() {
+        emit(roster.members_event());
+    } else {
+        for (node, _) in nodes {
+            emit(TraceEventKind::Started { node: *node });
         }
-        None
     }
+
+    for (node, name) in nodes {
+        if name.trim_start_matches('n') != node.to_string() {
+            let line = format!("its own name is {}", lines::printable(name));
+            emit(TraceEventKind::Printed { node: *node, line });
+        }
+    }
+    events
+}
+
+/// Returns a note for each node in the roster whose clock had to be corrected.
+fn clock_shift_notes(clock_shifts: &[ClockShift], roster: &Roster) -> Vec<String> {
+    let mut notes = Vec::new();
+    for shift in clock_shifts {
+        let node = roster.number(shift.node);
+        let is_in_roster = node > 0;
+        if is_in_roster {
+            let seconds = shift.micros / SECOND;
+            notes.push(format!(
+                "n{node}'s clock is behind, so Kvorum shifted its timestamps by about {seconds} s."
+            ));
+        }
+    }
+    notes
+}
+
+/// Returns a warning if a term was won long after a higher term. That suggests a difference between
+/// the clocks that couldn't be corrected, such as a time zone.
+fn time_zone_note(steps: &[Step<'_>]) -> Option<String> {
+    let mut highest_term = 0;
+    let mut highest_won_at = 0;
+    for step in steps {
+        // Term 0 means that the leader's term is unknown.
+        let Some(term @ 1..) = step.statement.fact.leader_term() else { continue };
+        if term > highest_term {
+            highest_term = term;
+            highest_won_at = step.at;
+        } else if term < highest_term && step.at - highest_won_at > MAX_ELECTION_DELAY {
+            return Some(format!(
+                "The leader of term {term} was elected long after the leader of term \
+                 {highest_term}. If the logs use different time zones, the order and timing of \
+                 events across nodes are wrong."
+            ));
+        }
+    }
+    None
+}
+
+/// Returns the note for logs that never list the members, with the quorum size if a line gives it.
+fn unknown_members_note(steps: &[Step<'_>]) -> String {
+    let quorum = steps.iter().rev().find_map(|step| match step.statement.fact {
+        Fact::Quorum(votes) => {
+            Some(format!("{votes}, according to the last line that mentions it"))
+        }
+        _ => None,
+    });
+    let quorum = quorum.as_deref().unwrap_or("unknown");
+    format!("The list of members is unknown, so there may be more nodes. The quorum is {quorum}.")
 }

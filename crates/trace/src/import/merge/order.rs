@@ -1,208 +1,293 @@
-//! Puts the statements of all nodes into one order: by their times, but never an effect before its
-//! cause.
+//! Interleaves the statements of all nodes by time, but never puts an effect before its cause.
 //!
-//! Clocks differ. A node's lines wait while they mention a message that was not sent yet, a leader
-//! that was not elected yet, or a term that its node has not entered yet. If they wait longer than
-//! a second, the node's clock is behind, and all its lines are shifted by the wait.
+//! Timestamps aren't enough, because the nodes' clocks differ. For example, n2 may log at 10:00:01
+//! that it follows n1, although n1 doesn't log its victory until 10:00:04.
+//!
+//! So each statement is first linked to the cause that it provides or depends on, which is a sent
+//! message, an election victory, or a node entering a term. We then repeatedly take the earliest
+//! statement that isn't waiting for a cause in another stream. If an effect is more than a second
+//! older than its cause, its node's clock is behind, and all of that node's timestamps are shifted.
+//! In the example, n2's are shifted by three seconds.
 
 use std::collections::{BTreeMap, VecDeque};
 
+use super::streams::Stream;
 use crate::draining::draining;
 use crate::format::Role;
 use crate::format::message::{Kind, RaftMessage};
 use crate::import::statement::{Fact, Name, Statement};
 use crate::import::timestamp::SECOND;
 
-/// Connects a cause in one node's log with its effect in another's.
+/// Something that happens in one node's log and has an effect in another's.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Key {
-    /// From, to, kind, refusal, term and index.
-    Message(Name, Name, u8, bool, u64, u64),
-    Leads(Name, u64),
-    Enters(Name, u64),
+enum Cause {
+    Message { from: Name, to: Name, kind: u8, reject: bool, term: u64, index: u64 },
+    BecameLeader { node: Name, term: u64 },
+    EnteredTerm { node: Name, term: u64 },
 }
 
-/// Whether a statement is a cause or an effect, with the index of its key.
-#[derive(Clone, Copy, PartialEq, Eq)]
+impl Cause {
+    /// Identifies a message by the fields that are used to match its sending with its arrival.
+    fn message(from: Name, to: Name, message: &RaftMessage) -> Self {
+        let index = if message.kind == Kind::Vote { 0 } else { message.index };
+        let kind = message.kind as u8;
+        Self::Message { from, to, kind, reject: message.reject, term: message.term, index }
+    }
+}
+
+/// A number for each distinct cause, counted from 0.
+type CauseId = usize;
+
+/// How a statement relates to the other nodes' statements.
+#[derive(Clone, Copy)]
 enum Link {
     None,
-    Gives(usize),
-    /// A message arrives once.
-    Takes(usize),
-    /// Any number of nodes follow a leader.
-    Awaits(usize),
+    /// The statement is an occurrence of the cause.
+    Provides(CauseId),
+    /// The statement needs an occurrence and uses it up, since a message arrives only once.
+    Consumes(CauseId),
+    /// The statement needs an occurrence but can share it, as followers share a leader.
+    Awaits(CauseId),
 }
 
-/// A statement at its place among those of all nodes.
+/// A statement in the interleaved order of all nodes.
 pub(super) struct Step<'a> {
     pub(super) statement: Statement<'a>,
-    /// By the corrected clock.
+    /// The corrected time in microseconds, which never decreases from one step to the next.
     pub(super) at: u64,
-    /// For both ends of a message: the number of the step that sends it.
-    pub(super) flight: Option<usize>,
+    /// If both ends of a message were logged, both steps have the index of the one that sends it.
+    pub(super) send_index: Option<usize>,
 }
 
-/// Merges the streams, and returns how far each node's clock was shifted. If `follows`, a node that
-/// names a leader must come after that leader's election.
-pub(super) fn merge(
-    streams: Vec<Vec<Statement<'_>>>,
-    follows: bool,
-) -> (Vec<Step<'_>>, Vec<(Name, u64)>) {
-    let mut keys = BTreeMap::new();
-    let links: Vec<_> = streams.iter().map(|stream| links(stream, follows, &mut keys)).collect();
-    let keys = keys.into_keys().count();
-    let mut merger = Merger { streams: &streams, links: &links, offsets: vec![0; streams.len()] };
-    let mut order = merger.order(keys);
-    if merger.offsets.iter().any(|offset| *offset > 0) {
-        // Order again, so that the lines before the first wait are shifted too.
-        order = merger.order(keys);
+/// The amount that was added to a node's timestamps because its clock is behind.
+pub(super) struct ClockShift {
+    pub(super) node: Name,
+    pub(super) micros: u64,
+}
+
+/// Interleaves the streams, and reports the clocks that had to be corrected. If
+/// `waits_for_elections` is set, a state that names a leader must follow that leader's election.
+pub(super) fn interleave(
+    streams: Vec<Stream<'_>>,
+    waits_for_elections: bool,
+) -> (Vec<Step<'_>>, Vec<ClockShift>) {
+    let mut linker = Linker { cause_ids: BTreeMap::new(), waits_for_elections };
+    let links: Vec<_> = streams.iter().map(|stream| linker.link_stream(stream)).collect();
+    let cause_count = linker.cause_ids.len();
+    drop(linker);
+
+    let shifts = vec![0; streams.len()];
+    let mut scheduler = Scheduler { streams: &streams, links: &links, cause_count, shifts };
+    let mut schedule = scheduler.schedule();
+    if scheduler.shifts.iter().any(|shift| *shift > 0) {
+        // A shift applies only from the point where it was discovered. A second pass applies it to
+        // the node's earlier lines too.
+        schedule = scheduler.schedule();
     }
-    let speakers =
-        streams.iter().filter_map(|stream| stream.first().map(|statement| statement.speaker));
-    let offsets = speakers.zip(merger.offsets).filter(|(_, offset)| *offset > 0).collect();
-    let rest =
-        streams.into_iter().zip(links).map(|(stream, links)| draining(stream).zip(draining(links)));
-    let mut rest: Vec<_> = rest.collect();
-    let mut open = vec![VecDeque::new(); keys];
-    let mut steps: Vec<Step<'_>> = Vec::with_capacity(order.len());
-    for (stream, at) in draining(order) {
-        let Some((statement, link)) = rest[stream].next() else { continue };
-        let mut flight = None;
+
+    let nodes = streams.iter().filter_map(|stream| Some(stream.first()?.speaker));
+    let shifts = nodes.zip(scheduler.shifts).map(|(node, micros)| ClockShift { node, micros });
+    let clock_shifts = shifts.filter(|shift| shift.micros > 0).collect();
+    (build_steps(streams, links, schedule, cause_count), clock_shifts)
+}
+
+/// Moves the statements into the order of `schedule`, which has the stream index and time of each
+/// step. Along the way, this pairs each received message with the step that sent it.
+fn build_steps(
+    streams: Vec<Stream<'_>>,
+    links: Vec<Vec<Link>>,
+    schedule: Vec<(usize, u64)>,
+    cause_count: usize,
+) -> Vec<Step<'_>> {
+    let mut remaining: Vec<_> = streams
+        .into_iter()
+        .zip(links)
+        .map(|(stream, links)| draining(stream).zip(draining(links)))
+        .collect();
+    // For each distinct message, the steps that sent a copy that hasn't arrived yet.
+    let mut in_flight = vec![VecDeque::new(); cause_count];
+
+    let mut steps: Vec<Step<'_>> = Vec::with_capacity(schedule.len());
+    for (stream, at) in draining(schedule) {
+        let Some((statement, link)) = remaining[stream].next() else { continue };
+        let mut send_index = None;
         match (link, &statement.fact) {
-            (Link::Gives(key), Fact::Sends(..)) => open[key].push_back(steps.len()),
-            (Link::Takes(key), _) => {
-                // Among equal messages, such as heartbeats, assume that the old ones were lost.
-                let open = &mut open[key];
-                while open.len() > 1 && steps[open[0]].at.saturating_add(SECOND) < at {
-                    open.pop_front();
+            (Link::Provides(cause), Fact::Sends(..)) => in_flight[cause].push_back(steps.len()),
+            (Link::Consumes(cause), _) => {
+                // If identical messages such as heartbeats are in flight, assume that those from
+                // more than a second ago were lost.
+                let sends = &mut in_flight[cause];
+                while sends.len() > 1 && steps[sends[0]].at.saturating_add(SECOND) < at {
+                    sends.pop_front();
                 }
-                flight = open.pop_front();
-                if let Some(sent) = flight {
-                    steps[sent].flight = flight;
+                send_index = sends.pop_front();
+                if let Some(index) = send_index {
+                    steps[index].send_index = send_index;
                 }
             }
             _ => {}
         }
-        steps.push(Step { statement, at, flight });
+        steps.push(Step { statement, at, send_index });
     }
-    (steps, offsets)
+    steps
 }
 
-fn links(stream: &[Statement<'_>], follows: bool, keys: &mut BTreeMap<Key, usize>) -> Vec<Link> {
-    let mut last_term = None;
-    let link = |statement: &Statement<'_>| {
-        let term = statement.fact.term();
-        let is_new_term =
-            term.is_some_and(|term| last_term.replace(term).is_some_and(|last| last < term));
-        link(statement, follows, is_new_term, keys)
-    };
-    let mut links: Vec<_> = stream.iter().map(link).collect();
-    // A line's printed text waits together with its facts.
-    for next in 1..links.len() {
-        if let Link::Takes(key) | Link::Awaits(key) = links[next]
-            && matches!(stream[next - 1].fact, Fact::Prints(_) | Fact::Symptom(_))
-            && stream[next - 1].place.line == stream[next].place.line
-        {
-            links[next - 1] = Link::Awaits(key);
+/// Works out which cause each statement provides or depends on.
+struct Linker {
+    cause_ids: BTreeMap<Cause, CauseId>,
+    waits_for_elections: bool,
+}
+
+impl Linker {
+    /// Returns a link for each statement in a stream.
+    fn link_stream(&mut self, stream: &[Statement<'_>]) -> Vec<Link> {
+        let mut links = Vec::with_capacity(stream.len());
+        let mut last_term = None;
+        for statement in stream {
+            let term = statement.fact.term();
+            let is_new_term = term.zip(last_term).is_some_and(|(term, last)| term > last);
+            last_term = term.or(last_term);
+            links.push(self.link(statement, is_new_term));
+        }
+
+        // A line's text for the event log has to wait together with the fact that follows it.
+        for index in 1..links.len() {
+            let previous = &stream[index - 1];
+            if let Link::Consumes(cause) | Link::Awaits(cause) = links[index]
+                && matches!(previous.fact, Fact::Prints(_) | Fact::Symptom(_))
+                && previous.place.line == stream[index].place.line
+            {
+                links[index - 1] = Link::Awaits(cause);
+            }
+        }
+        links
+    }
+
+    /// Finds the cause that a statement provides or depends on. `is_new_term` says whether the
+    /// statement raises its node's term.
+    fn link(&mut self, statement: &Statement<'_>, is_new_term: bool) -> Link {
+        let node = statement.speaker;
+        if let Some(term) = statement.fact.leader_term() {
+            return Link::Provides(self.id_of(Cause::BecameLeader { node, term }));
+        }
+
+        match &statement.fact {
+            Fact::Sends(packet, _) => {
+                Link::Provides(self.id_of(Cause::message(node, packet.peer, &packet.message)))
+            }
+            Fact::Receives { packet, .. } => {
+                Link::Consumes(self.id_of(Cause::message(packet.peer, node, &packet.message)))
+            }
+            Fact::State(report) if self.waits_for_elections => match (report.leader, report.term) {
+                (Some(leader), Some(term)) if leader != node => {
+                    Link::Awaits(self.id_of(Cause::BecameLeader { node: leader, term }))
+                }
+                (_, Some(term)) if is_new_term || report.role == Some(Role::Candidate) => {
+                    Link::Provides(self.id_of(Cause::EnteredTerm { node, term }))
+                }
+                _ => Link::None,
+            },
+            // A node can't see a peer in a term that the peer hasn't entered yet.
+            Fact::Symptom(line) => match line.peer.zip(line.peer_term) {
+                Some((peer, term)) => {
+                    Link::Awaits(self.id_of(Cause::EnteredTerm { node: peer, term }))
+                }
+                None => Link::None,
+            },
+            _ => Link::None,
         }
     }
-    links
+
+    /// Returns a cause's ID, assigning the next one if the cause is new.
+    fn id_of(&mut self, cause: Cause) -> CauseId {
+        let next_id = self.cause_ids.len();
+        *self.cause_ids.entry(cause).or_insert(next_id)
+    }
 }
 
-fn link(
-    statement: &Statement<'_>,
-    follows: bool,
-    is_new_term: bool,
-    keys: &mut BTreeMap<Key, usize>,
-) -> Link {
-    let node = statement.speaker;
-    let message = |from, to, message: &RaftMessage| {
-        let index = if message.kind == Kind::Vote { 0 } else { message.index };
-        Key::Message(from, to, message.kind as u8, message.reject, message.term, index)
-    };
-    let (link, key): (fn(usize) -> Link, _) = match (&statement.fact, statement.fact.leads()) {
-        (_, Some(term)) => (Link::Gives, Key::Leads(node, term)),
-        (Fact::Sends(sent, _), _) => (Link::Gives, message(node, sent.peer, &sent.message)),
-        (Fact::Receives { packet, .. }, _) => {
-            (Link::Takes, message(packet.peer, node, &packet.message))
-        }
-        (Fact::State(report), _) if follows => match (report.leader, report.term) {
-            (Some(leader), Some(term)) if leader != node => {
-                (Link::Awaits, Key::Leads(leader, term))
-            }
-            (_, Some(term)) if is_new_term || report.role == Some(Role::Candidate) => {
-                (Link::Gives, Key::Enters(node, term))
-            }
-            _ => return Link::None,
-        },
-        (Fact::Symptom(line), _) => match line.peer.zip(line.peer_term) {
-            Some((peer, term)) => (Link::Awaits, Key::Enters(peer, term)),
-            None => return Link::None,
-        },
-        _ => return Link::None,
-    };
-    let next = keys.len();
-    link(*keys.entry(key).or_insert(next))
-}
-
-struct Merger<'a, 'b> {
-    streams: &'b [Vec<Statement<'a>>],
+/// Decides the order of the statements, and discovers which clocks are behind.
+struct Scheduler<'a, 'b> {
+    streams: &'b [Stream<'a>],
+    /// The link of each statement in `streams`.
     links: &'b [Vec<Link>],
-    offsets: Vec<u64>,
+    cause_count: usize,
+    /// The microseconds to add to each stream's timestamps.
+    shifts: Vec<u64>,
 }
 
-/// The occurrences of one cause during the merge.
+/// The occurrences of one cause, at some point during scheduling.
 #[derive(Clone, Copy, Default)]
-struct Cause {
-    /// How many are still to come.
-    coming: usize,
-    /// How many have occurred and were not consumed by an effect.
-    ready: usize,
-    /// The time of the last one.
-    at: u64,
+struct Occurrences {
+    /// How many haven't been scheduled yet.
+    upcoming: usize,
+    /// How many have been scheduled, but not consumed.
+    available: usize,
+    /// The time of the one that was scheduled last.
+    last_at: u64,
 }
 
-impl Merger<'_, '_> {
-    /// Returns the stream and the time of each statement, in merged order.
-    fn order(&mut self, keys: usize) -> Vec<(usize, u64)> {
-        let mut causes = vec![Cause::default(); keys];
+impl Scheduler<'_, '_> {
+    /// Returns the stream index and corrected time of each statement, in interleaved order. This
+    /// also increases a stream's shift whenever its clock turns out to be behind.
+    fn schedule(&mut self) -> Vec<(usize, u64)> {
+        let mut causes = vec![Occurrences::default(); self.cause_count];
         for link in self.links.iter().flatten() {
-            if let Link::Gives(key) = link {
-                causes[*key].coming += 1;
+            if let Link::Provides(cause) = link {
+                causes[*cause].upcoming += 1;
             }
         }
-        let (mut next, mut order, mut now) = (vec![0; self.streams.len()], Vec::new(), 0);
-        loop {
-            let head = |stream: usize| {
-                let statement = self.streams[stream].get(next[stream])?;
-                let link = self.links[stream][next[stream]];
-                let waits = matches!(link, Link::Takes(key) | Link::Awaits(key)
-                    if causes[key].ready == 0 && causes[key].coming > 0);
-                let at = statement.at.unwrap_or_default().saturating_add(self.offsets[stream]);
-                Some((waits, at, statement.place.line, stream))
-            };
-            // If all streams wait, lines are missing: continue with the earliest.
-            let Some((_, at, _, stream)) = (0..self.streams.len()).filter_map(head).min() else {
-                return order;
-            };
-            let link = self.links[stream][next[stream]];
+
+        let mut schedule = Vec::new();
+        let mut positions = vec![0; self.streams.len()];
+        let mut now = 0;
+        while let Some((stream, at)) = self.next_stream(&positions, &causes) {
+            let link = self.links[stream][positions[stream]];
             match link {
                 Link::None => {}
-                Link::Gives(key) => {
-                    let Cause { coming, ready, .. } = causes[key];
-                    causes[key] = Cause { coming: coming - 1, ready: ready + 1, at };
+                Link::Provides(id) => {
+                    let cause = &mut causes[id];
+                    cause.upcoming -= 1;
+                    cause.available += 1;
+                    cause.last_at = at;
                 }
-                Link::Takes(key) | Link::Awaits(key) => {
-                    let cause = &mut causes[key];
-                    if cause.ready > 0 && cause.at > at.saturating_add(SECOND) {
-                        self.offsets[stream] = self.offsets[stream].saturating_add(cause.at - at);
+                Link::Consumes(id) | Link::Awaits(id) => {
+                    let cause = &mut causes[id];
+                    let lag = cause.last_at.saturating_sub(at);
+                    if cause.available > 0 && lag > SECOND {
+                        self.shifts[stream] = self.shifts[stream].saturating_add(lag);
                     }
-                    cause.ready = cause.ready.saturating_sub(usize::from(link == Link::Takes(key)));
+                    if matches!(link, Link::Consumes(_)) {
+                        cause.available = cause.available.saturating_sub(1);
+                    }
                 }
             }
+
             now = at.max(now);
-            order.push((stream, now));
-            next[stream] += 1;
+            schedule.push((stream, now));
+            positions[stream] += 1;
         }
+        schedule
+    }
+
+    /// Picks the stream whose next statement is the earliest that isn't waiting for a cause, and
+    /// returns its index and that statement's shifted time. If every stream is waiting, some lines
+    /// must be missing, so this picks the earliest statement anyway.
+    fn next_stream(&self, positions: &[usize], causes: &[Occurrences]) -> Option<(usize, u64)> {
+        let sort_key = |stream: usize| {
+            let position = positions[stream];
+            let statement = self.streams[stream].get(position)?;
+            // There's no point in waiting for a cause that doesn't appear later in the logs.
+            let is_waiting = match self.links[stream][position] {
+                Link::Consumes(id) | Link::Awaits(id) => {
+                    causes[id].available == 0 && causes[id].upcoming > 0
+                }
+                Link::None | Link::Provides(_) => false,
+            };
+            let at = statement.at.unwrap_or_default().saturating_add(self.shifts[stream]);
+            Some((is_waiting, at, statement.place.line, stream))
+        };
+
+        let (_, at, _, stream) = (0..self.streams.len()).filter_map(sort_key).min()?;
+        Some((stream, at))
     }
 }

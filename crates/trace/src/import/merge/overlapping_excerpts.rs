@@ -1,84 +1,109 @@
-//! Repairs a node's lines that were pasted together from parts of its log: the parts may overlap,
-//! or be out of order.
+//! Repairs a node's log that was pasted together from excerpts, which may overlap or be out of
+//! order.
+//!
+//! For example, if someone pastes lines 1 to 50 and then lines 40 to 90, the node's term seems to
+//! decrease at the seam, which would be reported as a violation. The repair finds seams by looking
+//! for a time or term that goes back. It drops the repeated lines, and then sorts the excerpts.
 
 use std::collections::BTreeSet;
 
+use super::streams::Stream;
 use crate::import::line_notes::{LineNotes, Treatment};
 use crate::import::statement::Statement;
 use crate::import::timestamp::{Precision, SECOND, is_before};
 
-/// Repairs the statements of one node in one file. If `is_exact`, lines without a time are compared
-/// too.
+/// Removes overlaps from one node's statements in one file, and puts the excerpts in order. Lines
+/// without a timestamp can count as duplicates only if the format `is_exact`.
 pub(super) fn repair<'a>(
-    mut piece: Vec<Statement<'a>>,
+    mut stream: Stream<'a>,
     is_exact: bool,
     notes: &mut LineNotes<'a>,
-) -> Vec<Statement<'a>> {
-    let times = piece.iter().filter_map(|statement| statement.at);
-    if times.is_sorted_by(|last, at| !is_before(*at, *last)) && terms(&piece).is_sorted() {
-        return piece;
+) -> Stream<'a> {
+    let times = stream.iter().filter_map(|statement| statement.at);
+    if times.is_sorted_by(|last, at| !is_before(*at, *last)) && terms(&stream).is_sorted() {
+        return stream;
     }
-    let repeated = repeated_lines(&piece, is_exact);
-    piece.retain(|statement| {
-        let is_repeated = repeated.contains(&statement.place.line);
-        if is_repeated {
+
+    let duplicates = duplicate_lines(&stream, is_exact);
+    stream.retain(|statement| {
+        let is_duplicate = duplicates.contains(&statement.place.line);
+        if is_duplicate {
             notes.add(Treatment::Repeated, statement.place);
         }
-        !is_repeated
+        !is_duplicate
     });
-    in_order(piece, notes)
+    sort_excerpts(split_into_excerpts(stream), notes)
 }
 
+/// The terms that the statements report, in order.
 fn terms(statements: &[Statement<'_>]) -> impl DoubleEndedIterator<Item = u64> {
     statements.iter().filter_map(|statement| statement.fact.term())
 }
 
-/// The numbers of the lines that overlap earlier ones. A node may write a line twice within a
-/// second, so an overlap begins only where a known line also takes the time or the term back. It
-/// ends at the next new line.
-fn repeated_lines(piece: &[Statement<'_>], is_exact: bool) -> BTreeSet<usize> {
-    let (mut seen, mut repeated) = (BTreeSet::new(), BTreeSet::new());
-    let (mut last_at, mut last_term, mut overlaps) = (None, None, false);
-    for line in piece.chunk_by(|one, next| one.place.line == next.place.line) {
-        let (at, place, term) = (line[0].at, line[0].place, terms(line).next());
-        let is_known = (at.is_some() || is_exact) && !seen.insert((at, place.text));
+/// Returns the numbers of the lines that repeat an earlier excerpt.
+///
+/// A node can really write the same line twice within a second, so an overlap begins only where a
+/// repeated line also makes the time or the term go back. It ends at the next new line.
+fn duplicate_lines(statements: &[Statement<'_>], is_exact: bool) -> BTreeSet<usize> {
+    let mut duplicates = BTreeSet::new();
+    let mut seen = BTreeSet::new();
+    let mut last_at = None;
+    let mut last_term = None;
+    let mut is_in_overlap = false;
+
+    for line in statements.chunk_by(|one, next| one.place.line == next.place.line) {
+        let Statement { at, place, .. } = line[0];
+        let term = terms(line).next();
+
+        let is_repeat = (at.is_some() || is_exact) && !seen.insert((at, place.text));
         let goes_back = at.zip(last_at).is_some_and(|(at, last)| is_before(at, last))
             || term.zip(last_term).is_some_and(|(term, last)| term < last);
-        overlaps = is_known && (overlaps || goes_back);
-        if overlaps {
-            repeated.insert(place.line);
+        is_in_overlap = is_repeat && (is_in_overlap || goes_back);
+
+        if is_in_overlap {
+            duplicates.insert(place.line);
         } else {
-            (last_at, last_term) = (at.or(last_at), term.or(last_term));
+            last_at = at.or(last_at);
+            last_term = term.or(last_term);
         }
     }
-    repeated
+    duplicates
 }
 
-/// Sorts the parts by time, if both the time and the term go back between two. If only the time
-/// does, the clock was set.
-fn in_order<'a>(piece: Vec<Statement<'a>>, notes: &mut LineNotes<'a>) -> Vec<Statement<'a>> {
-    let (mut parts, mut last) = (Vec::<Vec<Statement<'a>>>::new(), None);
-    for statement in piece {
+/// Splits a stream wherever its time jumps back by more than a second. Timestamps without a date
+/// are ignored, because they also jump back at midnight.
+fn split_into_excerpts(stream: Stream<'_>) -> Vec<Stream<'_>> {
+    let mut excerpts: Vec<Stream<'_>> = Vec::new();
+    let mut last_at = None;
+    for statement in stream {
         let at = statement.at.filter(|at| Precision::of(*at) > Precision::Time);
-        let jumps_back = at.zip(last).is_some_and(|(at, last)| at.saturating_add(SECOND) < last);
-        last = at.or(last);
-        match parts.last_mut().filter(|_| !jumps_back) {
-            Some(part) => part.push(statement),
-            None => parts.push(vec![statement]),
+        let jumps_back = at.zip(last_at).is_some_and(|(at, last)| at.saturating_add(SECOND) < last);
+        last_at = at.or(last_at);
+
+        match excerpts.last_mut() {
+            Some(excerpt) if !jumps_back => excerpt.push(statement),
+            _ => excerpts.push(vec![statement]),
         }
     }
-    let mut is_sorted = true;
-    for pair in parts.windows(2) {
-        let terms = terms(&pair[0]).next_back().zip(terms(&pair[1]).next());
-        if terms.is_some_and(|(last, next)| next < last) {
-            for statement in &pair[1] {
+    excerpts
+}
+
+/// Joins the excerpts, sorting them by time if the term goes back from one to the next. If only the
+/// time goes back, the node's clock was adjusted, and the order is already right.
+fn sort_excerpts<'a>(mut excerpts: Vec<Stream<'a>>, notes: &mut LineNotes<'a>) -> Stream<'a> {
+    let mut needs_sorting = false;
+    for (previous, excerpt) in excerpts.iter().zip(excerpts.iter().skip(1)) {
+        let terms_at_seam = terms(previous).next_back().zip(terms(excerpt).next());
+        if terms_at_seam.is_some_and(|(before, after)| after < before) {
+            needs_sorting = true;
+            for statement in excerpt {
                 notes.add(Treatment::Moved, statement.place);
             }
-            is_sorted = false;
         }
     }
-    if !is_sorted {
-        parts.sort_by_key(|part| part.iter().find_map(|statement| statement.at));
+
+    if needs_sorting {
+        excerpts.sort_by_key(|excerpt| excerpt.iter().find_map(|statement| statement.at));
     }
-    parts.into_iter().flatten().collect()
+    excerpts.into_iter().flatten().collect()
 }

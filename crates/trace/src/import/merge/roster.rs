@@ -1,4 +1,7 @@
-//! The nodes of a run: their numbers, and the membership over time.
+//! Decides which nodes appear in a trace, numbers them, and tracks the membership over time.
+//!
+//! Logs rarely say who the original members were. So every node is assumed to be one, unless it
+//! first appears after an election and there's evidence that it joined then.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,76 +9,83 @@ use kvorum_sim::cluster::MAX_NODES;
 
 use super::order::Step;
 use crate::format::TraceEventKind;
-use crate::import::statement::{Fact, MemberStatus, Name};
+use crate::import::statement::{Fact, MemberStatus, Name, Statement};
 
-/// A summary of the lines that mention a node.
+/// What the logs as a whole reveal about a node.
 #[derive(Default)]
-struct Mentions {
-    /// The first file in which it writes.
+struct NodeSummary {
+    /// The file that has the node's first line, or `None` if only other nodes mention it.
     file: Option<usize>,
-    /// Whether it is first mentioned after a leader was elected.
-    comes_late: bool,
-    /// Whether it joins the cluster: it starts with an empty disk, or a leader adds it.
+    /// Whether the node first appears after a leader was elected.
+    appears_late: bool,
+    /// Whether the node joins the cluster, by starting with an empty disk or being added by a
+    /// leader.
     is_new: bool,
-    /// Whether it appears in anything other than membership changes.
+    /// Whether the node appears in anything other than another node's membership changes.
     takes_part: bool,
     is_removed: bool,
 }
 
+/// The nodes of a trace, and their membership at the current step.
 pub(super) struct Roster {
     numbers: BTreeMap<Name, u32>,
-    /// The nodes that write no line themselves.
+    /// The nodes that are known only from other nodes' lines.
     silent: BTreeSet<Name>,
     members: BTreeMap<Name, MemberStatus>,
-    /// Whether a leader has listed all members. Changes that nodes replay from their disks may be
-    /// older.
-    is_listed: bool,
-    /// Whether the nodes are all members. Otherwise there may be more, and the trace names no
-    /// voters.
-    is_complete: bool,
+    /// Whether a complete member list has been applied. After that, single changes are ignored,
+    /// because nodes may be replaying old ones from their disks.
+    has_applied_list: bool,
+    /// If this is false, there may be more nodes than the logs show, so the trace names no voters.
+    knows_all_members: bool,
 }
 
 impl Roster {
-    /// If `needs_list`, the members are unknown unless a line lists them.
-    pub(super) fn of(steps: &[Step<'_>], names: &[String], needs_list: bool) -> Self {
+    /// Finds a trace's nodes and its original members. If `needs_list` is set, the membership
+    /// counts as unknown unless the logs list the voters.
+    pub(super) fn new(steps: &[Step<'_>], names: &[String], needs_list: bool) -> Self {
         let facts = || steps.iter().map(|step| &step.statement.fact);
         let has_list = facts().any(|fact| matches!(fact, Fact::ListsVoters));
-        let mut nodes = mentions(steps);
-        // A node that is in no list is a former member, or another address of a member.
-        for name in facts().filter(|fact| !has_list && fact.is_remark()).flat_map(Fact::names) {
-            nodes.entry(name).or_default();
+
+        // Include nodes that are only mentioned in passing, unless there's a list of voters. A node
+        // that's missing from that list is a former member, or another address of a member.
+        let mut nodes = summarize_nodes(steps);
+        if !has_list {
+            for name in facts().filter(|fact| fact.is_remark()).flat_map(Fact::mentioned_nodes) {
+                nodes.entry(name).or_default();
+            }
         }
-        // A starting node replays old membership changes; ignore removed nodes that appear only
+
+        // A starting node replays old membership changes. Ignore removed nodes that appear only
         // there.
-        nodes.retain(|_, mentions| mentions.takes_part || !mentions.is_removed);
-        let first = nodes.iter().filter(|(_, mentions)| !(mentions.comes_late && mentions.is_new));
+        nodes.retain(|_, node| node.takes_part || !node.is_removed);
+
+        let silent = nodes.iter().filter(|(_, node)| node.file.is_none());
+        let original_members = nodes.iter().filter(|(_, node)| !(node.appears_late && node.is_new));
         Self {
-            numbers: numbers(&nodes, names),
-            silent: nodes
-                .iter()
-                .filter(|(_, mentions)| mentions.file.is_none())
-                .map(|node| *node.0)
-                .collect(),
-            members: first.map(|(name, _)| (*name, MemberStatus::Listed)).collect(),
-            is_listed: false,
-            is_complete: has_list || !needs_list,
+            numbers: assign_numbers(&nodes, names),
+            silent: silent.map(|(name, _)| *name).collect(),
+            members: original_members.map(|(name, _)| (*name, MemberStatus::Listed)).collect(),
+            has_applied_list: false,
+            knows_all_members: has_list || !needs_list,
         }
     }
 
-    pub(super) fn is_complete(&self) -> bool {
-        self.is_complete
+    pub(super) fn knows_all_members(&self) -> bool {
+        self.knows_all_members
     }
 
+    /// Returns a node's number in the trace, or 0 if it isn't part of the trace.
     pub(super) fn number(&self, name: Name) -> u32 {
         self.numbers.get(&name).copied().unwrap_or_default()
     }
 
-    /// The names by the numbers of their nodes.
-    pub(super) fn names(&self, names: &[String]) -> Vec<(u32, String)> {
+    /// Returns each node's number and its name in the logs, sorted by number.
+    pub(super) fn numbered_names(&self, names: &[String]) -> Vec<(u32, String)> {
         let named = self.numbers.iter().map(|(name, node)| (*node, names[*name as usize].clone()));
         named.collect::<BTreeMap<_, _>>().into_iter().collect()
     }
 
+    /// Whether a node has no lines of its own.
     pub(super) fn is_silent(&self, name: Name) -> bool {
         self.silent.contains(&name)
     }
@@ -88,98 +98,130 @@ impl Roster {
         self.members.get(&name) == Some(&MemberStatus::Removed)
     }
 
-    /// Applies a membership fact. Returns the members if they have changed.
-    pub(super) fn take(&mut self, fact: &Fact) -> Option<TraceEventKind> {
-        let is_known = |name, status| self.members.get(name).is_some_and(|known| known >= status);
-        if !self.is_complete || matches!(fact, Fact::Member(name, status) if is_known(name, status))
+    /// Applies a fact about the membership. Returns an event if the voters or learners changed.
+    pub(super) fn apply(&mut self, fact: &Fact) -> Option<TraceEventKind> {
+        if !self.knows_all_members {
+            return None;
+        }
+
+        // Nodes replay old changes when they start, so a status only ever advances.
+        if let Fact::Member(name, status) = fact
+            && self.members.get(name).is_some_and(|current| current >= status)
         {
             return None;
         }
-        let before = self.members();
+
+        let before = self.members_event();
         match fact {
-            Fact::Member(name, status) if !self.is_listed && self.numbers.contains_key(name) => {
-                let known = self.members.entry(*name).or_insert(*status);
-                *known = (*known).max(*status);
+            Fact::Member(name, status)
+                if !self.has_applied_list && self.numbers.contains_key(name) =>
+            {
+                self.members.insert(*name, *status);
             }
-            Fact::Members(all) if !all.is_empty() => {
+            Fact::Members(list) if !list.is_empty() => {
+                // Any node that's missing from the list has been removed.
                 for status in self.members.values_mut() {
                     *status = MemberStatus::Removed;
                 }
-                self.members.extend(all.iter().copied());
-                self.is_listed = true;
+                self.members.extend(list.iter().copied());
+                self.has_applied_list = true;
             }
             _ => {}
         }
-        Some(self.members()).filter(|members| *members != before)
+
+        let after = self.members_event();
+        (after != before).then_some(after)
     }
 
-    pub(super) fn members(&self) -> TraceEventKind {
-        let with = |statuses: &[MemberStatus]| {
-            let found = self.members.iter().filter(|(_, status)| statuses.contains(status));
-            let numbers: BTreeSet<_> = found.map(|(name, _)| self.number(*name)).collect();
+    /// Returns an event that lists the current voters and learners. A member is assumed to be a
+    /// voter unless the logs say otherwise.
+    pub(super) fn members_event(&self) -> TraceEventKind {
+        let sorted_numbers = |statuses: &[MemberStatus]| {
+            let matching = self.members.iter().filter(|(_, status)| statuses.contains(status));
+            let numbers: BTreeSet<_> = matching.map(|(name, _)| self.number(*name)).collect();
             numbers.into_iter().collect()
         };
-        let voters = with(&[MemberStatus::Listed, MemberStatus::Voter]);
-        TraceEventKind::Members { voters, learners: with(&[MemberStatus::Learner]) }
+        TraceEventKind::Members {
+            voters: sorted_numbers(&[MemberStatus::Listed, MemberStatus::Voter]),
+            learners: sorted_numbers(&[MemberStatus::Learner]),
+        }
     }
 }
 
-fn mentions(steps: &[Step<'_>]) -> BTreeMap<Name, Mentions> {
-    let (mut nodes, mut leader) = (BTreeMap::new(), None);
-    let mut has_state = BTreeSet::new();
-    for Step { statement, .. } in steps {
-        let (speaker, fact) = (statement.speaker, &statement.fact);
-        let adds = match fact {
-            Fact::Member(_, status) => {
-                matches!(status, MemberStatus::Learner | MemberStatus::Voter)
-            }
-            fact => matches!(fact, Fact::Members(_)),
-        };
-        let named = if fact.is_remark() { Vec::new() } else { fact.names() };
-        for name in named.into_iter().chain([speaker]) {
-            let node = nodes.entry(name).or_insert(Mentions {
-                comes_late: leader.is_some(),
-                is_new: adds && leader == Some(speaker),
-                ..Mentions::default()
+/// Summarizes each node that writes a line or is mentioned in anything more than a remark.
+fn summarize_nodes(steps: &[Step<'_>]) -> BTreeMap<Name, NodeSummary> {
+    let mut nodes = BTreeMap::new();
+    let mut leader = None;
+    let mut has_run = BTreeSet::new();
+    for step in steps {
+        let Statement { speaker, ref fact, place, .. } = step.statement;
+        let adds_members = matches!(
+            fact,
+            Fact::Member(_, MemberStatus::Learner | MemberStatus::Voter) | Fact::Members(_)
+        );
+
+        let mentioned = if fact.is_remark() { Vec::new() } else { fact.mentioned_nodes() };
+        for name in mentioned.into_iter().chain([speaker]) {
+            let node = nodes.entry(name).or_insert(NodeSummary {
+                appears_late: leader.is_some(),
+                is_new: adds_members && leader == Some(speaker),
+                ..NodeSummary::default()
             });
-            node.takes_part |= name == speaker || !matches!(fact, Fact::Member(..));
-            node.is_removed |=
-                matches!(fact, Fact::Member(member, MemberStatus::Removed) if *member == name);
+            if name == speaker || !matches!(fact, Fact::Member(..)) {
+                node.takes_part = true;
+            }
+            if matches!(fact, Fact::Member(member, MemberStatus::Removed) if *member == name) {
+                node.is_removed = true;
+            }
+
             if name == speaker {
-                node.file.get_or_insert(statement.place.file);
-                let is_first =
-                    matches!(fact, Fact::Starts { .. } | Fact::State(_)) && has_state.insert(name);
-                node.is_new |= is_first && matches!(fact, Fact::Starts { is_empty: true });
+                node.file.get_or_insert(place.file);
+                // An empty disk means a new node only if the node hasn't been seen running before.
+                let is_first_state =
+                    matches!(fact, Fact::Starts { .. } | Fact::State(_)) && has_run.insert(name);
+                if is_first_state && matches!(fact, Fact::Starts { is_empty: true }) {
+                    node.is_new = true;
+                }
             }
         }
-        leader = fact.leads().map(|_| speaker).or(leader);
+
+        if fact.leader_term().is_some() {
+            leader = Some(speaker);
+        }
     }
-    // A node that no line ever adds was only slow to start.
-    let added = steps.iter().map(|step| &step.statement.fact);
-    let added = added.filter(|fact| matches!(fact, Fact::Member(..) | Fact::Members(_)));
-    let added: BTreeSet<_> = added.flat_map(Fact::names).collect();
-    for (name, mentions) in &mut nodes {
-        mentions.is_new &= added.contains(name);
+
+    // If no line about the membership mentions a node, it was only slow to start.
+    let facts = steps.iter().map(|step| &step.statement.fact);
+    let changes = facts.filter(|fact| matches!(fact, Fact::Member(..) | Fact::Members(_)));
+    let nodes_in_changes: BTreeSet<_> = changes.flat_map(Fact::mentioned_nodes).collect();
+    for (name, node) in &mut nodes {
+        if !nodes_in_changes.contains(name) {
+            node.is_new = false;
+        }
     }
     nodes
 }
 
-/// Nodes such as `node3` keep their numbers. Others get them in the order of their files, and then
-/// of their names.
-fn numbers(nodes: &BTreeMap<Name, Mentions>, names: &[String]) -> BTreeMap<Name, u32> {
-    let text = |name: Name| names[name as usize].as_str();
-    let own = |name: &Name| {
-        let number = text(*name).trim_start_matches(|c: char| !c.is_ascii_digit());
-        let number = number.parse().ok().filter(|number| (1..=MAX_NODES as u32).contains(number));
-        Some((*name, number?))
+/// Numbers the nodes. If every name ends in a different valid number, as `node3` does, the nodes
+/// keep those numbers. Otherwise, they're numbered in order of file and then name.
+fn assign_numbers(nodes: &BTreeMap<Name, NodeSummary>, names: &[String]) -> BTreeMap<Name, u32> {
+    let text_of = |name: Name| names[name as usize].as_str();
+
+    let with_own_number = |name: &Name| {
+        let digits = text_of(*name).trim_start_matches(|c: char| !c.is_ascii_digit());
+        let number: u32 = digits.parse().ok()?;
+        (1..=MAX_NODES as u32).contains(&number).then_some((*name, number))
     };
-    let own_numbers: BTreeMap<Name, u32> = nodes.keys().filter_map(own).collect();
-    if own_numbers.values().collect::<BTreeSet<_>>().len() == nodes.len() {
+    let own_numbers: BTreeMap<Name, u32> = nodes.keys().filter_map(with_own_number).collect();
+    let distinct_numbers: BTreeSet<_> = own_numbers.values().collect();
+    if distinct_numbers.len() == nodes.len() {
         return own_numbers;
     }
-    let place = |(name, mentions): (&Name, &Mentions)| {
-        (mentions.file.unwrap_or(usize::MAX), text(*name).len(), text(*name), *name)
+
+    // Nodes without a file come last. Comparing lengths first puts `a9` before `a10`.
+    let sort_key = |(name, node): (&Name, &NodeSummary)| {
+        (node.file.unwrap_or(usize::MAX), text_of(*name).len(), text_of(*name), *name)
     };
-    let places: BTreeSet<_> = nodes.iter().map(place).collect();
-    places.into_iter().map(|(.., name)| name).zip(1..).collect()
+    let sorted: BTreeSet<_> = nodes.iter().map(sort_key).collect();
+    sorted.into_iter().map(|(.., name)| name).zip(1..).collect()
 }

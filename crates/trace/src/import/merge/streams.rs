@@ -1,5 +1,8 @@
-//! Sorts the statements of a run by their speakers, each in its own order and with a time that
-//! never goes back.
+//! Builds a stream for each node, which lists its statements in the order in which it wrote them.
+//!
+//! A node's lines may be spread over overlapping files, and its clock may jump back or wrap around
+//! at midnight. Interleaving the nodes requires that time never goes back within a stream, so these
+//! problems are repaired first.
 
 use std::collections::BTreeMap;
 
@@ -11,109 +14,124 @@ use crate::import::line_notes::{LineNotes, Treatment};
 use crate::import::statement::{Fact, Name, Statement};
 use crate::import::timestamp::{DAY, SECOND};
 
-/// The statements of each node. Unless the format is exact, a term or a commit index that goes back
-/// is taken for a restart.
-pub(super) fn streams<'a>(
+/// The statements of one node, in order.
+pub(super) type Stream<'a> = Vec<Statement<'a>>;
+
+/// Groups a run's statements by node, and repairs each node's stream.
+pub(super) fn split_by_node<'a>(
     statements: Vec<Statement<'a>>,
     format: &Format,
     notes: &mut LineNotes<'a>,
-) -> Vec<Vec<Statement<'a>>> {
-    let (is_exact, is_log) = (format.is_exact(), format.system() == System::Logs);
-    let first = statements.iter().find_map(|statement| statement.at);
-    let mut pieces: BTreeMap<Name, BTreeMap<usize, Vec<Statement<'_>>>> = BTreeMap::new();
+) -> Vec<Stream<'a>> {
+    let run_start = statements.iter().find_map(|statement| statement.at);
+    let mut by_node_and_file: BTreeMap<Name, BTreeMap<usize, Stream<'a>>> = BTreeMap::new();
     for statement in draining(statements) {
-        let files = pieces.entry(statement.speaker).or_default();
-        files.entry(statement.place.file).or_default().push(statement);
+        let by_file = by_node_and_file.entry(statement.speaker).or_default();
+        by_file.entry(statement.place.file).or_default().push(statement);
     }
-    let streams = pieces.into_values().map(|files| {
-        let repaired = |piece| {
-            if is_log { overlapping_excerpts::repair(piece, is_exact, notes) } else { piece }
-        };
-        let files = files.into_values().map(repaired).map(|piece| forward(piece, first)).collect();
-        let mut stream = join(files, notes);
-        take_back_early_states(&mut stream);
-        if is_exact { stream } else { with_gaps(stream) }
-    });
-    streams.collect()
-}
 
-/// Gives each statement of a node's file a time, and continues the time where the clock jumps back.
-fn forward(piece: Vec<Statement<'_>>, first: Option<u64>) -> Vec<Statement<'_>> {
-    let (mut last, mut shift) = (piece.iter().find_map(|statement| statement.at).or(first), 0_u64);
-    let mut all = Vec::with_capacity(piece.len());
-    for statement in draining(piece) {
-        let at = statement.at.map(|at| at.saturating_add(shift));
-        let back = last.zip(at).map_or(0, |(last, at)| last.saturating_sub(at));
-        if (DAY / 2..DAY).contains(&back) {
-            // Midnight, in lines without a date.
-            (shift, last) = (shift.saturating_add(DAY), at.map(|at| at.saturating_add(DAY)));
-        } else if back > SECOND {
-            shift = shift.saturating_add(back);
-            all.push(Statement { at: last, fact: Fact::Gap, ..statement });
+    let mut streams = Vec::new();
+    for by_file in by_node_and_file.into_values() {
+        let mut files = Vec::new();
+        for mut file in by_file.into_values() {
+            if format.system() == System::Logs {
+                file = overlapping_excerpts::repair(file, format.is_exact(), notes);
+            }
+            files.push(make_time_monotonic(file, run_start));
         }
-        last = last.max(at);
-        all.push(Statement { at: last, ..statement });
+
+        let mut stream = join_files(files, notes);
+        retract_states_before_starts(&mut stream);
+        if !format.is_exact() {
+            stream = mark_unlogged_restarts(stream);
+        }
+        streams.push(stream);
     }
-    all
+    streams
 }
 
-/// Joins the files of a node. They may be given in any order, and may overlap.
-fn join<'a>(mut files: Vec<Vec<Statement<'a>>>, notes: &mut LineNotes<'a>) -> Vec<Statement<'a>> {
+/// Adjusts the timestamps of one node in one file so that they never go back. A statement without a
+/// timestamp gets the previous one, and `run_start` is the fallback if the stream has none at all.
+fn make_time_monotonic(stream: Stream<'_>, run_start: Option<u64>) -> Stream<'_> {
+    let mut now = stream.iter().find_map(|statement| statement.at).or(run_start);
+    let mut shift = 0_u64;
+    let mut adjusted = Vec::with_capacity(stream.len());
+    for statement in draining(stream) {
+        let at = statement.at.map(|at| at.saturating_add(shift));
+        let jump_back = now.zip(at).map_or(0, |(now, at)| now.saturating_sub(at));
+
+        if (DAY / 2..DAY).contains(&jump_back) {
+            // Timestamps without a date have wrapped around at midnight.
+            shift = shift.saturating_add(DAY);
+            now = at.map(|at| at.saturating_add(DAY));
+        } else if jump_back > SECOND {
+            // The clock was reset, perhaps by a restart. Continue from the time that we've reached.
+            shift = shift.saturating_add(jump_back);
+            adjusted.push(Statement { at: now, fact: Fact::Gap, ..statement });
+        }
+
+        now = now.max(at);
+        adjusted.push(Statement { at: now, ..statement });
+    }
+    adjusted
+}
+
+/// Joins one node's statements from several files, which may overlap and come in any order.
+fn join_files<'a>(mut files: Vec<Stream<'a>>, notes: &mut LineNotes<'a>) -> Stream<'a> {
     if files.len() == 1 {
         return files.swap_remove(0);
     }
     files.sort_by_key(|file| file.first().map(|statement| statement.at));
-    let mut all: Vec<_> = files.into_iter().flat_map(draining).collect();
-    let mut seen = BTreeMap::new();
-    all.retain(|statement| {
-        let is_first =
-            *seen.entry((statement.at, statement.place.text)).or_insert(statement.place.file)
-                == statement.place.file;
-        if !is_first {
-            notes.add(Treatment::Repeated, statement.place);
+    let mut stream: Vec<_> = files.into_iter().flat_map(draining).collect();
+
+    // If several files have a line with the same time and text, keep only the first file's copy.
+    let mut first_file_by_line = BTreeMap::new();
+    stream.retain(|statement| {
+        let place = statement.place;
+        let first_file = first_file_by_line.entry((statement.at, place.text)).or_insert(place.file);
+        let is_duplicate = *first_file != place.file;
+        if is_duplicate {
+            notes.add(Treatment::Repeated, place);
         }
-        is_first
+        !is_duplicate
     });
-    all.sort_by_key(|statement| statement.at);
-    all
+
+    stream.sort_by_key(|statement| statement.at);
+    stream
 }
 
-/// Etcd writes `became follower` just before the line that shows its start. Retracts that state,
-/// which belongs to the new process.
-fn take_back_early_states(stream: &mut [Statement<'_>]) {
-    let mut last_state = None;
-    for next in 0..stream.len() {
-        match &stream[next].fact {
-            Fact::State(state) => {
-                last_state = Some(next).filter(|_| state.role == Some(Role::Follower))
-            }
-            Fact::Starts { .. } => {
-                let (start, is_first) = (stream[next].at, last_state.take());
-                let is_close = |place: &usize| {
-                    next - place == 1
-                        && start <= stream[*place].at.map(|at| at.saturating_add(SECOND))
-                };
-                if let Some(early) = is_first.filter(is_close) {
-                    stream[early].fact = Fact::Nothing;
-                }
-            }
-            _ => {}
+/// Retracts a follower state that directly precedes a start by at most a second. etcd logs `became
+/// follower` just before the line that shows its start, so that state belongs to the new process.
+fn retract_states_before_starts(stream: &mut [Statement<'_>]) {
+    for index in 1..stream.len() {
+        let previous = &stream[index - 1];
+        let current = &stream[index];
+        if matches!(current.fact, Fact::Starts { .. })
+            && matches!(&previous.fact, Fact::State(state) if state.role == Some(Role::Follower))
+            && current.at <= previous.at.map(|at| at.saturating_add(SECOND))
+        {
+            stream[index - 1].fact = Fact::Nothing;
         }
     }
 }
 
-fn with_gaps(stream: Vec<Statement<'_>>) -> Vec<Statement<'_>> {
-    let (mut term, mut commit) = (0, 0);
-    let mut all = Vec::with_capacity(stream.len());
+/// Inserts a gap wherever the node's term or commit index decreases. In formats that don't log
+/// every start, that's taken as a restart rather than a violation.
+fn mark_unlogged_restarts(stream: Stream<'_>) -> Stream<'_> {
+    let mut last_term = 0;
+    let mut last_commit_index = 0;
+    let mut marked = Vec::with_capacity(stream.len());
     for statement in draining(stream) {
         if let Fact::State(report) = &statement.fact {
-            let now = (report.term.unwrap_or(term), report.commit_index.unwrap_or(commit));
-            if now.0 < term || now.1 < commit {
-                all.push(Statement { fact: Fact::Gap, ..statement });
+            let term = report.term.unwrap_or(last_term);
+            let commit_index = report.commit_index.unwrap_or(last_commit_index);
+            if term < last_term || commit_index < last_commit_index {
+                marked.push(Statement { fact: Fact::Gap, ..statement });
             }
-            (term, commit) = now;
+            last_term = term;
+            last_commit_index = commit_index;
         }
-        all.push(statement);
+        marked.push(statement);
     }
-    all
+    marked
 }
