@@ -1,4 +1,4 @@
-//! The contents of a challenge's file, and the code that runs its setup.
+//! A challenge: its parts, how they're assembled from a file, and how its setup script is run.
 
 use std::rc::Rc;
 
@@ -6,48 +6,50 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_playground::{Input, Permission, Playground, Speed};
 use kvorum_raft::Behavior;
-use kvorum_script::Claim;
 use kvorum_script::recording::{Recording, RunPosition};
+use kvorum_script::{Claim, Command};
 use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::course_file::directives::Directive;
 use crate::course_file::lesson::{Heading, Slug};
-use crate::course_file::{CourseError, CourseFile};
+use crate::course_file::{CourseError, CourseFile, Header, Line, NumberedLines, parse_header};
 use crate::playthrough::Playthrough;
 
-/// The maximum number of events of a set-up: less than a second of work.
+/// The most events that a setup script may simulate, which is less than a second of work.
 pub(crate) const MAX_SET_UP_EVENTS: u64 = 150_000;
 
-/// A goal for the visitor to reach in a prepared cluster.
+/// A task in which the student has to reach some goals in a prepared cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Challenge {
     pub heading: Heading,
     pub cluster_config: ClusterConfig,
-    /// The task, as the visitor reads it.
+    /// The instructions for the student.
     pub task: String,
+    /// Notes for the teacher.
     pub notes: Vec<String>,
-    /// The script that runs before the visitor begins.
+    /// The script that prepares the cluster before the student begins.
     pub set_up: Script,
     pub goals: Vec<Goal>,
+    /// The commands that the student may use, or `None` if all are allowed.
     pub permission: Option<Permission>,
     /// The maximum number of actions.
     pub limit: Option<usize>,
-    /// The maximum cluster time, counted from the visitor's start.
+    /// The maximum simulated time, counted from the end of the setup.
     pub within: Option<Duration>,
-    /// From weak to strong.
+    /// The hints, from the gentlest to the most revealing.
     pub hints: Vec<String>,
     pub solution: Script,
-    /// The number of actions of the solution.
+    /// The number of actions in the challenge's own solution.
     pub par: usize,
     /// The whole file.
     pub text: String,
 }
 
-/// A part of the goal.
+/// One of the conditions for solving a challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Goal {
-    /// The text for people.
+    /// The description that the student sees.
     pub told: String,
     pub when: GoalTiming,
     pub claim: Claim,
@@ -58,9 +60,9 @@ pub struct Goal {
 pub enum GoalTiming {
     /// At the instant at which the challenge is solved.
     Now,
-    /// At any instant since the visitor began.
+    /// At least once since the student began.
     Once,
-    /// At no instant since then.
+    /// At no instant since the student began.
     Never,
 }
 
@@ -69,15 +71,16 @@ pub enum GoalTiming {
 pub struct Script(String);
 
 impl Script {
-    /// Adds line `number` of the file.
-    pub(crate) fn add(&mut self, number: usize, line: &str) {
+    /// Appends `line` so that it has the same line number, counted from 1, as in the file.
+    fn push_line(&mut self, line_number: usize, line: &str) {
         if self.0.is_empty() {
-            // Line 1 is the file's title. Padding it also makes the script multi-line, and only
-            // those wait for answers.
+            // Line 1 is the file's title. A placeholder for it also ensures that the script has
+            // several lines, because a one-line script doesn't wait for responses.
             self.0.push_str("#\n");
         }
-        let have = self.0.lines().count();
-        self.0.push_str(&"\n".repeat(number.saturating_sub(have + 1)));
+
+        let next_line_number = self.0.lines().count() + 1;
+        self.0.push_str(&"\n".repeat(line_number.saturating_sub(next_line_number)));
         self.0.push_str(line);
         self.0.push('\n');
     }
@@ -91,7 +94,7 @@ impl Script {
     }
 }
 
-/// Where the visitor begins.
+/// The point in a run where the setup ends and the student takes over.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Start {
     /// The actions up to the start.
@@ -101,25 +104,26 @@ pub struct Start {
 }
 
 impl Start {
-    /// The playground's current instant, with the recording that leads to it.
+    /// Uses the playground's current position as the start. `recording` must lead to that position.
     pub(crate) fn of(recording: Recording, playground: &Playground) -> Self {
         Self { recording, behavior: playground.behavior(), position: playground.spot().position }
     }
 
-    /// Whether a run has the same cluster, and begins with the same actions.
+    /// Whether `run` uses the same cluster as this start and begins with the same actions.
     pub(crate) fn is_start_of(&self, run: &Recording) -> bool {
         run.cluster_config == self.recording.cluster_config
             && run.actions.starts_with(&self.recording.actions)
     }
 
+    /// Replays the setup outside of any playground, and stops where the student takes over.
     pub(crate) fn replay(&self) -> Playthrough {
         Playthrough::at(&self.recording, self.behavior, self.position)
     }
 }
 
 impl Challenge {
-    /// An empty challenge, for the parser to fill in.
-    pub(crate) fn new(text: &str, heading: Heading, cluster_config: ClusterConfig) -> Self {
+    /// Creates an empty challenge for the parser to fill in.
+    fn new(text: &str, heading: Heading, cluster_config: ClusterConfig) -> Self {
         Self {
             heading,
             cluster_config,
@@ -137,7 +141,7 @@ impl Challenge {
         }
     }
 
-    /// Reads a challenge's file.
+    /// Parses a challenge's file.
     ///
     /// Fails like [`CourseFile::parse`], and if the file is a lesson.
     pub fn parse(text: &str) -> Result<Self, CourseError> {
@@ -151,45 +155,49 @@ impl Challenge {
         &self.heading.id
     }
 
-    /// The digest of the text, which ties an answer to this version of the challenge. Ignores
-    /// trailing whitespace.
+    /// Hashes the file's text, which ties a submission to this version of the challenge. Whitespace
+    /// around the text and at the ends of lines is ignored.
     pub fn digest(&self) -> Digest {
         let lines = self.text.trim().lines().map(str::trim_end);
         Digest::of(lines.collect::<Vec<_>>().join("\n").as_bytes())
     }
 
-    /// Applies a directive.
-    ///
-    /// Fails if a challenge can't have the directive, or can have it only once.
-    pub(crate) fn take(&mut self, directive: Directive) -> Result<(), &'static str> {
-        let mut is_repeated = false;
+    /// Stores a directive's value. Fails with the reason if the directive doesn't belong in a
+    /// challenge, or if it's repeated but may appear only once.
+    fn add_directive(&mut self, directive: Directive) -> Result<(), &'static str> {
+        let mut is_duplicate = false;
         match directive {
-            Directive::Sentence(words) => {
-                let gap = if self.task.is_empty() { "" } else { " " };
-                self.task += &format!("{gap}{words}");
+            Directive::Sentence(sentence) => {
+                if !self.task.is_empty() {
+                    self.task.push(' ');
+                }
+                self.task.push_str(&sentence);
             }
-            Directive::Note(words) => self.notes.push(words),
+            Directive::Note(note) => self.notes.push(note),
             Directive::Goal(goal) => self.goals.push(goal),
-            Directive::Hint(words) => self.hints.push(words),
-            Directive::Permission(new) => is_repeated = self.permission.replace(new).is_some(),
-            Directive::Limit(max) => is_repeated = self.limit.replace(max).is_some(),
-            Directive::Within(max) => is_repeated = self.within.replace(max).is_some(),
+            Directive::Hint(hint) => self.hints.push(hint),
+            Directive::Permission(permission) => {
+                is_duplicate = self.permission.replace(permission).is_some();
+            }
+            Directive::Limit(actions) => is_duplicate = self.limit.replace(actions).is_some(),
+            Directive::Within(duration) => is_duplicate = self.within.replace(duration).is_some(),
             _ => return Err("a challenge can't have this line here"),
         }
-        if is_repeated { Err("this line can appear only once") } else { Ok(()) }
+        if is_duplicate { Err("this line can appear only once") } else { Ok(()) }
     }
 
-    /// Replaces the playground's run with the set-up, keeping its behavior, and pauses where the
-    /// visitor begins.
+    /// Starts a new run with the playground's simulation version, runs the whole setup in it, and
+    /// pauses where the student takes over.
     ///
-    /// Fails if a line of the set-up fails, or if the set-up takes too long.
+    /// Fails if a line of the setup fails, or if the setup takes too long.
     pub fn play_set_up(&self, playground: &mut Playground) -> Result<Start, CourseError> {
         let set_up = self.begin_set_up(playground)?;
         while !set_up.go_on(playground)? {}
         Ok(self.end_set_up(playground))
     }
 
-    /// Begins a new run and the set-up in it.
+    /// Starts a new run and its setup script. Run the returned playback to its end, and then call
+    /// [`Self::end_set_up`].
     pub(crate) fn begin_set_up(
         &self,
         playground: &mut Playground,
@@ -199,15 +207,74 @@ impl Challenge {
         ScriptPlayback::begin(&self.set_up, playground)
     }
 
-    /// Applies the challenge's permissions after the set-up, and returns the visitor's start.
+    /// Restricts the playground to the commands that the challenge allows, and returns the point
+    /// where the student takes over.
     pub(crate) fn end_set_up(&self, playground: &mut Playground) -> Start {
-        // This input can't be refused.
+        // This input can't be rejected.
         let _ = playground.apply(Input::Permit(self.permission.clone()));
         Start::of(playground.recording().clone(), playground)
     }
 }
 
-/// A script that is played incrementally at top speed.
+/// Assembles a challenge from a file's lines. The commands above `#solution` are its setup, and
+/// those below are its solution.
+pub(super) fn parse_challenge(
+    text: &str,
+    lines: NumberedLines<'_>,
+) -> Result<Challenge, CourseError> {
+    let (Header { heading, cluster_config }, body) = parse_header(text, lines)?;
+    let mut challenge = Challenge::new(text, heading, cluster_config);
+
+    let mut in_solution = false;
+    for (number, line) in body {
+        let misplaced = |reason| CourseError::Misplaced(number, reason);
+        match line {
+            Line::Command(command, _) if !is_allowed_in_challenge(&command) => {
+                return Err(misplaced("a challenge can't have this command here"));
+            }
+            Line::Command(command, source) if in_solution => {
+                challenge.solution.push_line(number, source);
+                challenge.par += count_actions(&command);
+            }
+            Line::Command(_, source) => challenge.set_up.push_line(number, source),
+            Line::Directive(Directive::Solution) if !in_solution => in_solution = true,
+            Line::Directive(Directive::Challenge) => {}
+            Line::Directive(directive) => challenge.add_directive(directive).map_err(misplaced)?,
+        }
+    }
+
+    if challenge.goals.is_empty() {
+        return Err(CourseError::Lacks("`#goal`"));
+    }
+    if challenge.task.is_empty() {
+        return Err(CourseError::Lacks("task: a line that begins with `#:`"));
+    }
+    Ok(challenge)
+}
+
+/// Whether a challenge's setup or solution may contain this command.
+fn is_allowed_in_challenge(command: &Command) -> bool {
+    match command {
+        Command::At { events, .. } => events.is_none(),
+        Command::Repeat(repeat) => repeat.commands.iter().all(is_allowed_in_challenge),
+        Command::Cluster(..) | Command::Why(_) | Command::Help | Command::Curl(_) => false,
+        _ => true,
+    }
+}
+
+/// Counts the actions in a command, for a challenge's par. An unresolved command counts as one.
+fn count_actions(command: &Command) -> usize {
+    match command {
+        Command::Act { .. } | Command::At { .. } | Command::Unresolved(_) => 1,
+        Command::Together(actions) => actions.len(),
+        Command::Repeat(repeat) => repeat.all().map(count_actions).sum(),
+        _ => 0,
+    }
+}
+
+/// Runs a challenge's setup or solution at full speed, one batch of events per call, so that the
+/// app stays responsive. Unlike a lesson's `Player`, it has no steps and never waits for the user.
+/// Unlike a `Playthrough`, it executes a script in a playground instead of replaying a recording.
 #[derive(Debug)]
 pub(crate) struct ScriptPlayback {
     /// The event count at which the script is aborted.
@@ -215,7 +282,7 @@ pub(crate) struct ScriptPlayback {
 }
 
 impl ScriptPlayback {
-    /// Starts the script, and runs the lines that take no cluster time.
+    /// Starts the script, and runs its first lines up to one that takes simulated time.
     fn begin(script: &Script, playground: &mut Playground) -> Result<Self, CourseError> {
         let max_events = playground.instant().events + MAX_SET_UP_EVENTS;
         if !script.is_empty() {
@@ -225,15 +292,16 @@ impl ScriptPlayback {
         Ok(Self { max_events })
     }
 
-    /// Plays the next batch of events. Returns whether the script has ended, which pauses the
-    /// playground.
+    /// Simulates the next batch of events, and returns whether the script has ended. The playground
+    /// pauses when it does.
     ///
     /// Fails if a line fails, or if the script takes too long.
     pub(crate) fn go_on(&self, playground: &mut Playground) -> Result<bool, CourseError> {
         if playground.script_progress().is_none() {
             return Ok(true);
         }
-        // A broken property pauses the run, but the script has to continue.
+
+        // A violated property pauses the run, but the script has to continue.
         if !playground.is_playing() {
             apply(playground, Input::Play)?;
         }
@@ -246,13 +314,14 @@ impl ScriptPlayback {
     }
 }
 
+/// Applies an input, and reports a rejection as a failed setup.
 fn apply(playground: &mut Playground, input: Input) -> Result<(), CourseError> {
     playground.apply(input).map_err(|problem| CourseError::SetUp(problem.to_string()))
 }
 
-/// Plays a script at the highest speed to its end, and pauses there.
+/// Runs a whole script at full speed, and pauses at its end.
 pub(crate) fn play(script: &Script, playground: &mut Playground) -> Result<(), CourseError> {
-    let set_up = ScriptPlayback::begin(script, playground)?;
-    while !set_up.go_on(playground)? {}
+    let playback = ScriptPlayback::begin(script, playground)?;
+    while !playback.go_on(playground)? {}
     Ok(())
 }

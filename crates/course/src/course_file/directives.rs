@@ -1,8 +1,11 @@
-//! The directives of a lesson's file: comments that begin with `#` and a letter, or with `#:`.
+//! Parses directives, which are the comments that begin with `#:` or with `#` and a letter.
 //!
-//! The plain script runner treats them as comments. Here an unknown directive is refused, so that a
-//! typo is never silently ignored. An indented directive, or one with a space after the `#`, still
-//! counts.
+//! The plain script runner ignores them. Here, an unknown directive is an error, so that a typo
+//! never goes unnoticed. A directive still counts if it's indented, and usually also if there's a
+//! space after the `#`.
+//!
+//! The parsers count columns from the start of the text that they're given. Their callers use
+//! [`shift_column`] to turn those into columns of the whole line.
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Permission;
@@ -12,10 +15,14 @@ use crate::course_file::challenge::{Goal, GoalTiming};
 use crate::course_file::lesson::{Choice, Slug};
 use crate::course_file::subject::Show;
 
-/// The separator between a choice and its expectation, and between the text of a goal and the goal.
-const SEPARATOR: &str = " :: ";
+/// Separates a choice's label or a goal's description from its claim. It needs whitespace on both
+/// sides.
+const SEPARATOR: &str = "::";
 
-/// The maximum length of a text, in characters.
+/// The most characters of an unexpected word that an error message quotes.
+const MAX_QUOTED_CHARS: usize = 40;
+
+/// The maximum length of a caption, note, or other text in a directive.
 pub const MAX_TEXT_CHARS: usize = 600;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,9 +36,9 @@ pub(crate) enum Directive {
     AnySeed,
     /// A note for the teacher.
     Note(String),
-    /// The parts of the picture that a step is about.
+    /// The parts of the cluster view that a step is about.
     Show(Show),
-    /// A question.
+    /// Starts a step that asks a question.
     Predict(String),
     Choice(Choice),
     /// Explains why the choice right above it is wrong.
@@ -45,12 +52,12 @@ pub(crate) enum Directive {
     Permission(Permission),
     /// The maximum number of actions.
     Limit(usize),
-    /// The maximum cluster time.
+    /// The maximum simulated time.
     Within(Duration),
     Hint(String),
     /// The lines below solve the challenge.
     Solution,
-    /// A takeaway.
+    /// A takeaway to show at the end.
     After(String),
 }
 
@@ -58,81 +65,96 @@ pub(crate) enum Directive {
 type DirectiveParser = fn(&str) -> Result<Directive, Mistake>;
 
 const DIRECTIVES: &[(&str, DirectiveParser)] = &[
-    ("id", |text| slug(text).map(Directive::Id)),
-    ("chapter", |text| slug(text).map(Directive::Chapter)),
+    ("id", |text| parse_slug(text).map(Directive::Id)),
+    ("chapter", |text| parse_slug(text).map(Directive::Chapter)),
     ("seeds", |text| match text {
         "any" => Ok(Directive::AnySeed),
         _ => Err(expected("`any`", text)),
     }),
-    ("note", |text| words(text).map(Directive::Note)),
-    ("predict", |text| words(text).map(Directive::Predict)),
-    ("choice", choice),
-    ("feedback", |text| words(text).map(Directive::Feedback)),
-    ("because", |text| words(text).map(Directive::Because)),
-    ("show", show),
-    ("challenge", |text| nothing(text, Directive::Challenge)),
-    ("goal", goal),
-    ("allow", |text| Ok(Directive::Permission(Permission::Only(commands(text)?)))),
-    ("forbid", |text| Ok(Directive::Permission(Permission::AllBut(commands(text)?)))),
-    ("limit", limit),
-    ("within", within),
-    ("hint", |text| words(text).map(Directive::Hint)),
-    ("solution", |text| nothing(text, Directive::Solution)),
-    ("after", |text| words(text).map(Directive::After)),
+    ("note", |text| parse_prose(text).map(Directive::Note)),
+    ("predict", |text| parse_prose(text).map(Directive::Predict)),
+    ("choice", parse_choice),
+    ("feedback", |text| parse_prose(text).map(Directive::Feedback)),
+    ("because", |text| parse_prose(text).map(Directive::Because)),
+    ("show", parse_show),
+    ("challenge", |text| without_argument(text, Directive::Challenge)),
+    ("goal", parse_goal),
+    ("allow", |text| Ok(Directive::Permission(Permission::Only(parse_command_names(text)?)))),
+    ("forbid", |text| Ok(Directive::Permission(Permission::AllBut(parse_command_names(text)?)))),
+    ("limit", parse_limit),
+    ("within", parse_within),
+    ("hint", |text| parse_prose(text).map(Directive::Hint)),
+    ("solution", |text| without_argument(text, Directive::Solution)),
+    ("after", |text| parse_prose(text).map(Directive::After)),
 ];
 
 /// Directive names that can also begin an ordinary comment, as in `# note that n1 leads`.
 const AMBIGUOUS_NAMES: [&str; 7] =
     ["after", "because", "feedback", "hint", "note", "predict", "show"];
 
-/// Recognizes a directive with a space after its `#`, so that a challenge's rule is never ignored,
-/// even if it is malformed. Returns the line without the space, and the number of characters
-/// removed, to correct error columns.
+/// Recognizes a directive that was written like a comment, such as `# Limit: 3`, so that a
+/// challenge's rule is never silently ignored. Returns the usual spelling (`#limit 3`) and the
+/// number of characters removed before the name, which is needed to correct error columns.
 fn normalize_spaced_directive(line: &str) -> Option<(String, usize)> {
     let comment = line.trim_start().strip_prefix('#')?;
     if !comment.starts_with(char::is_whitespace) {
         return None;
     }
+
     let comment = comment.trim();
-    let more = chars_before(comment, line).saturating_sub(1);
+    let removed_chars = chars_before(comment, line).saturating_sub(1);
     if comment.starts_with(':') {
-        return Some((format!("#{comment}"), more));
+        return Some((format!("#{comment}"), removed_chars));
     }
-    let word = comment.split_whitespace().next()?;
-    let name = word.trim_end_matches(':').to_lowercase();
+
+    let first_word = comment.split_whitespace().next()?;
+    let name = first_word.trim_end_matches(':').to_lowercase();
     let is_known = DIRECTIVES.iter().any(|(known, _)| *known == name);
-    // `# Challenge` is a heading.
-    let is_heading = comment == word && word.starts_with(char::is_uppercase);
-    let is_meant = is_known && !is_heading && !AMBIGUOUS_NAMES.contains(&&*name);
-    is_meant.then(|| (format!("#{name}{}", &comment[word.len()..]), more))
+    // A single capitalized word, as in `# Challenge`, is a heading.
+    let is_heading = comment == first_word && first_word.starts_with(char::is_uppercase);
+    if !is_known || is_heading || AMBIGUOUS_NAMES.contains(&name.as_str()) {
+        return None;
+    }
+    Some((format!("#{name}{}", &comment[first_word.len()..]), removed_chars))
 }
 
-/// Parses a line; `None` for a command, a plain comment or an empty line.
+/// Parses a line as a directive. Returns `None` for a command, a plain comment, or an empty line.
 pub(crate) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
-    if let Some((meant, more)) = normalize_spaced_directive(line) {
-        return directive(&meant)
-            .map_err(|mistake| Mistake { column: mistake.column + more, ..mistake });
+    if let Some((normalized, removed_chars)) = normalize_spaced_directive(line) {
+        return directive(&normalized)
+            .map_err(|mistake| Mistake { column: mistake.column + removed_chars, ..mistake });
     }
-    if let Some(sentence) = line.trim_start().strip_prefix("#:") {
-        let read = words(sentence.trim()).map(Directive::Sentence);
-        return read.map(Some).map_err(|mistake| shift_column(mistake, line, sentence.trim()));
+
+    let Some(comment) = line.trim_start().strip_prefix('#') else { return Ok(None) };
+    if let Some(text) = comment.strip_prefix(':').map(str::trim) {
+        let sentence = parse_prose(text).map_err(|mistake| shift_column(mistake, line, text))?;
+        return Ok(Some(Directive::Sentence(sentence)));
     }
-    let Some(rest) =
-        line.trim_start().strip_prefix('#').filter(|rest| rest.starts_with(char::is_alphabetic))
-    else {
+    if !comment.starts_with(char::is_alphabetic) {
         return Ok(None);
+    }
+
+    let (name, argument) = split_first_word(comment);
+    let Some((_, parse)) = DIRECTIVES.iter().find(|(known, _)| *known == name) else {
+        return Err(unknown_directive(name));
     };
-    let name = rest.split_whitespace().next().unwrap_or_default();
-    let text = rest[name.len()..].trim();
-    let Some((_, read)) = DIRECTIVES.iter().find(|(known, _)| *known == name) else {
-        let names: Vec<&'static str> = DIRECTIVES.iter().map(|(known, _)| *known).collect();
-        let meant = closest_spelling(name, &names).map(|near| format!("#{near}"));
-        let all =
-            if meant.is_none() { format!(": #:, #{}", names.join(", #")) } else { String::new() };
-        let what = format!("a lesson directive{all} (a comment needs a space after `#`)");
-        return Err(Mistake { meant, ..expected(&what, &format!("#{name}")) });
-    };
-    read(text).map(Some).map_err(|mistake| shift_column(mistake, line, text))
+    parse(argument).map(Some).map_err(|mistake| shift_column(mistake, line, argument))
+}
+
+/// Builds the error for an unknown directive. It suggests a similar name, or else lists them all.
+fn unknown_directive(name: &str) -> Mistake {
+    let names: Vec<&'static str> = DIRECTIVES.iter().map(|(known, _)| *known).collect();
+    let suggestion = closest_spelling(name, &names).map(|similar| format!("#{similar}"));
+    let list =
+        if suggestion.is_none() { format!(": #:, #{}", names.join(", #")) } else { String::new() };
+    let expectation = format!("a lesson directive{list} (a comment needs a space after `#`)");
+    Mistake { meant: suggestion, ..expected(&expectation, &format!("#{name}")) }
+}
+
+/// Splits `text`, which must not start with whitespace, into its first word and the trimmed rest.
+fn split_first_word(text: &str) -> (&str, &str) {
+    let word = text.split_whitespace().next().unwrap_or_default();
+    (word, text[word.len()..].trim())
 }
 
 /// Converts a mistake's column from `part` to `line`. `part` must be a subslice of `line`.
@@ -142,23 +164,26 @@ pub(crate) fn shift_column(mistake: Mistake, line: &str, part: &str) -> Mistake 
     Mistake { column: mistake.column + columns, ..mistake }
 }
 
-/// The number of characters before a subslice of a line.
+/// Counts the characters of `line` that come before `part`, which must be a subslice of it.
 fn chars_before(part: &str, line: &str) -> usize {
-    let bytes = part.as_ptr().addr().saturating_sub(line.as_ptr().addr()).min(line.len());
-    line.get(..bytes).map_or(0, |text| text.chars().count())
+    let byte_offset = part.as_ptr().addr().saturating_sub(line.as_ptr().addr()).min(line.len());
+    line.get(..byte_offset).map_or(0, |prefix| prefix.chars().count())
 }
 
-pub(crate) fn expected(what: &str, found: &str) -> Mistake {
-    let found = found.split_whitespace().next().unwrap_or_default();
-    let found = found.chars().take(40).collect();
-    Mistake { line: 1, column: 1, expected: what.to_string(), found, meant: None }
+/// Builds an "expected ..., found ..." error at column 1 that quotes the first word of `found`.
+pub(crate) fn expected(expectation: &str, found: &str) -> Mistake {
+    let first_word = found.split_whitespace().next().unwrap_or_default();
+    let found = first_word.chars().take(MAX_QUOTED_CHARS).collect();
+    Mistake { line: 1, column: 1, expected: expectation.to_string(), found, meant: None }
 }
 
-fn nothing(text: &str, directive: Directive) -> Result<Directive, Mistake> {
+/// Returns `directive`, which takes no argument, provided that no `text` follows its name.
+fn without_argument(text: &str, directive: Directive) -> Result<Directive, Mistake> {
     if text.is_empty() { Ok(directive) } else { Err(expected("the end of the line", text)) }
 }
 
-fn words(text: &str) -> Result<String, Mistake> {
+/// Accepts any text that's neither empty nor too long.
+fn parse_prose(text: &str) -> Result<String, Mistake> {
     match text.chars().count() {
         0 => Err(expected("a sentence", text)),
         length if length > MAX_TEXT_CHARS => {
@@ -168,92 +193,106 @@ fn words(text: &str) -> Result<String, Mistake> {
     }
 }
 
-fn show(text: &str) -> Result<Directive, Mistake> {
+fn parse_show(text: &str) -> Result<Directive, Mistake> {
     let show = Show::parse(text)?;
-    // The length limit of all texts applies here too.
-    words(text).map(|_| Directive::Show(show))
+    // The length limit for prose applies here too.
+    parse_prose(text)?;
+    Ok(Directive::Show(show))
 }
 
-fn slug(text: &str) -> Result<Slug, Mistake> {
+fn parse_slug(text: &str) -> Result<Slug, Mistake> {
     Slug::new(text).ok_or_else(|| expected("up to 60 lowercase letters, digits and `-`", text))
 }
 
-/// Splits at [`SEPARATOR`], with any kind of whitespace around it.
+/// Splits at the first [`SEPARATOR`] that has whitespace on both sides.
 fn split_at_separator(text: &str) -> Option<(&str, &str)> {
-    let sign = SEPARATOR.trim();
-    let sides = text.match_indices(sign).map(|(at, _)| (&text[..at], &text[at + sign.len()..]));
-    let is_meant = |(before, behind): &(&str, &str)| {
-        before.ends_with(char::is_whitespace) && behind.starts_with(char::is_whitespace)
-    };
-    sides.into_iter().find(is_meant)
+    text.match_indices(SEPARATOR)
+        .map(|(offset, _)| (&text[..offset], &text[offset + SEPARATOR.len()..]))
+        .find(|(before, after)| {
+            before.ends_with(char::is_whitespace) && after.starts_with(char::is_whitespace)
+        })
 }
 
-/// `n2 :: leader n2`, or `Two :: right`
-fn choice(text: &str) -> Result<Directive, Mistake> {
-    let Some((label, claim)) = split_at_separator(text) else {
+/// Parses a choice that the run decides, such as `n2 :: leader n2`, or one that's marked as right
+/// or wrong, such as `Two :: right`.
+fn parse_choice(text: &str) -> Result<Directive, Mistake> {
+    let Some((label, claim_text)) = split_at_separator(text) else {
         return Err(expected("an answer, ` :: ` and what must be true if it is right", text));
     };
-    let marked =
-        [true, false].map(Claim::fixed).into_iter().find(|fixed| fixed.to_string() == claim.trim());
-    let read = marked.map_or_else(|| Claim::parse(claim), Ok);
-    let read = read.map_err(|mistake| shift_column(mistake, text, claim.trim()))?;
-    Ok(Directive::Choice(Choice { label: words(label.trim())?, claim: read }))
+
+    let fixed_claims = [true, false].map(Claim::fixed);
+    let fixed_claim = fixed_claims.into_iter().find(|claim| claim.to_string() == claim_text.trim());
+    let claim = match fixed_claim {
+        Some(claim) => claim,
+        None => Claim::parse(claim_text)
+            .map_err(|mistake| shift_column(mistake, text, claim_text.trim()))?,
+    };
+    Ok(Directive::Choice(Choice { label: parse_prose(label.trim())?, claim }))
 }
 
-/// `once violates election-safety`, optionally after a description: `Two lead one term :: once ...`
-fn goal(text: &str) -> Result<Directive, Mistake> {
-    let (told, rest) = match split_at_separator(text) {
-        Some((told, rest)) => (Some(words(told.trim())?), rest.trim()),
+/// Parses a goal such as `Two leaders :: once violates election-safety`. Without the description
+/// before `::`, the student sees the condition itself.
+fn parse_goal(text: &str) -> Result<Directive, Mistake> {
+    let (description, condition) = match split_at_separator(text) {
+        Some((description, condition)) => {
+            (Some(parse_prose(description.trim())?), condition.trim())
+        }
         None => (None, text),
     };
-    let word = rest.split_whitespace().next().unwrap_or_default();
-    let when = match word {
+
+    let (timing_word, claim_text) = split_first_word(condition);
+    let when = match timing_word {
         "now" => GoalTiming::Now,
         "once" => GoalTiming::Once,
         "never" => GoalTiming::Never,
-        _ => return Err(shift_column(expected("`now`, `once` or `never`", rest), text, rest)),
-    };
-    let claim = rest[word.len()..].trim();
-    let read = Claim::parse(claim).map_err(|mistake| shift_column(mistake, text, claim))?;
-    let told = told.unwrap_or_else(|| format!("{word} {read}"));
-    Ok(Directive::Goal(Goal { told, when, claim: read }))
-}
-
-/// Parses a list of command names.
-fn commands(text: &str) -> Result<Vec<String>, Mistake> {
-    let what = "a command such as `kill`";
-    if text.is_empty() {
-        return Err(expected(what, text));
-    }
-    let names: Vec<&'static str> = GRAMMAR.iter().map(|form| form.name()).collect();
-    let read = |word: &str| {
-        if names.contains(&word) {
-            Ok(word.to_string())
-        } else {
-            let meant = closest_spelling(word, &names).map(str::to_string);
-            Err(shift_column(Mistake { meant, ..expected(what, word) }, text, word))
+        _ => {
+            let mistake = expected("`now`, `once` or `never`", condition);
+            return Err(shift_column(mistake, text, condition));
         }
     };
-    // `split_whitespace` yields subslices, from which the columns are computed.
-    text.split_whitespace().map(read).collect()
+    let claim =
+        Claim::parse(claim_text).map_err(|mistake| shift_column(mistake, text, claim_text))?;
+
+    let description = description.unwrap_or_else(|| format!("{timing_word} {claim}"));
+    Ok(Directive::Goal(Goal { told: description, when, claim }))
 }
 
-/// `6 actions`
-fn limit(text: &str) -> Result<Directive, Mistake> {
-    let number = text.split_whitespace().next().unwrap_or_default();
-    let rest = text[number.len()..].trim();
+/// Parses one or more command names, separated by whitespace.
+fn parse_command_names(text: &str) -> Result<Vec<String>, Mistake> {
+    let expectation = "a command such as `kill`";
+    if text.is_empty() {
+        return Err(expected(expectation, text));
+    }
+
+    let known_names: Vec<&'static str> = GRAMMAR.iter().map(|form| form.name()).collect();
+    let parse_name = |word: &str| {
+        if known_names.contains(&word) {
+            Ok(word.to_string())
+        } else {
+            let meant = closest_spelling(word, &known_names).map(str::to_string);
+            Err(shift_column(Mistake { meant, ..expected(expectation, word) }, text, word))
+        }
+    };
+    // `split_whitespace` yields subslices of `text`, which `shift_column` requires.
+    text.split_whitespace().map(parse_name).collect()
+}
+
+/// Parses a limit such as `6 actions`. The unit is optional.
+fn parse_limit(text: &str) -> Result<Directive, Mistake> {
+    let (number, unit) = split_first_word(text);
     match number.parse() {
-        Ok(max) if max > 0 && ["", "action", "actions"].contains(&rest) => {
-            Ok(Directive::Limit(max))
+        Ok(max_actions) if max_actions > 0 && ["", "action", "actions"].contains(&unit) => {
+            Ok(Directive::Limit(max_actions))
         }
         _ => Err(expected("a number of actions, such as `6 actions`", text)),
     }
 }
 
-fn within(text: &str) -> Result<Directive, Mistake> {
+/// Parses a time limit such as `10s`, using the syntax of the `wait` command.
+fn parse_within(text: &str) -> Result<Directive, Mistake> {
     match parse_command(&format!("wait {text}")) {
-        Ok(Some(Command::Wait(Wait::For(span)))) if span > Duration::ZERO => {
-            Ok(Directive::Within(span))
+        Ok(Some(Command::Wait(Wait::For(duration)))) if duration > Duration::ZERO => {
+            Ok(Directive::Within(duration))
         }
         _ => Err(expected("a time such as 10s", text)),
     }

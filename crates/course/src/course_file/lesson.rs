@@ -1,4 +1,4 @@
-//! The data of a lesson.
+//! The parts of a parsed lesson, along with the heading and the ID that challenges have too.
 
 use std::fmt;
 
@@ -18,24 +18,23 @@ pub struct Slug(String);
 impl Slug {
     const MAX_LEN: usize = 60;
 
-    /// `None` if the text has other characters, or is empty or too long.
+    /// Returns `None` if `text` is empty, is too long, or contains a character that isn't allowed.
     pub fn new(text: &str) -> Option<Self> {
-        let is_fine = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        let fits = (1..=Self::MAX_LEN).contains(&text.len());
-        (fits && text.chars().all(is_fine)).then(|| Self(text.to_string()))
+        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        let has_valid_length = (1..=Self::MAX_LEN).contains(&text.len());
+        (has_valid_length && text.chars().all(is_allowed)).then(|| Self(text.to_string()))
     }
 
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// As a heading: `growing-old` is `Growing old`.
+    /// Formats the slug for display, so that `growing-old` becomes `Growing old`.
     pub fn as_heading(&self) -> String {
         let words = self.0.replace('-', " ");
-        let mut letters = words.chars();
-        letters.next().map_or_else(String::new, |first| {
-            first.to_ascii_uppercase().to_string() + letters.as_str()
-        })
+        let mut chars = words.chars();
+        let Some(first) = chars.next() else { return String::new() };
+        first.to_ascii_uppercase().to_string() + chars.as_str()
     }
 }
 
@@ -72,17 +71,17 @@ pub struct Heading {
     pub after: Vec<String>,
 }
 
-/// A lesson that can be played.
+/// A parsed lesson, which is a cluster and the steps to run on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lesson {
     pub heading: Heading,
     pub cluster_config: ClusterConfig,
-    /// In their order; at least one.
+    /// There is always at least one step.
     pub steps: Vec<LessonStep>,
 }
 
 impl Lesson {
-    /// Reads a lesson's file.
+    /// Parses a lesson's file.
     ///
     /// Fails like [`CourseFile::parse`], and if the file is a challenge.
     pub fn parse(text: &str) -> Result<Self, CourseError> {
@@ -92,7 +91,7 @@ impl Lesson {
         }
     }
 
-    /// Whether it gives the nodes a program, and so needs an engine for programs.
+    /// Whether any step loads a program into the nodes, which requires an engine to run it.
     pub fn has_program(&self) -> bool {
         let mut inputs = self.steps.iter().flat_map(|step| &step.inputs);
         inputs.any(|input| matches!(input, Input::Follow(command) if command.is_program()))
@@ -104,7 +103,7 @@ impl Lesson {
 pub struct LessonStep {
     /// The sentence that is shown, or the question.
     pub sentence: String,
-    /// The possible answers; `None` if the step asks nothing. Exactly one comes true.
+    /// The possible answers, or `None` if the step isn't a question. Exactly one should come true.
     pub choices: Option<Vec<Choice>>,
     /// The explanation of the outcome, shown once the outcome is known.
     pub because: Option<String>,
@@ -118,6 +117,6 @@ pub struct LessonStep {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice {
     pub label: String,
-    /// Holds at the end of the step if this answer is right.
+    /// The condition that holds at the end of the step if this answer is right.
     pub claim: Claim,
 }

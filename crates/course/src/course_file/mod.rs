@@ -1,6 +1,10 @@
 //! Parses the file of a lesson or a challenge.
 //!
-//! `directives.rs` interprets the file's comments, and `lesson.rs` and `challenge.rs` define the
+//! Both are scripts with extra meaning in their comments, which are called directives. Parsing has
+//! three passes: `parse_lines` classifies each line, `parse_header` takes out the parts that every
+//! file has, and `parse_lesson` or `parse_challenge` assembles the rest.
+//!
+//! `directives.rs` parses a single directive, and `lesson.rs` and `challenge.rs` define the
 //! results.
 
 pub(crate) mod challenge;
@@ -16,44 +20,47 @@ use kvorum_playground::{Archive, Input};
 use kvorum_script::{Command, Mistake, Statement, Wait, parse_command, parse_statement};
 use kvorum_sim::cluster::ClusterConfig;
 
-use self::challenge::Challenge;
+use self::challenge::{Challenge, parse_challenge};
 use self::directives::{Directive, directive};
 use self::lesson::{Choice, Heading, Lesson, LessonStep};
 use self::subject::Show;
 
-/// The maximum size of a file in bytes, and its maximum number of steps.
 const MAX_FILE_BYTES: usize = 65_536;
 const MAX_STEPS: usize = 200;
 
-/// The most cluster time that the `wait TIME` lines of a lesson may pass together. A page plays it
-/// at once to reach a step.
+/// The most simulated time that a lesson's `wait TIME` lines may add up to. To jump to a step, the
+/// app has to simulate all of the earlier waits at once.
 pub(crate) const MAX_WAITING: Duration = Duration::from_secs(600);
 
 /// The maximum number of conditions in a file. Each may scan the whole cluster, and conditions that
 /// already hold are checked back to back, without yielding.
 const MAX_CONDITIONS: usize = 200;
 
-/// A parsed file of the course.
+// The message of `CourseError::Lacks` adds an example when one of these two parts is missing.
+const ID_PART: &str = "`#id`";
+const CHAPTER_PART: &str = "`#chapter`";
+
+/// A parsed lesson or challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CourseFile {
     Lesson(Lesson),
     Challenge(Rc<Challenge>),
 }
 
-/// Why a script is not a lesson, a challenge or a counterexample.
+/// Why a script can't be used as a lesson, a challenge, or a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CourseError {
-    /// A line can't be read.
+    /// A line has a syntax error.
     Mistake(Mistake),
-    /// The line with this number (from 1) is not allowed there, for this reason.
+    /// A line isn't allowed where it is. Holds the line number, counted from 1, and the reason.
     Misplaced(usize, &'static str),
     /// The named part is missing.
     Lacks(&'static str),
-    /// It is longer than a lesson may be.
+    /// The file has too many bytes or steps, or its waits add up to too much time.
     TooLong,
-    /// The set-up fails.
+    /// The setup script failed.
     SetUp(String),
-    /// Its own solution can't be played.
+    /// The challenge's own solution failed to run.
     Solution(String),
 }
 
@@ -61,8 +68,8 @@ impl fmt::Display for CourseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Mistake(mistake) => mistake.fmt(f),
-            Self::Misplaced(line, why) => write!(f, "line {line}, column 1: {why}"),
-            Self::Lacks(what @ ("`#id`" | "`#chapter`")) => write!(
+            Self::Misplaced(line, reason) => write!(f, "line {line}, column 1: {reason}"),
+            Self::Lacks(what @ (ID_PART | CHAPTER_PART)) => write!(
                 f,
                 "it has no {what}: below the title and the summary, write lines such as \
                  `#id my-talk` and `#chapter mine`"
@@ -86,11 +93,22 @@ impl std::error::Error for CourseError {}
 /// A line that is neither empty nor a plain comment.
 enum Line<'a> {
     Directive(Directive),
+    /// A script command, along with its source text.
     Command(Command, &'a str),
+}
+
+/// Lines in file order, each with its line number, counted from 1.
+type NumberedLines<'a> = Vec<(usize, Line<'a>)>;
+
+/// The parts that both lessons and challenges have.
+struct Header {
+    heading: Heading,
+    cluster_config: ClusterConfig,
 }
 
 /// The parts of a step's source that [`LessonStep`] has no field for.
 pub(crate) struct StepSource {
+    /// The number of the `#:` or `#predict` line that starts the step.
     first_line: usize,
     pub(crate) show: Option<Show>,
     /// The `#feedback` of each choice.
@@ -98,32 +116,40 @@ pub(crate) struct StepSource {
 }
 
 impl CourseFile {
-    /// Whether a text is meant as a lesson or a challenge, and not as a plain script.
+    /// Whether `text` looks like a lesson or a challenge rather than a plain script, even if it
+    /// wouldn't parse.
     pub fn is_meant(text: &str) -> bool {
-        // The notes of a saved run begin like captions.
-        let is_run = Archive::is_meant(text);
+        let is_saved_run = Archive::is_meant(text);
         text.lines().any(|line| {
-            let Some(rest) = line.trim_start().strip_prefix('#') else { return false };
-            rest.trim_end() == "challenge"
-                || !is_run && (rest.starts_with(':') || rest.starts_with("predict "))
+            let Some(comment) = line.trim_start().strip_prefix('#') else { return false };
+
+            // The notes in a saved run look like captions, so they don't count.
+            let starts_step =
+                !is_saved_run && (comment.starts_with(':') || comment.starts_with("predict "));
+            starts_step
+                || comment.trim_end() == "challenge"
                 || matches!(directive(line), Ok(Some(Directive::Id(_))))
         })
     }
 
-    /// Reads a file.
+    /// Parses `text` as a challenge if it has a `#challenge` line, and as a lesson otherwise.
     ///
     /// Fails at the first malformed or misplaced line, or if a required part is missing.
     pub fn parse(text: &str) -> Result<Self, CourseError> {
         if text.len() > MAX_FILE_BYTES {
             return Err(CourseError::TooLong);
         }
-        let lines = lines(text)?;
+
+        let lines = parse_lines(text)?;
         let is_challenge =
             lines.iter().any(|(_, line)| matches!(line, Line::Directive(Directive::Challenge)));
         if is_challenge {
-            return read_challenge(text, lines).map(Rc::new).map(Self::Challenge);
+            let challenge = parse_challenge(text, lines)?;
+            Ok(Self::Challenge(Rc::new(challenge)))
+        } else {
+            let (lesson, _) = parse_lesson(text, lines)?;
+            Ok(Self::Lesson(lesson))
         }
-        read_lesson(text, lines).map(|(lesson, _)| Self::Lesson(lesson))
     }
 
     pub fn heading(&self) -> &Heading {
@@ -134,229 +160,272 @@ impl CourseFile {
     }
 }
 
-/// For each step of a lesson's text, the lines that are no directives: its commands and comments.
-pub(crate) fn lines_of_steps(text: &str) -> Result<Vec<Vec<&str>>, CourseError> {
-    let (_, sources) = read_lesson(text, lines(text)?)?;
-    let mut steps = vec![Vec::new(); sources.len()];
+/// Returns the commands and plain comments of each step in a lesson, as they were written.
+pub(crate) fn step_script_lines(text: &str) -> Result<Vec<Vec<&str>>, CourseError> {
+    let sources = step_sources(text)?;
+    let mut lines_by_step = vec![Vec::new(); sources.len()];
     for (number, line) in (1..).zip(text.lines().map(str::trim)) {
-        let is_cluster = || matches!(parse_command(line), Ok(Some(Command::Cluster(..))));
-        if let Some(step) = sources.partition_point(|it| it.first_line < number).checked_sub(1)
-            && !line.is_empty()
-            && directive(line) == Ok(None)
-            && !is_cluster()
-        {
-            steps[step].push(line);
+        let steps_started = sources.partition_point(|source| source.first_line < number);
+        if steps_started == 0 || line.is_empty() || directive(line) != Ok(None) {
+            continue;
+        }
+
+        // The `cluster` line belongs to the header, even if it's below the first caption.
+        let is_cluster_line = matches!(parse_command(line), Ok(Some(Command::Cluster(..))));
+        if !is_cluster_line {
+            lines_by_step[steps_started - 1].push(line);
         }
     }
-    Ok(steps)
+    Ok(lines_by_step)
 }
 
-/// The `#show` and `#feedback` directives of each step in a lesson's text.
-pub(crate) fn sources_of_steps(text: &str) -> Result<Vec<StepSource>, CourseError> {
-    read_lesson(text, lines(text)?).map(|(_, sources)| sources)
+/// Returns the `#show` and `#feedback` directives of each step in a lesson.
+pub(crate) fn step_sources(text: &str) -> Result<Vec<StepSource>, CourseError> {
+    let (_, sources) = parse_lesson(text, parse_lines(text)?)?;
+    Ok(sources)
 }
 
-fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, CourseError> {
-    let (mut lines, mut condition_count) = (Vec::new(), 0);
+/// Parses each line as a directive or a command, skipping empty lines and plain comments.
+fn parse_lines(text: &str) -> Result<NumberedLines<'_>, CourseError> {
+    let mut lines = Vec::new();
+    let mut condition_count = 0;
     for (number, line) in (1..).zip(text.lines()) {
         let at_line = |mistake| CourseError::Mistake(Mistake { line: number, ..mistake });
+
         // The first two lines are the title and the summary, even if they begin like a directive.
         let is_heading = number <= 2 && line.trim_start().starts_with("# ");
-        let read = if is_heading { None } else { directive(line).map_err(at_line)? };
-        if let Some(directive) = read {
+        if !is_heading && let Some(directive) = directive(line).map_err(at_line)? {
             lines.push((number, Line::Directive(directive)));
-        } else if let Some(statement) = parse_statement(line).map_err(at_line)? {
-            let Statement::Command(command) = statement else {
-                let why = "a lesson or a challenge can't have `logs`: on the blackboard, “How did \
-                    this happen?” makes a talk of them";
-                return Err(CourseError::Misplaced(number, why));
-            };
-            condition_count += conditions(&command);
-            if condition_count > MAX_CONDITIONS {
-                let why = "there are too many conditions before this line";
-                return Err(CourseError::Misplaced(number, why));
-            }
-            lines.push((number, Line::Command(command, line)));
+            continue;
         }
+
+        let Some(statement) = parse_statement(line).map_err(at_line)? else { continue };
+        let Statement::Command(command) = statement else {
+            let reason = "a lesson or a challenge can't have `logs`: on the blackboard, “How did \
+                this happen?” makes a talk of them";
+            return Err(CourseError::Misplaced(number, reason));
+        };
+
+        condition_count += count_conditions(&command);
+        if condition_count > MAX_CONDITIONS {
+            let reason = "there are too many conditions before this line";
+            return Err(CourseError::Misplaced(number, reason));
+        }
+        lines.push((number, Line::Command(command, line)));
     }
     Ok(lines)
 }
 
-/// The text of the comment in this line (from 0): the title or the summary.
-pub(super) fn heading(text: &str, line: usize) -> &str {
-    let line = text.lines().nth(line).unwrap_or_default().trim_start();
+/// Returns a file's title (`line_index` 0) or summary (`line_index` 1). The result is empty if that
+/// line isn't a plain comment.
+pub(super) fn heading(text: &str, line_index: usize) -> &str {
+    let line = text.lines().nth(line_index).unwrap_or_default().trim_start();
     line.strip_prefix("# ").map(str::trim).unwrap_or_default()
 }
 
-/// Extracts the heading and the cluster, which every file has, and returns the other lines.
-#[expect(clippy::type_complexity, reason = "they are named where it is called")]
-fn read_head<'a>(
+/// Takes the header out of `lines`, wherever its parts appear, and returns it with the other lines.
+fn parse_header<'a>(
     text: &str,
-    lines: Vec<(usize, Line<'a>)>,
-) -> Result<(Heading, ClusterConfig, Vec<(usize, Line<'a>)>), CourseError> {
+    lines: NumberedLines<'a>,
+) -> Result<(Header, NumberedLines<'a>), CourseError> {
     let title = heading(text, 0);
     if title.is_empty() {
         return Err(CourseError::Lacks("title: a first line such as `# Stale read`"));
     }
-    let (mut id, mut chapter, mut any_seed) = (None, None, false);
-    let (mut cluster_config, mut after, mut rest) = (None, Vec::new(), Vec::new());
+
+    let mut id = None;
+    let mut chapter = None;
+    let mut any_seed = false;
+    let mut cluster_config = None;
+    let mut takeaways = Vec::new();
+    let mut body = Vec::new();
     for (number, line) in lines {
-        let is_new = match line {
-            Line::Directive(Directive::Id(new)) => id.replace(new).is_none(),
-            Line::Directive(Directive::Chapter(new)) => chapter.replace(new).is_none(),
-            Line::Directive(Directive::AnySeed) => !std::mem::replace(&mut any_seed, true),
-            Line::Directive(Directive::After(words)) => {
-                after.push(words);
-                true
+        let mut is_duplicate = false;
+        match line {
+            Line::Directive(Directive::Id(slug)) => is_duplicate = id.replace(slug).is_some(),
+            Line::Directive(Directive::Chapter(slug)) => {
+                is_duplicate = chapter.replace(slug).is_some();
             }
+            Line::Directive(Directive::AnySeed) => {
+                is_duplicate = any_seed;
+                any_seed = true;
+            }
+            Line::Directive(Directive::After(takeaway)) => takeaways.push(takeaway),
             Line::Command(Command::Cluster(_, Some(_)), _) => {
-                let why =
+                let reason =
                     "a lesson or a challenge plays with the newest behavior: leave out `behavior`";
-                return Err(CourseError::Misplaced(number, why));
+                return Err(CourseError::Misplaced(number, reason));
             }
-            Line::Command(Command::Cluster(new, None), _) => cluster_config.replace(new).is_none(),
+            Line::Command(Command::Cluster(config, None), _) => {
+                is_duplicate = cluster_config.replace(config).is_some();
+            }
             Line::Command(..) if cluster_config.is_none() => {
-                let why = "the `cluster` line must come before the other commands";
-                return Err(CourseError::Misplaced(number, why));
+                let reason = "the `cluster` line must come before the other commands";
+                return Err(CourseError::Misplaced(number, reason));
             }
-            line => {
-                rest.push((number, line));
-                true
-            }
-        };
-        if !is_new {
+            line => body.push((number, line)),
+        }
+        if is_duplicate {
             return Err(CourseError::Misplaced(number, "this line can appear only once"));
         }
     }
+
     let heading = Heading {
         title: title.to_string(),
         about: heading(text, 1).to_string(),
-        id: id.ok_or(CourseError::Lacks("`#id`"))?,
-        chapter: chapter.ok_or(CourseError::Lacks("`#chapter`"))?,
+        id: id.ok_or(CourseError::Lacks(ID_PART))?,
+        chapter: chapter.ok_or(CourseError::Lacks(CHAPTER_PART))?,
         any_seed,
-        after,
+        after: takeaways,
     };
     let cluster_config = cluster_config.ok_or(CourseError::Lacks("`cluster` line"))?;
-    Ok((heading, cluster_config, rest))
+    Ok((Header { heading, cluster_config }, body))
 }
 
-fn read_lesson(
+/// Groups a file's lines into steps and checks them. Returns the lesson and one source per step.
+fn parse_lesson(
     text: &str,
-    lines: Vec<(usize, Line<'_>)>,
+    lines: NumberedLines<'_>,
 ) -> Result<(Lesson, Vec<StepSource>), CourseError> {
-    let (heading, cluster_config, lines) = read_head(text, lines)?;
-    let (mut steps, mut follows_choice) = (Vec::new(), false);
-    for (number, line) in lines {
+    let (Header { heading, cluster_config }, body) = parse_header(text, lines)?;
+
+    let mut steps = Vec::new();
+    let mut follows_choice = false;
+    for (number, line) in body {
         let is_choice = matches!(line, Line::Directive(Directive::Choice(_)));
-        take_into_steps(&mut steps, number, line, follows_choice)
-            .map_err(|why| CourseError::Misplaced(number, why))?;
+        let result = match line {
+            Line::Directive(directive) => {
+                add_directive(&mut steps, number, directive, follows_choice)
+            }
+            Line::Command(command, _) => add_command(&mut steps, command),
+        };
+        result.map_err(|reason| CourseError::Misplaced(number, reason))?;
         follows_choice = is_choice;
     }
-    if steps.is_empty() {
-        return Err(CourseError::Lacks("step: a line that begins with `#:`"));
-    }
-    let inputs = steps.iter().flat_map(|(_, step)| &step.inputs);
-    let waited =
-        inputs.filter_map(timed_wait).map(Duration::as_micros).fold(0, u64::saturating_add);
-    if steps.len() > MAX_STEPS || waited > MAX_WAITING.as_micros() {
-        return Err(CourseError::TooLong);
-    }
-    let is_open = |step: &LessonStep| {
-        let choices = step.choices.as_ref();
-        let needs_run = |choice: &Choice| choice.claim.fixed_truth().is_none();
-        choices.is_some_and(|choices| {
-            choices.len() < 2 || step.inputs.is_empty() && choices.iter().any(needs_run)
-        })
-    };
-    if let Some((source, _)) = steps.iter().find(|(_, step)| is_open(step)) {
-        let why =
-            "a question needs at least two choices, and commands below them that decide the answer";
-        return Err(CourseError::Misplaced(source.first_line, why));
-    }
+    check_steps(&steps)?;
+
     let (sources, steps) = steps.into_iter().unzip();
     Ok((Lesson { heading, cluster_config, steps }, sources))
 }
 
-/// The span of a `wait TIME`.
-pub(crate) fn timed_wait(input: &Input) -> Option<Duration> {
+/// Checks that a lesson has steps, stays within the limits, and has no incomplete question.
+fn check_steps(steps: &[(StepSource, LessonStep)]) -> Result<(), CourseError> {
+    if steps.is_empty() {
+        return Err(CourseError::Lacks("step: a line that begins with `#:`"));
+    }
+
+    let waits = steps.iter().flat_map(|(_, step)| &step.inputs).filter_map(wait_duration);
+    let total_wait_micros = waits.map(Duration::as_micros).fold(0, u64::saturating_add);
+    if steps.len() > MAX_STEPS || total_wait_micros > MAX_WAITING.as_micros() {
+        return Err(CourseError::TooLong);
+    }
+
+    if let Some((source, _)) = steps.iter().find(|(_, step)| is_incomplete_question(step)) {
+        let reason =
+            "a question needs at least two choices, and commands below them that decide the answer";
+        return Err(CourseError::Misplaced(source.first_line, reason));
+    }
+    Ok(())
+}
+
+/// Whether a step is a question with too few choices, or without the commands that it needs.
+/// Commands are optional only if every choice is marked as right or wrong in the file.
+fn is_incomplete_question(step: &LessonStep) -> bool {
+    let Some(choices) = &step.choices else { return false };
+    let needs_commands = choices.iter().any(|choice| choice.claim.fixed_truth().is_none());
+    choices.len() < 2 || (needs_commands && step.inputs.is_empty())
+}
+
+/// Returns the duration of a `wait TIME` command, or `None` for any other input.
+pub(crate) fn wait_duration(input: &Input) -> Option<Duration> {
     match input {
-        Input::Follow(Command::Wait(Wait::For(span))) => Some(*span),
+        Input::Follow(Command::Wait(Wait::For(duration))) => Some(*duration),
         _ => None,
     }
 }
 
-/// Adds a line to the steps.
-///
-/// Fails if the line is not allowed there.
-fn take_into_steps(
+/// Starts a new step with `directive`, or adds it to the last step. `follows_choice` says whether
+/// the previous line was a `#choice`. Fails with the reason if the directive is misplaced.
+fn add_directive(
     steps: &mut Vec<(StepSource, LessonStep)>,
-    number: usize,
-    line: Line<'_>,
+    line_number: usize,
+    directive: Directive,
     follows_choice: bool,
 ) -> Result<(), &'static str> {
-    let source = StepSource { first_line: number, show: None, feedback: Vec::new() };
-    match (line, steps.last_mut().map(|(_, step)| step)) {
-        (Line::Directive(Directive::Sentence(words)), last) => match last {
-            Some(step) if step.inputs.is_empty() && step.choices.is_none() => {
+    let new_source = StepSource { first_line: line_number, show: None, feedback: Vec::new() };
+    match directive {
+        Directive::Sentence(sentence) => match steps.last_mut() {
+            // Several `#:` lines without a command between them form one caption.
+            Some((_, step)) if step.inputs.is_empty() && step.choices.is_none() => {
                 step.sentence.push(' ');
-                step.sentence.push_str(&words);
+                step.sentence.push_str(&sentence);
             }
-            _ => steps.push((source, LessonStep { sentence: words, ..LessonStep::default() })),
+            _ => steps.push((new_source, LessonStep { sentence, ..LessonStep::default() })),
         },
-        (Line::Directive(Directive::Predict(sentence)), _) => {
+        Directive::Predict(sentence) => {
             let choices = Some(Vec::new());
-            steps.push((source, LessonStep { sentence, choices, ..LessonStep::default() }));
+            steps.push((new_source, LessonStep { sentence, choices, ..LessonStep::default() }));
         }
-        (Line::Directive(Directive::Choice(choice)), _) => add_choice(steps.last_mut(), choice)?,
-        (Line::Directive(Directive::Feedback(words)), _) => {
-            let slot = steps.last_mut().and_then(|(source, _)| source.feedback.last_mut());
-            let why = "a choice can have one `#feedback`, which must come right below it";
-            *slot.filter(|_| follows_choice).ok_or(why)? = Some(words);
+        Directive::Choice(choice) => add_choice(steps.last_mut(), choice)?,
+        Directive::Feedback(text) => {
+            match steps.last_mut().and_then(|(source, _)| source.feedback.last_mut()) {
+                Some(feedback) if follows_choice => *feedback = Some(text),
+                _ => {
+                    return Err(
+                        "a choice can have one `#feedback`, which must come right below it",
+                    );
+                }
+            }
         }
-        (Line::Directive(Directive::Because(words)), Some(step))
-            if step.choices.is_some() && step.inputs.is_empty() && step.because.is_none() =>
-        {
-            step.because = Some(words);
+        Directive::Because(explanation) => match steps.last_mut() {
+            Some((_, step))
+                if step.choices.is_some() && step.inputs.is_empty() && step.because.is_none() =>
+            {
+                step.because = Some(explanation);
+            }
+            _ => return Err("a question has one `#because`, between its choices and its commands"),
+        },
+        Directive::Note(note) => {
+            let (_, step) =
+                steps.last_mut().ok_or("a note must come below the sentence of its step")?;
+            step.notes.push(note);
         }
-        (Line::Directive(Directive::Note(words)), Some(step)) => step.notes.push(words),
-        (Line::Directive(Directive::Show(show)), _) => {
+        Directive::Show(show) => {
             let (source, _) =
                 steps.last_mut().ok_or("`#show` must come below the sentence of its step")?;
             if source.show.replace(show).is_some() {
                 return Err("a step can have only one `#show`, so separate its items with commas");
             }
         }
-        (Line::Directive(Directive::Because(_)), _) => {
-            return Err("a question has one `#because`, between its choices and its commands");
-        }
-        (Line::Directive(Directive::Note(_)), None) => {
-            return Err("a note must come below the sentence of its step");
-        }
-        (Line::Directive(_), _) => return Err("a lesson can't have this line here"),
-        (Line::Command(command, _), Some(step)) => {
-            if !is_playable(&command) {
-                return Err(
-                    "a lesson step can't have `at`, `curl` or `help`: use `wait`, `set` and `get`",
-                );
-            }
-            let commands = match command {
-                Command::Repeat(repeat) => repeat.all().cloned().collect(),
-                command => vec![command],
-            };
-            step.inputs.extend(commands.into_iter().map(Input::Follow));
-        }
-        (Line::Command(..), None) => {
-            return Err("a command must come below the sentence of its step");
-        }
+        _ => return Err("a lesson can't have this line here"),
     }
     Ok(())
 }
 
+/// Adds a command to the last step, unrolling it if it's a `repeat`.
+fn add_command(
+    steps: &mut [(StepSource, LessonStep)],
+    command: Command,
+) -> Result<(), &'static str> {
+    let (_, step) = steps.last_mut().ok_or("a command must come below the sentence of its step")?;
+    if !is_allowed_in_lesson(&command) {
+        return Err("a lesson step can't have `at`, `curl` or `help`: use `wait`, `set` and `get`");
+    }
+
+    let commands = match command {
+        Command::Repeat(repeat) => repeat.all().cloned().collect(),
+        command => vec![command],
+    };
+    step.inputs.extend(commands.into_iter().map(Input::Follow));
+    Ok(())
+}
+
+/// Adds a choice to the last step, which must be a question that has no commands yet.
 fn add_choice(
-    last: Option<&mut (StepSource, LessonStep)>,
+    last_step: Option<&mut (StepSource, LessonStep)>,
     choice: Choice,
 ) -> Result<(), &'static str> {
-    match last {
+    match last_step {
         Some((source, LessonStep { choices: Some(choices), inputs, .. })) if inputs.is_empty() => {
             choices.push(choice);
             source.feedback.push(None);
@@ -366,9 +435,9 @@ fn add_choice(
     }
 }
 
-/// Whether a lesson's step can have this command. A step may not start another run, or depend on
-/// the steps before it by naming an instant.
-fn is_playable(command: &Command) -> bool {
+/// Whether a lesson's step may contain this command. A step must not start another run, or name an
+/// absolute time, which would make it depend on how long the earlier steps took.
+fn is_allowed_in_lesson(command: &Command) -> bool {
     match command {
         Command::Act { .. }
         | Command::Together(_)
@@ -376,66 +445,17 @@ fn is_playable(command: &Command) -> bool {
         | Command::Wait(_)
         | Command::Expect(_)
         | Command::Why(_) => true,
-        Command::Repeat(repeat) => repeat.commands.iter().all(is_playable),
+        Command::Repeat(repeat) => repeat.commands.iter().all(is_allowed_in_lesson),
         Command::Cluster(..) | Command::At { .. } | Command::Curl(_) | Command::Help => false,
     }
 }
 
-fn read_challenge(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Challenge, CourseError> {
-    let (heading, cluster_config, lines) = read_head(text, lines)?;
-    let mut challenge = Challenge::new(text, heading, cluster_config);
-    let mut is_solution = false;
-    for (number, line) in lines {
-        let misplaced = |why| CourseError::Misplaced(number, why);
-        match line {
-            Line::Command(command, _) if !can_set_up(&command) => {
-                return Err(misplaced("a challenge can't have this command here"));
-            }
-            Line::Command(command, line) if is_solution => {
-                challenge.solution.add(number, line);
-                challenge.par += actions(&command);
-            }
-            Line::Command(_, line) => challenge.set_up.add(number, line),
-            Line::Directive(Directive::Solution) if !is_solution => is_solution = true,
-            Line::Directive(Directive::Challenge) => {}
-            Line::Directive(directive) => challenge.take(directive).map_err(misplaced)?,
-        }
-    }
-    if challenge.goals.is_empty() {
-        return Err(CourseError::Lacks("`#goal`"));
-    }
-    if challenge.task.is_empty() {
-        return Err(CourseError::Lacks("task: a line that begins with `#:`"));
-    }
-    Ok(challenge)
-}
-
-/// Whether a challenge can have this command in its set-up or its solution.
-fn can_set_up(command: &Command) -> bool {
-    match command {
-        Command::At { events, .. } => events.is_none(),
-        Command::Repeat(repeat) => repeat.commands.iter().all(can_set_up),
-        Command::Cluster(..) | Command::Why(_) | Command::Help | Command::Curl(_) => false,
-        _ => true,
-    }
-}
-
-/// The number of conditions in a command. An unresolved command counts as one, since it may be a
-/// condition.
-fn conditions(command: &Command) -> usize {
+/// Counts the conditions in a command. An unresolved command counts as one, because it may turn out
+/// to be a condition.
+fn count_conditions(command: &Command) -> usize {
     match command {
         Command::Expect(_) | Command::Wait(Wait::Until { .. }) | Command::Unresolved(_) => 1,
-        Command::Repeat(repeat) => repeat.all().map(conditions).sum(),
-        _ => 0,
-    }
-}
-
-/// The number of actions in a command. An unresolved command counts as one.
-fn actions(command: &Command) -> usize {
-    match command {
-        Command::Act { .. } | Command::At { .. } | Command::Unresolved(_) => 1,
-        Command::Together(actions) => actions.len(),
-        Command::Repeat(repeat) => repeat.all().map(actions).sum(),
+        Command::Repeat(repeat) => repeat.all().map(count_conditions).sum(),
         _ => 0,
     }
 }

@@ -1,7 +1,7 @@
-//! The [`Subject`] of a lesson's step: the parts of the picture that its sentence is about.
+//! The [`Subject`] of a lesson's step: the parts of the cluster view that its caption is about.
 //!
-//! A step states its subject with `#show`. Lessons and talks that were saved before that directive
-//! existed don't have it, so their subjects are guessed from the words of each sentence.
+//! A step states its subject with `#show`. Lessons and walkthroughs that were saved before that
+//! directive existed don't have it, so their subjects are guessed from the words of each caption.
 //!
 //! Subjects are kept apart from the steps because the library has released [`LessonStep`], which
 //! therefore can't gain a field.
@@ -12,31 +12,33 @@ use kvorum_script::{Mistake, closest_spelling};
 
 use crate::course_file::directives::{expected, shift_column};
 use crate::course_file::lesson::{Lesson, LessonStep};
-use crate::course_file::sources_of_steps;
+use crate::course_file::step_sources;
 
-/// The subject of each step of a lesson. `source` is the text that the lesson was parsed from.
-/// Without it, all subjects are guessed.
+/// Returns the subject of each step. `source` is the text that the lesson was parsed from. If it's
+/// missing, or if a step has no `#show` directive, the subject is guessed from the caption.
 pub fn step_subjects(lesson: &Lesson, source: Option<&str>) -> Vec<Subject> {
-    let mut sources =
-        source.and_then(|text| sources_of_steps(text).ok()).unwrap_or_default().into_iter();
-    let subject = |step: &LessonStep| match sources.next().and_then(|source| source.show) {
+    let sources = source.and_then(|text| step_sources(text).ok()).unwrap_or_default();
+    let mut sources = sources.into_iter();
+    let subject_of = |step: &LessonStep| match sources.next().and_then(|source| source.show) {
         Some(show) => show.subject,
         None => guess_subject(&step.sentence),
     };
-    lesson.steps.iter().map(subject).collect()
+    lesson.steps.iter().map(subject_of).collect()
 }
 
-fn guess_subject(sentence: &str) -> Subject {
-    // Backticks enclose a user's keys and values, which could be any word.
-    let prose = || sentence.split('`').step_by(2);
-    let words = || prose().flat_map(|text| text.split(|it: char| !it.is_ascii_alphabetic()));
+/// Guesses what a caption is about from the nodes and keywords that it mentions.
+fn guess_subject(caption: &str) -> Subject {
+    // Skip the text in backticks, because a user's keys and values could be any word.
+    let prose = || caption.split('`').step_by(2);
+    let words = || prose().flat_map(|text| text.split(|c: char| !c.is_ascii_alphabetic()));
     let mentions = |keywords: &[&str]| {
         words().any(|word| keywords.iter().any(|keyword| keyword.eq_ignore_ascii_case(word)))
     };
-    let names = prose().flat_map(|text| text.split(|it: char| !it.is_alphanumeric()));
+    let words_with_digits = prose().flat_map(|text| text.split(|c: char| !c.is_alphanumeric()));
+
     Subject {
-        nodes: names.filter_map(node_id).collect(),
-        client: sentence.contains('`') || mentions(&["you", "your", "client"]),
+        nodes: words_with_digits.filter_map(parse_node_id).collect(),
+        client: caption.contains('`') || mentions(&["you", "your", "client"]),
         lease: mentions(&["lease", "leases"]),
         members: mentions(&["member", "members", "configuration"]),
         progress: mentions(&["nextIndex", "matchIndex"]),
@@ -47,11 +49,12 @@ fn guess_subject(sentence: &str) -> Subject {
 /// A `#show` directive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Show {
-    /// The text after `#show`, which the talk editor writes back unchanged.
+    /// The text after `#show`, which the walkthrough editor writes back unchanged.
     pub(crate) text: String,
     subject: Subject,
 }
 
+/// The words that can start an item, which are suggested when one is misspelled.
 const KEYWORDS: [&str; 7] =
     ["entry", "entries", "client", "lease", "members", "progress", "history"];
 
@@ -73,6 +76,7 @@ impl Show {
     }
 }
 
+/// Reads the text of a `#show` directive, one word or comma at a time.
 struct Parser<'a> {
     text: &'a str,
     /// The unread end of `text`, without leading whitespace.
@@ -80,9 +84,10 @@ struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
+    /// Parses one item of the comma-separated list, and adds it to `subject`.
     fn item(&mut self, subject: &mut Subject) -> Result<(), Mistake> {
         let word = self.peek();
-        if node_id(word).is_some() {
+        if parse_node_id(word).is_some() {
             subject.nodes.extend(self.nodes()?);
         } else if self.accept("entry") || self.accept("entries") {
             self.entries(&mut subject.entries)?;
@@ -91,8 +96,8 @@ impl<'a> Parser<'a> {
                 return Err(self.mistake("at most one kind of message in a step"));
             }
             self.advance();
-            let from = self.accept("from").then(|| self.node()).transpose()?;
-            let to = self.accept("to").then(|| self.node()).transpose()?;
+            let from = if self.accept("from") { Some(self.node()?) } else { None };
+            let to = if self.accept("to") { Some(self.node()?) } else { None };
             subject.message = Some(MessageFilter { kind, from, to });
         } else {
             match word {
@@ -111,16 +116,15 @@ impl<'a> Parser<'a> {
     /// Parses `2-3 of term 2 on n1 n2`, where the term and the nodes are optional.
     fn entries(&mut self, entries: &mut Vec<EntryRange>) -> Result<(), Mistake> {
         let (first, last) =
-            self.parse("a log index such as 2, or a range such as 2-4", |word| {
-                let (first, last) = word.split_once('-').unwrap_or((word, word));
-                let (first, last): (u64, u64) = (first.parse().ok()?, last.parse().ok()?);
-                (1..=last).contains(&first).then_some((first, last))
-            })?;
+            self.parse("a log index such as 2, or a range such as 2-4", parse_index_range)?;
         let mut range = EntryRange { first, last, node: None, term: None };
+
+        // `of` must be followed by the word `term`.
         if self.accept("of") {
             self.parse("`term`", |word| (word == "term").then_some(()))?;
             range.term = Some(self.parse("a term number such as 2", |word| word.parse().ok())?);
         }
+
         if self.accept("on") {
             let on_node = |node| EntryRange { node: Some(node), ..range };
             entries.extend(self.nodes()?.into_iter().map(on_node));
@@ -133,32 +137,39 @@ impl<'a> Parser<'a> {
     /// Parses one or more nodes.
     fn nodes(&mut self) -> Result<Vec<NodeId>, Mistake> {
         let mut nodes = vec![self.node()?];
-        while node_id(self.peek()).is_some() {
+        while parse_node_id(self.peek()).is_some() {
             nodes.push(self.node()?);
         }
         Ok(nodes)
     }
 
     fn node(&mut self) -> Result<NodeId, Mistake> {
-        self.parse("a node such as n1", node_id)
+        self.parse("a node such as n1", parse_node_id)
     }
 
-    fn parse<T>(&mut self, what: &str, parse: fn(&str) -> Option<T>) -> Result<T, Mistake> {
-        let value = parse(self.peek()).ok_or_else(|| self.mistake(what))?;
+    /// Consumes the next word and converts it with `parse`. If that fails, the error says that
+    /// `expectation` was expected.
+    fn parse<T>(&mut self, expectation: &str, parse: fn(&str) -> Option<T>) -> Result<T, Mistake> {
+        let value = parse(self.peek()).ok_or_else(|| self.mistake(expectation))?;
         self.advance();
         Ok(value)
     }
 
-    /// The next word or comma, or an empty string at the end of the line.
+    /// Returns the next word or comma, or an empty string at the end of the line.
     fn peek(&self) -> &'a str {
-        let end = self.rest.find(|it: char| it == ',' || it.is_whitespace());
-        &self.rest[..end.map_or(self.rest.len(), |end| end.max(1))]
+        match self.rest.find(|c: char| c == ',' || c.is_whitespace()) {
+            // `rest` has no leading whitespace, so this is a comma.
+            Some(0) => &self.rest[..1],
+            Some(end) => &self.rest[..end],
+            None => self.rest,
+        }
     }
 
     fn advance(&mut self) {
         self.rest = self.rest[self.peek().len()..].trim_start();
     }
 
+    /// Consumes `word` if it comes next, and returns whether it did.
     fn accept(&mut self, word: &str) -> bool {
         let is_next = self.peek() == word;
         if is_next {
@@ -167,23 +178,38 @@ impl<'a> Parser<'a> {
         is_next
     }
 
-    fn mistake(&self, what: &str) -> Mistake {
-        shift_column(expected(what, self.peek()), self.text, self.peek())
+    /// Builds an error that points at the next word.
+    fn mistake(&self, expectation: &str) -> Mistake {
+        shift_column(expected(expectation, self.peek()), self.text, self.peek())
     }
 
+    /// Builds the error for a word that can't start an item, suggesting a similar one if possible.
     fn unknown_item(&self) -> Mistake {
-        let what = "a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, \
-            `lease`, `members`, `progress`, or `history`";
+        let expectation = "a node, `entry`, `entries`, a message such as `AppendEntries`, \
+            `client`, `lease`, `members`, `progress`, or `history`";
         let known: Vec<&'static str> =
             KEYWORDS.into_iter().chain(MessageKind::ALL.map(MessageKind::name)).collect();
         Mistake {
             meant: closest_spelling(self.peek(), &known).map(str::to_string),
-            ..self.mistake(what)
+            ..self.mistake(expectation)
         }
     }
 }
 
-fn node_id(word: &str) -> Option<NodeId> {
-    let digits = word.strip_prefix('n').filter(|rest| rest.bytes().all(|it| it.is_ascii_digit()));
-    digits?.parse().ok().map(NodeId)
+/// Parses a log index such as `2`, or an inclusive range such as `2-4`. Indexes start at 1.
+fn parse_index_range(word: &str) -> Option<(u64, u64)> {
+    let (first, last) = word.split_once('-').unwrap_or((word, word));
+    let first: u64 = first.parse().ok()?;
+    let last: u64 = last.parse().ok()?;
+    (1..=last).contains(&first).then_some((first, last))
+}
+
+/// Parses a node's name, such as `n1`.
+fn parse_node_id(word: &str) -> Option<NodeId> {
+    let digits = word.strip_prefix('n')?;
+    // `parse` alone would also accept a leading `+`.
+    if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    digits.parse().ok().map(NodeId)
 }
