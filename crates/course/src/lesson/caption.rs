@@ -1,4 +1,4 @@
-//! The page's view of a lesson: the current step, its question, and the outcome of the answer.
+//! What the app shows of a lesson: the current step, its question, and how the answer turned out.
 
 use kvorum_playground::view::Sentence;
 
@@ -7,7 +7,7 @@ use crate::course_file::lesson::Slug;
 /// The user's answer to a question, and its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Prediction {
-    /// The index of the choice; `None` if the user chose to watch without guessing.
+    /// The index of the choice, or `None` if the user chose to watch without guessing.
     pub chosen: Option<usize>,
     /// `None` until the step has been played to its end.
     pub outcome: Option<Outcome>,
@@ -16,8 +16,8 @@ pub struct Prediction {
 /// The actual outcome of a question.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// The choice that came true, from 0; `None` if the user has changed the run so much that none
-    /// did.
+    /// The index of the choice that came true. It's `None` if none did, which can happen when the
+    /// user has changed the run.
     pub right: Option<usize>,
     /// The event that made it true, if one did since the question.
     pub because: Option<Sentence>,
@@ -28,28 +28,30 @@ pub struct Outcome {
 /// Why a step does not continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StepProblem {
-    /// An input was refused, since the user has changed something.
+    /// The playground rejected one of the step's inputs, for this reason.
     Refused(String),
     /// The step has waited too long for a condition.
     Late(String),
     /// The user has changed the run, so the rest of the lesson may be wrong.
     Disturbed,
-    /// A property broke during a wait and paused the cluster. Describes the violation.
+    /// A property was violated during a wait, which paused the run. Holds the description.
     Broken(String),
 }
 
-/// The page's view of a lesson's current step.
+/// Everything that the app shows about a lesson's current step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caption {
     pub id: Slug,
     pub title: String,
     pub sentence: String,
-    /// The number of the step, from 1, and the number of all steps.
+    /// The number of the step, counted from 1.
     pub number: usize,
+    /// The total number of steps.
     pub of: usize,
-    /// Whether time passes until a condition is met.
+    /// Whether the step is letting time pass until a condition is met.
     pub is_waiting: bool,
     pub trouble: Option<StepProblem>,
+    /// Whether autoplay is on.
     pub goes_on_by_itself: bool,
     /// The question that the step asks, if it asks one.
     pub question: Option<Question>,
@@ -61,7 +63,7 @@ pub struct Caption {
     pub after: Vec<String>,
 }
 
-/// A question as the page shows it.
+/// A question as the app shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
     pub choices: Vec<String>,

@@ -7,7 +7,7 @@ use kvorum_hub_protocol::ClassQuestion;
 
 use crate::catalog::{LESSONS, STORIES};
 use crate::course_file::lesson::{Lesson, LessonStep};
-use crate::course_file::sources_of_steps;
+use crate::course_file::step_sources;
 use crate::lesson::caption::{Caption, Question};
 use crate::lesson::wording::for_all;
 
@@ -21,7 +21,7 @@ pub struct Feedback {
 impl Feedback {
     /// Reads the feedback from a lesson's text. Text that isn't a valid lesson has none.
     pub fn of(source: &str) -> Self {
-        let sources = sources_of_steps(source).unwrap_or_default();
+        let sources = step_sources(source).unwrap_or_default();
         Self { steps: sources.into_iter().map(|source| source.feedback).collect() }
     }
 
@@ -41,8 +41,12 @@ impl Feedback {
         let Some(Question { prediction: Some(prediction), .. }) = &caption.question else {
             return None;
         };
-        let (chosen, right) = (prediction.chosen?, prediction.outcome.as_ref()?.right?);
-        self.of_step(caption.number).get(chosen)?.as_deref().filter(|_| chosen != right)
+        let chosen = prediction.chosen?;
+        let right = prediction.outcome.as_ref()?.right?;
+        if chosen == right {
+            return None;
+        }
+        self.of_step(caption.number).get(chosen)?.as_deref()
     }
 
     /// The feedback for a wrong answer in a live class. The host doesn't send any feedback, so this
@@ -51,17 +55,19 @@ impl Feedback {
         if !question.is_of_lesson || question.right? == chosen {
             return None;
         }
+
         let label = question.choices.get(usize::from(chosen))?;
-        let is_same = |step: &LessonStep| {
+        let is_same_question = |step: &LessonStep| {
             let labels = step.choices.iter().flatten().map(|choice| &choice.label);
             labels.eq(&question.choices)
                 && for_all(&step.sentence) == question.text
                 && step.because == question.because
         };
 
+        // Searching the text first avoids parsing lessons that can't contain the question.
         let built_in = LESSONS.iter().chain(STORIES);
         built_in.filter(|entry| entry.text.contains(label)).find_map(|entry| {
-            let index = Lesson::parse(entry.text).ok()?.steps.iter().position(is_same)?;
+            let index = Lesson::parse(entry.text).ok()?.steps.iter().position(is_same_question)?;
             Self::of(entry.text).of_step(index + 1).get(usize::from(chosen))?.clone()
         })
     }

@@ -7,6 +7,7 @@
 pub(crate) mod caption;
 pub(crate) mod feedback;
 mod full_speed;
+mod outcome;
 pub(crate) mod player;
 pub(crate) mod quiz;
 pub(crate) mod rehearsal;

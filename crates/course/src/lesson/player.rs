@@ -1,87 +1,84 @@
-//! Plays a lesson on a playground, step by step.
+//! Takes a user through a lesson in a playground, one step at a time.
 //!
 //! A step performs its actions, lets time pass at the user's speed until its conditions are met,
-//! and pauses. A question stops time until it is answered; then its lines are played, and the
-//! engine decides which answer came true. The user may act in between, go back a step, or leave at
-//! any time.
+//! and pauses. A question stops time until it's answered. Its commands then run, and `outcome.rs`
+//! works out which choice came true.
 //!
-//! To find the right answer, the player replays the step (`playthrough.rs`) and notes which choice
-//! came true, and through which event. It detects the user's own actions by the number of actions
-//! in the run, and then continues the lesson in a branch without them (`Input::Fork`).
+//! The user may also act on the cluster, which could make the later captions wrong. The player
+//! notices this from the number of actions in the run, and stops. When the user resumes the lesson,
+//! it continues in a new branch that doesn't contain those actions.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::JobProgress;
 use kvorum_playground::{Input, Playground, RunId, Spot};
-use kvorum_script::Command;
 use kvorum_sim::cluster::ClusterConfig;
 
 use crate::catalog::is_story;
 use crate::course_file::lesson::{Heading, Lesson, LessonStep};
-use crate::course_file::timed_wait;
-use crate::lesson::caption::{Caption, Outcome, Prediction, Question, StepProblem};
-use crate::lesson::full_speed::{at_full_speed, ignore_violation};
-use crate::playthrough::Playthrough;
+use crate::lesson::caption::{Caption, Prediction, Question, StepProblem};
+use crate::lesson::full_speed::{begins_with_idle_time, fast_forward, is_waiting, resume_if_story};
+use crate::lesson::outcome::find_outcome;
 
-/// How long a sentence is shown when the lesson advances automatically: a base, and an addition for
-/// each character.
+/// Autoplay shows each caption for this long, plus `READING_TIME_PER_CHAR` for each character.
 const BASE_READING_TIME: RealTime = RealTime::from_millis(1_500);
 const READING_TIME_PER_CHAR: RealTime = RealTime::from_millis(45);
 
-/// A lesson that is being played.
+/// Runs a lesson interactively, at the user's pace, in a playground that the caller owns.
+///
+/// To run a whole lesson without a user, use a `Rehearsal`, which drives a `Player`. Scripts that
+/// have no steps are run by `ScriptPlayback` (challenges) or `ScenePlayer` (thumbnails).
 #[derive(Debug)]
 pub struct Player {
     lesson: Lesson,
-    /// The run that it plays on.
     run: RunId,
-    /// For each step that was begun, the position to return to: where the step before it ended or
-    /// was given up. The last one belongs to the current step.
-    spots: Vec<Spot>,
-    /// The number of inputs of the current step that were applied.
-    done: usize,
-    /// Where the current step ended.
-    end: Option<Spot>,
-    trouble: Option<StepProblem>,
-    goes_on_by_itself: bool,
-    /// How long the step has been paused.
+    /// Where each step so far began. The last item belongs to the current step, so the length is
+    /// that step's number.
+    step_starts: Vec<Spot>,
+    /// How many of the current step's inputs have been applied.
+    applied_inputs: usize,
+    /// Where the current step ended, once it has.
+    step_end: Option<Spot>,
+    problem: Option<StepProblem>,
+    autoplay: bool,
+    /// How long autoplay has shown the finished step.
     paused_for: RealTime,
-    /// The branch and its number of actions after the lesson's last input; a change means that the
-    /// user has acted. `None` while the playground is still seeking to the position that the lesson
-    /// asked for.
-    left_at: Option<(usize, usize)>,
-    /// Whether to fork a branch without the user's actions before the next input.
-    forks: bool,
+    /// The branch and its action count after the lesson's last input. Any change means that the
+    /// user has acted. It's `None` until the next check, which waits for any seek to finish.
+    expected_actions: Option<(usize, usize)>,
+    /// Whether to start a branch without the user's actions before the next input.
+    needs_fork: bool,
     /// The user's answers, keyed by step index.
     predictions: BTreeMap<usize, Prediction>,
-    /// The number of broken properties when the step last continued.
-    broken: usize,
+    /// How many properties were violated at the last check.
+    known_violations: usize,
 }
 
 impl Player {
-    /// Begins a lesson with a new run, and with its first step.
+    /// Starts a new run in the playground, and begins the lesson's first step.
     pub fn begin(lesson: Lesson, playground: &mut Playground) -> Self {
         let ClusterConfig { nodes, seed } = lesson.cluster_config;
-        // Neither input can be refused.
+        // Neither input can be rejected.
         let _ = playground.apply(Input::Restart { nodes, seed });
         let _ = playground.apply(Input::Pause);
+
         let mut player = Self {
             lesson,
             run: playground.run_id(),
-            spots: Vec::new(),
-            done: 0,
-            end: None,
-            trouble: None,
-            goes_on_by_itself: false,
+            step_starts: Vec::new(),
+            applied_inputs: 0,
+            step_end: None,
+            problem: None,
+            autoplay: false,
             paused_for: RealTime::ZERO,
-            left_at: None,
-            forks: false,
+            expected_actions: None,
+            needs_fork: false,
             predictions: BTreeMap::new(),
-            broken: 0,
+            known_violations: 0,
         };
         player.begin_step(playground);
-        player.skip_setup(playground);
+        player.skip_story_setup(playground);
         player
     }
 
@@ -90,28 +87,29 @@ impl Player {
         self.run == playground.run_id()
     }
 
-    /// The caption of the current step.
+    /// Describes the current step for display.
     pub fn caption(&self, playground: &Playground) -> Caption {
         let step = self.step();
-        let is_waiting = playground.waits_since().is_some();
-        let is_over = self.spots.len() == self.lesson.steps.len() && !is_waiting && !self.asks();
+        let is_waiting = is_waiting(playground);
+        let is_over = self.step_number() == self.lesson.steps.len() && !is_waiting && !self.asks();
         let question = step.choices.as_ref().map(|choices| Question {
             choices: choices.iter().map(|choice| choice.label.clone()).collect(),
             because: step.because.clone(),
-            prediction: self.predictions.get(&(self.spots.len() - 1)).cloned(),
+            prediction: self.predictions.get(&self.step_index()).cloned(),
         });
+
         Caption {
             id: self.lesson.heading.id.clone(),
             title: self.lesson.heading.title.clone(),
             sentence: step.sentence.clone(),
-            number: self.spots.len(),
+            number: self.step_number(),
             of: self.lesson.steps.len(),
             is_waiting,
-            trouble: self.trouble.clone(),
-            goes_on_by_itself: self.goes_on_by_itself,
+            trouble: self.problem.clone(),
+            goes_on_by_itself: self.autoplay,
             question,
             notes: step.notes.clone(),
-            next: self.lesson.steps.get(self.spots.len()).map(|next| next.sentence.clone()),
+            next: self.lesson.steps.get(self.step_number()).map(|next| next.sentence.clone()),
             after: if is_over { self.lesson.heading.after.clone() } else { Vec::new() },
         }
     }
@@ -124,9 +122,9 @@ impl Player {
         &self.lesson.heading
     }
 
-    /// Whether the current step asks something that was not answered yet.
+    /// Whether the current step is a question that hasn't been answered yet.
     pub fn asks(&self) -> bool {
-        self.step().choices.is_some() && !self.predictions.contains_key(&(self.spots.len() - 1))
+        self.step().choices.is_some() && !self.predictions.contains_key(&self.step_index())
     }
 
     /// Answers the current question with the index of a choice, or with `None` to just watch, and
@@ -135,309 +133,334 @@ impl Player {
         if !self.asks() || !self.check_can_continue(playground) {
             return;
         }
-        let choices = self.step().choices.as_ref().map_or(0, Vec::len);
-        if chosen.is_none_or(|chosen| chosen < choices) {
-            let prediction = Prediction { chosen, outcome: None };
-            self.predictions.insert(self.spots.len() - 1, prediction);
-            if let Some(asked) = self.spots.last().copied() {
-                return_from_past(asked, playground);
-            }
-            self.go_on(playground);
+        let choice_count = self.step().choices.as_ref().map_or(0, Vec::len);
+        if chosen.is_some_and(|index| index >= choice_count) {
+            return;
         }
+
+        self.predictions.insert(self.step_index(), Prediction { chosen, outcome: None });
+        if let Some(step_start) = self.step_starts.last().copied() {
+            return_from_past(step_start, playground);
+        }
+        self.apply_due_inputs(playground);
     }
 
-    /// Whether the next input can be applied.
+    /// Returns whether the lesson can apply its next input, and records any disturbance by the
+    /// user.
     fn check_can_continue(&mut self, playground: &Playground) -> bool {
         !is_seeking_or_opening(playground)
             && self.is_on(playground)
             && !self.detect_disturbance(playground)
     }
 
-    /// Why the current step does not continue, if it does not.
+    /// Returns the problem that keeps the current step from continuing, if there is one.
     pub fn trouble(&self) -> Option<&StepProblem> {
-        self.trouble.as_ref()
+        self.problem.as_ref()
     }
 
-    /// Continues after real time has passed, and cluster time with it: applies the inputs whose
-    /// conditions are met.
-    pub fn advance(&mut self, playground: &mut Playground, real: RealTime) {
+    /// Continues the lesson after the playground has advanced by `elapsed` real time. This applies
+    /// the inputs that are now due, detects problems, and drives autoplay.
+    pub fn advance(&mut self, playground: &mut Playground, elapsed: RealTime) {
         if !self.is_on(playground) || self.detect_disturbance(playground) {
             return;
         }
         if self.asks() && playground.is_playing() && !is_seeking_or_opening(playground) {
-            // Time stays paused until there is an answer. This input can't be refused.
+            // Time stays paused until there is an answer. This input can't be rejected.
             let _ = playground.apply(Input::Pause);
         }
-        self.go_on(playground);
-        self.skip_setup(playground);
-        let waits = playground.waits_since();
+
+        self.apply_due_inputs(playground);
+        self.skip_story_setup(playground);
+        let was_waiting = is_waiting(playground);
+
         if playground.waits_too_long() {
-            self.trouble = playground.what_is_missing().map(StepProblem::Late);
+            self.problem = playground.what_is_missing().map(StepProblem::Late);
         }
         self.detect_violation(playground);
-        if matches!(self.trouble, Some(StepProblem::Broken(_))) && self.is_story() {
-            // The story itself tells of the violation.
+        if matches!(self.problem, Some(StepProblem::Broken(_))) && self.is_story() {
+            // A story describes the violation itself, so there's no need to stop for it.
             self.next(playground);
         }
-        let is_free = waits.is_none() && self.trouble.is_none() && !self.asks();
-        if is_free && self.goes_on_by_itself {
-            self.paused_for += real;
-            let letters = u32::try_from(self.step().sentence.chars().count()).unwrap_or(u32::MAX);
-            if self.paused_for > BASE_READING_TIME + READING_TIME_PER_CHAR * letters {
+
+        let is_step_finished = !was_waiting && self.problem.is_none() && !self.asks();
+        if is_step_finished && self.autoplay {
+            self.paused_for += elapsed;
+            if self.paused_for > reading_time(&self.step().sentence) {
                 self.next(playground);
             }
         }
     }
 
-    /// Finishes a wait at once; without a wait, begins the next step. A step in trouble is given
-    /// up.
+    /// Moves the lesson forward. This resumes the step after a violation, finishes its wait at full
+    /// speed, or begins the next step. A step with any other problem is abandoned.
     pub fn next(&mut self, playground: &mut Playground) {
         if !self.check_can_continue(playground) || self.asks() {
             return;
         }
-        if matches!(self.trouble, Some(StepProblem::Broken(_))) {
-            self.trouble = None;
-            // This input can't be refused.
+
+        if matches!(self.problem, Some(StepProblem::Broken(_))) {
+            self.problem = None;
+            // This input can't be rejected.
             let _ = playground.apply(Input::Play);
             return;
         }
-        if self.trouble.is_some() {
-            // This input can't be refused.
+        if self.problem.is_some() {
+            // This input can't be rejected.
             let _ = playground.apply(Input::GiveUp);
-        } else if playground.waits_since().is_some() {
-            self.hurry(playground);
+        } else if is_waiting(playground) {
+            self.fast_forward_step(playground);
             return;
         }
-        if self.spots.len() < self.lesson.steps.len() {
+
+        if self.step_number() < self.lesson.steps.len() {
             self.begin_step(playground);
         }
     }
 
-    /// Plays all steps before this one at once, and begins it. Steps are counted from 1; a greater
-    /// number than there are means the last. It stops at a step that can't be done. Questions on
-    /// the way are not asked.
+    /// Runs the steps before `step` at full speed, without asking their questions, and then begins
+    /// it. Steps count from 1, and a number past the end means the last step. This stops early at a
+    /// step that can't be completed.
     pub fn skip_to(&mut self, step: usize, playground: &mut Playground) {
-        while self.spots.len() < step.min(self.lesson.steps.len()) && self.trouble.is_none() {
+        while self.step_number() < step.min(self.lesson.steps.len()) && self.problem.is_none() {
             self.answer(None, playground);
-            if playground.waits_since().is_some() {
-                self.hurry(playground);
+            if is_waiting(playground) {
+                self.fast_forward_step(playground);
             }
-            if playground.waits_since().is_some() {
+            if is_waiting(playground) {
+                // The wait is stuck, even at full speed.
                 return;
             }
             self.begin_step(playground);
         }
     }
 
-    /// Begins an earlier or a later step, counted from 1, and asks its question afresh.
+    /// Begins an earlier or later step, counted from 1. If it's a question, it's asked again.
     pub(crate) fn jump_to(&mut self, step: usize, playground: &mut Playground) {
         let is_disturbed = self.detect_disturbance(playground);
-        if step > self.spots.len() {
+        if step > self.step_number() {
             return self.skip_to(step, playground);
         }
-        self.spots.truncate(step.max(1));
+
+        self.step_starts.truncate(step.max(1));
         if self.return_to_start_of_step(playground) {
-            self.forks |= is_disturbed;
+            if is_disturbed {
+                self.needs_fork = true;
+            }
             self.begin_step(playground);
         }
     }
 
-    /// Plays the rest of the lesson at once.
+    /// Runs the rest of the lesson at full speed, including its last step.
     pub(crate) fn skip_to_end(&mut self, playground: &mut Playground) {
         self.skip_to(usize::MAX, playground);
         self.answer(None, playground);
-        if playground.waits_since().is_some() && self.trouble.is_none() {
-            self.hurry(playground);
+        if is_waiting(playground) && self.problem.is_none() {
+            self.fast_forward_step(playground);
         }
     }
 
-    /// Goes back to just before the current step, as if it had not begun. The first step begins
-    /// again.
+    /// Returns to the end of the previous step. In the first step, this restarts the step instead.
     pub fn back(&mut self, playground: &mut Playground) {
         if !self.return_to_start_of_step(playground) {
             return;
         }
-        if self.spots.is_empty() {
+        if self.step_starts.is_empty() {
             self.begin_step(playground);
         } else {
-            self.done = self.step().inputs.len();
-            (self.trouble, self.paused_for) = (None, RealTime::ZERO);
+            self.applied_inputs = self.step().inputs.len();
+            self.problem = None;
+            self.paused_for = RealTime::ZERO;
         }
     }
 
     /// Restarts the current step. The user's changes are kept in a branch of their own.
     pub fn resume(&mut self, playground: &mut Playground) {
         if self.return_to_start_of_step(playground) {
-            (self.forks, self.trouble) = (true, None);
+            self.needs_fork = true;
+            self.problem = None;
             self.begin_step(playground);
         }
     }
 
-    /// Drops the current step, and returns to where the one before it ended. Returns whether that
-    /// was possible.
+    /// Rewinds to where the current step began, and makes the previous step the current one.
+    /// Returns false, without changing anything, if the playground has moved on to another run.
     fn return_to_start_of_step(&mut self, playground: &mut Playground) -> bool {
         let is_opening = matches!(playground.progress(), Some(JobProgress::Opening(_)));
         if is_opening || !self.is_on(playground) {
             return false;
         }
-        let Some(spot) = self.spots.pop() else { return false };
-        // The branch of that position still exists. The user's actions come after that position.
-        let _ = playground.apply(Input::Return(spot));
-        (self.left_at, self.end) = (None, Some(spot));
+        let Some(step_start) = self.step_starts.pop() else { return false };
+
+        // This can't fail, because the branch still exists and the user only acted later in it.
+        let _ = playground.apply(Input::Return(step_start));
+        self.expected_actions = None;
+        self.step_end = Some(step_start);
         true
     }
 
-    /// Whether the user has acted since the lesson's last input. If so, the lesson waits until it
-    /// is resumed or left.
+    /// Returns whether the user has acted since the lesson's last input, and records that as the
+    /// step's problem. The lesson then waits until the user resumes or leaves it.
     fn detect_disturbance(&mut self, playground: &Playground) -> bool {
         if !is_seeking_or_opening(playground) {
-            let acts = branch_and_action_count(playground);
-            if *self.left_at.get_or_insert(acts) != acts {
-                self.trouble = Some(StepProblem::Disturbed);
+            let actual = (playground.branch(), playground.recording().actions.len());
+            let expected = *self.expected_actions.get_or_insert(actual);
+            if actual != expected {
+                self.problem = Some(StepProblem::Disturbed);
             }
         }
-        self.trouble == Some(StepProblem::Disturbed)
+        self.problem == Some(StepProblem::Disturbed)
     }
 
-    /// Detects that a broken property has paused the run during a wait. The user then decides when
-    /// to continue.
+    /// Records a problem if a newly violated property has paused the run during a wait, so that
+    /// the user can decide when to continue. Clears that problem once the run continues.
     fn detect_violation(&mut self, playground: &Playground) {
-        let has_paused = playground.waits_since().is_some() && !playground.is_playing();
-        if !has_paused {
-            if matches!(self.trouble, Some(StepProblem::Broken(_))) {
-                self.trouble = None;
+        let is_paused_in_wait = is_waiting(playground) && !playground.is_playing();
+        if !is_paused_in_wait {
+            if matches!(self.problem, Some(StepProblem::Broken(_))) {
+                self.problem = None;
             }
             return;
         }
-        let broken = broken(playground);
-        if std::mem::replace(&mut self.broken, broken.len()) < broken.len() {
-            let last = broken.into_iter().max();
-            self.trouble = last.map(|(_, how)| StepProblem::Broken(how));
+
+        let violations = violations(playground);
+        let has_new_violation = violations.len() > self.known_violations;
+        self.known_violations = violations.len();
+        if has_new_violation {
+            let latest = violations.into_iter().max();
+            self.problem = latest.map(|(_, description)| StepProblem::Broken(description));
         }
     }
 
-    /// Sets whether it advances automatically once a sentence was shown for a while.
-    pub fn go_on_by_itself(&mut self, wanted: bool) {
-        (self.goes_on_by_itself, self.paused_for) = (wanted, RealTime::ZERO);
+    /// Turns autoplay on or off. It begins the next step once there's been time to read a caption.
+    pub fn go_on_by_itself(&mut self, enabled: bool) {
+        self.autoplay = enabled;
+        self.paused_for = RealTime::ZERO;
+    }
+
+    /// The number of the current step, counted from 1.
+    fn step_number(&self) -> usize {
+        self.step_starts.len()
+    }
+
+    fn step_index(&self) -> usize {
+        self.step_number() - 1
     }
 
     /// The current step.
     fn step(&self) -> &LessonStep {
-        &self.lesson.steps[self.spots.len() - 1]
+        &self.lesson.steps[self.step_index()]
     }
 
+    /// Begins the step after the current one, from where the current one ended.
     fn begin_step(&mut self, playground: &mut Playground) {
-        // A question is asked again.
-        self.predictions.remove(&self.spots.len());
-        // Pause, so that this step restarts the viewer's waiting time. This input can't be refused.
+        // If the user has answered this step's question before, ask it again.
+        let new_index = self.step_starts.len();
+        self.predictions.remove(&new_index);
+
+        // Pause, so that this step restarts the viewer's waiting time. This can't be rejected.
         let _ = playground.apply(Input::Pause);
-        let spot = self.end.take().unwrap_or_else(|| playground.spot());
-        return_from_past(spot, playground);
-        self.spots.push(spot);
-        (self.done, self.trouble, self.paused_for) = (0, None, RealTime::ZERO);
-        self.broken = broken(playground).len();
-        self.go_on(playground);
+        let start = self.step_end.take().unwrap_or_else(|| playground.spot());
+        return_from_past(start, playground);
+
+        self.step_starts.push(start);
+        self.applied_inputs = 0;
+        self.problem = None;
+        self.paused_for = RealTime::ZERO;
+        self.known_violations = violations(playground).len();
+        self.apply_due_inputs(playground);
     }
 
-    /// Forks a branch without the user's actions, if `forks` is set, and moves the saved positions
-    /// to it.
+    /// If a fork is pending, starts a branch without the user's actions and moves the steps'
+    /// starting points to it, so that going back stays in the new branch.
     fn leave_disturbed_branch(&mut self, playground: &mut Playground) {
-        if !self.forks || is_seeking_or_opening(playground) {
+        if !self.needs_fork || is_seeking_or_opening(playground) {
             return;
         }
-        let disturbed = playground.branch();
-        self.forks = false;
-        match playground.apply(Input::Fork) {
-            Ok(()) => {
-                let of_it = self.spots.iter_mut().filter(|spot| spot.branch == disturbed);
-                for spot in of_it {
-                    spot.branch = playground.branch();
-                }
-            }
-            Err(problem) => {
-                self.done = self.step().inputs.len();
-                self.trouble = Some(StepProblem::Refused(problem.to_string()));
+        self.needs_fork = false;
+
+        let disturbed_branch = playground.branch();
+        if let Err(error) = playground.apply(Input::Fork) {
+            self.fail_step(error.to_string());
+            return;
+        }
+        for start in &mut self.step_starts {
+            if start.branch == disturbed_branch {
+                start.branch = playground.branch();
             }
         }
     }
 
-    /// Applies the next inputs of the step, up to one that has to be waited for.
-    fn go_on(&mut self, playground: &mut Playground) {
+    /// Skips the step's remaining inputs, because the playground has rejected an input.
+    fn fail_step(&mut self, reason: String) {
+        self.applied_inputs = self.step().inputs.len();
+        self.problem = Some(StepProblem::Refused(reason));
+    }
+
+    /// Applies the step's next inputs until one starts a wait or the step ends.
+    fn apply_due_inputs(&mut self, playground: &mut Playground) {
         if self.asks() {
             return;
         }
         self.leave_disturbed_branch(playground);
-        while playground.waits_since().is_none() && !is_seeking_or_opening(playground) {
-            if matches!(self.trouble, Some(StepProblem::Late(_))) {
+
+        while !is_waiting(playground) && !is_seeking_or_opening(playground) {
+            if matches!(self.problem, Some(StepProblem::Late(_))) {
                 // The condition was met after all.
-                self.trouble = None;
+                self.problem = None;
             }
-            let Some(input) = self.step().inputs.get(self.done).cloned() else {
-                if self.trouble.is_none() && self.end.is_none() {
-                    self.end = Some(playground.spot());
-                    self.decide(playground);
-                }
+            let Some(input) = self.step().inputs.get(self.applied_inputs).cloned() else {
+                self.finish_step(playground);
                 return;
             };
-            self.done += 1;
-            let result = playground.apply(input);
-            self.left_at = None;
-            if let Err(problem) = result {
-                self.done = self.step().inputs.len();
-                self.trouble = Some(StepProblem::Refused(problem.to_string()));
-            }
-            if self.done == 1 && begins_with_idle_time(self.step()) {
-                let is_story = self.is_story();
-                at_full_speed(playground, |playground| ignore_violation(playground, is_story));
-            }
-            if self.done == self.step().inputs.len() && playground.waits_since().is_none() {
-                // This input can't be refused.
-                let _ = playground.apply(Input::Pause);
-            }
+            self.apply_input(input, playground);
         }
     }
 
-    /// Replays the step event by event, to find which choice came true and which event made it
-    /// true.
-    fn decide(&mut self, playground: &Playground) {
-        let Some(choices) = &self.step().choices else { return };
-        let (Some(asked), Some(end)) = (self.spots.last(), self.end) else { return };
-        let mut run =
-            Playthrough::at(playground.recording(), playground.behavior(), asked.position);
-        let first = run.next_sentence();
-        // For each choice that currently holds, the sentences of the event that made it true.
-        let mut made_true: Vec<Option<Range<u64>>> = vec![None; choices.len()];
-        let mut next_sentence = first;
-        let mut look = |run: &mut Playthrough| {
-            let new = next_sentence..run.next_sentence();
-            next_sentence = new.end;
-            for (choice, since) in choices.iter().zip(&mut made_true) {
-                let is_true = run.check(&choice.claim).is_ok();
-                *since = is_true.then(|| since.take().unwrap_or(new.clone()));
-            }
-        };
-        look(&mut run);
-        while run.step_to(end.position) {
-            look(&mut run);
+    /// Applies the step's next input, and pauses if that leaves nothing to do or to wait for.
+    fn apply_input(&mut self, input: Input, playground: &mut Playground) {
+        self.applied_inputs += 1;
+        if let Err(error) = playground.apply(input) {
+            self.fail_step(error.to_string());
         }
-        look(&mut run);
-        let right = made_true.iter().position(Option::is_some);
-        let events = run.sentences(first);
-        let decisive = right.and_then(|right| made_true[right].clone()).unwrap_or(first..first);
-        let mut of_it = events.iter().filter(|event| decisive.contains(&event.id));
-        let headline = of_it.clone().find(|event| event.headline);
-        let because = headline.or_else(|| of_it.next());
-        let outcome = Outcome { right, because: because.cloned(), events };
-        if let Some(prediction) = self.predictions.get_mut(&(self.spots.len() - 1)) {
+        // The lesson's own action must not be mistaken for the user's.
+        self.expected_actions = None;
+
+        let is_first_input = self.applied_inputs == 1;
+        if is_first_input && begins_with_idle_time(self.step()) {
+            let is_story = self.is_story();
+            fast_forward(playground, |playground| resume_if_story(playground, is_story));
+        }
+
+        let is_last_input = self.applied_inputs == self.step().inputs.len();
+        if is_last_input && !is_waiting(playground) {
+            // This input can't be rejected.
+            let _ = playground.apply(Input::Pause);
+        }
+    }
+
+    /// Records where the step ended and, for a question, which choice came true. Does nothing if
+    /// the step has a problem or has already finished.
+    fn finish_step(&mut self, playground: &Playground) {
+        if self.problem.is_some() || self.step_end.is_some() {
+            return;
+        }
+        let end = playground.spot();
+        self.step_end = Some(end);
+
+        let Some(choices) = &self.step().choices else { return };
+        let Some(start) = self.step_starts.last() else { return };
+        let outcome = find_outcome(choices, playground, start.position, end.position);
+        let step_index = self.step_index();
+        if let Some(prediction) = self.predictions.get_mut(&step_index) {
             prediction.outcome = Some(outcome);
         }
     }
 
-    /// Plays the rest of the step at the highest speed.
-    fn hurry(&mut self, playground: &mut Playground) {
-        at_full_speed(playground, |playground| {
-            self.go_on(playground);
-            ignore_violation(playground, self.is_story());
+    /// Runs the rest of the step at full speed.
+    fn fast_forward_step(&mut self, playground: &mut Playground) {
+        fast_forward(playground, |playground| {
+            self.apply_due_inputs(playground);
+            resume_if_story(playground, self.is_story());
         });
     }
 
@@ -445,43 +468,36 @@ impl Player {
         is_story(&self.lesson.heading.id)
     }
 
-    /// The first step of a story only sets the cluster up.
-    fn skip_setup(&mut self, playground: &mut Playground) {
-        let is_playing_first = self.spots.len() == 1 && playground.waits_since().is_some();
-        if is_playing_first && self.trouble.is_none() && self.is_story() {
-            self.hurry(playground);
+    /// Runs the first step of a story at full speed, because that step only sets up the cluster.
+    fn skip_story_setup(&mut self, playground: &mut Playground) {
+        let is_in_first_step = self.step_number() == 1 && is_waiting(playground);
+        if is_in_first_step && self.problem.is_none() && self.is_story() {
+            self.fast_forward_step(playground);
         }
     }
 }
 
-/// Whether a step begins with a `wait TIME` before an action. That time is not shown, so that a
-/// click leads to the action at once.
-fn begins_with_idle_time(step: &LessonStep) -> bool {
-    let [first, Input::Follow(second), ..] = &step.inputs[..] else { return false };
-    timed_wait(first).is_some()
-        && matches!(second, Command::Act { .. } | Command::Together(_) | Command::Unresolved(_))
+/// How long autoplay shows `caption` before it begins the next step.
+fn reading_time(caption: &str) -> RealTime {
+    let char_count = u32::try_from(caption.chars().count()).unwrap_or(u32::MAX);
+    BASE_READING_TIME + READING_TIME_PER_CHAR * char_count
 }
 
-/// The time and description of each broken property.
-fn broken(playground: &Playground) -> Vec<(Time, String)> {
+/// Returns the time and description of each property's violation, if it has one.
+fn violations(playground: &Playground) -> Vec<(Time, String)> {
     playground.verdicts().into_iter().filter_map(|verdict| verdict.broken).collect()
 }
 
-/// The branch that is shown, and how many actions it has.
-fn branch_and_action_count(playground: &Playground) -> (usize, usize) {
-    (playground.branch(), playground.recording().actions.len())
-}
-
-/// Returns to `to` if the user has rewound to an earlier instant of the same branch.
-fn return_from_past(to: Spot, playground: &mut Playground) {
-    let here = playground.spot();
-    if here.branch == to.branch && here.position.instant < to.position.instant {
-        // The branch of that position still exists.
-        let _ = playground.apply(Input::Return(to));
+/// Returns to `target` if the user has rewound to an earlier instant of the same branch.
+fn return_from_past(target: Spot, playground: &mut Playground) {
+    let current = playground.spot();
+    if current.branch == target.branch && current.position.instant < target.position.instant {
+        // This can't fail, because the branch still exists.
+        let _ = playground.apply(Input::Return(target));
     }
 }
 
-/// Whether a seek or the opening of another run is in progress; then no input can be applied.
+/// Whether the playground is seeking or opening another run, and so can't accept an input.
 pub(crate) fn is_seeking_or_opening(playground: &Playground) -> bool {
     matches!(playground.progress(), Some(JobProgress::Seeking(_) | JobProgress::Opening(_)))
 }

@@ -12,7 +12,8 @@ use crate::course_file::lesson::{Lesson, Slug};
 use crate::lesson::caption::Caption;
 use crate::lesson::player::Player;
 
-/// The student's results in one lesson.
+/// The student's results on the questions of one lesson. Unlike the graders, it doesn't replay or
+/// check anything: it only counts the outcomes that the [`Player`] reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Quiz {
     lesson: Slug,
@@ -22,6 +23,7 @@ pub struct Quiz {
     retry: Vec<usize>,
 }
 
+/// How the student did on one question. The variants are ordered from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum QuestionResult {
     Unseen,
@@ -45,6 +47,10 @@ impl QuestionResult {
             Self::RightLater => 'r',
             Self::RightFirst => 'R',
         }
+    }
+
+    fn from_symbol(symbol: char) -> Option<Self> {
+        Self::ALL.into_iter().find(|result| result.symbol() == symbol)
     }
 
     fn is_right(self) -> bool {
@@ -95,13 +101,18 @@ impl Quiz {
     pub fn restore(lesson: &Lesson, text: &str) -> Option<Self> {
         let mut quiz = Self::new(lesson);
         let mut words = text.split(' ');
-        words.next().filter(|id| *id == quiz.lesson.as_str())?;
+        if words.next()? != quiz.lesson.as_str() {
+            return None;
+        }
+
+        // Each word is a step number, a result's symbol, and an optional `?`, as in `6w?`.
         for (number, result) in &mut quiz.results {
-            let word = words.next()?;
-            let symbols = word.strip_prefix(&number.to_string())?;
-            let symbol = symbols.strip_suffix('?').inspect(|_| quiz.retry.push(*number));
-            let symbol: char = symbol.unwrap_or(symbols).parse().ok()?;
-            *result = QuestionResult::ALL.into_iter().find(|it| it.symbol() == symbol)?;
+            let mut symbol = words.next()?.strip_prefix(&number.to_string())?;
+            if let Some(without_mark) = symbol.strip_suffix('?') {
+                quiz.retry.push(*number);
+                symbol = without_mark;
+            }
+            *result = QuestionResult::from_symbol(symbol.parse().ok()?)?;
         }
         words.next().is_none().then_some(quiz)
     }
@@ -118,29 +129,34 @@ impl Quiz {
     /// Records the answer to the current step, if its outcome is known. Recording the same answer
     /// again changes nothing.
     pub fn record(&mut self, caption: &Caption) {
-        let prediction = caption.question.as_ref().and_then(|it| it.prediction.as_ref());
-        let Some(prediction) = prediction else { return };
-        let Some(right) = prediction.outcome.as_ref().and_then(|it| it.right) else { return };
+        let Some(question) = &caption.question else { return };
+        let Some(prediction) = &question.prediction else { return };
+        let Some(outcome) = &prediction.outcome else { return };
+        let Some(right) = outcome.right else { return };
         let Some(result) = self.results.get_mut(&caption.number) else { return };
-        let new = match prediction.chosen {
+
+        let new_result = match prediction.chosen {
             None => QuestionResult::Revealed,
             Some(chosen) if chosen != right => QuestionResult::Wrong,
             Some(_) if *result == QuestionResult::Unseen => QuestionResult::RightFirst,
             Some(_) => QuestionResult::RightLater,
         };
-        *result = new.max(*result);
+        // A result can only improve.
+        *result = new_result.max(*result);
     }
 
     /// Returns `None` if the student hasn't answered any question.
     pub fn score(&self) -> Option<QuizScore> {
-        let count = |counts: fn(QuestionResult) -> bool| {
-            self.results.values().filter(|it| counts(**it)).count()
+        let count = |predicate: fn(QuestionResult) -> bool| {
+            self.results.values().filter(|result| predicate(**result)).count()
         };
         let score = QuizScore {
             questions: self.results.len(),
             right: count(QuestionResult::is_right),
-            right_on_first_try: count(|it| it == QuestionResult::RightFirst),
-            skipped: count(|it| matches!(it, QuestionResult::Unseen | QuestionResult::Revealed)),
+            right_on_first_try: count(|result| result == QuestionResult::RightFirst),
+            skipped: count(|result| {
+                matches!(result, QuestionResult::Unseen | QuestionResult::Revealed)
+            }),
         };
         (score.skipped < score.questions).then_some(score)
     }
@@ -171,9 +187,11 @@ impl Quiz {
     /// retry ends at the end of the lesson.
     pub fn next(&mut self, player: &mut Player, playground: &mut Playground) {
         let caption = player.caption(playground);
-        if caption.asks() || caption.is_waiting || caption.trouble.is_some() && !caption.is_last() {
+        let must_clear_problem = caption.trouble.is_some() && !caption.is_last();
+        if caption.asks() || caption.is_waiting || must_clear_problem {
             return player.next(playground);
         }
+
         let next = self.retry.iter().copied().find(|number| *number > caption.number);
         self.go_to(next, player, playground);
     }
@@ -190,6 +208,8 @@ impl Quiz {
         self.retry.clear();
     }
 
+    /// Jumps to the question at `step`. If there is none, ends the retry and skips to the lesson's
+    /// end.
     fn go_to(&mut self, step: Option<usize>, player: &mut Player, playground: &mut Playground) {
         if let Some(step) = step {
             player.jump_to(step, playground);

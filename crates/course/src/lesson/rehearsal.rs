@@ -1,107 +1,130 @@
-//! Plays a whole lesson at once, and keeps what each step shows: for sheets, decks, pictures, the
-//! editor of talks and `kvorum run`.
+//! Runs a whole lesson at once, and keeps what each step shows. Worksheets, slides, pictures, the
+//! walkthrough editor, and `kvorum run` all use this.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{MessageContent, StageFacts, View, reply_label};
 use kvorum_playground::{Exportable, Playground};
 
 use crate::course_file::lesson::Lesson;
-use crate::lesson::caption::StepProblem;
+use crate::lesson::caption::{Caption, StepProblem};
 use crate::lesson::player::Player;
-use crate::lesson::summary::{News, summary};
+use crate::lesson::summary::{LoggedEvent, summarize};
 
-/// How often a step is resumed before giving up: each broken property pauses it once.
+/// How many times a step is resumed before giving up. Each violated property pauses it once.
 const MAX_PAUSES: usize = 20;
 
-/// A lesson, played up to its end or its first problem.
+/// The result of running a lesson at full speed, up to its end or its first problem. Unlike the
+/// [`Player`] that it drives, it needs no user and leaves every question unanswered.
 #[derive(Debug)]
 pub struct Rehearsal {
     pub steps: Vec<PlayedStep>,
-    /// Why the step after these can't be played.
+    /// Why the next step failed, or `None` if all of the steps ran.
     pub problem: Option<String>,
 }
 
+/// What one step of a [`Rehearsal`] showed.
 #[derive(Debug)]
 pub struct PlayedStep {
-    /// The cluster while the step's question is asked.
+    /// The cluster at the moment when the question is asked, or `None` if the step has no question.
     pub asked: Option<(View, StageFacts)>,
-    /// The choice that came true, from 0.
+    /// The index of the choice that came true.
     pub right: Option<usize>,
     /// The cluster at the step's end.
     pub view: View,
     pub facts: StageFacts,
-    /// The time that the step shows.
+    /// The simulated times at which the visible part of the step starts and ends.
     pub span: (Time, Time),
     /// The step's events, in a few sentences.
     pub summary: String,
 }
 
 impl PlayedStep {
+    /// Whether the step is a question for which no choice came true.
     pub fn lacks_an_answer(&self) -> bool {
         self.asked.is_some() && self.right.is_none()
     }
 }
 
 impl Rehearsal {
+    /// Runs the lesson in a temporary playground.
     pub fn of(lesson: &Lesson) -> Self {
         Self::on(lesson, &mut Playground::new(1, 1))
     }
 
-    /// Plays the lesson in a new run of this playground.
+    /// Runs the lesson in `playground`, replacing its current run.
     pub fn on(lesson: &Lesson, playground: &mut Playground) -> Self {
         let mut player = Player::begin(lesson.clone(), playground);
-        let (mut steps, mut first_line) = (Vec::new(), 0);
+        let mut steps = Vec::new();
+        let mut first_line = 0;
         for _ in &lesson.steps {
-            match play_step(&mut player, playground, first_line) {
+            match run_step(&mut player, playground, first_line) {
                 Ok(step) => steps.push(step),
-                Err(why) => return Self { steps, problem: Some(why) },
+                Err(reason) => return Self { steps, problem: Some(reason) },
             }
-            let last = playground.sentences(0).next_back();
-            first_line = last.map_or(first_line, |last| last.id + 1);
+
+            // The next step's summary starts after the last line that's in the event log now.
+            let last_sentence = playground.sentences(0).next_back();
+            first_line = last_sentence.map_or(first_line, |sentence| sentence.id + 1);
             player.next(playground);
         }
         Self { steps, problem: None }
     }
 
-    /// All steps. Fails if one can't be played, or has no right answer.
+    /// Returns all of the lesson's steps. Fails if a step didn't run, or if a question has no right
+    /// answer.
     pub fn whole(self) -> Result<Vec<PlayedStep>, String> {
-        if let Some(place) = self.steps.iter().position(PlayedStep::lacks_an_answer) {
-            return Err(format!("no answer to step {} comes true", place + 1));
+        if let Some(index) = self.steps.iter().position(PlayedStep::lacks_an_answer) {
+            return Err(format!("no answer to step {} comes true", index + 1));
         }
-        let number = self.steps.len() + 1;
-        let fail = |why| Err(format!("step {number} of the lesson can't be played: {why}"));
-        self.problem.map_or(Ok(self.steps), fail)
+        if let Some(problem) = self.problem {
+            let number = self.steps.len() + 1;
+            return Err(format!("step {number} of the lesson can't be played: {problem}"));
+        }
+        Ok(self.steps)
     }
 }
 
-/// Plays the current step to its end. Its sentences begin at `first_line`.
-fn play_step(
+/// Runs the current step to its end, and captures what it shows. `first_line` is the ID of the
+/// step's first line in the event log.
+fn run_step(
     player: &mut Player,
     playground: &mut Playground,
     first_line: u64,
 ) -> Result<PlayedStep, String> {
     let asked = player.asks().then(|| (playground.view(), slide_facts(playground)));
     player.answer(None, playground);
-    let began = playground.now();
+    let started_at = playground.now();
+
+    let caption = wait_for_step_end(player, playground)?;
+    let right = caption.question.and_then(|question| question.prediction?.outcome?.right);
+
+    let lines = playground.lines(first_line).filter(|line| line.is_news());
+    let events: Vec<_> =
+        lines.map(LoggedEvent::new).filter(|event| event.sentence.at >= started_at).collect();
+    let summary = summarize(&events);
+
+    let view = playground.view();
+    let facts = slide_facts(playground);
+    let span = (started_at, playground.now());
+    Ok(PlayedStep { asked, right, view, facts, span, summary })
+}
+
+/// Runs the current step's waits at full speed, continuing past violations, and returns the final
+/// caption. Fails if an input is rejected or a wait doesn't end.
+fn wait_for_step_end(player: &mut Player, playground: &mut Playground) -> Result<Caption, String> {
     for _ in 0..MAX_PAUSES {
         let caption = player.caption(playground);
-        if let Some(StepProblem::Refused(why) | StepProblem::Late(why)) = caption.trouble {
-            return Err(why);
+        if let Some(StepProblem::Refused(reason) | StepProblem::Late(reason)) = &caption.trouble {
+            return Err(reason.clone());
         }
         if !caption.is_waiting {
-            let right = caption.question.and_then(|question| question.prediction?.outcome?.right);
-            let news = playground.lines(first_line).filter(|line| line.is_news());
-            let news = news.map(News::of).filter(|item| item.sentence.at >= began);
-            let summary = summary(&news.collect::<Vec<_>>());
-            let view = playground.view();
-            let facts = slide_facts(playground);
-            let span = (began, playground.now());
-            return Ok(PlayedStep { asked, right, view, facts, span, summary });
+            return Ok(caption);
         }
         player.next(playground);
     }
-    let missing = playground.what_is_missing().map(|what| format!(" ({what})"));
-    Err(format!("what it waits for does not happen{}", missing.unwrap_or_default()))
+
+    let detail = playground.what_is_missing().map(|condition| format!(" ({condition})"));
+    Err(format!("what it waits for does not happen{}", detail.unwrap_or_default()))
 }
 
 /// The messages and requests that a slide shows, which are plainer than the app's. A slide doesn't

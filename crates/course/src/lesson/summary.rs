@@ -1,7 +1,9 @@
-//! A step's events in a few sentences: the caption that the editor of talks suggests.
+//! Summarizes a step's events in a few sentences, which the walkthrough editor suggests as the
+//! step's caption.
 //!
-//! Sentences of the event log describe most steps. A partition, a heal and a new node have their
-//! effects in many small events of several nodes, so those are summed up.
+//! For most steps, it's enough to quote a few lines of the event log. But a partition, a heal, or a
+//! new node shows its effects in many small events on several nodes. Those are combined into
+//! sentences such as "n1 and n2 can't get enough votes to be elected."
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,84 +14,105 @@ use kvorum_playground::view::Sentence;
 use kvorum_raft::{Config, NodeId, Note, StepDown};
 use kvorum_sim::cluster::{BlockedOn, FactKind, Fault, Topic};
 
-/// How many sentences of a step's first instant a summary has.
+/// The most events from a step's first instant that a summary describes.
 const MAX_OPENING_SENTENCES: usize = 2;
 
-/// A line of the event log.
+/// A copy of a line of the event log, with the structured fact behind it if there is one.
 #[derive(Clone)]
-pub(crate) struct News {
+pub(crate) struct LoggedEvent {
     pub(crate) sentence: Sentence,
     fact: Option<FactKind>,
 }
 
-impl News {
-    pub(crate) fn of(line: LogLine<'_>) -> Self {
+impl LoggedEvent {
+    pub(crate) fn new(line: LogLine<'_>) -> Self {
         Self { sentence: line.sentence(), fact: line.fact().cloned() }
     }
 
+    /// Returns the node and its Raft note, if this event came from one.
     fn note(&self) -> Option<(NodeId, &Note)> {
         let Some(FactKind::Server(node, note)) = &self.fact else { return None };
         Some((*node, note))
     }
 }
 
-/// The sentences that say how a step begins and how it ends: its action, a new leader, and the last
-/// answer.
-pub(crate) fn summary(news: &[News]) -> String {
-    let began = news.first().map(|first| first.sentence.at);
-    let opening: Vec<&News> =
-        news.iter().take_while(|item| Some(item.sentence.at) == began).collect();
-    let started = |item: &&News| match item.fact {
-        Some(FactKind::Started(node)) => Some((item.sentence.id, node)),
-        _ => None,
-    };
-    let started: BTreeMap<u64, NodeId> = opening.iter().filter_map(started).collect();
-    let headline = news.iter().rfind(|item| item.sentence.headline);
-    let answer = news.iter().rfind(|item| item.sentence.topic == Topic::Client);
-    // By the ids of the events, which are in the order of time.
+/// Describes how a step begins and ends: its first events, the last election of a leader, and the
+/// last client event.
+pub(crate) fn summarize(events: &[LoggedEvent]) -> String {
+    let started_at = events.first().map(|first| first.sentence.at);
+    let opening: Vec<&LoggedEvent> =
+        events.iter().take_while(|event| Some(event.sentence.at) == started_at).collect();
+    let last_headline = events.iter().rfind(|event| event.sentence.headline);
+    let last_client_event = events.iter().rfind(|event| event.sentence.topic == Topic::Client);
+
+    let new_nodes_by_event: BTreeMap<u64, NodeId> = opening
+        .iter()
+        .filter_map(|event| match event.fact {
+            Some(FactKind::Started(node)) => Some((event.sentence.id, node)),
+            _ => None,
+        })
+        .collect();
+
+    // Keying the sentences by event ID removes duplicates and puts them in chronological order.
     let mut sentences = BTreeMap::new();
-    for item in opening.into_iter().take(MAX_OPENING_SENTENCES).chain(headline).chain(answer) {
-        let Sentence { id, plain, topic, .. } = &item.sentence;
-        let words = match &item.fact {
+    let first_events = opening.into_iter().take(MAX_OPENING_SENTENCES);
+    for event in first_events.chain(last_headline).chain(last_client_event) {
+        let Sentence { id, plain, topic, .. } = &event.sentence;
+        let text = match &event.fact {
             Some(FactKind::Fault(Fault::Partitioned(sides))) => {
-                sentences.extend(after_network_change(news, false));
-                split(sides)
+                sentences.extend(describe_effects(events, NetworkChange::Partition));
+                describe_partition(sides)
             }
             Some(FactKind::Fault(Fault::Healed)) => {
-                sentences.extend(after_network_change(news, true));
+                sentences.extend(describe_effects(events, NetworkChange::Heal));
                 "The network heals, and all links work again.".to_string()
             }
-            _ if started.keys().next() == Some(id) => {
-                joining(&started.values().copied().collect(), news)
+            // One sentence covers all new nodes, and the outcome of the request to add them.
+            _ if new_nodes_by_event.keys().next() == Some(id) => {
+                describe_new_nodes(&new_nodes_by_event.values().copied().collect(), events)
             }
-            // The sentence about the new nodes tells the outcome of their request.
-            _ if started.contains_key(id) || (*topic == Topic::Client && !started.is_empty()) => {
-                continue;
-            }
+            _ if new_nodes_by_event.contains_key(id) => continue,
+            _ if *topic == Topic::Client && !new_nodes_by_event.is_empty() => continue,
             _ => plain.clone(),
         };
-        sentences.insert(*id, words);
+        sentences.insert(*id, text);
     }
     sentences.into_values().collect::<Vec<_>>().join(" ")
 }
 
-/// `n1 follows`, or `n1 and n2 follow`.
-fn subject(nodes: &BTreeSet<NodeId>, one: &'static str, many: &'static str) -> String {
-    format!("{} {}", and_list_without_serial_comma(nodes), noun(nodes.len() as u64, one, many))
+/// Lists `nodes` with the matching form of a verb, as in `n1 follows` or `n1 and n2 follow`.
+fn nodes_with_verb(
+    nodes: &BTreeSet<NodeId>,
+    singular: &'static str,
+    plural: &'static str,
+) -> String {
+    let verb = noun(nodes.len() as u64, singular, plural);
+    format!("{} {verb}", and_list_without_serial_comma(nodes))
 }
 
-fn split(sides: &[Vec<NodeId>]) -> String {
-    let [one, other] = sides else {
+/// Describes a partition. If it has two sides, the smaller one is said to be cut off.
+fn describe_partition(sides: &[Vec<NodeId>]) -> String {
+    let [first, second] = sides else {
         let sides: Vec<String> = sides.iter().map(and_list_without_serial_comma).collect();
         return format!("The network is split into {} sides: {}.", sides.len(), sides.join("; "));
     };
-    let (few, many) = if one.len() <= other.len() { (one, other) } else { (other, one) };
-    let few = subject(&few.iter().copied().collect(), "is", "are");
-    format!("The network is split: {few} cut off from {}.", and_list_without_serial_comma(many))
+
+    let (smaller, larger) =
+        if first.len() <= second.len() { (first, second) } else { (second, first) };
+    format!(
+        "The network is split: {} cut off from {}.",
+        nodes_with_verb(&smaller.iter().copied().collect(), "is", "are"),
+        and_list_without_serial_comma(larger)
+    )
 }
 
-/// The effect of a partition or its heal on a node. A sentence names all nodes with the same
-/// effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NetworkChange {
+    Partition,
+    Heal,
+}
+
+/// What a partition or a heal does to a node. `CatchesUp` and `Follows` hold the leader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Effect {
     LosesMajority,
@@ -100,18 +123,21 @@ enum Effect {
     Follows(NodeId),
 }
 
-fn effect(news: &News, heals: bool) -> Option<(NodeId, Effect)> {
-    if let Some(FactKind::Blocked(blocked)) = &news.fact {
-        let lacks_votes = !heals && matches!(blocked.on, BlockedOn::Votes { .. });
+/// Returns the node and the effect that `event` shows, if it's worth mentioning after `change`.
+fn effect_of(event: &LoggedEvent, change: NetworkChange) -> Option<(NodeId, Effect)> {
+    let is_heal = change == NetworkChange::Heal;
+    if let Some(FactKind::Blocked(blocked)) = &event.fact {
+        let lacks_votes = !is_heal && matches!(blocked.on, BlockedOn::Votes { .. });
         return lacks_votes.then_some((blocked.node, Effect::LacksVotes));
     }
-    let (node, note) = news.note()?;
+
+    let (node, note) = event.note()?;
     let effect = match note {
         Note::SteppedDown { led: true, why: StepDown::NoQuorum, .. } => Effect::LosesMajority,
         Note::SteppedDown { led: true, why: StepDown::HigherTerm { .. }, .. } => {
             Effect::LearnsOfTerm
         }
-        _ if !heals => return None,
+        _ if !is_heal => return None,
         Note::SteppedDown { why: StepDown::LeaderExists(leader), .. } => Effect::Follows(*leader),
         Note::Truncated { .. } => Effect::Deletes,
         Note::Appended { from, .. } | Note::InstalledSnapshot { from, .. } => {
@@ -122,79 +148,103 @@ fn effect(news: &News, heals: bool) -> Option<(NodeId, Effect)> {
     Some((node, effect))
 }
 
-/// A sentence for each effect, with the id of its first event.
-fn after_network_change(news: &[News], heals: bool) -> Vec<(u64, String)> {
+/// Writes one sentence for each effect of a partition or a heal, naming all of the affected nodes.
+/// Each sentence comes with the ID of the first event that showed the effect.
+fn describe_effects(events: &[LoggedEvent], change: NetworkChange) -> Vec<(u64, String)> {
     let mut effects: BTreeMap<Effect, (u64, BTreeSet<NodeId>)> = BTreeMap::new();
-    for item in news {
-        if let Some((node, effect)) = effect(item, heals) {
-            let has_stepped_down =
-                effects.get(&Effect::LosesMajority).is_some_and(|(_, nodes)| nodes.contains(&node));
-            if effect == Effect::LacksVotes && has_stepped_down {
-                continue;
-            }
-            effects.entry(effect).or_insert((item.sentence.id, BTreeSet::new())).1.insert(node);
+    for event in events {
+        let Some((node, effect)) = effect_of(event, change) else { continue };
+
+        // It goes without saying that a leader that has lost its majority can't be reelected.
+        let has_lost_majority =
+            effects.get(&Effect::LosesMajority).is_some_and(|(_, nodes)| nodes.contains(&node));
+        if effect == Effect::LacksVotes && has_lost_majority {
+            continue;
+        }
+
+        let (_, nodes) = effects.entry(effect).or_insert((event.sentence.id, BTreeSet::new()));
+        nodes.insert(node);
+    }
+
+    let has_election =
+        events.iter().any(|event| event.fact.as_ref().is_some_and(FactKind::is_headline));
+    let mut sentences = Vec::new();
+    for (&effect, (first_event_id, nodes)) in &effects {
+        let is_obvious = match effect {
+            // After an election, every node follows the new leader and catches up with it.
+            Effect::CatchesUp(_) | Effect::Follows(_) if has_election => true,
+            Effect::Follows(leader) => effects.contains_key(&Effect::CatchesUp(leader)),
+            _ => false,
+        };
+        if !is_obvious {
+            sentences.push((*first_event_id, describe_effect(effect, nodes)));
         }
     }
-    let has_election =
-        news.iter().any(|item| item.fact.as_ref().is_some_and(FactKind::is_headline));
-    let words = |effect: Effect, nodes: &BTreeSet<NodeId>| {
-        let (one, many, rest) = match effect {
-            Effect::LosesMajority => {
-                ("steps", "step", "down after losing contact with a majority".to_string())
-            }
-            Effect::LearnsOfTerm => {
-                ("steps", "step", "down after seeing a higher term".to_string())
-            }
-            Effect::LacksVotes => ("can't", "can't", "get enough votes to be elected".to_string()),
-            Effect::Deletes => {
-                ("deletes", "delete", "entries that the leader doesn't have".to_string())
-            }
-            // After an election, all nodes do this.
-            Effect::CatchesUp(_) | Effect::Follows(_) if has_election => return None,
-            Effect::CatchesUp(leader) => {
-                ("catches", "catch", format!("up with the leader, {leader}"))
-            }
-            Effect::Follows(leader) if effects.contains_key(&Effect::CatchesUp(leader)) => {
-                return None;
-            }
-            Effect::Follows(leader) => ("follows", "follow", format!("{leader} again")),
-        };
-        Some(format!("{} {rest}.", subject(nodes, one, many)))
-    };
-    effects.iter().filter_map(|(effect, (id, nodes))| Some((*id, words(*effect, nodes)?))).collect()
+    sentences
 }
 
-/// How far these new nodes get into the cluster.
-fn joining(nodes: &BTreeSet<NodeId>, news: &[News]) -> String {
-    let (mut proposed, mut committed) = (None, None::<&Config>);
-    for (_, note) in news.iter().filter_map(News::note) {
-        match note {
-            Note::ProposedConfig { config, position } => proposed = Some((config, position.index)),
-            Note::Committed { last, .. } => {
-                committed = proposed
-                    .filter(|(_, index)| index <= last)
-                    .map(|proposal| proposal.0)
-                    .or(committed)
-            }
-            _ => {}
+/// Writes the sentence that says that `effect` happened to `nodes`.
+fn describe_effect(effect: Effect, nodes: &BTreeSet<NodeId>) -> String {
+    let subject = |singular, plural| nodes_with_verb(nodes, singular, plural);
+    match effect {
+        Effect::LosesMajority => {
+            format!("{} down after losing contact with a majority.", subject("steps", "step"))
         }
+        Effect::LearnsOfTerm => {
+            format!("{} down after seeing a higher term.", subject("steps", "step"))
+        }
+        Effect::LacksVotes => {
+            format!("{} get enough votes to be elected.", subject("can't", "can't"))
+        }
+        Effect::Deletes => {
+            format!("{} entries that the leader doesn't have.", subject("deletes", "delete"))
+        }
+        Effect::CatchesUp(leader) => {
+            format!("{} up with the leader, {leader}.", subject("catches", "catch"))
+        }
+        Effect::Follows(leader) => format!("{} {leader} again.", subject("follows", "follow")),
     }
-    let starts = subject(nodes, "starts with an empty disk", "start with empty disks");
-    let verb = |one, many| noun(nodes.len() as u64, one, many);
-    match committed.filter(|config| nodes.iter().all(|node| config.contains(*node))) {
+}
+
+/// Describes newly started nodes, and whether they become voters or learners during `events`.
+fn describe_new_nodes(nodes: &BTreeSet<NodeId>, events: &[LoggedEvent]) -> String {
+    let starts = nodes_with_verb(nodes, "starts with an empty disk", "start with empty disks");
+    let verb = |singular, plural| noun(nodes.len() as u64, singular, plural);
+
+    let config = last_committed_config(events);
+    match config.filter(|config| nodes.iter().all(|node| config.contains(*node))) {
         Some(config) if !config.is_joint() && nodes.iter().all(|node| config.is_voter(*node)) => {
-            let (voters, joins) = (config.voters().len(), verb("joins", "join"));
+            let joins = verb("joins", "join");
+            let voters = config.voters().len();
             let majority = voters / 2 + 1;
             format!(
                 "{starts} and {joins} the cluster. A majority is now {majority} of {voters} nodes."
             )
         }
         Some(config) if nodes.iter().all(|node| config.is_learner(*node)) => {
-            format!(
-                "{starts} and {} that can't vote yet.",
-                verb("joins the cluster as a learner", "join the cluster as learners")
-            )
+            let joins = verb("joins the cluster as a learner", "join the cluster as learners");
+            format!("{starts} and {joins} that can't vote yet.")
         }
         _ => format!("{starts} but {} joined the cluster yet.", verb("hasn't", "haven't")),
     }
+}
+
+/// Returns the last configuration that was both proposed and committed during `events`.
+fn last_committed_config(events: &[LoggedEvent]) -> Option<&Config> {
+    let mut proposed = None;
+    let mut committed: Option<&Config> = None;
+    for (_, note) in events.iter().filter_map(LoggedEvent::note) {
+        match note {
+            Note::ProposedConfig { config, position } => proposed = Some((config, position.index)),
+            Note::Committed { last, .. } => {
+                if let Some((config, index)) = proposed
+                    && index <= *last
+                {
+                    committed = Some(config);
+                }
+            }
+            _ => {}
+        }
+    }
+    committed
 }

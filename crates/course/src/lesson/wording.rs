@@ -13,13 +13,14 @@ const WORDS_AFTER_OBJECT: &str = "a about an another at away back for from how i
 /// In a question, these verbs come before their subject.
 const AUXILIARIES: &str = "are can could did do have should were will would";
 
-/// `You write city = Rome` is `We write city = Rome`.
+/// Rewrites a sentence for a whole class, so that `You write city = Rome` becomes
+/// `We write city = Rome`.
 pub fn for_all(sentence: &str) -> String {
     let words: Vec<&str> = sentence.split(' ').collect();
-    let rewrite = |(at, word): (usize, &&str)| {
-        let (bare, rest) = split_punctuation(word);
-        let before = words[..at].last().copied().unwrap_or_default();
-        let after = words.get(at + 1).map_or("", |next| split_punctuation(next).0);
+    let rewrite = |(index, word): (usize, &&str)| {
+        let (bare, suffix) = split_punctuation(word);
+        let before = words[..index].last().copied().unwrap_or_default();
+        let after = words.get(index + 1).map_or("", |next| split_punctuation(next).0);
         let rewritten = match bare {
             "You" => "We",
             "Your" => "Our",
@@ -27,25 +28,29 @@ pub fn for_all(sentence: &str) -> String {
             "Yours" => "Ours",
             "yours" => "ours",
             "yourself" => "ourselves",
-            "you" => first_person(before, rest, after),
+            "you" => we_or_us(before, suffix, after),
             _ => bare,
         };
-        format!("{rewritten}{rest}")
+        format!("{rewritten}{suffix}")
     };
     words.iter().enumerate().map(rewrite).collect::<Vec<_>>().join(" ")
 }
 
+/// Splits a word after its leading letters, so that `you're` becomes `you` and `'re`.
 fn split_punctuation(word: &str) -> (&str, &str) {
     word.split_at(word.find(|c: char| !c.is_alphabetic()).unwrap_or(word.len()))
 }
 
-/// Chooses the replacement for "you" from the words around it and the `suffix` attached to it.
-fn first_person(before: &str, suffix: &str, after: &str) -> &'static str {
-    let is_in = |list: &str, word: &str| list.split(' ').any(|it| it.eq_ignore_ascii_case(word));
+/// Chooses between "we" and "us" as the replacement for "you," by guessing from its neighbors
+/// whether it's a subject or an object. `suffix` is the punctuation or contraction attached to it.
+fn we_or_us(before: &str, suffix: &str, after: &str) -> &'static str {
+    let is_in =
+        |list: &str, word: &str| list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word));
     if is_in(AUXILIARIES, before) {
         // "Would you vote for me?" is something that one node asks another.
         return if after == "vote" { "you" } else { "we" };
     }
+
     let is_contraction = suffix.starts_with(['\'', '’']);
     let ends_clause = !suffix.is_empty() || after.is_empty();
     let is_object =

@@ -1,5 +1,5 @@
-//! A printable worksheet with a lesson's questions. The file does not say which answers are right,
-//! so the lesson is played.
+//! Collects a lesson's questions and their answers for a printable worksheet. The lesson has to be
+//! run for this, because its file usually doesn't say which answers are right.
 
 use kvorum_playground::Input;
 use kvorum_playground::view::{Motion, View};
@@ -17,14 +17,14 @@ pub struct Worksheet {
 
 #[derive(Debug)]
 pub struct WorksheetQuestion {
-    /// The sentences that lead up to it.
+    /// The captions of the steps that lead up to the question.
     pub before: Vec<String>,
     /// The cluster at the time of the question.
     pub view: View,
     pub motion: Motion,
     pub text: String,
     pub choices: Vec<String>,
-    /// The choice that came true, from 0.
+    /// The index of the choice that came true.
     pub right: usize,
     pub because: Option<String>,
     /// The sentence of the next step, if that only waits for the question's outcome. It belongs to
@@ -35,23 +35,22 @@ pub struct WorksheetQuestion {
 }
 
 impl Worksheet {
-    /// Plays a lesson from its beginning to its end.
+    /// Runs a lesson and collects its questions.
     ///
-    /// Fails at the first step that can't be played, or whose question has no right answer.
+    /// Fails at the first step that can't be run, or whose question has no right answer.
     pub fn of(lesson: &Lesson) -> Result<Self, String> {
-        let played = Rehearsal::of(lesson).whole()?;
-        let (mut questions, mut before) = (Vec::<WorksheetQuestion>::new(), Vec::new());
-        // A written lesson often tells the outcome in the step after a question. A recorded
-        // question, whose right answer is marked, has its outcome in its own explanation.
-        let mut tells_outcome = false;
-        for (step, played) in lesson.steps.iter().zip(played) {
-            let mut claims = step.choices.iter().flatten().map(|choice| &choice.claim);
-            let is_written = claims.any(|claim| claim.fixed_truth().is_none());
-            let gives_answer_away = std::mem::replace(&mut tells_outcome, is_written);
+        let played_steps = Rehearsal::of(lesson).whole()?;
+
+        let mut questions: Vec<WorksheetQuestion> = Vec::new();
+        let mut lead_in = Vec::new();
+        let mut may_reveal_answer = false;
+        for (step, played) in lesson.steps.iter().zip(played_steps) {
             let LessonStep { sentence, choices, because, notes, .. } = step.clone();
-            match (choices.zip(played.asked).zip(played.right), questions.last_mut()) {
-                (Some(((choices, (view, facts)), right)), _) => questions.push(WorksheetQuestion {
-                    before: std::mem::take(&mut before),
+            if let (Some(choices), Some((view, facts)), Some(right)) =
+                (choices, played.asked, played.right)
+            {
+                questions.push(WorksheetQuestion {
+                    before: std::mem::take(&mut lead_in),
                     view,
                     motion: facts.traffic.into(),
                     text: sentence,
@@ -60,17 +59,26 @@ impl Worksheet {
                     because,
                     after: None,
                     notes,
-                }),
-                (None, Some(last)) if gives_answer_away => {
-                    last.after = step.inputs.iter().all(is_passive).then_some(sentence)
+                });
+            } else if may_reveal_answer && let Some(question) = questions.last_mut() {
+                // Keep this caption off the students' sheet.
+                if step.inputs.iter().all(is_passive) {
+                    question.after = Some(sentence);
                 }
-                (None, _) => before.push(sentence),
+            } else {
+                lead_in.push(sentence);
             }
+
+            // A handwritten lesson often reveals the outcome in the step after a question. A
+            // recorded question, whose right answer is marked, explains its outcome itself.
+            let mut choices = step.choices.iter().flatten();
+            may_reveal_answer = choices.any(|choice| choice.claim.fixed_truth().is_none());
         }
         Ok(Self { heading: lesson.heading.clone(), questions })
     }
 }
 
+/// Whether an input only waits or checks, without acting on the cluster.
 fn is_passive(input: &Input) -> bool {
     matches!(input, Input::Follow(Command::Wait(_) | Command::Expect(_)))
 }
