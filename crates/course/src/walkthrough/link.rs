@@ -1,18 +1,19 @@
-//! A talk in the fragment of a link.
+//! Packs a walkthrough into the fragment of a link, and unpacks it again.
 
 use kvorum_playground::formats::packed::{UnpackError, pack, unpack};
 
+/// The prefix that identifies a walkthrough in a link's fragment.
 pub const TALK_MARK: &str = "talk=";
 
 const VERSION: &str = "1";
 
-/// The fragment of a link to the lesson with this text, without the `#`.
+/// Packs a walkthrough's file into a link fragment, without the leading `#`.
 pub fn talk_fragment(text: &str) -> String {
     pack(TALK_MARK, VERSION, text)
 }
 
-/// The text of the lesson in the first such link of a text, or why that can't be read. `None` if
-/// there is no such link.
+/// Unpacks the file from the first walkthrough link in `text`. Returns `None` if there is no such
+/// link, or a message for the user if the link can't be read.
 pub fn talk_in(text: &str) -> Option<Result<String, &'static str>> {
     Some(match unpack(TALK_MARK, VERSION, text) {
         Ok(lesson) => Ok(lesson),

@@ -1,6 +1,8 @@
-//! A *talk* is a teacher's own lesson. It is stored and shared as the text of a lesson, and
-//! [`Talk`] is that text taken apart for an editor. `recorder.rs` makes steps from a run,
-//! `storage.rs` has the talks of a browser, and `link.rs` puts one into a link.
+//! Walkthroughs, which are lessons that teachers record and edit themselves.
+//!
+//! A walkthrough is stored and shared as an ordinary lesson file, and [`Talk`] is the editable form
+//! of that file. `recorder.rs` creates steps from a run, `storage.rs` keeps the files in the
+//! browser, and `link.rs` packs one into a link.
 
 pub(crate) mod link;
 pub(crate) mod recorder;
@@ -14,17 +16,18 @@ use kvorum_sim::cluster::ClusterConfig;
 
 use crate::course_file::directives::MAX_TEXT_CHARS;
 use crate::course_file::lesson::{Choice, Lesson, Slug};
-use crate::course_file::{CourseError, lines_of_steps, sources_of_steps};
+use crate::course_file::{CourseError, step_script_lines, step_sources};
 
 /// The placeholder for a required text that is still empty.
 const BLANK: &str = "…";
 
-/// A lesson that is being edited. Its texts are as they were typed; `Display` writes the file.
+/// A walkthrough that's being edited. Its texts are kept exactly as typed, and are only cleaned up
+/// when `Display` writes the lesson file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Talk {
     pub id: Slug,
     pub title: String,
-    /// The takeaways, one in each line.
+    /// The takeaways, one per line.
     pub after: String,
     pub steps: Vec<TalkStep>,
     about: String,
@@ -36,12 +39,12 @@ pub struct Talk {
 pub struct TalkStep {
     /// The sentence, or the question.
     pub caption: String,
-    /// The teacher's notes, one in each line.
+    /// The teacher's notes, one per line.
     pub notes: String,
     pub question: Option<TalkQuestion>,
     /// The text of its `#show` directive, which stays with the step when the caption is edited.
     pub show: Option<String>,
-    /// Its lines of the script language.
+    /// The step's script lines, including plain comments.
     pub commands: Vec<String>,
 }
 
@@ -64,14 +67,15 @@ impl TalkChoice {
         Self { label: String::new(), claim: Claim::fixed(is_right), feedback: String::new() }
     }
 
-    fn of((Choice { label, claim }, feedback): (Choice, Option<String>)) -> Self {
+    /// Makes a parsed choice editable, turning the placeholder label back into an empty one.
+    fn from_parsed((Choice { label, claim }, feedback): (Choice, Option<String>)) -> Self {
         let label = if label == BLANK { String::new() } else { label };
         Self { label, claim, feedback: feedback.unwrap_or_default() }
     }
 }
 
 impl Talk {
-    /// A talk without steps.
+    /// Creates a walkthrough that has no steps yet.
     pub fn new(id: Slug, cluster_config: ClusterConfig) -> Self {
         Self {
             id,
@@ -84,20 +88,27 @@ impl Talk {
         }
     }
 
-    /// Reads a lesson's file.
+    /// Parses a lesson's file for editing.
     pub fn parse(text: &str) -> Result<Self, CourseError> {
         let Lesson { heading, cluster_config, steps } = Lesson::parse(text)?;
-        let sources = lines_of_steps(text)?.into_iter().zip(sources_of_steps(text)?);
+
+        // A `Lesson` doesn't keep the original commands, `#show`, or `#feedback`.
+        let sources = step_script_lines(text)?.into_iter().zip(step_sources(text)?);
         let steps = steps.into_iter().zip(sources).map(|(step, (lines, source))| TalkStep {
             caption: step.sentence,
             notes: step.notes.join("\n"),
             question: step.choices.map(|choices| TalkQuestion {
-                choices: choices.into_iter().zip(source.feedback).map(TalkChoice::of).collect(),
+                choices: choices
+                    .into_iter()
+                    .zip(source.feedback)
+                    .map(TalkChoice::from_parsed)
+                    .collect(),
                 because: step.because.unwrap_or_default(),
             }),
             show: source.show.map(|show| show.text),
             commands: lines.into_iter().map(String::from).collect(),
         });
+
         Ok(Self {
             id: heading.id,
             title: heading.title,
@@ -109,12 +120,12 @@ impl Talk {
         })
     }
 
-    /// The same talk under another id, with a title that tells the two apart.
+    /// Copies the walkthrough under a new ID, and marks its title as a copy.
     pub fn copy(&self, id: Slug) -> Self {
         Self { id, title: format!("{} (my copy)", self.title), ..self.clone() }
     }
 
-    /// The talk for an audience.
+    /// Removes the teacher's notes, so that the walkthrough can be shared with students.
     pub fn without_notes(mut self) -> Self {
         for step in &mut self.steps {
             step.notes.clear();
@@ -122,49 +133,53 @@ impl Talk {
         self
     }
 
-    /// Fails if the talk has no step, or is too long.
+    /// Converts the walkthrough to a lesson that can be run. Fails if it has no steps or is too
+    /// long.
     pub fn to_lesson(&self) -> Result<Lesson, CourseError> {
         Lesson::parse(&self.to_string())
     }
 
-    /// Whether two talks can differ only in their texts.
+    /// Whether both walkthroughs have the same cluster, commands, and claims, and so produce the
+    /// same run. Their wording may differ.
     pub fn plays_like(&self, other: &Self) -> bool {
         let claims = |step: &TalkStep| {
             let choices = step.question.iter().flat_map(|question| &question.choices);
             choices.map(|choice| choice.claim.clone()).collect::<Vec<_>>()
         };
-        let is_alike = |(one, other): (&TalkStep, &TalkStep)| {
+        let runs_alike = |(one, other): (&TalkStep, &TalkStep)| {
             one.commands == other.commands && claims(one) == claims(other)
         };
         (self.cluster_config, self.steps.len()) == (other.cluster_config, other.steps.len())
-            && self.steps.iter().zip(&other.steps).all(is_alike)
+            && self.steps.iter().zip(&other.steps).all(runs_alike)
     }
 }
 
 impl TalkStep {
-    /// Asks a question before the step plays. Its caption would give the answer away, so it becomes
-    /// the explanation.
+    /// Turns the step into a question with two blank choices. The caption would give the answer
+    /// away, so it becomes the explanation.
     pub fn ask(&mut self) {
         let choices = [true, false].map(TalkChoice::blank).into();
         let because = std::mem::replace(&mut self.caption, "What happens next?".to_string());
         self.question = Some(TalkQuestion { choices, because });
     }
 
-    /// Whether it has a question whose right answer is not marked, but follows from the run.
+    /// Whether the step is a question whose right answer comes from the run instead of being
+    /// marked.
     pub fn lets_the_run_decide(&self) -> bool {
         let mut choices = self.question.iter().flat_map(|question| &question.choices);
         choices.any(|choice| choice.claim.fixed_truth().is_none())
     }
 
-    /// Whether it has a question with an answer that has not been typed yet.
+    /// Whether the step is a question with a choice whose label hasn't been typed yet.
     pub fn has_blank_answer(&self) -> bool {
         let mut choices = self.question.iter().flat_map(|question| &question.choices);
         choices.any(|choice| choice.label.trim().is_empty())
     }
 
-    /// Undoes [`Self::ask`].
+    /// Undoes [`Self::ask`]. The explanation becomes the caption again, unless it's empty.
     pub fn drop_question(&mut self) {
-        if let Some(question) = self.question.take().filter(|question| !question.because.is_empty())
+        if let Some(question) = self.question.take()
+            && !question.because.is_empty()
         {
             self.caption = question.because;
         }
@@ -172,10 +187,10 @@ impl TalkStep {
 }
 
 impl TalkQuestion {
-    /// Marks one choice as right, in place of what the run decides.
+    /// Marks the choice at index `right` as right and the others as wrong, whatever the run does.
     pub fn mark_right(&mut self, right: usize) {
-        for (place, choice) in self.choices.iter_mut().enumerate() {
-            choice.claim = Claim::fixed(place == right);
+        for (index, choice) in self.choices.iter_mut().enumerate() {
+            choice.claim = Claim::fixed(index == right);
         }
     }
 
@@ -184,51 +199,74 @@ impl TalkQuestion {
     }
 }
 
-/// A text as one line of a lesson.
-fn line(text: &str) -> Option<String> {
+/// Fits `text` into one directive by joining its lines and truncating it. Returns `None` if it's
+/// blank.
+fn single_line(text: &str) -> Option<String> {
     tidy(text, MAX_TEXT_CHARS)
 }
 
-fn required(text: &str) -> String {
-    line(text).unwrap_or_else(|| BLANK.to_string())
+/// Like [`single_line`], but uses a placeholder for blank text so that the file still parses.
+fn required_line(text: &str) -> String {
+    single_line(text).unwrap_or_else(|| BLANK.to_string())
 }
 
-/// Writes one directive for each line of a text.
-fn write_each(f: &mut fmt::Formatter<'_>, name: &str, text: &str) -> fmt::Result {
-    text.lines().filter_map(line).try_for_each(|line| writeln!(f, "#{name} {line}"))
+/// Writes `text` as a directive called `name`, unless the text is blank.
+fn write_directive(f: &mut fmt::Formatter<'_>, name: &str, text: &str) -> fmt::Result {
+    match single_line(text) {
+        Some(line) => writeln!(f, "#{name} {line}"),
+        None => Ok(()),
+    }
 }
 
 impl fmt::Display for Talk {
+    /// Writes the walkthrough as a lesson file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { id, title, after, steps, about, chapter, cluster_config } = self;
-        let about = line(about).map(|about| format!(" {about}")).unwrap_or_default();
-        writeln!(f, "# {}\n#{about}\n#id {id}\n#chapter {chapter}", required(title))?;
+        let summary = single_line(about).map(|about| format!(" {about}")).unwrap_or_default();
+        writeln!(f, "# {}\n#{summary}\n#id {id}\n#chapter {chapter}", required_line(title))?;
         writeln!(f, "cluster {} seed {}", cluster_config.nodes, cluster_config.seed)?;
-        steps.iter().try_for_each(|step| write!(f, "\n{step}"))?;
-        write_each(f, "after", after)
+
+        for step in steps {
+            write!(f, "\n{step}")?;
+        }
+        for takeaway in after.lines() {
+            write_directive(f, "after", takeaway)?;
+        }
+        Ok(())
     }
 }
 
 impl fmt::Display for TalkStep {
+    /// Writes the step's directives and commands, as they appear in a lesson file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = if self.question.is_some() { "predict" } else { ":" };
-        writeln!(f, "#{name} {}", required(&self.caption))?;
+        let directive = if self.question.is_some() { "predict" } else { ":" };
+        writeln!(f, "#{directive} {}", required_line(&self.caption))?;
+
         if let Some(TalkQuestion { choices, because }) = &self.question {
             for TalkChoice { label, claim, feedback } in choices {
-                // Two colons after a space would end the label.
-                writeln!(f, "#choice {} :: {claim}", required(label).replace(" ::", " ∷"))?;
-                line(feedback).iter().try_for_each(|text| writeln!(f, "#feedback {text}"))?;
+                // Two colons after a space would end the label, so use a look-alike character.
+                let label = required_line(label).replace(" ::", " ∷");
+                writeln!(f, "#choice {label} :: {claim}")?;
+                write_directive(f, "feedback", feedback)?;
             }
-            line(because).iter().try_for_each(|because| writeln!(f, "#because {because}"))?;
+            write_directive(f, "because", because)?;
         }
-        self.show.iter().try_for_each(|show| writeln!(f, "#show {show}"))?;
-        write_each(f, "note", &self.notes)?;
-        self.commands.iter().try_for_each(|command| writeln!(f, "{command}"))?;
-        // Without a command, the next caption would continue this one.
-        if self.commands.iter().any(|command| matches!(parse_statement(command), Ok(Some(_)))) {
-            Ok(())
-        } else {
-            writeln!(f, "wait 0s")
+        if let Some(show) = &self.show {
+            writeln!(f, "#show {show}")?;
         }
+        for note in self.notes.lines() {
+            write_directive(f, "note", note)?;
+        }
+        for command in &self.commands {
+            writeln!(f, "{command}")?;
+        }
+
+        // Without a command in between, the next caption would be parsed as part of this one.
+        let has_command =
+            self.commands.iter().any(|line| matches!(parse_statement(line), Ok(Some(_))));
+        if !has_command {
+            writeln!(f, "wait 0s")?;
+        }
+        Ok(())
     }
 }

@@ -1,11 +1,11 @@
-//! Turns what a teacher does on the stage into steps of a talk.
+//! Turns what a teacher does in the cluster view into the steps of a walkthrough.
 //!
-//! # Design
+//! The run already records every action, so the recorder has nothing to do while the teacher acts,
+//! and *Undo* needs no special handling. When the teacher finishes, the run is replayed. The
+//! actions of one instant become a step, which lasts until the last event that says something new.
 //!
-//! The run's recording already has every action, so nothing is noted while the teacher acts, and
-//! *Undo* just works. At the end, the run is played again. The actions of one instant become a
-//! step, which lasts until the last thing that is new in it. The idle time up to the next action
-//! stays in the talk, or the next election would have another winner. The player skips it.
+//! The idle time before the next action stays in the walkthrough as a `wait`, because otherwise the
+//! next election could have a different winner. The player skips over that time.
 
 use std::collections::BTreeSet;
 
@@ -18,19 +18,20 @@ use kvorum_sim::cluster::{Action, ClusterConfig, Topic};
 use crate::course_file::MAX_WAITING;
 use crate::course_file::lesson::Slug;
 use crate::lesson::rehearsal::Rehearsal;
-use crate::lesson::summary::{News, summary};
+use crate::lesson::summary::{LoggedEvent, summarize};
 use crate::playthrough::{MAX_EVENTS, Playthrough};
 use crate::walkthrough::{Talk, TalkStep};
 
-/// A talk that is being recorded.
+/// Records a walkthrough by remembering where in the run it began.
 #[derive(Debug)]
 pub struct Recorder {
-    /// The talk with the steps that stay.
+    /// The walkthrough, with only the steps that are kept from before this recording.
     talk: Talk,
     run: RunId,
-    /// Where those steps end, and the actions up to there.
+    /// Where the kept steps end and the recording begins.
     start: RunPosition,
-    earlier: Vec<TimedAction>,
+    /// The actions before `start`.
+    earlier_actions: Vec<TimedAction>,
 }
 
 /// The progress of a recording.
@@ -38,61 +39,80 @@ pub struct Recorder {
 pub struct RecordingStatus {
     pub id: Slug,
     pub title: String,
-    /// The number of earlier steps that stay.
+    /// The number of steps that are kept from before this recording.
     pub kept: usize,
-    /// The number of actions, and the last one in words.
+    /// The number of actions recorded so far.
     pub actions: usize,
+    /// The label of the latest action.
     pub last: Option<String>,
 }
 
-/// The actions of one instant, and what follows from them.
+/// The actions of one instant, and the events up to the next action.
 #[derive(Default)]
 struct Episode {
     at: Time,
     actions: Vec<Action>,
-    /// Each sentence once: a node that is cut off says the same again and again.
-    news: Vec<News>,
-    said: BTreeSet<String>,
+    events: Vec<LoggedEvent>,
+    /// The text of `events`. It's used to drop repeats, because a partitioned node logs the same
+    /// sentence over and over.
+    seen_sentences: BTreeSet<String>,
 }
 
 impl Recorder {
-    /// Records a new talk, which begins with everything that was done in the playground's run.
+    /// Starts a new walkthrough that includes everything done so far in the playground's run.
     pub fn of_run(id: Slug, playground: &Playground) -> Self {
         let talk = Talk::new(id, playground.recording().cluster_config);
-        Self { talk, run: playground.run_id(), start: RunPosition::default(), earlier: Vec::new() }
+        Self {
+            talk,
+            run: playground.run_id(),
+            start: RunPosition::default(),
+            earlier_actions: Vec::new(),
+        }
     }
 
-    /// Begins a new run, plays the first `kept` steps of a talk in it, and records the others
-    /// again. Fails if those can't be played.
-    pub fn after(mut talk: Talk, kept: usize, playground: &mut Playground) -> Result<Self, String> {
-        talk.steps.truncate(kept);
+    /// Starts a new run, runs the walkthrough's first `kept_steps` steps in it, and records from
+    /// there. The later steps are discarded. Fails if the kept steps can't be run.
+    pub fn after(
+        mut talk: Talk,
+        kept_steps: usize,
+        playground: &mut Playground,
+    ) -> Result<Self, String> {
+        talk.steps.truncate(kept_steps);
         if talk.steps.is_empty() {
             let ClusterConfig { nodes, seed } = talk.cluster_config;
-            playground.apply(Input::Restart { nodes, seed }).map_err(|why| why.to_string())?;
+            playground.apply(Input::Restart { nodes, seed }).map_err(|error| error.to_string())?;
         } else {
-            let lesson = talk.to_lesson().map_err(|why| why.to_string())?;
+            let lesson = talk.to_lesson().map_err(|error| error.to_string())?;
             Rehearsal::on(&lesson, playground).whole()?;
         }
-        let (start, earlier) = (playground.spot().position, playground.recording().actions.clone());
-        // This input can't be refused.
+
+        let start = playground.spot().position;
+        let earlier_actions = playground.recording().actions.clone();
+        // This input can't be rejected.
         let _ = playground.apply(Input::Play);
-        Ok(Self { talk, run: playground.run_id(), start, earlier })
+        Ok(Self { talk, run: playground.run_id(), start, earlier_actions })
     }
 
-    /// Continues what [`Self::after`] began, in a run that has been restored since. Fails if it is
-    /// another run.
-    pub fn again(mut talk: Talk, kept: usize, playground: &Playground) -> Result<Self, String> {
-        let run = playground.recording();
-        if kept == 0 {
-            talk.cluster_config = run.cluster_config;
+    /// Resumes a recording that [`Self::after`] started, once its run has been restored in
+    /// `playground`. Fails if the playground has a different run.
+    pub fn again(
+        mut talk: Talk,
+        kept_steps: usize,
+        playground: &Playground,
+    ) -> Result<Self, String> {
+        let restored = playground.recording();
+        if kept_steps == 0 {
+            talk.cluster_config = restored.cluster_config;
         }
-        let recorder = Self::after(talk, kept, &mut Playground::new(1, 1))?;
-        let is_same = recorder.talk.cluster_config == run.cluster_config
-            && run.actions.starts_with(&recorder.earlier);
-        let recorder = is_same.then(|| Self { run: playground.run_id(), ..recorder });
-        recorder.ok_or_else(|| {
-            "Recording stopped because the run you were recording is gone.".to_string()
-        })
+
+        // Find where the kept steps end in a temporary playground, to leave the restored run alone.
+        let recorder = Self::after(talk, kept_steps, &mut Playground::new(1, 1))?;
+        let is_same_run = recorder.talk.cluster_config == restored.cluster_config
+            && restored.actions.starts_with(&recorder.earlier_actions);
+        if !is_same_run {
+            return Err("Recording stopped because the run you were recording is gone.".to_string());
+        }
+        Ok(Self { run: playground.run_id(), ..recorder })
     }
 
     /// Whether the playground still shows the run that is being recorded.
@@ -100,10 +120,11 @@ impl Recorder {
         self.run == playground.run_id()
     }
 
+    /// Reports what has been recorded, up to the instant that the playground shows.
     #[inline(never)]
     pub fn status(&self, playground: &Playground) -> RecordingStatus {
-        let done = self.start.done..playground.spot().position.done;
-        let actions = playground.recording().actions.get(done).unwrap_or_default();
+        let recorded = self.start.done..playground.spot().position.done;
+        let actions = playground.recording().actions.get(recorded).unwrap_or_default();
         RecordingStatus {
             id: self.talk.id.clone(),
             title: self.talk.title.clone(),
@@ -113,10 +134,11 @@ impl Recorder {
         }
     }
 
-    /// The talk up to the instant that is shown. Fails with a sentence for the teacher.
+    /// Builds the walkthrough, up to the instant that the playground shows. An error is a message
+    /// for the teacher.
     pub fn finish(&self, playground: &Playground) -> Result<Talk, String> {
         let end = playground.spot().position;
-        if end < self.start || !playground.recording().actions.starts_with(&self.earlier) {
+        if end < self.start || !playground.recording().actions.starts_with(&self.earlier_actions) {
             return Err(
                 "You've gone back to a point before the recording started. Move forward on the \
                  timeline, or cancel the recording."
@@ -129,21 +151,9 @@ impl Recorder {
                  time and {MAX_EVENTS} events. Rewind the run, or record on a new cluster."
             ));
         }
-        let (mut talk, mut now) = (self.talk.clone(), self.start.instant.at);
-        for episode in self.episodes(playground, end) {
-            if episode.actions.is_empty() && episode.news.is_empty() {
-                continue;
-            }
-            let is_sequel = episode.actions.is_empty()
-                && !episode.news.iter().any(|item| item.sentence.headline);
-            match talk.steps.last_mut().filter(|_| is_sequel) {
-                // A longer step could have another answer.
-                Some(last) if last.lets_the_run_decide() => continue,
-                Some(last) => last.commands.extend(episode.to_step(now).commands),
-                None => talk.steps.push(episode.to_step(now)),
-            }
-            now = episode.end();
-        }
+
+        let mut talk = self.talk.clone();
+        append_steps(&mut talk.steps, self.episodes(playground, end), self.start.instant.at);
         if talk.steps.is_empty() {
             return Err(
                 "Nothing has been recorded yet. Let the cluster run, or try an action such \
@@ -151,78 +161,129 @@ impl Recorder {
                     .into(),
             );
         }
+
+        // Make sure that the result is a valid lesson, which also enforces the size limits.
         talk.to_lesson()
-            .map_err(|why| format!("Couldn't create the walkthrough because {why}."))?;
+            .map_err(|error| format!("Couldn't create the walkthrough because {error}."))?;
         Ok(talk)
     }
 
-    /// The first episode has no action.
+    /// Replays the run from the start of the recording to `end`, and splits it into episodes. The
+    /// first episode has no actions, and holds whatever happened before the teacher first acted.
     fn episodes(&self, playground: &Playground, end: RunPosition) -> Vec<Episode> {
         let recording = playground.recording();
-        let mut run = Playthrough::at(recording, playground.behavior(), self.start);
-        let (mut done, mut next_sentence) = (run.position().done, run.next_sentence());
+        let mut replay = Playthrough::at(recording, playground.behavior(), self.start);
+        let mut next_action = replay.position().done;
+        let mut next_sentence = replay.next_sentence();
+
         let mut episodes = Vec::new();
-        let mut episode = Episode { at: self.start.instant.at, ..Episode::default() };
-        while run.step_to(end) {
-            for TimedAction { when, action } in &recording.actions[done..run.position().done] {
-                if episode.actions.is_empty() || episode.at != when.at {
-                    let next = Episode { at: when.at, ..Episode::default() };
-                    episodes.push(std::mem::replace(&mut episode, next));
+        let mut current = Episode { at: self.start.instant.at, ..Episode::default() };
+        while replay.step_to(end) {
+            let new_actions = &recording.actions[next_action..replay.position().done];
+            for TimedAction { when, action } in new_actions {
+                if current.actions.is_empty() || current.at != when.at {
+                    episodes.push(current);
+                    current = Episode { at: when.at, ..Episode::default() };
                 }
-                episode.actions.push(action.clone());
+                current.actions.push(action.clone());
             }
-            for line in run.lines(next_sentence) {
-                episode.hear(line);
+            for line in replay.lines(next_sentence) {
+                current.add_event(line);
             }
-            (done, next_sentence) = (run.position().done, run.next_sentence());
+
+            next_action = replay.position().done;
+            next_sentence = replay.next_sentence();
         }
-        episodes.push(episode);
+        episodes.push(current);
         episodes
     }
 }
 
+/// Turns episodes into steps at the end of `steps`. The existing steps end at `previous_end`.
+fn append_steps(steps: &mut Vec<TalkStep>, episodes: Vec<Episode>, mut previous_end: Time) {
+    for episode in episodes {
+        if episode.actions.is_empty() && episode.events.is_empty() {
+            continue;
+        }
+
+        // An episode without an action or a headline only extends the previous step.
+        let deserves_own_step = !episode.actions.is_empty()
+            || episode.events.iter().any(|event| event.sentence.headline);
+        if !deserves_own_step && let Some(previous) = steps.last_mut() {
+            // Extending a question could change which answer comes true.
+            if previous.lets_the_run_decide() {
+                continue;
+            }
+            previous.commands.extend(episode.commands(previous_end));
+        } else {
+            let commands = episode.commands(previous_end);
+            steps.push(TalkStep { caption: episode.caption(), commands, ..TalkStep::default() });
+        }
+        previous_end = episode.end();
+    }
+}
+
 impl Episode {
-    fn hear(&mut self, line: LogLine<'_>) {
-        // Of the details, only those change a card.
+    /// Adds a line of the event log, unless it's a repeat or has no visible effect.
+    fn add_event(&mut self, line: LogLine<'_>) {
+        // Commits and replication are the only minor details that change a node's card.
         if line.is_news() || matches!(line.topic(), Topic::Commit | Topic::Replication) {
-            let news = News::of(line);
-            if self.said.insert(news.sentence.plain.clone()) {
-                self.news.push(news);
+            let event = LoggedEvent::new(line);
+            let is_new = self.seen_sentences.insert(event.sentence.plain.clone());
+            if is_new {
+                self.events.push(event);
             }
         }
     }
 
+    /// The time of the last event, or of the actions if nothing followed them.
     fn end(&self) -> Time {
-        self.news.last().map_or(self.at, |last| last.sentence.at)
+        self.events.last().map_or(self.at, |last| last.sentence.at)
     }
 
-    /// Its step, after one that has ended at `now`.
-    fn to_step(&self, now: Time) -> TalkStep {
+    /// Writes the script that reproduces this episode after a step that ended at `previous_end`.
+    /// It waits until the episode begins, performs the actions, and waits for their effects.
+    fn commands(&self, previous_end: Time) -> Vec<String> {
         let wait = |from: Time, to: Time| (from < to).then(|| format!("wait {}", to.since(from)));
-        // A request must not hold up the step: it may have had no answer when the teacher went on.
-        let line = |action: &Action| match action.asker() {
-            Some(_) => format!("{action} &"),
-            None => action.to_string(),
-        };
-        let others = self.actions.strip_prefix(&Action::choose_raft(true)[..]);
-        let commands =
-            wait(now, self.at).into_iter().chain(others.map(|_| "raft paper".to_string()));
-        let commands = commands.chain(others.unwrap_or(&self.actions).iter().map(line));
-        let commands = commands.chain(wait(self.at, self.end())).collect();
-        TalkStep { caption: self.caption(), commands, ..TalkStep::default() }
+        let mut commands = Vec::new();
+        commands.extend(wait(previous_end, self.at));
+
+        // Switching to the paper's Raft takes several actions, but only one command.
+        let mut actions = self.actions.as_slice();
+        if let Some(remaining) = actions.strip_prefix(&Action::choose_raft(true)[..]) {
+            commands.push("raft paper".to_string());
+            actions = remaining;
+        }
+
+        for action in actions {
+            // Send requests in the background, because the teacher may have moved on before the
+            // response arrived.
+            let is_request = action.asker().is_some();
+            commands.push(if is_request { format!("{action} &") } else { action.to_string() });
+        }
+
+        commands.extend(wait(self.at, self.end()));
+        commands
     }
 
+    /// Suggests a caption that says what the teacher did and what came of it.
     fn caption(&self) -> String {
-        let news: Vec<_> = self.news.iter().filter(|item| !item.sentence.detail).cloned().collect();
+        let events: Vec<_> =
+            self.events.iter().filter(|event| !event.sentence.detail).cloned().collect();
+
+        // Describe a switch to the paper's Raft as a whole, instead of rule by rule.
         if self.actions == Action::choose_raft(true) {
             let later: Vec<_> =
-                news.into_iter().filter(|item| item.sentence.at > self.at).collect();
-            return format!("{} {}", raft_words(true), summary(&later)).trim_end().to_string();
+                events.into_iter().filter(|event| event.sentence.at > self.at).collect();
+            return format!("{} {}", raft_words(true), summarize(&later)).trim_end().to_string();
         }
-        // Some actions, such as a slower network, have no sentence.
-        let has_sentence = news.first().is_some_and(|first| first.sentence.at == self.at);
-        let action = self.actions.first().filter(|_| !has_sentence);
-        let action = action.map(|action| format!("`{}`. ", action.label())).unwrap_or_default();
-        format!("{action}{}", summary(&news)).trim_end().to_string()
+
+        // Some actions, such as slowing down the network, aren't in the event log, so quote them.
+        let is_action_logged = events.first().is_some_and(|first| first.sentence.at == self.at);
+        let quoted_action = match self.actions.first() {
+            Some(action) if !is_action_logged => format!("`{}`. ", action.label()),
+            _ => String::new(),
+        };
+        format!("{quoted_action}{}", summarize(&events)).trim_end().to_string()
     }
 }

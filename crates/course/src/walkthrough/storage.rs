@@ -1,4 +1,4 @@
-//! The talks that a browser stores.
+//! The format in which the browser stores a teacher's walkthroughs.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,15 +6,15 @@ use crate::course_file::lesson::Slug;
 
 const VERSION: u32 = 1;
 
-/// The files of a teacher's talks, the one that was changed last first.
+/// The files of a teacher's walkthroughs, starting with the most recently changed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Talks {
     version: u32,
-    talks: Vec<StoredTalk>,
+    talks: Vec<StoredFile>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct StoredTalk {
+struct StoredFile {
     id: Slug,
     text: String,
 }
@@ -26,6 +26,8 @@ impl Default for Talks {
 }
 
 impl Talks {
+    /// Parses the output of [`Self::to_text`]. Returns `None` if it's damaged or has another
+    /// version.
     pub fn parse(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok().filter(|talks: &Self| talks.version == VERSION)
     }
@@ -38,10 +40,10 @@ impl Talks {
         self.talks.iter().map(|talk| talk.text.as_str())
     }
 
-    /// Stores a talk's file as the first, in place of the one with the same id.
+    /// Saves a walkthrough's file at the front of the list, replacing any with the same ID.
     pub fn keep(&mut self, id: &Slug, text: String) {
         self.delete(id);
-        self.talks.insert(0, StoredTalk { id: id.clone(), text });
+        self.talks.insert(0, StoredFile { id: id.clone(), text });
     }
 
     pub fn delete(&mut self, id: &Slug) {
