@@ -1,72 +1,81 @@
-//! Measures how long a storm was short of processor time, so that a missed deadline is not blamed
-//! on the program.
+//! Detects when a run is short of CPU time, so that a timeout isn't blamed on the program.
 //!
-//! The machine's load says little: an idle node gets its turn at once even on a busy machine. So
-//! this measures how long the nodes themselves were ready to run and had no processor. Only Linux
-//! tells that; elsewhere only Kvorum's own stalls count.
+//! The machine's load average says little, because a mostly idle node is scheduled promptly even on
+//! a busy machine. Instead, this module measures how long the nodes' threads were ready to run but
+//! had no CPU. Only Linux reports that, so on other systems only Kvorum's own stalls count.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs;
 use std::time::Duration;
 
-/// A poll that takes this long shows that Kvorum itself is short of processor time.
+/// If a poll takes this long, Kvorum itself must have been short of CPU time.
 const MIN_STALL: Duration = Duration::from_secs(1);
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How far back a shortage explains a missed deadline: as long as a cluster usually gets to serve a
-/// request.
+/// How far back to look for a shortage. This matches the usual timeout for serving a request.
 const WINDOW: Duration = Duration::from_secs(30);
 
-/// A shorter shortage explains no missed deadline.
+/// Less waiting than this isn't enough to explain a timeout.
 pub(super) const MIN_SHORTAGE: Duration = Duration::from_secs(5);
 
+/// Keeps track of how long Kvorum and the nodes have had to wait for a CPU.
 #[derive(Default)]
-pub(super) struct Load {
+pub(super) struct CpuMonitor {
     /// The sum of Kvorum's own stalls.
     pub(super) stalled: Duration,
     /// The time since the last sample.
     unsampled: Duration,
-    /// How long each thread had waited at the last sample, by its id.
+    /// Each thread's total waiting time as of the last sample, by thread ID.
     waits: BTreeMap<u32, Duration>,
-    /// The samples of the last [`WINDOW`], the oldest first.
+    /// The samples that cover the last [`WINDOW`], oldest first.
     samples: VecDeque<Sample>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Sample {
     pub(super) span: Duration,
-    /// The part of the span for which Kvorum or one node had no processor.
+    /// How much of the span Kvorum or the worst-affected node spent waiting for a CPU.
     pub(super) waited: Duration,
 }
 
-impl Load {
-    /// Records a poll that took so long. `processes` returns the ids of the nodes' processes.
-    pub(super) fn record_poll(&mut self, took: Duration, processes: impl FnOnce() -> Vec<u32>) {
-        let stall = if took >= MIN_STALL { took } else { Duration::ZERO };
+impl CpuMonitor {
+    /// Records how long one pass of the polling loop took, and takes a sample if one is due.
+    pub(super) fn record_poll(
+        &mut self,
+        elapsed: Duration,
+        process_ids: impl FnOnce() -> Vec<u32>,
+    ) {
+        let stall = if elapsed >= MIN_STALL { elapsed } else { Duration::ZERO };
         self.stalled += stall;
-        self.unsampled += took;
+
+        self.unsampled += elapsed;
         if self.unsampled >= SAMPLE_INTERVAL {
             let span = std::mem::take(&mut self.unsampled);
-            let waited = self.longest_wait(&processes()).max(stall).min(span);
+            let waited = self.measure_longest_wait(&process_ids()).max(stall).min(span);
             self.push(Sample { span, waited });
         }
     }
 
-    /// The longest time that the threads of one node have waited since the last sample. A new
-    /// thread counts from now on.
-    fn longest_wait(&mut self, processes: &[u32]) -> Duration {
-        let before = std::mem::take(&mut self.waits);
-        let of_node = |process: &u32| {
-            let waits = thread_waits(*process);
-            let growth = |(id, wait): (_, &Duration)| Some(wait.saturating_sub(*before.get(id)?));
-            let sum = waits.iter().filter_map(growth).sum();
-            self.waits.extend(waits);
-            sum
-        };
-        processes.iter().map(of_node).max().unwrap_or_default()
+    /// Adds up how long each node's threads have waited since the last sample, and returns the
+    /// largest total. A new thread isn't counted until the next sample.
+    fn measure_longest_wait(&mut self, process_ids: &[u32]) -> Duration {
+        let previous_waits = std::mem::take(&mut self.waits);
+        let mut longest = Duration::ZERO;
+        for &process_id in process_ids {
+            let mut node_wait = Duration::ZERO;
+            for (thread_id, wait) in thread_waits(process_id) {
+                if let Some(previous) = previous_waits.get(&thread_id) {
+                    node_wait += wait.saturating_sub(*previous);
+                }
+                self.waits.insert(thread_id, wait);
+            }
+            longest = longest.max(node_wait);
+        }
+        longest
     }
 
+    /// Adds a sample, and drops the oldest ones as long as the rest still cover [`WINDOW`].
     fn push(&mut self, sample: Sample) {
         self.samples.push_back(sample);
         while self.samples.iter().skip(1).map(|sample| sample.span).sum::<Duration>() >= WINDOW {
@@ -74,7 +83,8 @@ impl Load {
         }
     }
 
-    /// The sum of the latest samples, if at least half of their time was spent waiting.
+    /// Returns the total of the recent samples if the waiting could explain a timeout, which takes
+    /// at least [`MIN_SHORTAGE`] and at least half of the sampled time.
     pub(super) fn shortage(&self) -> Option<Sample> {
         let span = self.samples.iter().map(|sample| sample.span).sum();
         let waited = self.samples.iter().map(|sample| sample.waited).sum();
@@ -82,19 +92,24 @@ impl Load {
     }
 }
 
-/// How long each thread of a process and of its descendants has waited for a processor, by the
-/// thread's id.
-fn thread_waits(process: u32) -> BTreeMap<u32, Duration> {
+/// Reads from `/proc` how long each thread of a process and its descendants has waited for a CPU.
+/// The keys are thread IDs.
+fn thread_waits(process_id: u32) -> BTreeMap<u32, Duration> {
     let mut waits = BTreeMap::new();
-    let mut processes = vec![process];
-    while let Some(process) = processes.pop() {
-        for thread in fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten()
-        {
+    let mut unvisited = vec![process_id];
+    while let Some(process_id) = unvisited.pop() {
+        let Ok(threads) = fs::read_dir(format!("/proc/{process_id}/task")) else { continue };
+        for thread in threads.flatten() {
             let read = |name| fs::read_to_string(thread.path().join(name)).unwrap_or_default();
-            let id = thread.file_name().to_string_lossy().parse::<u32>().ok();
-            let nanos = read("schedstat").split(' ').nth(1).and_then(|word| word.parse().ok());
-            waits.extend(id.zip(nanos.map(Duration::from_nanos)));
-            processes.extend(read("children").split(' ').filter_map(|pid| pid.parse::<u32>().ok()));
+
+            // The second field of `schedstat` is the time spent on a run queue, in nanoseconds.
+            let thread_id = thread.file_name().to_string_lossy().parse::<u32>().ok();
+            let nanos = read("schedstat").split(' ').nth(1).and_then(|field| field.parse().ok());
+            if let (Some(thread_id), Some(nanos)) = (thread_id, nanos) {
+                waits.insert(thread_id, Duration::from_nanos(nanos));
+            }
+
+            unvisited.extend(read("children").split(' ').filter_map(|id| id.parse::<u32>().ok()));
         }
     }
     waits
@@ -107,7 +122,7 @@ mod tests {
     /// The seconds of waiting after phases, each with its seconds and the milliseconds of waiting
     /// in each.
     fn shortage(phases: &[(u32, u64)]) -> Option<u64> {
-        let mut load = Load::default();
+        let mut load = CpuMonitor::default();
         for (seconds, waited) in phases {
             let sample = Sample { span: SAMPLE_INTERVAL, waited: Duration::from_millis(*waited) };
             for _ in 0..*seconds {
@@ -128,7 +143,7 @@ mod tests {
 
     #[test]
     fn kvorums_own_stalls_count_too() {
-        let mut load = Load::default();
+        let mut load = CpuMonitor::default();
         for _ in 0..100 {
             load.record_poll(Duration::from_millis(50), Vec::new);
         }

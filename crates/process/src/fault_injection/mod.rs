@@ -1,13 +1,15 @@
-//! A storm: clients under random faults on a real cluster, to find its bugs.
+//! Tests a cluster of real processes by sending it requests while injecting random faults.
 //!
-//! The `Clients` continuously send the requests of a [`Workload`]. As soon as the cluster serves
-//! them, the `Nemesis` plays one of the `scenarios` after another. At the end the cluster must
-//! serve again, and final reads show whether it has lost data. The judges of the [`Journal`] check
-//! Raft's properties and linearizability, and each other workload has a small judge of its own. The
-//! first violation ends the storm with a [`Report`], and leaves the cluster as it is.
+//! The `Clients` keep sending the requests of a [`Workload`]. Once the cluster is serving them, the
+//! `Nemesis` runs one of the `scenarios` after another. When the faults end, the cluster must serve
+//! requests again, and final reads show whether it lost any data.
 //!
-//! All times are multiples of a *beat*: a second, or longer for a slow cluster. A storm is one
-//! task, so its state is in cells.
+//! The [`Journal`] checks Raft's properties and linearizability, and each of the other workloads
+//! has a small checker of its own. The first violation ends the run with a [`Report`] and leaves
+//! the cluster as it is.
+//!
+//! Most waits are measured in *beats*. A beat is one second, or longer if the cluster is slow. The
+//! clients and the nemesis run in the same task, so they share their state through cells.
 
 mod clients;
 mod cpu_starvation;
@@ -37,7 +39,7 @@ use kvorum_trace::format::SystemInfo;
 use tokio::time::{Instant, timeout};
 
 use self::clients::Clients;
-use self::cpu_starvation::Load;
+use self::cpu_starvation::CpuMonitor;
 use self::nemesis::Nemesis;
 use self::traffic::Traffic;
 use crate::live::{Journal, Live};
@@ -50,29 +52,30 @@ pub use self::report::{Counts, Failure, Report, faults_in_words};
 pub use self::watch::events;
 pub use self::workloads::{Topology, Workload};
 
-/// The delay of messages that a storm needs: it can only hold a message that is still in flight.
+/// The message latency to use for fault injection. Without some latency, messages would arrive
+/// before a fault could affect them.
 pub const LATENCY: Duration = Duration::from_millis(10);
 
-/// How often a storm looks for its end.
+/// How often to check whether the run is over.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The cluster that a storm hits.
+/// The cluster under test.
 #[derive(Clone)]
 pub struct Target {
     live: Arc<dyn Live>,
     /// The same cluster, if it runs a Maelstrom program.
-    programs: Option<Arc<maelstrom::Cluster>>,
+    maelstrom_cluster: Option<Arc<maelstrom::Cluster>>,
 }
 
 impl From<Arc<etcd::Cluster>> for Target {
     fn from(cluster: Arc<etcd::Cluster>) -> Self {
-        Self { live: cluster, programs: None }
+        Self { live: cluster, maelstrom_cluster: None }
     }
 }
 
 impl From<Arc<maelstrom::Cluster>> for Target {
     fn from(cluster: Arc<maelstrom::Cluster>) -> Self {
-        Self { programs: Some(Arc::clone(&cluster)), live: cluster }
+        Self { maelstrom_cluster: Some(Arc::clone(&cluster)), live: cluster }
     }
 }
 
@@ -83,84 +86,102 @@ impl Target {
 
     /// The names by which the nodes know each other.
     pub fn names(&self) -> NodeNames {
-        self.programs.as_ref().map(|cluster| cluster.options().names()).unwrap_or_default()
+        self.maelstrom_cluster.as_ref().map(|cluster| cluster.options().names()).unwrap_or_default()
     }
 }
 
-/// Plays a storm to its end, or to the first violation. Fails if this kind of cluster does not
-/// support the plan, or the program needs a node `n0`.
+/// Runs `plan` to its end or to the first violation. Fails if this kind of cluster doesn't support
+/// the plan, or if the program sends messages to a node `n0` that doesn't exist.
 pub async fn play(target: Target, plan: &Plan) -> Result<Report> {
     play_observed(target, plan, |_| ControlFlow::Continue(())).await
 }
 
-/// Like [`play`], and shows the counts to `observe` several times a second. A storm that `observe`
-/// stops is inconclusive.
+/// Like [`play`], but passes the counts to `observe` several times a second. If `observe` stops the
+/// run before a violation is found, the result is inconclusive.
 pub async fn play_observed(
     target: Target,
     plan: &Plan,
     mut observe: impl FnMut(&Counts) -> ControlFlow<()>,
 ) -> Result<Report> {
     plan.check(target.live.journal().system())?;
-    let storm = Storm::new(target, plan.clone());
-    let clients = Clients::new(&storm);
-    let nemesis = Nemesis::new(&storm, &clients);
-    let (end, mut offset, mut polled) = (Cell::new(None), 0, Instant::now());
-    let phases = async { end.set(Some(run_phases(&clients, &nemesis).await)) };
+    let run = Run::new(target, plan.clone());
+    let clients = Clients::new(&run);
+    let nemesis = Nemesis::new(&run, &clients);
+
+    let phases_result = Cell::new(None);
+    let phases = async { phases_result.set(Some(run_phases(&clients, &nemesis).await)) };
     let mut phases = std::pin::pin!(phases);
+
+    let mut journal_offset = 0;
+    let mut polled_at = Instant::now();
     loop {
         let _ = timeout(POLL_INTERVAL, &mut phases).await;
-        let waited = mem::replace(&mut polled, Instant::now()).elapsed();
-        storm.load.borrow_mut().record_poll(waited, || storm.target.live.process_ids());
-        storm.target.programs.iter().try_for_each(|cluster| cluster.check_names())?;
-        let is_stopped = observe(&storm.counts.borrow()).is_break();
-        // Ctrl-C also ends a process that is so new that it has not left the terminal's group.
-        let crash = storm.crash(&mut offset).filter(|_| !is_stopped);
-        // Report a crash first: it explains the failures that follow from it.
-        let end = crash.map(Err).or(end.take());
-        let is_over = end.is_some() || storm.journal().look(|cluster| !cluster.broken().is_empty());
+        let poll_time = mem::replace(&mut polled_at, Instant::now()).elapsed();
+        run.cpu.borrow_mut().record_poll(poll_time, || run.target.live.process_ids());
+
+        if let Some(cluster) = run.maelstrom_cluster() {
+            cluster.check_names()?;
+        }
+        let is_stopped = observe(&run.counts.borrow()).is_break();
+
+        let result = match run.find_crash(&mut journal_offset) {
+            // A crash takes priority because it explains any failures that follow. But Ctrl-C also
+            // kills a process that's too new to have left the terminal's process group.
+            Some(crash) if !is_stopped => Some(Err(crash)),
+            _ => phases_result.take(),
+        };
+        let is_over =
+            result.is_some() || run.journal().look(|cluster| !cluster.broken().is_empty());
         if is_over || is_stopped {
             nemesis.stop_holding();
-            return Ok(Report::new(&clients, end));
+            return Ok(Report::new(&clients, result));
         }
     }
 }
 
+/// Sets up the nodes, injects faults while the clients send requests, and makes the final checks.
 async fn run_phases(clients: &Clients<'_>, nemesis: &Nemesis<'_>) -> Result<(), Failure> {
-    clients.greet_all().await?;
-    if clients.storm.plan.rate.is_some_and(|rate| rate <= 0.0) {
-        scenarios::play_rounds(nemesis).await;
+    clients.set_up_all_nodes().await?;
+
+    let sends_no_requests = clients.run.plan.rate.is_some_and(|rate| rate <= 0.0);
+    if sends_no_requests {
+        scenarios::inject_faults(nemesis).await;
         return Ok(());
     }
+
     let is_over = Cell::new(false);
     let faults = async {
-        clients.must_be_served("before the first fault").await?;
-        scenarios::play_rounds(nemesis).await;
-        clients.must_be_served("after all faults were cleared").await?;
+        clients.check_liveness("before the first fault").await?;
+        scenarios::inject_faults(nemesis).await;
+        clients.check_liveness("after all faults were cleared").await?;
         is_over.set(true);
         Ok(())
     };
-    tokio::try_join!(clients.run(&is_over), faults)?;
+    tokio::try_join!(clients.send_requests_until(&is_over), faults)?;
+
     clients.final_reads().await?;
     clients.check_availability()
 }
 
-/// The cluster, settings and counts that the clients and the nemesis share.
-struct Storm {
+/// The state of a fault-injection run that the clients and the nemesis share.
+struct Run {
     target: Target,
     plan: Plan,
-    /// In the order of the program's names.
+    /// Sorted by the numbers in the program's names for them.
     nodes: Vec<NodeId>,
+    /// The run's unit of time: the election timeout, ten times the message latency, or one second,
+    /// whichever is longest.
     beat: Duration,
     /// When the cluster was started, in milliseconds since 1970.
     began_ms: u64,
     counts: RefCell<Counts>,
     traffic: RefCell<Traffic>,
-    load: RefCell<Load>,
-    /// Whether the size of the recording has ended the fault phase.
+    cpu: RefCell<CpuMonitor>,
+    /// Whether the fault phase ended early because the recording grew too large.
     is_recording_full: Cell<bool>,
 }
 
-impl Storm {
+impl Run {
     fn new(target: Target, plan: Plan) -> Self {
         let journal = target.live.journal();
         let info = events(&journal.trace(), "begun").find_map(|event| match event.what {
@@ -169,16 +190,18 @@ impl Storm {
         });
         let SystemInfo { election_timeout, latency, began_ms, .. } = info.unwrap_or_default();
         let beat = Duration::from_micros(election_timeout.max(latency * 10).as_micros());
+
         let mut nodes: Vec<_> =
             journal.look(|cluster| cluster.servers().map(|(node, _)| node).collect());
         nodes.sort_by_key(|node| target.names().number(node.0));
+
         Self {
             nodes,
             beat: beat.max(Duration::from_secs(1)),
             began_ms,
             counts: RefCell::default(),
             traffic: RefCell::default(),
-            load: RefCell::default(),
+            cpu: RefCell::default(),
             is_recording_full: Cell::default(),
             target,
             plan,
@@ -190,8 +213,8 @@ impl Storm {
     }
 
     /// The cluster, if it runs a Maelstrom program.
-    fn programs(&self) -> Option<&maelstrom::Cluster> {
-        self.target.programs.as_deref()
+    fn maelstrom_cluster(&self) -> Option<&maelstrom::Cluster> {
+        self.target.maelstrom_cluster.as_deref()
     }
 
     fn now(&self) -> Time {
@@ -199,54 +222,56 @@ impl Storm {
     }
 
     fn follows_maelstrom(&self) -> bool {
-        self.programs().is_some_and(|cluster| cluster.options().follows_maelstrom())
+        self.maelstrom_cluster().is_some_and(|cluster| cluster.options().follows_maelstrom())
     }
 
-    /// The messages between the nodes so far.
+    /// Returns an up-to-date summary of the messages that the nodes have sent each other.
     fn traffic(&self) -> Ref<'_, Traffic> {
-        let learned = self.programs().and_then(|programs| programs.router.learned_names());
+        let learned = self.maelstrom_cluster().and_then(|cluster| cluster.router.learned_names());
         self.traffic.borrow_mut().update(self.journal(), learned);
         self.traffic.borrow()
     }
 
-    /// Whether the storm may use this fault now.
+    /// Whether `fault` may be injected right now.
     fn allows(&self, fault: Fault) -> bool {
         self.plan.allows(fault, self.journal().system())
-            && !(fault == Fault::KILL && self.spares_nodes())
+            && !(fault == Fault::KILL && self.skips_kills())
     }
 
-    /// Whether the storm leaves out the kills of its plan, because a restart would lose all data.
-    fn spares_nodes(&self) -> bool {
+    /// Whether to hold back kills because the program hasn't saved anything, so a restart would
+    /// lose all its data. Kills that the user asked for by name are never held back.
+    fn skips_kills(&self) -> bool {
         !self.plan.kills_without_data
             && self.plan.allows(Fault::KILL, self.journal().system())
-            && !self.plan.faults.allows(Fault::KILL, false)
+            && !self.plan.requests_by_name(Fault::KILL)
             && self.has_saved_nothing()
     }
 
+    /// Whether the cluster runs a Maelstrom program and every node's data folder is empty.
     fn has_saved_nothing(&self) -> bool {
-        self.programs().is_some_and(|cluster| {
-            let folders = self.nodes.iter().map(|node| cluster.options().folder(node.0));
-            folders.filter_map(|folder| fs::read_dir(folder).ok()).flatten().next().is_none()
-        })
+        let Some(cluster) = self.maelstrom_cluster() else { return false };
+        let folders = self.nodes.iter().map(|node| cluster.options().folder(node.0));
+        let mut files = folders.filter_map(|folder| fs::read_dir(folder).ok()).flatten();
+        files.next().is_none()
     }
 
-    /// The faults that the storm still owes: those that were asked for by name, or all that it may
-    /// use while none has happened.
+    /// Returns the faults that were requested by name but haven't been injected yet. Until the
+    /// first fault is injected, every allowed fault counts as missing.
     fn missing_faults(&self) -> Vec<Fault> {
-        let happened = &self.counts.borrow().faults;
-        let is_owed = |fault: &Fault| {
-            if happened.is_empty() {
+        let injected = &self.counts.borrow().faults;
+        let is_missing = |fault: &Fault| {
+            if injected.is_empty() {
                 self.allows(*fault)
             } else {
-                self.plan.faults.allows(*fault, false) && !happened.contains_key(fault)
+                self.plan.requests_by_name(*fault) && !injected.contains_key(fault)
             }
         };
-        Fault::all().filter(is_owed).collect()
+        Fault::all().filter(is_missing).collect()
     }
 
-    /// Looks for a process that exited on its own, in the journal from `offset` on. Advances
+    /// Searches the journal from `offset` on for a process that exited on its own, and advances
     /// `offset`.
-    fn crash(&self, offset: &mut usize) -> Option<Failure> {
+    fn find_crash(&self, offset: &mut usize) -> Option<Failure> {
         events(&self.journal().read_from(offset), "ended").find_map(|event| match event.what {
             TraceEventKind::Ended { node, said } => {
                 let sentence = format!("n{node} exited unexpectedly: {said}");

@@ -1,4 +1,4 @@
-//! The figures by which the Gossip Glomers challenges are graded, defined as in Maelstrom.
+//! The measurements that the Gossip Glomers challenges are graded on, as Maelstrom defines them.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,10 +7,10 @@ use kvorum_determinism::text::counts::grouped;
 
 #[derive(Clone, Debug, Default)]
 pub struct Performance {
-    /// The messages between nodes and with services. `None` for etcd.
+    /// The number of messages exchanged between nodes or with services. This is `None` for etcd.
     pub server_messages: Option<u64>,
     pub(super) requests: u64,
-    /// The time from a request to its answer.
+    /// The time from a request to its successful response.
     pub latency: Option<Quantiles>,
     /// For broadcast, the time from a message's acknowledgment to the start of the last read that
     /// lacks it.
@@ -26,14 +26,17 @@ pub struct Quantiles {
 }
 
 impl Performance {
+    /// Returns the mean number of server messages per request, if both were counted.
     pub fn messages_per_operation(&self) -> Option<f64> {
-        let messages = self.server_messages.filter(|_| self.requests > 0)?;
-        Some(messages as f64 / self.requests as f64)
+        if self.requests == 0 {
+            return None;
+        }
+        Some(self.server_messages? as f64 / self.requests as f64)
     }
 }
 
 impl Quantiles {
-    /// `None` without a sample.
+    /// Computes the quantiles of `samples`, or returns `None` if there are no samples.
     pub(super) fn of(mut samples: Vec<Duration>) -> Option<Self> {
         samples.sort_unstable();
         let max = *samples.last()?;
@@ -50,13 +53,18 @@ impl fmt::Display for Quantiles {
     }
 }
 
-/// One line for each figure that is known.
+/// Writes one line for each measurement that's available.
 impl fmt::Display for Performance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some((each, all)) = self.messages_per_operation().zip(self.server_messages) {
-            writeln!(f, "messages per operation: {each:.2} ({} between servers)", grouped(all))?;
+        if let Some((mean, total)) = self.messages_per_operation().zip(self.server_messages) {
+            writeln!(f, "messages per operation: {mean:.2} ({} between servers)", grouped(total))?;
         }
-        self.latency.iter().try_for_each(|latency| writeln!(f, "response latency: {latency}"))?;
-        self.stable_latency.iter().try_for_each(|latency| writeln!(f, "stable latency: {latency}"))
+        if let Some(latency) = &self.latency {
+            writeln!(f, "response latency: {latency}")?;
+        }
+        if let Some(latency) = &self.stable_latency {
+            writeln!(f, "stable latency: {latency}")?;
+        }
+        Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! The settings of a storm.
+//! The settings of a fault-injection run, and the faults that each kind of cluster supports.
 
 use std::time::Duration;
 
@@ -18,30 +18,29 @@ pub struct Plan {
     pub seed: u64,
     pub workload: Workload,
     pub faults: FaultChoice,
-    /// Whether the cluster may have data from earlier runs. The storm then takes keys that no
-    /// earlier storm has used.
+    /// Whether the cluster may hold data from earlier runs. If so, the clients use fresh keys.
     pub has_old_data: bool,
-    /// Whether nodes are killed by default even while their folders are empty.
+    /// Whether the default faults include kills even while the nodes' data folders are empty.
     pub kills_without_data: bool,
     /// How many beats a cluster without faults may take to serve a request.
     pub patience: u32,
     /// How many beats the nodes may take to converge at the end.
     pub convergence: u32,
-    /// How long clients stay silent before the final reads of a workload that has to converge.
+    /// How long the clients wait before the final reads of an eventually consistent workload.
     pub recovery: Duration,
-    /// The mean number of requests in a second. By default it depends on the beat.
+    /// The mean number of requests per second. The default depends on the length of a beat.
     pub rate: Option<f64>,
-    /// The number of clients. Each stays with one node, and has one request at a time.
+    /// The number of clients. Each sends one request at a time, always to the same node.
     pub concurrency: u32,
     pub topology: Topology,
-    /// The mean interval of Maelstrom's partitions, which then replace the scenarios.
+    /// If set, Maelstrom's periodic partitions replace the scenarios, at this mean interval.
     pub nemesis_interval: Option<Duration>,
-    /// The share of all requests that must be answered.
+    /// The fraction of requests that must succeed.
     pub availability: Option<f64>,
 }
 
 impl Plan {
-    /// A storm on a new cluster, with the default faults.
+    /// Creates a plan for a new cluster, with the default faults.
     pub fn new(duration: Duration, seed: u64, workload: Workload) -> Self {
         let faults = FaultChoice::default();
         Self {
@@ -62,7 +61,7 @@ impl Plan {
         }
     }
 
-    /// Whether the storm may use this fault.
+    /// Whether `fault` is enabled, either explicitly or by default for this workload and `system`.
     pub fn allows(&self, fault: Fault, system: System) -> bool {
         let is_default = match fault {
             Fault::Wipe => false,
@@ -73,7 +72,13 @@ impl Plan {
         self.faults.allows(fault, is_default)
     }
 
-    /// Fails if this kind of cluster does not support the workload or a fault.
+    /// Whether the user asked for `fault`, so that it's enabled even if it isn't a default.
+    pub(super) fn requests_by_name(&self, fault: Fault) -> bool {
+        let is_default = false;
+        self.faults.allows(fault, is_default)
+    }
+
+    /// Fails if `system` doesn't support the workload, the number of clients, or one of the faults.
     pub fn check(&self, system: System) -> Result<()> {
         let is_program = system == System::Program;
         ensure!(
@@ -87,6 +92,7 @@ impl Plan {
             ClientId::MOST_NAMED,
             self.concurrency
         );
+
         let engine = if is_program {
             "A fault-injection run in real time"
         } else {
@@ -96,7 +102,7 @@ impl Plan {
     }
 }
 
-/// Whether a storm can inject a fault into this kind of cluster.
+/// Whether `fault` can be injected into this kind of cluster.
 fn supports(system: System, fault: Fault) -> bool {
     match fault {
         Fault::KILL | Fault::PAUSE | Fault::PARTITION | Fault::CUT => true,
@@ -106,7 +112,7 @@ fn supports(system: System, fault: Fault) -> bool {
     }
 }
 
-/// Parses a duration in the syntax of scripts. A bare number means seconds.
+/// Parses a positive duration as a script's `wait` command would. A bare number means seconds.
 pub fn read_duration(text: &str) -> Result<Duration> {
     let unit = if text.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
     match parse_command(&format!("wait {text}{unit}")) {

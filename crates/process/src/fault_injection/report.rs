@@ -1,4 +1,4 @@
-//! The result of a storm.
+//! The result of a fault-injection run, including whether the run tested enough to pass.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,37 +12,38 @@ use kvorum_trace::TraceEventKind;
 use super::clients::{AVAILABILITY, Clients};
 use super::cpu_starvation::{MIN_SHORTAGE, Sample};
 use super::watch::events;
-use super::{Performance, Storm, Workload};
+use super::{Performance, Run, Workload};
+use crate::live::Journal;
 use crate::maelstrom::{NodeNames, exceptions};
 use crate::system::interrupt;
 
-/// A storm has hardly been answered if it has fewer answers than this, and they are less than
-/// [`MIN_ANSWERED_PERCENT`] of its requests. The share alone says little, since followers may
-/// refuse every request.
-const MIN_ANSWERS: u64 = 50;
+/// A run is inconclusive if fewer than this many requests succeeded and they also make up less than
+/// [`MIN_ANSWERED_PERCENT`] of all requests. The percentage alone says little, because followers
+/// may reject every request.
+const MIN_ANSWERED: u64 = 50;
 const MIN_ANSWERED_PERCENT: u64 = 10;
 
-const PROCESSES: Unit = Unit::new("node", "nodes");
+const NODES: Unit = Unit::new("node", "nodes");
 
-/// The result of a storm. Its `Display` has the storm's own verdicts; the recording has those of
-/// the journal's judges.
+/// The result of a fault-injection run. `Display` prints the verdicts of the run's own checks. The
+/// verdicts of the journal's checkers come from the recording instead.
 #[derive(Clone, Debug)]
 pub struct Report {
-    /// The trace, which the page can open.
+    /// The trace, which can be opened in the app.
     pub recording: String,
     pub counts: Counts,
     pub performance: Performance,
-    /// The report has the program's names for the nodes. A text that is made from the recording
-    /// must be renamed.
+    /// The program's names for the nodes. The report already uses them, but any text derived from
+    /// the recording still has to be converted.
     pub names: NodeNames,
-    /// The properties that the journal's judges found violated.
+    /// The violated properties that the journal's checkers found.
     pub broken: Vec<&'static str>,
-    /// The properties that the storm itself checked completely, and that hold.
+    /// The properties that passed the run's own checks in full.
     pub holding: Vec<&'static str>,
     nodes: u64,
-    /// The violation that the storm itself has found.
+    /// The violation that the run's own checks found, if any.
     pub failure: Option<Failure>,
-    /// Why a storm without a violation has tested too little to pass.
+    /// Why the run didn't test enough to pass, even though it found no violation.
     pub inconclusive: Option<MissingEvidence>,
     /// Hints for interpreting the result.
     pub notes: Vec<String>,
@@ -63,9 +64,9 @@ pub struct Failure {
     pub property: &'static str,
     pub at: Time,
     pub sentence: String,
-    /// The operations that contradict each other, the older one first.
+    /// The operations that contradict each other, oldest first.
     pub facts: Vec<String>,
-    /// Whether the violation is that something has not happened in time.
+    /// Whether something failed to happen in time, which an overloaded machine could explain.
     pub(super) is_timeout: bool,
 }
 
@@ -74,62 +75,65 @@ impl Failure {
         Self { property, at, sentence, facts: Vec::new(), is_timeout: false }
     }
 
-    fn renamed(self, names: NodeNames) -> Self {
+    fn with_node_names(self, names: NodeNames) -> Self {
         let facts = self.facts.iter().map(|fact| names.rename(fact)).collect();
         Self { sentence: names.rename(&self.sentence), facts, ..self }
+    }
+
+    /// Adds this failure to the journal, so that it appears in the recording.
+    fn record_in(&self, journal: &Journal) {
+        let mut sentence = self.sentence.clone();
+        if !self.facts.is_empty() {
+            sentence += &format!(" ({})", self.facts.join("; "));
+        }
+        journal.record(TraceEventKind::Violated { property: self.property.to_string(), sentence });
     }
 }
 
 impl Report {
-    /// `end` is `None` if the journal's judges or the user have ended the storm.
-    pub(super) fn new(clients: &Clients<'_>, end: Option<Result<(), Failure>>) -> Self {
-        let (storm, names) = (clients.storm, clients.storm.target.names());
-        let mut holding = vec![Property::Program.name()];
-        let overload =
-            overload(storm).filter(|_| matches!(&end, Some(Err(failure)) if failure.is_timeout));
-        let end = end.filter(|_| overload.is_none());
-        // Availability is checked last, when all else is known to hold.
-        let has_passed_the_rest = |end: &Result<(), Failure>| {
-            end.as_ref().err().is_none_or(|failure| failure.property == AVAILABILITY)
+    /// Builds the report, and records any failure in the journal. `result` is `None` if the run was
+    /// cut short by the user or by a violation that the journal's checkers found.
+    pub(super) fn new(clients: &Clients<'_>, result: Option<Result<(), Failure>>) -> Self {
+        let run = clients.run;
+        let names = run.target.names();
+
+        // A timeout on an overloaded machine makes the run inconclusive instead of failing it.
+        let overload = match &result {
+            Some(Err(failure)) if failure.is_timeout => explain_timeout_by_overload(run),
+            _ => None,
         };
-        if end.as_ref().is_some_and(has_passed_the_rest) && storm.counts.borrow().requests() > 0 {
-            holding.push(Property::Liveness.name());
-            // The journal's judges check lin-kv.
-            let workload = storm.plan.workload;
-            if workload != Workload::LinKv {
-                holding.push(workload.names().property);
-            }
-            holding.extend(storm.plan.availability.map(|_| AVAILABILITY));
+        let result = if overload.is_some() { None } else { result };
+
+        let holding = holding_properties(run, result.as_ref());
+        let is_cut_short = result.is_none();
+        let failure = result.and_then(Result::err);
+        let broken = run.journal().look(|cluster| cluster.broken());
+        if let Some(failure) = &failure {
+            failure.record_in(run.journal());
         }
-        let is_cut_short = end.is_none();
-        let failure = end.and_then(Result::err);
-        holding.retain(|property| {
-            failure.as_ref().is_none_or(|failure| failure.property != *property)
-        });
-        let broken = storm.journal().look(|cluster| cluster.broken());
-        if let Some(Failure { property, sentence, facts, .. }) = &failure {
-            let facts = (!facts.is_empty()).then(|| format!(" ({})", facts.join("; ")));
-            let sentence = format!("{sentence}{}", facts.unwrap_or_default());
-            let property = property.to_string();
-            storm.journal().record(TraceEventKind::Violated { property, sentence });
-        }
+
         let mut report = Self {
-            recording: storm.journal().trace(),
-            counts: storm.counts.borrow().clone(),
+            recording: run.journal().trace(),
+            counts: run.counts.borrow().clone(),
             performance: clients.performance(),
             names,
             broken,
             holding,
-            nodes: storm.nodes.len() as u64,
-            failure: failure.map(|failure| failure.renamed(names)),
+            nodes: run.nodes.len() as u64,
+            failure: failure.map(|failure| failure.with_node_names(names)),
             inconclusive: None,
             notes: Vec::new(),
         };
-        let missing = overload
-            .or_else(|| is_cut_short.then(interrupt::missing_evidence))
-            .or_else(|| missing_evidence(clients));
-        report.inconclusive = missing.filter(|_| !report.is_broken());
-        report.notes = report.collect_notes(storm).iter().map(|note| names.rename(note)).collect();
+
+        let missing = match overload {
+            Some(overload) => Some(overload),
+            None if is_cut_short => Some(interrupt::missing_evidence()),
+            None => missing_evidence(clients),
+        };
+        if !report.is_broken() {
+            report.inconclusive = missing;
+        }
+        report.notes = report.collect_notes(run).iter().map(|note| names.rename(note)).collect();
         report
     }
 
@@ -137,12 +141,12 @@ impl Report {
         !self.broken.is_empty() || self.failure.is_some()
     }
 
-    /// The storm's own judgments. It has none of the properties that a violation kept it from
-    /// checking to the end.
+    /// Returns the verdicts of the run's own checks. Properties that couldn't be checked in full
+    /// because the run ended early are left out.
     pub fn judgments(&self) -> Judgments {
         let holds = |property: &&'static str| {
             let (count, unit) = if *property == Property::Program.name() {
-                (self.nodes, PROCESSES)
+                (self.nodes, NODES)
             } else {
                 (self.counts.answered, Unit::ANSWERS)
             };
@@ -154,67 +158,109 @@ impl Report {
         self.holding.iter().map(holds).chain(broken).collect()
     }
 
-    fn collect_notes(&self, storm: &Storm) -> Vec<String> {
-        let mut notes = storm.journal().problems();
-        // The sentence of a crash already quotes its exception.
-        let has_stalled = self
+    /// Gathers the nodes' problems and any hints that help the user interpret the result.
+    fn collect_notes(&self, run: &Run) -> Vec<String> {
+        let mut notes = run.journal().problems();
+
+        // An exception may explain a bad result. A crash's message already quotes its exception.
+        let is_program = run.maelstrom_cluster().is_some();
+        let failed_without_crash = self
             .failure
             .as_ref()
             .is_some_and(|failure| failure.property != Property::Program.name());
-        let is_program = storm.programs().is_some();
-        if is_program && (has_stalled || self.inconclusive.is_some()) {
+        if is_program && (failed_without_crash || self.inconclusive.is_some()) {
             notes.extend(exceptions(events(&self.recording, "printed")));
         }
-        let follows = |fault| self.is_broken() && self.counts.faults.contains_key(&fault);
-        let hints = [
-            (
-                follows(Fault::KILL) && storm.has_saved_nothing(),
+
+        notes.extend(self.fault_hints(run).into_iter().map(String::from));
+        if self.is_broken() {
+            notes.extend(stale_responses_note(run));
+        }
+        if is_program && run.plan.workload == Workload::LinKv && run.nodes.len() > 1 {
+            notes.extend(run.traffic().notes());
+        }
+        if self.is_broken() {
+            notes.extend(self.names.note());
+        }
+        notes
+    }
+
+    /// Returns hints about faults that may explain a failure, and about faults that were skipped.
+    fn fault_hints(&self, run: &Run) -> Vec<&'static str> {
+        let failed_after = |fault| self.is_broken() && self.counts.faults.contains_key(&fault);
+        let mut hints = Vec::new();
+        if failed_after(Fault::KILL) && run.has_saved_nothing() {
+            hints.push(
                 "Nodes were killed before this failure, and the program didn't save anything in \
                  $KVORUM_DATA. If it isn't meant to survive a restart, use --faults no-kill.",
-            ),
-            (
-                storm.spares_nodes(),
+            );
+        }
+        if run.skips_kills() {
+            hints.push(
                 "No nodes were killed because the program didn't save anything in $KVORUM_DATA. To \
                  test restarts anyway, use --faults kill.",
-            ),
-            (
-                follows(Fault::Wipe),
+            );
+        }
+        if failed_after(Fault::Wipe) {
+            hints.push(
                 "Disks were wiped before this failure. Even a correct Raft implementation can \
                  fail when nodes lose their data.",
-            ),
-            (
-                storm.is_recording_full.get(),
+            );
+        }
+        if run.is_recording_full.get() {
+            hints.push(
                 "Fault injection stopped early because the recording is full. For more coverage, \
                  run the test again with different seeds.",
-            ),
-        ];
-        notes.extend(
-            hints.into_iter().filter(|(is_due, _)| *is_due).map(|(_, hint)| hint.to_string()),
-        );
-        notes.extend(stale_answers(storm).filter(|_| self.is_broken()));
-        if is_program && storm.plan.workload == Workload::LinKv && storm.nodes.len() > 1 {
-            notes.extend(storm.traffic().notes());
+            );
         }
-        notes.extend(self.names.note().filter(|_| self.is_broken()));
-        notes
+        hints
     }
 }
 
-/// Why a missed deadline may not be the program's fault.
-fn overload(storm: &Storm) -> Option<MissingEvidence> {
-    let load = storm.load.borrow();
-    // Stalls under the load of a chosen rate may have left a backlog, however long ago they were.
-    if storm.plan.rate.is_some() && load.stalled >= MIN_SHORTAGE {
+/// Lists the properties that the run checked in full and found to hold. `result` is `None` if the
+/// run was cut short.
+fn holding_properties(run: &Run, result: Option<&Result<(), Failure>>) -> Vec<&'static str> {
+    let has_finished_checks = match result {
+        Some(Ok(())) => true,
+        // Availability is checked last, after everything else has passed.
+        Some(Err(failure)) => failure.property == AVAILABILITY,
+        None => false,
+    };
+
+    let mut holding = vec![Property::Program.name()];
+    if has_finished_checks && run.counts.borrow().requests() > 0 {
+        holding.push(Property::Liveness.name());
+        // For lin-kv, the verdict comes from the journal's checkers.
+        if run.plan.workload != Workload::LinKv {
+            holding.push(run.plan.workload.names().property);
+        }
+        if run.plan.availability.is_some() {
+            holding.push(AVAILABILITY);
+        }
+    }
+
+    if let Some(Err(failure)) = result {
+        holding.retain(|property| *property != failure.property);
+    }
+    holding
+}
+
+/// Explains why a timeout may not be the program's fault, if the machine was short of CPU time.
+fn explain_timeout_by_overload(run: &Run) -> Option<MissingEvidence> {
+    let cpu = run.cpu.borrow();
+    // At a rate that the user chose, even stalls from long ago may have left a backlog of requests.
+    if run.plan.rate.is_some() && cpu.stalled >= MIN_SHORTAGE {
         return Some(MissingEvidence {
             reason: format!(
                 "the cluster timed out, but Kvorum itself fell behind for {} s",
-                load.stalled.as_secs()
+                cpu.stalled.as_secs()
             ),
             advice: "The machine is overloaded. Lower --rate or the number of nodes, or stop \
                 other programs.",
         });
     }
-    let Sample { span, waited } = load.shortage()?;
+
+    let Sample { span, waited } = cpu.shortage()?;
     Some(MissingEvidence {
         reason: format!(
             "the cluster timed out, but its processes were waiting for a CPU for {} of the last \
@@ -227,9 +273,12 @@ fn overload(storm: &Storm) -> Option<MissingEvidence> {
     })
 }
 
-/// A note for a failure that may come from trusting `seq-kv`.
-fn stale_answers(storm: &Storm) -> Option<String> {
-    let count = Some(storm.programs()?.router.stale_answers()).filter(|count| *count > 0)?;
+/// Points out that `seq-kv` returned stale data, if it did, since trusting it may cause a failure.
+fn stale_responses_note(run: &Run) -> Option<String> {
+    let count = run.maelstrom_cluster()?.router.stale_answers();
+    if count == 0 {
+        return None;
+    }
     Some(format!(
         "`seq-kv` returned {} before this failure. That's allowed, since it doesn't guarantee \
          that a node sees other nodes' latest writes. To read the latest state, first write a \
@@ -238,31 +287,38 @@ fn stale_answers(storm: &Storm) -> Option<String> {
     ))
 }
 
-/// Why the absence of a violation would say little.
+/// Explains why the run tested too little to pass, or returns `None` if it tested enough.
 fn missing_evidence(clients: &Clients<'_>) -> Option<MissingEvidence> {
-    let storm = clients.storm;
-    let counts = storm.counts.borrow();
-    let (answered, requests) = (counts.answered, counts.requests());
+    let run = clients.run;
+    let counts = run.counts.borrow();
+    let answered = counts.answered;
+    let requests = counts.requests();
+
     if requests == 0 {
         return Some(MissingEvidence {
             reason: "no request was sent".into(),
             advice: "Choose a --rate above 0.",
         });
     }
-    if answered < MIN_ANSWERS && answered * 100 < requests * MIN_ANSWERED_PERCENT {
+
+    if answered < MIN_ANSWERED && answered * 100 < requests * MIN_ANSWERED_PERCENT {
         return Some(MissingEvidence {
             reason: format!("only {answered} of {} requests were answered", grouped(requests)),
             advice: "Find out why the nodes are rejecting or ignoring requests, or run the test \
                      for longer.",
         });
     }
-    if let Some(kind) = clients.unanswered_type().filter(|_| storm.follows_maelstrom()) {
+
+    if run.follows_maelstrom()
+        && let Some(kind) = clients.request_type_without_success()
+    {
         return Some(MissingEvidence {
             reason: format!("no `{kind}` request succeeded"),
             advice: "As in Maelstrom, each type of request must succeed at least once.",
         });
     }
-    let missing: Vec<_> = storm.missing_faults().iter().map(Fault::to_string).collect();
+
+    let missing: Vec<_> = run.missing_faults().iter().map(Fault::to_string).collect();
     if !missing.is_empty() {
         return Some(MissingEvidence {
             reason: format!("these faults never occurred: {}", missing.join(", ")),
@@ -270,7 +326,8 @@ fn missing_evidence(clients: &Clients<'_>) -> Option<MissingEvidence> {
                      Choose different faults with --faults.",
         });
     }
-    storm.journal().look(|cluster| cluster.undecided())
+
+    run.journal().look(|cluster| cluster.undecided())
 }
 
 impl fmt::Display for Report {
@@ -282,7 +339,10 @@ impl fmt::Display for Report {
             writeln!(f, "  {fact}")?;
         }
         write!(f, "{}{}", self.counts, self.performance)?;
-        self.notes.iter().try_for_each(|note| writeln!(f, "note: {note}"))
+        for note in &self.notes {
+            writeln!(f, "note: {note}")?;
+        }
+        Ok(())
     }
 }
 
@@ -291,7 +351,7 @@ impl Counts {
         self.answered + self.refused + self.unanswered
     }
 
-    /// `12 requests: 9 answered, 2 rejected, 1 unanswered`.
+    /// Summarizes the requests, as in `12 requests: 9 answered, 2 rejected, 1 unanswered`.
     pub fn requests_in_words(&self) -> String {
         let all = counted(self.requests(), "request", "requests");
         let [answered, refused, unanswered] =
@@ -306,11 +366,12 @@ impl fmt::Display for Counts {
     }
 }
 
-/// `faults: kill 3, pause 1`, or `no faults`.
+/// Summarizes the injected faults, as in `faults: kill 3, pause 1` or `no faults`.
 pub fn faults_in_words(faults: &BTreeMap<Fault, u64>) -> String {
-    let faults = faults.iter().map(|(fault, count)| format!("{fault} {}", grouped(*count)));
-    match faults.collect::<Vec<_>>().join(", ").as_str() {
-        "" => "no faults".to_owned(),
-        faults => format!("faults: {faults}"),
+    if faults.is_empty() {
+        return "no faults".to_owned();
     }
+    let counts: Vec<_> =
+        faults.iter().map(|(fault, count)| format!("{fault} {}", grouped(*count))).collect();
+    format!("faults: {}", counts.join(", "))
 }

@@ -1,5 +1,5 @@
-//! Which of the messages between the nodes were recognized as Raft's. A scenario can only aim at
-//! those.
+//! Tracks which of Raft's messages have been recognized among those that the nodes send. A scenario
+//! can target a leader or an election only if the corresponding messages are recognized.
 
 use std::collections::BTreeMap;
 
@@ -9,49 +9,59 @@ use kvorum_trace::{Kind, LearnedNames, RaftMessage};
 use super::watch::sent_since;
 use crate::live::Journal;
 
-/// How many types of unrecognized messages are counted.
-const MAX_TYPES: usize = 10;
+const MAX_UNRECOGNIZED_TYPES: usize = 10;
 
 /// A summary of the messages that nodes have sent each other.
 #[derive(Default)]
 pub(super) struct Traffic {
-    /// How far the journal was read.
+    /// How much of the journal has been read.
     offset: usize,
+    /// Whether any message was recognized as a leader sending log entries.
     pub(super) has_entries: bool,
     pub(super) has_vote_requests: bool,
     /// The number of unrecognized messages of each type.
     unrecognized: BTreeMap<String, u64>,
+    /// The program's own names for Raft's messages, once Kvorum has inferred them.
     learned: Option<LearnedNames>,
 }
 
 impl Traffic {
     /// Adds the messages that were sent since the last call.
     pub(super) fn update(&mut self, journal: &Journal, learned: Option<LearnedNames>) {
-        // The election from which the name was learned is not in the journal as one.
-        self.has_vote_requests |= learned.as_ref().is_some_and(LearnedNames::has_vote_request);
+        // The vote requests that the name was learned from were recorded before they could be
+        // recognized, so the journal doesn't show them as vote requests.
+        if learned.as_ref().is_some_and(LearnedNames::has_vote_request) {
+            self.has_vote_requests = true;
+        }
         self.learned = learned;
+
         for mail in sent_since(journal, &mut self.offset) {
             self.add(mail.message);
         }
     }
 
     fn add(&mut self, message: RaftMessage) {
-        self.has_entries |= carries_entries(&message);
-        self.has_vote_requests |= message.kind == Kind::Vote;
-        let has_room =
-            self.unrecognized.len() < MAX_TYPES || self.unrecognized.contains_key(&message.name);
+        if carries_entries(&message) {
+            self.has_entries = true;
+        }
+        if message.kind == Kind::Vote {
+            self.has_vote_requests = true;
+        }
+
+        let has_room = self.unrecognized.len() < MAX_UNRECOGNIZED_TYPES
+            || self.unrecognized.contains_key(&message.name);
         if message.kind == Kind::Other && has_room {
             *self.unrecognized.entry(message.name).or_default() += 1;
         }
     }
 
-    /// Reports how Kvorum interprets the program's own names, and which are still unknown.
+    /// Returns the report's notes on how the program's messages were interpreted.
     pub(super) fn notes(&self) -> Vec<String> {
-        self.learned.iter().map(ToString::to_string).chain(self.omission()).collect()
+        self.learned.iter().map(ToString::to_string).chain(self.skipped_scenarios_note()).collect()
     }
 
-    /// Explains which scenarios were left out, and names the messages that may be the reason.
-    fn omission(&self) -> Option<String> {
+    /// Explains what faults couldn't target, and lists unrecognized messages as a possible cause.
+    fn skipped_scenarios_note(&self) -> Option<String> {
         let (missing, target) = match (self.has_entries, self.has_vote_requests) {
             (true, true) => return None,
             (true, false) => ("a vote request", "an election"),
@@ -61,6 +71,7 @@ impl Traffic {
             "No message was recognized as {missing}, so Kvorum couldn't target {target} with \
              faults."
         );
+
         let types = self.unrecognized.iter().map(|(name, count)| match name.as_str() {
             "" => format!("without a type ({})", grouped(*count)),
             name => format!("`{name}` ({})", grouped(*count)),
@@ -76,7 +87,7 @@ impl Traffic {
     }
 }
 
-/// Whether a leader sends entries of its log in this message.
+/// Whether `message` is an AppendEntries request that isn't just a heartbeat.
 pub(super) fn carries_entries(message: &RaftMessage) -> bool {
     message.kind == Kind::App && !message.entries.is_empty()
 }

@@ -1,4 +1,4 @@
-//! Reads the journal while it grows.
+//! Reads events from the journal as they're recorded, so that scenarios can react to messages.
 
 use std::collections::VecDeque;
 
@@ -8,50 +8,52 @@ use tokio::sync::watch;
 
 use crate::live::Journal;
 
-/// Parses only those lines of a trace that may hold an event of this kind, such as `sent`.
+/// Parses only the lines of a trace that may contain an event of the given kind, such as `sent`.
+/// This is a text search, so the caller still has to check each event's kind.
 pub fn events<'a>(text: &'a str, kind: &str) -> impl Iterator<Item = TraceEvent> + use<'a> {
-    let word = format!("{{\"{kind}\":");
-    let lines = text.lines().filter(move |line| line.contains(&word));
+    let json_key = format!("{{\"{kind}\":");
+    let lines = text.lines().filter(move |line| line.contains(&json_key));
     lines.filter_map(|line| format::read(line).ok()).flatten()
 }
 
-/// The messages between nodes that the journal has from `offset` on. Advances `offset`.
+/// Returns the messages between nodes that were recorded from `offset` on, and advances `offset`.
 pub(super) fn sent_since(journal: &Journal, offset: &mut usize) -> Vec<Mail> {
-    let mail = |event: TraceEvent| match event.what {
+    let sent_message = |event: TraceEvent| match event.what {
         TraceEventKind::Sent(mail) => Some(mail),
         _ => None,
     };
-    events(&journal.read_from(offset), "sent").filter_map(mail).collect()
+    events(&journal.read_from(offset), "sent").filter_map(sent_message).collect()
 }
 
-/// Yields the messages that nodes send after its creation.
+/// A stream of the messages that nodes send after the watcher is created.
 pub(super) struct MessageWatcher<'a> {
     journal: &'a Journal,
-    news: watch::Receiver<()>,
+    changes: watch::Receiver<()>,
     offset: usize,
     unseen: VecDeque<Mail>,
 }
 
 impl<'a> MessageWatcher<'a> {
     pub(super) fn new(journal: &'a Journal) -> Self {
-        Self { journal, news: journal.listen(), offset: journal.end(), unseen: VecDeque::new() }
+        Self { journal, changes: journal.listen(), offset: journal.end(), unseen: VecDeque::new() }
     }
 
+    /// Waits for the next message between nodes.
     pub(super) async fn next(&mut self) -> Mail {
         loop {
             if let Some(mail) = self.unseen.pop_front() {
                 return mail;
             }
-            // The journal outlives the watch, so the channel is open.
-            let _ = self.news.changed().await;
+            // The journal outlives this watcher, so the channel can't be closed.
+            let _ = self.changes.changed().await;
             self.unseen.extend(sent_since(self.journal, &mut self.offset));
         }
     }
 
-    /// Waits for the first message for which `find` has a result.
-    pub(super) async fn find<T>(&mut self, mut find: impl FnMut(Mail) -> Option<T>) -> T {
+    /// Skips messages until `select` returns a value for one, and returns that value.
+    pub(super) async fn find<T>(&mut self, mut select: impl FnMut(Mail) -> Option<T>) -> T {
         loop {
-            if let Some(found) = find(self.next().await) {
+            if let Some(found) = select(self.next().await) {
                 return found;
             }
         }

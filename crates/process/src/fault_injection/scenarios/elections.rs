@@ -1,8 +1,8 @@
-//! Scenarios that arrange an election, message by message.
+//! Scenarios that arrange an election message by message.
 //!
-//! Two candidates of the same term are rare by chance. While all messages are held, every node
-//! times out and becomes one. The scenario then delivers only the messages that it needs, so it
-//! does not depend on the speed of the machine.
+//! Two nodes rarely become candidates in the same term by chance, but if all messages are held
+//! back, every node times out and becomes a candidate. A scenario then delivers only the messages
+//! that it needs, so it doesn't depend on the speed of the machine.
 
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MessageAction};
@@ -12,120 +12,134 @@ use kvorum_trace::format::Mail;
 use crate::fault_injection::nemesis::Nemesis;
 use crate::fault_injection::watch::MessageWatcher;
 
-/// A node votes, is restarted, and gets the request of a second candidate of the same term. Finds a
-/// vote that is not saved.
+/// Restarts a node right after it votes, and then delivers a request from a second candidate in the
+/// same term. This finds votes that aren't saved to disk.
 pub(super) async fn restart_a_voter(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_arrange_elections(nemesis, 3) {
         return Some(());
     }
+
     let (leader, _) = nemesis.wait_for_append(0).await?;
-    let voter = nemesis.shuffled(Some(leader)).pop()?;
-    // While it is down, it starts no election of its own, and its log falls behind those of the
-    // candidates.
-    nemesis.act(Action::Kill(voter)).await?;
+    let voter = nemesis.shuffled_nodes(Some(leader)).pop()?;
+
+    // While the voter is down, it can't start an election of its own, and its log falls behind the
+    // candidates' logs.
+    nemesis.perform(Action::Kill(voter)).await?;
     nemesis.wait_until_serving().await?;
     nemesis
-        .holding_messages(async |watch| {
+        .while_holding_messages(async |watcher| {
             nemesis.reboot(leader).await?;
-            let [first, second] = rivals(nemesis, watch, |mail| mail.to == voter.0).await?;
-            nemesis.act(Action::Restart(voter)).await?;
-            granted(nemesis, watch, &first).await?;
+            let [first, second] =
+                wait_for_rival_requests(nemesis, watcher, |mail| mail.to == voter.0).await?;
+            nemesis.perform(Action::Restart(voter)).await?;
+            obtain_vote(nemesis, watcher, &first).await?;
             nemesis.reboot(voter).await?;
-            answer(nemesis, watch, &second).await.map(drop)
+            deliver_vote_request(nemesis, watcher, &second).await.map(drop)
         })
         .await
 }
 
-/// A candidate is restarted, and gets the request of another candidate of the same term. Finds a
-/// vote for itself that is not saved.
+/// Restarts a candidate, and then delivers a request from another candidate in the same term. This
+/// finds candidates that don't save their vote for themselves.
 pub(super) async fn restart_a_candidate(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_arrange_elections(nemesis, 3) {
         return Some(());
     }
+
     let (leader, _) = nemesis.wait_for_append(0).await?;
     nemesis
-        .holding_messages(async |watch| {
-            // As a candidate, the former leader has a log for which every node can vote.
+        .while_holding_messages(async |watcher| {
+            // The former leader will be the rival, because its log is good enough for any voter.
             nemesis.reboot(leader).await?;
+
+            // Kill the first other node that becomes a candidate.
             let mut requests = Vec::new();
-            let own = watch.find(|mail| {
+            let victim_request = watcher.find(|mail| {
                 let is_request = mail.message.kind == Kind::Vote;
                 if is_request {
                     requests.push(mail.clone());
                 }
                 (is_request && mail.from != leader.0).then_some(mail)
             });
-            let own = nemesis.with_timeout(own).await?;
-            nemesis.act(Action::Kill(NodeId(own.from))).await?;
-            let is_rival = |mail: &Mail| {
-                let (kind, term) = (mail.message.kind, mail.message.term);
-                (kind, term, mail.from, mail.to)
-                    == (Kind::Vote, own.message.term, leader.0, own.from)
+            let victim_request = nemesis.with_timeout(victim_request).await?;
+            let victim = NodeId(victim_request.from);
+            nemesis.perform(Action::Kill(victim)).await?;
+
+            // The rival may have sent its request for the same term already.
+            let is_rival_request = |mail: &Mail| {
+                mail.message.kind == Kind::Vote
+                    && mail.message.term == victim_request.message.term
+                    && mail.from == leader.0
+                    && mail.to == victim.0
             };
-            let rival = match requests.into_iter().find(is_rival) {
-                Some(rival) => rival,
-                None => {
-                    nemesis.with_timeout(watch.find(|mail| Some(mail).filter(is_rival))).await?
-                }
+            let rival_request = match requests.into_iter().find(is_rival_request) {
+                Some(request) => request,
+                None => wait_for_message(nemesis, watcher, is_rival_request).await?,
             };
-            nemesis.act(Action::Restart(NodeId(own.from))).await?;
-            answer(nemesis, watch, &rival).await.map(drop)
+
+            nemesis.perform(Action::Restart(victim)).await?;
+            deliver_vote_request(nemesis, watcher, &rival_request).await.map(drop)
         })
         .await
 }
 
-/// Two candidates get one vote each, and these votes arrive several times. Finds candidates that
-/// count messages instead of voters.
+/// Gives two candidates one vote each, and duplicates those votes until they would add up to a
+/// majority. This finds candidates that count messages instead of voters.
 pub(super) async fn duplicate_split_votes(nemesis: &Nemesis<'_>) -> Option<()> {
     if !can_arrange_elections(nemesis, 5) {
         return Some(());
     }
+
     let (leader, _) = nemesis.wait_for_append(0).await?;
     nemesis
-        .holding_messages(async |watch| {
-            nemesis.act(nemesis.partition_off(vec![leader])).await?;
+        .while_holding_messages(async |watcher| {
+            nemesis.perform(nemesis.partition_off(vec![leader])).await?;
+
             let mut requests = Vec::new();
-            let split = watch.find(|mail| {
-                let is_request = mail.message.kind == Kind::Vote && mail.to != leader.0;
-                if is_request {
+            let split_vote = watcher.find(|mail| {
+                if mail.message.kind == Kind::Vote && mail.to != leader.0 {
                     requests.push(mail);
                 }
-                split(&requests)
+                find_split_vote(&requests)
             });
-            let [one, other] = nemesis.with_timeout(split).await?;
-            let (first, second) =
-                (granted(nemesis, watch, &one).await?, granted(nemesis, watch, &other).await?);
-            for vote in [first, second] {
-                for _ in 1..nemesis.storm.nodes.len() / 2 {
-                    nemesis.handle(vote.id, MessageAction::Duplicate).await?;
+            let [first, second] = nemesis.with_timeout(split_vote).await?;
+
+            let first_vote = obtain_vote(nemesis, watcher, &first).await?;
+            let second_vote = obtain_vote(nemesis, watcher, &second).await?;
+            for vote in [first_vote, second_vote] {
+                for _ in 1..nemesis.run.nodes.len() / 2 {
+                    nemesis.handle_message(vote.id, MessageAction::Duplicate).await?;
                 }
             }
             Some(())
         })
         .await?;
-    nemesis.rest(3..=3).await;
+    nemesis.sleep_tenths_of_beat(3..=3).await;
     Some(())
 }
 
-/// Not possible with etcd: its messages share a connection, so they can't overtake each other and
-/// are lost with a process.
-fn can_arrange_elections(nemesis: &Nemesis<'_>, nodes: usize) -> bool {
-    let traffic = nemesis.storm.traffic();
-    nemesis.storm.programs().is_some()
-        && nemesis.storm.nodes.len() >= nodes
+/// Whether the cluster is large enough and its Raft messages are recognized. This is never true for
+/// etcd, whose messages share a connection, so they can't be reordered and are lost with a process.
+fn can_arrange_elections(nemesis: &Nemesis<'_>, min_nodes: usize) -> bool {
+    let traffic = nemesis.run.traffic();
+    nemesis.run.maelstrom_cluster().is_some()
+        && nemesis.run.nodes.len() >= min_nodes
         && traffic.has_entries
         && traffic.has_vote_requests
 }
 
-/// Waits for vote requests of two candidates of the same term.
-async fn rivals(
+/// Waits for two vote requests that satisfy `is_wanted` and come from different candidates in the
+/// same term.
+async fn wait_for_rival_requests(
     nemesis: &Nemesis<'_>,
-    watch: &mut MessageWatcher<'_>,
+    watcher: &mut MessageWatcher<'_>,
     is_wanted: impl Fn(&Mail) -> bool,
 ) -> Option<[Mail; 2]> {
     let mut seen: Vec<Mail> = Vec::new();
-    let rivals = watch.find(|mail| {
-        let mail = Some(mail).filter(|mail| mail.message.kind == Kind::Vote && is_wanted(mail))?;
+    let rivals = watcher.find(|mail| {
+        if mail.message.kind != Kind::Vote || !is_wanted(&mail) {
+            return None;
+        }
         let rival = seen.iter().find(|other| are_rivals(other, &mail)).cloned();
         seen.push(mail.clone());
         Some([rival?, mail])
@@ -133,40 +147,55 @@ async fn rivals(
     nemesis.with_timeout(rivals).await
 }
 
-/// Delivers a vote request, and waits for its answer.
-async fn answer(
+/// Waits for the next message that satisfies `is_wanted`. Returns `None` on timeout.
+async fn wait_for_message(
     nemesis: &Nemesis<'_>,
-    watch: &mut MessageWatcher<'_>,
+    watcher: &mut MessageWatcher<'_>,
+    is_wanted: impl Fn(&Mail) -> bool,
+) -> Option<Mail> {
+    nemesis.with_timeout(watcher.find(|mail| is_wanted(&mail).then_some(mail))).await
+}
+
+/// Delivers a held vote request and waits for the response. Returns `None` if there's no response,
+/// or if it's from a later term and so says nothing about this vote.
+async fn deliver_vote_request(
+    nemesis: &Nemesis<'_>,
+    watcher: &mut MessageWatcher<'_>,
     request: &Mail,
 ) -> Option<Mail> {
-    nemesis.handle(request.id, MessageAction::Deliver).await?;
-    let answers = |mail: &Mail| {
-        (mail.message.kind, mail.from, mail.to) == (Kind::VoteResp, request.to, request.from)
+    nemesis.handle_message(request.id, MessageAction::Deliver).await?;
+
+    let is_response = |mail: &Mail| {
+        mail.message.kind == Kind::VoteResp && mail.from == request.to && mail.to == request.from
     };
-    let answer = nemesis.with_timeout(watch.find(|mail| Some(mail).filter(answers))).await?;
-    // In a later term, the answer says nothing about this vote.
-    Some(answer).filter(|answer| answer.message.term <= request.message.term)
+    let response = wait_for_message(nemesis, watcher, is_response).await?;
+    (response.message.term <= request.message.term).then_some(response)
 }
 
-async fn granted(
+/// Delivers a held vote request, and returns the response if it grants the vote.
+async fn obtain_vote(
     nemesis: &Nemesis<'_>,
-    watch: &mut MessageWatcher<'_>,
+    watcher: &mut MessageWatcher<'_>,
     request: &Mail,
 ) -> Option<Mail> {
-    answer(nemesis, watch, request).await.filter(|answer| !answer.message.reject)
+    deliver_vote_request(nemesis, watcher, request)
+        .await
+        .filter(|response| !response.message.reject)
 }
 
+/// Whether two vote requests come from different candidates in the same term.
 fn are_rivals(one: &Mail, other: &Mail) -> bool {
     one.message.term == other.message.term && one.from != other.from
 }
 
-/// The latest vote request and one of a rival, if they go to two nodes that are no candidates.
-fn split(requests: &[Mail]) -> Option<[Mail; 2]> {
-    let is_free = |mail: &&Mail| requests.iter().all(|other| other.from != mail.to);
-    let last = requests.last().filter(is_free)?;
+/// Pairs the latest vote request with a rival's request to a different node. Neither recipient may
+/// be a candidate, since a candidate has already voted for itself.
+fn find_split_vote(requests: &[Mail]) -> Option<[Mail; 2]> {
+    let is_to_non_candidate = |mail: &&Mail| requests.iter().all(|other| other.from != mail.to);
+    let latest = requests.last().filter(is_to_non_candidate)?;
     let rival = requests
         .iter()
-        .filter(is_free)
-        .find(|other| are_rivals(other, last) && other.to != last.to)?;
-    Some([rival.clone(), last.clone()])
+        .filter(is_to_non_candidate)
+        .find(|other| are_rivals(other, latest) && other.to != latest.to)?;
+    Some([rival.clone(), latest.clone()])
 }

@@ -1,11 +1,13 @@
-//! The scenarios of a storm. Each round plays every scenario once, in an order that the seed
-//! decides: first those that wait for a critical moment (`targeted.rs`, `elections.rs`), then those
-//! that need no knowledge of the protocol (`random.rs`). After each scenario all faults are
-//! restored, and the cluster gets time to serve again.
+//! Decides which faults to inject and when, by running scenarios in rounds.
 //!
-//! A storm must not spend its time waiting. So a random scenario follows one that has waited in
-//! vain, and a fault that is still missing at the end gets extra time. `periodic.rs` has
-//! Maelstrom's partitions, which a plan may choose instead.
+//! Each round runs every scenario once, in an order that depends on the seed. The scenarios that
+//! wait for a critical moment (`targeted.rs` and `elections.rs`) come first, followed by those that
+//! need no knowledge of the protocol (`random.rs`). After each one, all faults are cleared and the
+//! cluster gets time to recover.
+//!
+//! A run shouldn't spend all its time waiting, so a scenario that waited in vain is followed by a
+//! random one, and any fault that's still missing at the end gets extra time. A plan can also
+//! replace the scenarios with Maelstrom's partitions, which are in `periodic.rs`.
 
 mod elections;
 mod periodic;
@@ -18,8 +20,8 @@ use kvorum_search::Fault;
 
 use super::nemesis::Nemesis;
 
-/// The faults that a scenario needs, and the function that plays it, which returns `None` if it
-/// missed its moment.
+/// The faults that a scenario needs, and the function that runs it. The function returns `None` if
+/// it missed its moment and is worth retrying. A scenario that doesn't apply returns `Some`.
 type Scenario = (&'static [Fault], for<'a> fn(&'a Nemesis<'a>) -> LocalBoxFuture<'a, Option<()>>);
 
 const TARGETED_SCENARIOS: [Scenario; 7] = [
@@ -39,83 +41,104 @@ const RANDOM_SCENARIOS: [Scenario; 8] = [
     (&[Fault::PAUSE], |nemesis| Box::pin(random::pause_some(nemesis))),
     (&[Fault::PARTITION], |nemesis| Box::pin(random::partition(nemesis))),
     (&[Fault::CUT], |nemesis| Box::pin(random::cut_links(nemesis))),
-    (&[Fault::Drop], |nemesis| Box::pin(random::rest_and_disturb(nemesis, &[Fault::Drop]))),
-    (&[Fault::Delay], |nemesis| Box::pin(random::rest_and_disturb(nemesis, &[Fault::Delay]))),
+    (&[Fault::Drop], |nemesis| Box::pin(random::disturb_messages(nemesis, &[Fault::Drop]))),
+    (&[Fault::Delay], |nemesis| Box::pin(random::disturb_messages(nemesis, &[Fault::Delay]))),
     (&[Fault::Duplicate], |nemesis| {
-        Box::pin(random::rest_and_disturb(nemesis, &[Fault::Duplicate]))
+        Box::pin(random::disturb_messages(nemesis, &[Fault::Duplicate]))
     }),
     (&[Fault::Wipe], |nemesis| Box::pin(random::wipe_one(nemesis))),
 ];
 
-/// The random stream for faults.
-const STREAM: u64 = 2;
+const FAULT_STREAM: u64 = 2;
 
-/// How many beats of extra time a missing fault may get. Each is an attempt of its own.
-const EXTRA_BEATS: u32 = 2;
+/// How many extra attempts a missing fault gets after the fault phase. Each lasts up to one beat.
+const MAX_EXTRA_ATTEMPTS: u32 = 2;
 
-/// Plays scenarios until the fault phase ends. All faults are restored on return.
-pub(super) async fn play_rounds(nemesis: &Nemesis<'_>) {
-    nemesis.begin(nemesis.storm.plan.duration);
-    if let Some(interval) = nemesis.storm.plan.nemesis_interval {
-        return periodic::play(nemesis, interval).await;
+/// Runs rounds of scenarios until the fault phase ends. All faults are cleared when this returns.
+pub(super) async fn inject_faults(nemesis: &Nemesis<'_>) {
+    nemesis.start_fault_phase(nemesis.run.plan.duration);
+    if let Some(interval) = nemesis.run.plan.nemesis_interval {
+        return periodic::inject_partitions(nemesis, interval).await;
     }
-    let mut rng = Rng::new(nemesis.storm.plan.seed, STREAM);
-    while nemesis.has_time() {
-        let mut round = Vec::new();
-        for scenarios in [&TARGETED_SCENARIOS[..], &RANDOM_SCENARIOS[..]] {
-            // Each scenario has its own seed, so its choices don't depend on how the others went.
-            let mut seeded: Vec<_> =
-                scenarios.iter().map(|scenario| (rng.range(0..=u64::MAX), scenario)).collect();
-            seeded.sort_by_key(|(seed, _)| *seed);
-            seeded.retain(|(_, scenario)| is_allowed(nemesis, scenario));
-            round.extend(seeded);
+
+    let mut rng = Rng::new(nemesis.run.plan.seed, FAULT_STREAM);
+    while nemesis.has_time_left() {
+        for (seed, scenario) in plan_round(nemesis, &mut rng) {
+            run_with_retry(nemesis, seed, scenario).await;
         }
-        for (seed, scenario) in round {
-            let faults = nemesis.faults();
-            if play(nemesis, seed, scenario).await.is_none() {
-                if nemesis.faults() == faults {
-                    play_any_random(nemesis, seed).await;
-                }
-                play(nemesis, !seed, scenario).await;
-            }
-        }
-        nemesis.rest(5..=5).await;
+        nemesis.sleep_tenths_of_beat(5..=5).await;
     }
-    play_missing_faults(nemesis, &mut rng).await;
+    inject_missing_faults(nemesis, &mut rng).await;
 }
 
-async fn play_any_random(nemesis: &Nemesis<'_>, seed: u64) -> Option<()> {
+/// Shuffles the allowed scenarios, keeping the targeted ones first. Each gets its own seed, so that
+/// its choices don't depend on how the others went.
+fn plan_round(nemesis: &Nemesis<'_>, rng: &mut Rng) -> Vec<(u64, Scenario)> {
+    let mut round = Vec::new();
+    for scenarios in [&TARGETED_SCENARIOS[..], &RANDOM_SCENARIOS[..]] {
+        let mut seeded: Vec<_> =
+            scenarios.iter().map(|scenario| (rng.range(0..=u64::MAX), *scenario)).collect();
+        seeded.sort_by_key(|(seed, _)| *seed);
+        seeded.retain(|(_, scenario)| is_allowed(nemesis, scenario));
+        round.extend(seeded);
+    }
+    round
+}
+
+/// Runs `scenario`, and tries once more with a different seed if it missed its moment.
+async fn run_with_retry(nemesis: &Nemesis<'_>, seed: u64, scenario: Scenario) {
+    let faults_before = nemesis.fault_count();
+    if run_scenario(nemesis, seed, &scenario).await.is_some() {
+        return;
+    }
+
+    // Don't wait twice in a row without injecting anything.
+    if nemesis.fault_count() == faults_before {
+        run_random_scenario(nemesis, seed).await;
+    }
+    run_scenario(nemesis, !seed, &scenario).await;
+}
+
+/// Runs one of the allowed scenarios from `RANDOM_SCENARIOS`, chosen by `seed`.
+async fn run_random_scenario(nemesis: &Nemesis<'_>, seed: u64) -> Option<()> {
     let allowed: Vec<_> =
         RANDOM_SCENARIOS.iter().filter(|scenario| is_allowed(nemesis, scenario)).collect();
-    play(nemesis, seed, Rng::new(seed, STREAM).pick(&allowed)?).await
+    run_scenario(nemesis, seed, Rng::new(seed, FAULT_STREAM).pick(&allowed)?).await
 }
 
-async fn play_missing_faults(nemesis: &Nemesis<'_>, rng: &mut Rng) {
+/// Extends the fault phase for any faults that are still missing, since the run would be
+/// inconclusive without them.
+async fn inject_missing_faults(nemesis: &Nemesis<'_>, rng: &mut Rng) {
     for scenario in RANDOM_SCENARIOS.iter().filter(|scenario| is_allowed(nemesis, scenario)) {
-        for _ in 0..EXTRA_BEATS {
-            if nemesis.storm.missing_faults().iter().any(|fault| scenario.0.contains(fault)) {
-                nemesis.begin(nemesis.storm.beat);
-                play(nemesis, rng.range(0..=u64::MAX), scenario).await;
+        let (faults, _) = scenario;
+        for _ in 0..MAX_EXTRA_ATTEMPTS {
+            if nemesis.run.missing_faults().iter().any(|fault| faults.contains(fault)) {
+                nemesis.start_fault_phase(nemesis.run.beat);
+                run_scenario(nemesis, rng.range(0..=u64::MAX), scenario).await;
             }
         }
     }
 }
 
-fn is_allowed(nemesis: &Nemesis<'_>, (needs, _): &Scenario) -> bool {
-    needs.iter().all(|fault| nemesis.may(*fault))
+fn is_allowed(nemesis: &Nemesis<'_>, (needed_faults, _): &Scenario) -> bool {
+    needed_faults.iter().all(|fault| nemesis.can_inject(*fault))
 }
 
-async fn play(nemesis: &Nemesis<'_>, seed: u64, (_, scenario): &Scenario) -> Option<()> {
-    if !nemesis.has_time() {
+/// Runs a scenario, clears its faults, and lets the cluster recover. Returns `None` if the scenario
+/// missed its moment or the fault phase is over.
+async fn run_scenario(nemesis: &Nemesis<'_>, seed: u64, (_, inject): &Scenario) -> Option<()> {
+    if !nemesis.has_time_left() {
         return None;
     }
-    nemesis.rng.replace(Rng::new(seed, STREAM));
-    let faults = nemesis.faults();
-    let done = scenario(nemesis).await;
-    nemesis.restore().await;
-    // A scenario that was left out must cost no time.
-    if nemesis.faults() > faults {
+
+    nemesis.rng.replace(Rng::new(seed, FAULT_STREAM));
+    let faults_before = nemesis.fault_count();
+    let result = inject(nemesis).await;
+    nemesis.clear_faults().await;
+
+    // If nothing was injected, there's nothing to recover from, and waiting would waste time.
+    if nemesis.fault_count() > faults_before {
         nemesis.wait_until_serving().await;
     }
-    done
+    result
 }

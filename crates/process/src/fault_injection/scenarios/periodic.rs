@@ -1,4 +1,4 @@
-//! Maelstrom's `--nemesis partition`: partitions and whole networks alternate, at random intervals.
+//! Imitates Maelstrom's `--nemesis partition`, which splits and heals the network at random times.
 
 use std::time::Duration;
 
@@ -8,45 +8,52 @@ use kvorum_sim::cluster::Action;
 
 use crate::fault_injection::nemesis::Nemesis;
 
-/// Plays partitions until the fault phase ends, the first one at once. The network is healed on
-/// return.
-pub(super) async fn play(nemesis: &Nemesis<'_>, mean_interval: Duration) {
+/// Alternates between a partition and a healed network until the fault phase ends. The first
+/// partition starts right away, and the network is healed when this returns.
+pub(super) async fn inject_partitions(nemesis: &Nemesis<'_>, mean_interval: Duration) {
+    // Each interval is between zero and twice the mean.
     let interval = || mean_interval * nemesis.draw(0..=2_000) as u32 / 1_000;
     loop {
-        if nemesis.may(Fault::PARTITION) {
-            nemesis.act_as_one(Fault::PARTITION, partition(nemesis)).await;
+        if nemesis.can_inject(Fault::PARTITION) {
+            nemesis.perform_as_one_fault(Fault::PARTITION, random_partition(nemesis)).await;
         }
-        nemesis.rest_for(interval()).await;
-        nemesis.restore().await;
-        nemesis.rest_for(interval()).await;
-        if !nemesis.has_time() {
+        nemesis.sleep_for(interval()).await;
+        nemesis.clear_faults().await;
+        nemesis.sleep_for(interval()).await;
+        if !nemesis.has_time_left() {
             return;
         }
     }
 }
 
-/// Cuts off one node, less than a third, or half of the nodes, or leaves a ring of majorities.
-fn partition(nemesis: &Nemesis<'_>) -> Vec<Action> {
-    let mut nodes = nemesis.shuffled(None);
+/// Returns the actions for one of four kinds of partition: a ring of overlapping majorities, or a
+/// split that cuts off half of the nodes, less than a third of them, or a single node.
+fn random_partition(nemesis: &Nemesis<'_>) -> Vec<Action> {
+    let mut nodes = nemesis.shuffled_nodes(None);
     let count = nodes.len();
-    nodes.truncate(match nemesis.draw(0..=3) {
+    let side_size = match nemesis.draw(0..=3) {
         0 if count > 3 => return ring_of_majorities(&nodes),
         1 => count / 2,
         2 => ((count - 1) / 3).max(1),
         _ => 1,
-    });
+    };
+    nodes.truncate(side_size);
     vec![nemesis.partition_off(nodes)]
 }
 
-/// Each node keeps just enough of its nearest neighbors in the ring for a majority, so no two have
-/// the same one.
+/// Cuts links so that each node reaches just enough of its nearest neighbors in `ring` to form a
+/// majority. As a result, no two nodes see the same majority.
 fn ring_of_majorities(ring: &[NodeId]) -> Vec<Action> {
-    let (count, reach) = (ring.len(), (ring.len() / 2).div_ceil(2));
-    let cuts_from = |place: usize| {
-        let cut = move |step| Action::Cut { from: ring[place], to: ring[(place + step) % count] };
-        (reach + 1..count - reach).map(cut)
-    };
-    (0..count).flat_map(cuts_from).collect()
+    let count = ring.len();
+    let neighbors_per_side = (count / 2).div_ceil(2);
+
+    let mut cuts = Vec::new();
+    for (index, &from) in ring.iter().enumerate() {
+        for distance in neighbors_per_side + 1..count - neighbors_per_side {
+            cuts.push(Action::Cut { from, to: ring[(index + distance) % count] });
+        }
+    }
+    cuts
 }
 
 #[cfg(test)]

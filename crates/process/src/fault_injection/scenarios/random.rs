@@ -1,4 +1,4 @@
-//! Scenarios that apply to any protocol, at random moments.
+//! Scenarios that inject faults at random moments, and so work with any protocol.
 
 use std::future::pending;
 
@@ -15,97 +15,109 @@ use crate::fault_injection::nemesis::Nemesis;
 use crate::fault_injection::watch::MessageWatcher;
 use crate::live::span;
 
-/// How long a scenario lasts, in tenths of a beat: sometimes shorter than an election timeout,
-/// sometimes longer.
+/// How long a scenario lasts, in tenths of a beat. The range covers times both shorter and longer
+/// than an election timeout.
 const SCENARIO_TENTHS: std::ops::RangeInclusive<u64> = 5..=25;
 
 pub(super) async fn kill_some(nemesis: &Nemesis<'_>) -> Option<()> {
-    apply_and_wait(nemesis, scenarios::power_failure(&some_nodes(nemesis))).await
+    inject_and_wait(nemesis, scenarios::power_failure(&random_nodes(nemesis))).await
 }
 
 pub(super) async fn pause_some(nemesis: &Nemesis<'_>) -> Option<()> {
-    apply_and_wait(nemesis, some_nodes(nemesis).into_iter().map(Action::Pause)).await
+    inject_and_wait(nemesis, random_nodes(nemesis).into_iter().map(Action::Pause)).await
 }
 
 pub(super) async fn wipe_one(nemesis: &Nemesis<'_>) -> Option<()> {
-    apply_and_wait(nemesis, nemesis.shuffled(None).pop().map(Action::Wipe)).await
+    inject_and_wait(nemesis, nemesis.shuffled_nodes(None).pop().map(Action::Wipe)).await
 }
 
 pub(super) async fn partition(nemesis: &Nemesis<'_>) -> Option<()> {
-    apply_and_wait(nemesis, [nemesis.partition_off(some_nodes(nemesis))]).await
+    inject_and_wait(nemesis, [nemesis.partition_off(random_nodes(nemesis))]).await
 }
 
-/// Cuts all links to a node, all links from a node, or a third of all links.
+/// Cuts all links to one node, all links from one node, or about a third of all links.
 pub(super) async fn cut_links(nemesis: &Nemesis<'_>) -> Option<()> {
-    let (node, nodes) = (nemesis.shuffled(None).pop()?, &nemesis.storm.nodes);
+    let node = nemesis.shuffled_nodes(None).pop()?;
+    let nodes = &nemesis.run.nodes;
     let cuts = match nemesis.draw(0..=2) {
         0 => scenarios::deafen(node, nodes),
         1 => scenarios::mute(node, nodes),
         _ => {
-            let all = nodes.iter().flat_map(|from| scenarios::mute(*from, nodes));
-            all.filter(|_| nemesis.draw(0..=2) == 0).collect()
+            let all_cuts = nodes.iter().flat_map(|from| scenarios::mute(*from, nodes));
+            all_cuts.filter(|_| nemesis.draw(0..=2) == 0).collect()
         }
     };
-    apply_and_wait(nemesis, cuts).await
+    inject_and_wait(nemesis, cuts).await
 }
 
-/// At least one node, and at most a bare majority.
-fn some_nodes(nemesis: &Nemesis<'_>) -> Vec<NodeId> {
-    let mut nodes = nemesis.shuffled(None);
+/// Chooses at least one node and at most half of them, rounded up.
+fn random_nodes(nemesis: &Nemesis<'_>) -> Vec<NodeId> {
+    let mut nodes = nemesis.shuffled_nodes(None);
     nodes.truncate(nemesis.draw(1..=nodes.len().div_ceil(2) as u64) as usize);
     nodes
 }
 
-/// Applies faults and waits for a while. Half of the time, messages are disturbed as well.
-async fn apply_and_wait(
+/// Injects `faults` and waits for a random time. In half of the cases, messages are also dropped,
+/// delayed, or duplicated during the wait.
+async fn inject_and_wait(
     nemesis: &Nemesis<'_>,
     faults: impl IntoIterator<Item = Action>,
 ) -> Option<()> {
-    nemesis.act_all(faults).await;
-    let mut also: Vec<_> =
-        Fault::OF_MESSAGES.into_iter().filter(|fault| nemesis.may(*fault)).collect();
+    nemesis.perform_all(faults).await;
+
+    let mut message_faults: Vec<_> =
+        Fault::OF_MESSAGES.into_iter().filter(|fault| nemesis.can_inject(*fault)).collect();
     if nemesis.draw(0..=1) == 0 {
-        also.clear();
+        message_faults.clear();
     }
-    rest_and_disturb(nemesis, &also).await
+    disturb_messages(nemesis, &message_faults).await
 }
 
-/// Waits, while one of these faults hits every fourth message.
-pub(super) async fn rest_and_disturb(nemesis: &Nemesis<'_>, faults: &[Fault]) -> Option<()> {
+/// Waits for a random time, during which about one message in four suffers one of `faults`.
+pub(super) async fn disturb_messages(nemesis: &Nemesis<'_>, faults: &[Fault]) -> Option<()> {
     let mut rng = Rng::new(nemesis.draw(0..=u64::MAX), 0);
-    let mut watch = MessageWatcher::new(nemesis.storm.journal());
-    let disturb = async {
+    let mut watcher = MessageWatcher::new(nemesis.run.journal());
+    let disturb_forever = async {
         while let Some(fault) = rng.pick(faults) {
-            let mail = watch.next().await;
+            let mail = watcher.next().await;
             if rng.range(0..=3) == 0 {
-                disturb(nemesis, &mail, *fault, &mut rng).await;
+                disturb_message(nemesis, &mail, *fault, &mut rng).await;
             }
         }
+        // There are no faults to choose from, so just let the time run out.
         pending().await
     };
     tokio::select! {
-        () = nemesis.rest(SCENARIO_TENTHS) => Some(()),
-        never = disturb => never,
+        () = nemesis.sleep_tenths_of_beat(SCENARIO_TENTHS) => Some(()),
+        never = disturb_forever => never,
     }
 }
 
-async fn disturb(nemesis: &Nemesis<'_>, mail: &Mail, fault: Fault, rng: &mut Rng) -> Option<()> {
-    let late = MessageAction::Delay(span(nemesis.storm.beat) * rng.range(1..=15) / 10);
+/// Drops, delays, or duplicates one message. A duplicated message is also delayed if delays are
+/// allowed, so that one of the two copies arrives late.
+async fn disturb_message(
+    nemesis: &Nemesis<'_>,
+    mail: &Mail,
+    fault: Fault,
+    rng: &mut Rng,
+) -> Option<()> {
+    let delay = span(nemesis.run.beat) * rng.range(1..=15) / 10;
     if fault == Fault::Drop {
-        return nemesis.handle(mail.id, MessageAction::Drop).await;
+        return nemesis.handle_message(mail.id, MessageAction::Drop).await;
     }
+
     if fault == Fault::Duplicate {
-        // Raft tolerates duplicates of its own messages. A forwarded write would need a client
-        // session.
+        // Raft tolerates duplicates of its own messages, but it would take client sessions to
+        // detect a duplicate of a forwarded write.
         let may_be_a_write = matches!(mail.message.kind, Kind::Prop | Kind::Other);
-        if may_be_a_write && nemesis.storm.plan.workload == Workload::LinKv {
+        if may_be_a_write && nemesis.run.plan.workload == Workload::LinKv {
             return None;
         }
-        nemesis.handle(mail.id, MessageAction::Duplicate).await?;
+        nemesis.handle_message(mail.id, MessageAction::Duplicate).await?;
     }
-    // After a duplicate, this makes one of the two arrive late.
-    if !nemesis.may(Fault::Delay) {
+
+    if !nemesis.can_inject(Fault::Delay) {
         return None;
     }
-    nemesis.handle(mail.id, late).await
+    nemesis.handle_message(mail.id, MessageAction::Delay(delay)).await
 }

@@ -1,4 +1,4 @@
-//! Scenarios that wait until a leader has entries in flight, or a client has an answer.
+//! Scenarios that wait until a leader has entries in flight or a write has just been acknowledged.
 
 use kvorum_search::Fault;
 use kvorum_search::faults::scenarios;
@@ -6,46 +6,50 @@ use kvorum_sim::cluster::Action;
 
 use crate::fault_injection::nemesis::Nemesis;
 
-/// Leaves the leader with the largest minority, and lets clients ask both sides. Finds stale reads,
-/// and entries that are committed too early.
+/// Partitions the leader into a minority while clients keep sending requests to both sides. This
+/// finds stale reads and entries that are committed too early.
 pub(super) async fn isolate_the_leader(nemesis: &Nemesis<'_>) -> Option<()> {
-    if !can_replace_its_leader(nemesis) {
+    if !can_replace_leader(nemesis) {
         return Some(());
     }
+
     let (leader, term) = nemesis.wait_for_append(0).await?;
-    let mut side = nemesis.shuffled(Some(leader));
-    side.truncate(side.len() / 2 - 1);
-    side.push(leader);
-    nemesis.act(nemesis.partition_off(side)).await?;
-    nemesis.clients.focus.set(Some(leader));
-    serve_with_the_next_leader(nemesis, term).await
+    let mut minority = nemesis.shuffled_nodes(Some(leader));
+    minority.truncate(minority.len() / 2 - 1);
+    minority.push(leader);
+    nemesis.perform(nemesis.partition_off(minority)).await?;
+    nemesis.clients.focus_node.set(Some(leader));
+    let_next_leader_serve(nemesis, term).await
 }
 
-/// Stops the leader until another one has served clients. Finds leaders that trust their state
-/// after a pause.
+/// Pauses the leader until a new one has served clients. This finds leaders that still trust their
+/// state after a pause.
 pub(super) async fn pause_the_leader(nemesis: &Nemesis<'_>) -> Option<()> {
-    if !can_replace_its_leader(nemesis) {
+    if !can_replace_leader(nemesis) {
         return Some(());
     }
+
     let (leader, term) = nemesis.wait_for_append(0).await?;
-    nemesis.act(Action::Pause(leader)).await?;
-    // Otherwise the leader would learn of the new term as soon as it resumes.
-    if nemesis.may(Fault::PARTITION) {
-        nemesis.act(nemesis.partition_off(vec![leader])).await?;
+    nemesis.perform(Action::Pause(leader)).await?;
+
+    // Without a partition, the old leader would learn about the new term as soon as it resumed.
+    if nemesis.can_inject(Fault::PARTITION) {
+        nemesis.perform(nemesis.partition_off(vec![leader])).await?;
     }
-    nemesis.clients.focus.set(Some(leader));
-    serve_with_the_next_leader(nemesis, term).await?;
-    nemesis.act(Action::Resume(leader)).await?;
-    nemesis.rest(3..=3).await;
+    nemesis.clients.focus_node.set(Some(leader));
+    let_next_leader_serve(nemesis, term).await?;
+    nemesis.perform(Action::Resume(leader)).await?;
+    nemesis.sleep_tenths_of_beat(3..=3).await;
     Some(())
 }
 
-/// Isolates three leaders in a row, some before their first commit, so that the logs conflict.
-/// Finds mistakes in the comparison and the repair of logs.
+/// Isolates three leaders in a row, some before their first commit, so that their logs conflict.
+/// This finds mistakes in comparing and repairing logs.
 pub(super) async fn isolate_each_new_leader(nemesis: &Nemesis<'_>) -> Option<()> {
-    if !can_replace_its_leader(nemesis) {
+    if !can_replace_leader(nemesis) {
         return Some(());
     }
+
     let mut term = 0;
     for _ in 0..3 {
         let leader;
@@ -53,27 +57,28 @@ pub(super) async fn isolate_each_new_leader(nemesis: &Nemesis<'_>) -> Option<()>
         if nemesis.draw(0..=1) == 0 {
             nemesis.wait_until_serving().await?;
         }
-        nemesis.act(nemesis.partition_off(vec![leader])).await?;
-        nemesis.clients.focus.set(Some(leader));
+        nemesis.perform(nemesis.partition_off(vec![leader])).await?;
+        nemesis.clients.focus_node.set(Some(leader));
     }
     nemesis.wait_for_append(term).await.map(drop)
 }
 
-/// A power failure right after a write was acknowledged. Finds data that is not on disk in time.
+/// Kills every node right after a write is acknowledged. This finds data that's saved too late.
 pub(super) async fn kill_all_after_a_write(nemesis: &Nemesis<'_>) -> Option<()> {
     nemesis.wait_until_serving().await?;
-    nemesis.act_all(scenarios::power_failure(&nemesis.storm.nodes)).await;
+    nemesis.perform_all(scenarios::power_failure(&nemesis.run.nodes)).await;
     Some(())
 }
 
-/// Whether the leader's entries are recognized, and the cluster has a majority without it.
-fn can_replace_its_leader(nemesis: &Nemesis<'_>) -> bool {
-    nemesis.storm.nodes.len() >= 3 && nemesis.storm.traffic().has_entries
+/// Whether the leader can be identified by its messages, and the other nodes form a majority.
+fn can_replace_leader(nemesis: &Nemesis<'_>) -> bool {
+    nemesis.run.nodes.len() >= 3 && nemesis.run.traffic().has_entries
 }
 
-async fn serve_with_the_next_leader(nemesis: &Nemesis<'_>, after_term: u64) -> Option<()> {
+/// Waits until a leader from a later term is serving requests, and lets it continue for a while.
+async fn let_next_leader_serve(nemesis: &Nemesis<'_>, after_term: u64) -> Option<()> {
     nemesis.wait_for_append(after_term).await?;
     nemesis.wait_until_serving().await?;
-    nemesis.rest(10..=15).await;
+    nemesis.sleep_tenths_of_beat(10..=15).await;
     Some(())
 }

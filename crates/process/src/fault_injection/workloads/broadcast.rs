@@ -1,5 +1,5 @@
-//! The workload broadcast: in the end every node has every acknowledged message, and no node ever
-//! invents one.
+//! The broadcast workload. Every node must eventually have every acknowledged message, and no node
+//! may return a message that nobody sent.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,32 +9,33 @@ use kvorum_determinism::time::Time;
 use serde_json::{Value, json};
 
 use super::Topology;
-use super::judge::{Call, Judge, WrongAnswer, excerpt};
+use super::checker::{Call, Judge, WrongResponse, excerpt};
 
-/// The messages are the numbers from 0 on.
+/// The messages are consecutive numbers starting at 0, so each is also its own index in `sent`.
 pub(super) struct Broadcast {
     topology: Topology,
     sent: Vec<Visibility>,
     acknowledged: BTreeMap<usize, Call>,
 }
 
-/// The times at which clients saw or missed one message.
+/// When clients saw or missed one message.
 #[derive(Default)]
 struct Visibility {
-    /// When it was first acknowledged or read.
+    /// When the message was first acknowledged or read.
     known: Option<Time>,
-    /// When the latest read began that has it, and that lacks it.
+    /// The start of the latest read that returned the message.
     last_present: Option<Time>,
+    /// The start of the latest read that didn't return it.
     last_absent: Option<Time>,
 }
 
 impl Judge for Broadcast {
-    fn greeting(&self, names: &[String]) -> Option<Value> {
-        Some(json!({ "type": "topology", "topology": self.topology.of(names) }))
+    fn setup_request(&self, names: &[String]) -> Option<Value> {
+        Some(json!({ "type": "topology", "topology": self.topology.to_json(names) }))
     }
 
-    /// Half of the requests are reads, as in Maelstrom: the messages per operation depend on that.
-    fn request(&mut self, rng: &mut Rng) -> Value {
+    /// Half of the requests are reads, as in Maelstrom, since messages per operation depend on it.
+    fn next_request(&mut self, rng: &mut Rng) -> Value {
         if rng.range(0..=1) == 0 {
             return self.final_request(rng);
         }
@@ -42,19 +43,22 @@ impl Judge for Broadcast {
         json!({ "type": "broadcast", "message": self.sent.len() - 1 })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
-        if let Some(message) = self.sent_message(&call.request["message"]) {
-            self.sent[message].known.get_or_insert(call.at);
+    /// Records an acknowledged broadcast, or which messages a read did and didn't return.
+    fn check_response(&mut self, call: &Call) -> Result<(), WrongResponse> {
+        if let Some(message) = self.message_index(&call.request["message"]) {
+            self.sent[message].known.get_or_insert(call.ended);
             self.acknowledged.insert(message, call.clone());
             return Ok(());
         }
-        for (is_present, message) in self.read(call)?.into_iter().zip(&mut self.sent) {
+
+        let present = self.messages_present(call)?;
+        for (is_present, visibility) in present.into_iter().zip(&mut self.sent) {
             if is_present {
-                message.known.get_or_insert(call.at);
+                visibility.known.get_or_insert(call.ended);
+                visibility.last_present = visibility.last_present.max(Some(call.began));
+            } else {
+                visibility.last_absent = visibility.last_absent.max(Some(call.began));
             }
-            let last =
-                if is_present { &mut message.last_present } else { &mut message.last_absent };
-            *last = Some(call.began).max(*last);
         }
         Ok(())
     }
@@ -63,22 +67,28 @@ impl Judge for Broadcast {
         json!({ "type": "read" })
     }
 
-    fn has_converged(&self, call: &Call) -> Result<(), WrongAnswer> {
-        let is_present = self.read(call)?;
+    fn check_converged(&self, call: &Call) -> Result<(), WrongResponse> {
+        let is_present = self.messages_present(call)?;
         let mut missing = self.acknowledged.iter().filter(|(message, _)| !is_present[**message]);
         let Some((first, earlier)) = missing.next() else { return Ok(()) };
-        let (node, count, all) = (call.node, missing.count() + 1, self.acknowledged.len());
+
+        let node = call.node;
+        let count = missing.count() + 1;
+        let all = self.acknowledged.len();
         let sentence = format!(
             "{node} is still missing {count} of {all} acknowledged messages, starting with {first}"
         );
-        Err(WrongAnswer { sentence, earlier: Some(earlier.clone().into()) })
+        Err(WrongResponse { sentence, earlier: Some(earlier.clone().into()) })
     }
 
+    /// For each message that the latest read returned, measures how long reads kept missing it
+    /// after it was first acknowledged or read.
     fn stable_latencies(&self) -> Vec<Duration> {
         let stable =
             self.sent.iter().filter(|visibility| visibility.last_present > visibility.last_absent);
         let latency = |visibility: &Visibility| {
-            let (known, absent) = (visibility.known?, visibility.last_absent.unwrap_or_default());
+            let known = visibility.known?;
+            let absent = visibility.last_absent.unwrap_or_default();
             Some(Duration::from_micros(absent.as_micros().saturating_sub(known.as_micros())))
         };
         stable.filter_map(latency).collect()
@@ -90,23 +100,26 @@ impl Broadcast {
         Self { topology, sent: Vec::new(), acknowledged: BTreeMap::new() }
     }
 
-    fn sent_message(&self, message: &Value) -> Option<usize> {
-        usize::try_from(message.as_u64()?).ok().filter(|place| *place < self.sent.len())
+    /// Returns the index of `message` in `sent`, or `None` if no client has sent it.
+    fn message_index(&self, message: &Value) -> Option<usize> {
+        usize::try_from(message.as_u64()?).ok().filter(|index| *index < self.sent.len())
     }
 
-    /// For each message that was sent, whether the answer to a read has it.
-    fn read(&self, Call { node, answer, .. }: &Call) -> Result<Vec<bool>, String> {
-        let messages = match answer.body.get("messages") {
+    /// Returns whether a read's response contains each message in `sent`. Fails if the response is
+    /// malformed or contains a message that nobody sent.
+    fn messages_present(&self, Call { node, response, .. }: &Call) -> Result<Vec<bool>, String> {
+        let messages = match response.body.get("messages") {
             Some(Value::Array(messages)) => messages.as_slice(),
-            // Go writes an empty slice as null.
+            // Go encodes a nil slice as null.
             Some(Value::Null) => &[],
             _ => return Err(format!("{node} responded to a read without a `messages` list")),
         };
+
         let mut is_present = vec![false; self.sent.len()];
         for message in messages {
             let invented =
                 || format!("{node} returned the message {}, which nobody sent", excerpt(message));
-            is_present[self.sent_message(message).ok_or_else(invented)?] = true;
+            is_present[self.message_index(message).ok_or_else(invented)?] = true;
         }
         Ok(is_present)
     }
@@ -122,10 +135,10 @@ mod tests {
 
     #[test]
     fn a_message_is_stable_after_the_last_read_that_lacks_it() {
-        let mut judge = Broadcast::new(Topology::Grid);
-        judge.sent.resize_with(3, Visibility::default);
+        let mut checker = Broadcast::new(Topology::Grid);
+        checker.sent.resize_with(3, Visibility::default);
         let (read, ok) = (|| json!({ "type": "read" }), || json!({}));
-        for (began, at, request, body) in [
+        for (began, ended, request, body) in [
             (0, 10, json!({ "message": 0 }), ok()),
             (20, 30, read(), json!({ "messages": [0, 1] })),
             (0, 40, json!({ "message": 1 }), ok()),
@@ -133,10 +146,14 @@ mod tests {
             (50, 120, read(), json!({ "messages": [] })),
             (200, 210, read(), json!({ "messages": [1, 0] })),
         ] {
-            let answer = Reply { written: to_raw_value(&body).unwrap(), body };
-            let [began, at] = [began, at].map(Time::from_micros);
-            assert!(judge.answered(&Call { node: NodeId(1), request, answer, began, at }).is_ok());
+            let response = Reply { written: to_raw_value(&body).unwrap(), body };
+            let [began, ended] = [began, ended].map(Time::from_micros);
+            assert!(
+                checker
+                    .check_response(&Call { node: NodeId(1), request, response, began, ended })
+                    .is_ok()
+            );
         }
-        assert_eq!(judge.stable_latencies(), [40, 70].map(Duration::from_micros));
+        assert_eq!(checker.stable_latencies(), [40, 70].map(Duration::from_micros));
     }
 }

@@ -1,19 +1,20 @@
-//! The workload echo: an answer repeats the text of its request.
+//! The echo workload, in which each response must repeat the text of its request.
 
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::judge::{Call, Judge, WrongAnswer, excerpt};
+use super::checker::{Call, Judge, WrongResponse, excerpt};
 
 pub(super) struct Echo;
 
 impl Judge for Echo {
-    fn request(&mut self, rng: &mut Rng) -> Value {
+    fn next_request(&mut self, rng: &mut Rng) -> Value {
         json!({ "type": "echo", "echo": format!("hello {}", rng.range(0..=999_999)) })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
-        let (sent, echoed) = (&call.request["echo"], &call.answer.body["echo"]);
+    fn check_response(&mut self, call: &Call) -> Result<(), WrongResponse> {
+        let sent = &call.request["echo"];
+        let echoed = &call.response.body["echo"];
         if sent == echoed {
             return Ok(());
         }

@@ -1,22 +1,23 @@
-//! The workload g-counter: in the end every node has counted every acknowledged addition, and no
-//! node ever counts more than was added.
+//! The g-counter workload. Every node must eventually count every acknowledged addition, and no
+//! node may ever count more than was added.
 
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::judge::{Call, Judge, WrongAnswer};
+use super::checker::{Call, Judge, WrongResponse};
 
 #[derive(Default)]
 pub(super) struct Counter {
+    /// The sum of the acknowledged additions, which every node must eventually reach.
     acknowledged: u64,
-    /// The acknowledged additions plus those whose outcome is unknown.
+    /// The sum of all additions that may have taken effect, which no node may exceed.
     possible: u64,
     /// The last acknowledged addition.
-    last: Option<Box<Call>>,
+    last_addition: Option<Box<Call>>,
 }
 
 impl Judge for Counter {
-    fn request(&mut self, rng: &mut Rng) -> Value {
+    fn next_request(&mut self, rng: &mut Rng) -> Value {
         // As in Maelstrom, two of three requests are reads.
         if rng.range(0..=2) > 0 {
             return self.final_request(rng);
@@ -26,21 +27,26 @@ impl Judge for Counter {
         json!({ "type": "add", "delta": delta })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
+    /// Records an acknowledged addition, or checks that a read isn't higher than it could be.
+    fn check_response(&mut self, call: &Call) -> Result<(), WrongResponse> {
         if let Some(delta) = call.request["delta"].as_u64() {
             self.acknowledged += delta;
-            self.last = Some(call.clone().into());
+            self.last_addition = Some(call.clone().into());
             return Ok(());
         }
-        let (node, value, possible) = (call.node, value(call)?, self.possible);
+
+        let value = counter_value(call)?;
+        let possible = self.possible;
         if value <= possible {
             return Ok(());
         }
-        Err(self
-            .flaw(format!("{node} returned {value}, but clients have added at most {possible}")))
+        Err(self.wrong_response(format!(
+            "{} returned {value}, but clients have added at most {possible}",
+            call.node
+        )))
     }
 
-    fn refused(&mut self, request: &Value) {
+    fn on_rejected(&mut self, request: &Value) {
         self.possible -= request["delta"].as_u64().unwrap_or_default();
     }
 
@@ -48,24 +54,27 @@ impl Judge for Counter {
         json!({ "type": "read" })
     }
 
-    fn has_converged(&self, call: &Call) -> Result<(), WrongAnswer> {
-        let (node, value, sum) = (call.node, value(call)?, self.acknowledged);
+    fn check_converged(&self, call: &Call) -> Result<(), WrongResponse> {
+        let value = counter_value(call)?;
+        let sum = self.acknowledged;
         if value >= sum {
             return Ok(());
         }
-        Err(self.flaw(format!(
-            "{node} still returns {value}, but the acknowledged additions sum to {sum}"
+        Err(self.wrong_response(format!(
+            "{} still returns {value}, but the acknowledged additions sum to {sum}",
+            call.node
         )))
     }
 }
 
 impl Counter {
-    fn flaw(&self, sentence: String) -> WrongAnswer {
-        WrongAnswer { sentence, earlier: self.last.clone() }
+    /// Builds an error that cites the last acknowledged addition.
+    fn wrong_response(&self, sentence: String) -> WrongResponse {
+        WrongResponse { sentence, earlier: self.last_addition.clone() }
     }
 }
 
-fn value(Call { node, answer, .. }: &Call) -> Result<u64, String> {
-    let value = answer.body["value"].as_u64();
+fn counter_value(Call { node, response, .. }: &Call) -> Result<u64, String> {
+    let value = response.body["value"].as_u64();
     value.ok_or_else(|| format!("{node} responded to a read without a whole number in `value`"))
 }

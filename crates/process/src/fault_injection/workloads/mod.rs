@@ -1,9 +1,9 @@
-//! Maelstrom's workloads: which requests clients send, and which answers are right.
+//! Maelstrom's workloads, which define the requests that clients send and the correct responses.
 
 mod broadcast;
+pub(super) mod checker;
 mod echo;
 mod g_counter;
-pub(super) mod judge;
 pub(super) mod lin_kv;
 mod topology;
 mod unique_ids;
@@ -12,7 +12,7 @@ use std::cell::RefCell;
 
 use clap::ValueEnum;
 
-use self::judge::Judge;
+use self::checker::Judge;
 use super::Plan;
 
 pub use self::topology::Topology;
@@ -34,12 +34,12 @@ pub enum Workload {
 }
 
 impl Workload {
-    /// Maelstrom's other workloads.
+    /// The Maelstrom workloads that Kvorum doesn't support.
     pub const MISSING: [&str; 5] =
         ["g-set", "pn-counter", "kafka", "txn-list-append", "txn-rw-register"];
 
     /// Whether the nodes may disagree for a while, and must agree in the final reads.
-    fn is_eventual(self) -> bool {
+    fn is_eventually_consistent(self) -> bool {
         matches!(self, Self::Broadcast | Self::GCounter)
     }
 
@@ -60,25 +60,26 @@ pub(super) struct WorkloadNames {
     pub(super) property: &'static str,
     /// The request whose success shows that the cluster works.
     pub(super) main_request: &'static str,
-    /// The field of an answer that contains its result.
+    /// The field of a response that contains its result.
     result_field: &'static str,
 }
 
-/// The state of a workload.
 pub(super) enum WorkloadState {
-    /// For lin-kv, whose requests are recorded in the journal and checked by its judges.
-    Store(RefCell<lin_kv::Keys>),
-    Judged(Box<RefCell<dyn Judge>>),
+    /// The requests of lin-kv are recorded in the journal, whose checkers verify them.
+    LinKv(RefCell<lin_kv::Keys>),
+    /// Every other workload has its own checker.
+    Checked(Box<RefCell<dyn Judge>>),
 }
 
 impl WorkloadState {
     pub(super) fn new(plan: &Plan, first_key: u64) -> Self {
-        Self::Judged(match plan.workload {
-            Workload::LinKv => return Self::Store(RefCell::new(lin_kv::Keys::new(first_key))),
+        let checker: Box<RefCell<dyn Judge>> = match plan.workload {
+            Workload::LinKv => return Self::LinKv(RefCell::new(lin_kv::Keys::new(first_key))),
             Workload::Echo => Box::new(RefCell::new(echo::Echo)),
             Workload::UniqueIds => Box::<RefCell<unique_ids::UniqueIds>>::default(),
             Workload::Broadcast => Box::new(RefCell::new(broadcast::Broadcast::new(plan.topology))),
             Workload::GCounter => Box::<RefCell<g_counter::Counter>>::default(),
-        })
+        };
+        Self::Checked(checker)
     }
 }

@@ -1,4 +1,4 @@
-//! The neighbors that the workload broadcast suggests to each node, in Maelstrom's shapes and
+//! The neighbors that the broadcast workload suggests to each node, in Maelstrom's shapes and
 //! order.
 
 use clap::ValueEnum;
@@ -17,38 +17,39 @@ pub enum Topology {
 }
 
 impl Topology {
-    /// An object with the list of neighbors for each name.
-    pub(super) fn of(self, names: &[String]) -> Value {
-        let with_neighbors = |(place, name): (usize, &String)| {
-            let neighbors = self.neighbors(place, names.len()).into_iter().flatten();
-            let neighbors = neighbors.filter_map(|place| names.get(place).cloned());
+    /// Builds a JSON object that maps each node's name to the names of its neighbors.
+    pub(super) fn to_json(self, names: &[String]) -> Value {
+        let with_neighbors = |(index, name): (usize, &String)| {
+            let neighbors = self.neighbors(index, names.len()).into_iter().flatten();
+            let neighbors = neighbors.filter_map(|index| names.get(index).cloned());
             (name.clone(), neighbors.collect::<Value>())
         };
         names.iter().enumerate().map(with_neighbors).collect()
     }
 
-    /// The places next to one. At the edges they are `None`, or beyond the last node.
-    fn neighbors(self, place: usize, count: usize) -> Vec<Option<usize>> {
-        let tree = |width: usize| {
-            let parent = place.checked_sub(1).map(|before| before / width);
-            [parent]
-                .into_iter()
-                .chain((1..=width).map(|child| Some(place * width + child)))
-                .collect()
+    /// Returns the indices of a node's neighbors among `count` nodes. Where the shape ends, a
+    /// neighbor is either `None` or an index past the last node, and the caller must skip it.
+    fn neighbors(self, index: usize, count: usize) -> Vec<Option<usize>> {
+        let tree = |fan_out: usize| {
+            let parent = index.checked_sub(1).map(|previous| previous / fan_out);
+            let children = (1..=fan_out).map(|child| Some(index * fan_out + child));
+            [parent].into_iter().chain(children).collect()
         };
         match self {
             Self::Grid => {
                 let width = (count - 1).isqrt() + 1;
-                let column = place % width;
-                let right = (column + 1 < width).then_some(place + 1);
-                let left = (column > 0).then(|| place - 1);
-                vec![Some(place + width), place.checked_sub(width), right, left]
+                let column = index % width;
+                let right = (column + 1 < width).then_some(index + 1);
+                let left = (column > 0).then(|| index - 1);
+                let below = Some(index + width);
+                let above = index.checked_sub(width);
+                vec![below, above, right, left]
             }
             Self::Line => tree(1),
             Self::Tree2 => tree(2),
             Self::Tree3 => tree(3),
             Self::Tree4 => tree(4),
-            Self::Total => (0..count).map(|other| (other != place).then_some(other)).collect(),
+            Self::Total => (0..count).map(|other| (other != index).then_some(other)).collect(),
         }
     }
 }
@@ -68,7 +69,7 @@ mod tests {
             (Topology::Tree4, "{a:[b,c,d,e],b:[a],c:[a],d:[a],e:[a]}"),
             (Topology::Total, "{a:[b,c,d,e],b:[a,c,d,e],c:[a,b,d,e],d:[a,b,c,e],e:[a,b,c,d]}"),
         ] {
-            assert_eq!(topology.of(&names).to_string().replace('"', ""), wanted);
+            assert_eq!(topology.to_json(&names).to_string().replace('"', ""), wanted);
         }
     }
 }

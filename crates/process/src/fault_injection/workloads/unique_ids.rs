@@ -1,29 +1,30 @@
-//! The workload unique-ids: no two answers have the same id, which may be any JSON.
+//! The unique-ids workload, in which no two responses may have the same ID, which can be any JSON.
 
 use std::collections::BTreeMap;
 
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::judge::{Call, Judge, WrongAnswer, excerpt};
+use super::checker::{Call, Judge, WrongResponse, excerpt};
 use crate::maelstrom::lossless_json;
 
-/// The calls so far, by the text of their ids.
+/// The call that generated each ID, keyed by the ID's JSON text.
 #[derive(Default)]
 pub(super) struct UniqueIds(BTreeMap<String, Call>);
 
 impl Judge for UniqueIds {
-    fn request(&mut self, _: &mut Rng) -> Value {
+    fn next_request(&mut self, _: &mut Rng) -> Value {
         json!({ "type": "generate" })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
-        let id = lossless_json::fields(&call.answer.written)
+    fn check_response(&mut self, call: &Call) -> Result<(), WrongResponse> {
+        let id = lossless_json::fields(&call.response.written)
             .remove("id")
             .ok_or_else(|| format!("{} responded without an `id`", call.node))?;
-        self.0.insert(id.clone(), call.clone()).map_or(Ok(()), |earlier| {
+        if let Some(earlier) = self.0.insert(id.clone(), call.clone()) {
             let sentence = format!("the ID {} was generated twice", excerpt(&id));
-            Err(WrongAnswer { sentence, earlier: Some(earlier.into()) })
-        })
+            return Err(WrongResponse { sentence, earlier: Some(earlier.into()) });
+        }
+        Ok(())
     }
 }
