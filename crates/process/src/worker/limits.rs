@@ -1,4 +1,4 @@
-//! The time and memory that a worker may use.
+//! The limits on a worker's time and memory, and the messages for exceeding them.
 
 use std::num::NonZeroU32;
 use std::{env, fmt};
@@ -8,12 +8,12 @@ use anyhow::{Result, anyhow};
 const STEP_VARIABLE: &str = "KVORUM_STEP_SECONDS";
 const MEMORY_VARIABLE: &str = "KVORUM_MEMORY_MB";
 
-/// The longest step that the engine allows takes less than a second.
-const STEP_SECONDS: u32 = 10;
+/// This is generous, since the longest step that the engine allows takes less than a second.
+const DEFAULT_STEP_SECONDS: u32 = 10;
 
-/// The memory of a worker with one thread, and what each further thread adds.
-const MEMORY_MB: u32 = 1_000;
-const THREAD_MEMORY_MB: u32 = 100;
+/// The default memory limit for a worker with one thread, and the amount added per extra thread.
+const BASE_MEMORY_MB: u32 = 1_000;
+const EXTRA_THREAD_MEMORY_MB: u32 = 100;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -22,18 +22,20 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// The limits for a worker with so many threads, unless the environment sets others.
+    /// Reads the limits from the environment. The default memory limit grows with `threads`.
     pub fn from_env(threads: usize) -> Result<Self> {
-        let further = u32::try_from(threads.saturating_sub(1)).unwrap_or(u32::MAX);
-        let memory_mb = further.saturating_mul(THREAD_MEMORY_MB).saturating_add(MEMORY_MB);
+        let extra_threads = u32::try_from(threads.saturating_sub(1)).unwrap_or(u32::MAX);
+        let memory_mb =
+            extra_threads.saturating_mul(EXTRA_THREAD_MEMORY_MB).saturating_add(BASE_MEMORY_MB);
         Ok(Self {
-            step_seconds: variable(STEP_VARIABLE, STEP_SECONDS)?,
-            memory_mb: variable(MEMORY_VARIABLE, memory_mb)?,
+            step_seconds: limit_from_env(STEP_VARIABLE, DEFAULT_STEP_SECONDS)?,
+            memory_mb: limit_from_env(MEMORY_VARIABLE, memory_mb)?,
         })
     }
 }
 
-fn variable(name: &str, default: u32) -> Result<u32> {
+/// Parses the environment variable `name` as a positive number, or returns `default` if it's empty.
+fn limit_from_env(name: &str, default: u32) -> Result<u32> {
     let Some(text) = env::var_os(name).filter(|text| !text.is_empty()) else { return Ok(default) };
     let text = text.to_string_lossy();
     let number = text.parse().map(NonZeroU32::get);
@@ -43,8 +45,8 @@ fn variable(name: &str, default: u32) -> Result<u32> {
 /// A limit that a worker has exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Breach {
-    /// `handler` is the program's function that was running; `None` while the program was being
-    /// loaded.
+    /// A step took too long. `handler` names the program's function that was running, or is `None`
+    /// if the program was being loaded.
     Time {
         handler: Option<&'static str>,
         seconds: u32,

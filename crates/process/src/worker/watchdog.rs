@@ -1,5 +1,4 @@
-//! The thread that ends a worker when a step takes too long, the memory is used up, or the parent
-//! has ended.
+//! A thread that ends the worker if it exceeds a time or memory limit, or if its parent exits.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -15,20 +14,21 @@ use kvorum_sim::program::{
 use super::{Breach, Limits, is_orphan};
 use crate::lock;
 
-/// The watchdog counts its checks instead of reading a clock, so the time of a suspended process
-/// does not count.
+/// The watchdog measures time by counting its checks instead of reading a clock, so time that the
+/// process spends suspended doesn't count.
 const CHECKS_PER_SECOND: u32 = 50;
 
-/// The exit status of a worker that the watchdog ends: "could not be carried out".
+/// The exit status of a worker that the watchdog ends. It means that the command couldn't be run.
 const EXIT_STATUS: i32 = 2;
 
-/// The call of the engine that a thread is in.
+/// A call to the engine that's in progress.
 struct RunningStep {
     handler: Option<&'static str>,
-    /// How many checks have seen it.
+    /// How many checks have happened since the call began.
     checks: u32,
 }
 
+/// Where a thread publishes its current call for the watchdog to see.
 type StepSlot = Arc<Mutex<Option<RunningStep>>>;
 
 /// The slots of all threads that have called the engine.
@@ -46,7 +46,7 @@ thread_local! {
 pub fn start(limits: Limits, report: fn(Breach)) -> io::Result<()> {
     let watch = move || {
         while !is_orphan() {
-            if let Some(breach) = check(limits) {
+            if let Some(breach) = check_limits(limits) {
                 report(breach);
                 break;
             }
@@ -57,23 +57,28 @@ pub fn start(limits: Limits, report: fn(Breach)) -> io::Result<()> {
     thread::Builder::new().name("watchdog".to_owned()).spawn::<_, ()>(watch).map(drop)
 }
 
-fn check(Limits { step_seconds: seconds, memory_mb: megabytes }: Limits) -> Option<Breach> {
+/// Charges one check to every running step, and returns the limit that was exceeded, if any.
+fn check_limits(Limits { step_seconds, memory_mb }: Limits) -> Option<Breach> {
     let slots = lock(&SLOTS);
     for slot in slots.iter() {
         if let Some(step) = &mut *lock(slot) {
             step.checks += 1;
-            if step.checks / CHECKS_PER_SECOND >= seconds {
-                return Some(Breach::Time { handler: step.handler, seconds });
+            if step.checks / CHECKS_PER_SECOND >= step_seconds {
+                return Some(Breach::Time { handler: step.handler, seconds: step_seconds });
             }
         }
     }
-    // The memory has no limit until a program has run.
-    let used = (!slots.is_empty()).then(memory_stats::memory_stats)??;
-    let is_exceeded = used.physical_mem as u64 > u64::from(megabytes) * 1_000_000;
-    is_exceeded.then_some(Breach::Memory { megabytes })
+
+    // The memory limit doesn't apply until a program has run.
+    if slots.is_empty() {
+        return None;
+    }
+    let used_bytes = memory_stats::memory_stats()?.physical_mem as u64;
+    let is_exceeded = used_bytes > u64::from(memory_mb) * 1_000_000;
+    is_exceeded.then_some(Breach::Memory { megabytes: memory_mb })
 }
 
-/// An engine whose calls the watchdog times.
+/// Wraps an engine so that the watchdog can time its calls.
 #[derive(Clone, Copy, Debug)]
 pub struct WatchedEngine<E>(pub E);
 
@@ -90,7 +95,7 @@ impl<E: Engine> Engine for WatchedEngine<E> {
         context: &Context,
         event: &Event,
     ) -> StepOutput {
-        timed(Some(handler(event)), || self.0.step(source, memory, context, event))
+        timed(Some(handler_name(event)), || self.0.step(source, memory, context, event))
     }
 
     fn follow(
@@ -100,7 +105,7 @@ impl<E: Engine> Engine for WatchedEngine<E> {
         context: &Context,
         event: &Event,
     ) -> StepTrace {
-        timed(Some(handler(event)), || self.0.follow(source, memory, context, event))
+        timed(Some(handler_name(event)), || self.0.follow(source, memory, context, event))
     }
 
     fn evaluations(
@@ -110,7 +115,7 @@ impl<E: Engine> Engine for WatchedEngine<E> {
         context: &Context,
         event: &Event,
     ) -> Vec<Evaluation> {
-        timed(Some(handler(event)), || self.0.evaluations(source, memory, context, event))
+        timed(Some(handler_name(event)), || self.0.evaluations(source, memory, context, event))
     }
 
     fn begin_counting(&self, source: &Source) {
@@ -134,6 +139,7 @@ impl<E: Engine> Engine for WatchedEngine<E> {
     }
 }
 
+/// Runs `call` under the watchdog's time limit. A timeout is blamed on `handler`.
 fn timed<T>(handler: Option<&'static str>, call: impl FnOnce() -> T) -> T {
     SLOT.with(|slot| {
         *lock(slot) = Some(RunningStep { handler, checks: 0 });
@@ -143,8 +149,8 @@ fn timed<T>(handler: Option<&'static str>, call: impl FnOnce() -> T) -> T {
     })
 }
 
-/// The name of the program's function for an event.
-fn handler(event: &Event) -> &'static str {
+/// Returns the name of the program's function that handles `event`.
+fn handler_name(event: &Event) -> &'static str {
     match event {
         Event::Start { .. } => "start",
         Event::Timer { .. } => "timer",
