@@ -7,122 +7,142 @@ use kvorum_trace::format::{System, TraceAnswer};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::api::{ApiError, number};
+use super::api::{ApiError, array_field, u64_field};
 use super::cluster::Cluster;
+use super::ports::local_url;
+use super::processes::ClusterState;
 
 /// The delay before retrying a request that etcd can't serve yet.
 const RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(500);
 
 impl Cluster {
-    /// Performs an action. Returns the answer if it is a client's request.
+    /// Performs an action and records it. Returns the response if the action is a client request.
     pub(super) async fn perform(&self, action: &Action) -> Result<Option<TraceAnswer>> {
         System::Etcd.check_action(action)?;
         match action {
             Action::Request { client, operation, via } => {
-                via.map(|node| self.known(node)).transpose()?;
+                if let Some(node) = via {
+                    self.require_member(*node)?;
+                }
                 return Ok(Some(self.request_once(*client, operation, *via).await));
             }
             Action::Kill(node) => {
-                ensure!(self.processes.kill(self.known(*node)?), "{node} is already down");
+                let was_running = self.processes.kill(self.require_member(*node)?);
+                ensure!(was_running, "{node} is already down");
+                self.journal.record_action(action);
             }
             Action::Wipe(node) => {
-                let node = self.known(*node)?;
+                let node = self.require_member(*node)?;
                 self.processes.kill(node);
                 self.processes.wipe(node)?;
+                self.journal.record_action(action);
             }
-            Action::Restart(node) => return self.restart(*node, action).await.map(|()| None),
-            Action::Pause(node) => self.processes.pause(self.known(*node)?, true)?,
-            Action::Resume(node) => self.processes.pause(self.known(*node)?, false)?,
+            Action::Restart(node) => self.restart(*node, action).await?,
+            Action::Pause(node) | Action::Resume(node) => {
+                let is_paused = matches!(action, Action::Pause(_));
+                self.processes.set_paused(self.require_member(*node)?, is_paused)?;
+                self.journal.record_action(action);
+            }
             Action::Partition(_) | Action::Cut { .. } | Action::Mend { .. } | Action::Heal => {
-                return self.network.change_links(action).map(|()| None);
+                self.network.change_links(action)?;
             }
             Action::Mail { which, handling } => {
-                return self.network.handle(*which, *handling).map(|_| None);
+                self.network.handle(*which, *handling)?;
             }
-            Action::Add(node) => return self.add(*node, false).await.map(|()| None),
-            Action::Learn(node) => return self.add(*node, true).await.map(|()| None),
-            Action::Remove(node) => return self.remove(*node).await.map(|()| None),
-            Action::Transfer(node) => return self.transfer(*node).await.map(|()| None),
+            Action::Add(node) | Action::Learn(node) => {
+                let as_learner = matches!(action, Action::Learn(_));
+                self.add_or_promote(*node, as_learner).await?;
+            }
+            Action::Remove(node) => self.remove_member(*node).await?,
+            Action::Transfer(node) => self.transfer_leadership(*node).await?,
             _ => bail!("a real etcd cluster doesn't support this"),
         }
-        self.journal.record_action(action);
         Ok(None)
     }
 
-    /// The member's number. Fails if there is no such member.
-    fn known(&self, node: NodeId) -> Result<u32> {
-        self.addresses.of_node(node.0).with_context(|| format!("there is no node {node}"))?;
+    /// Returns the node's number, or an error if it isn't a member.
+    fn require_member(&self, node: NodeId) -> Result<u32> {
+        self.addresses.ports_of(node.0).with_context(|| format!("there is no node {node}"))?;
         Ok(node.0)
     }
 
+    /// Restarts a member that's down, and records `action`. Fails if it exits again right away.
     async fn restart(&self, node: NodeId, action: &Action) -> Result<()> {
-        let number = self.known(node)?;
-        ensure!(!self.processes.runs(number), "{node} is already running");
-        if !self.processes.has_data(number) {
-            // The others rely on its lost data. A member that was added later would even start its
-            // own cluster.
-            bail!(
-                "{node}'s disk is empty, so it can't rejoin. Remove {node} and add a new node \
-                 instead"
-            );
-        }
-        let ports = self.addresses.of_node(number).context("it was removed")?;
-        self.start_process(number, ports, false)?;
+        let number = self.require_member(node)?;
+        ensure!(!self.processes.is_running(number), "{node} is already running");
+
+        // The other members rely on the data that it lost. If it was added after the cluster was
+        // created, it would even start a cluster of its own.
+        ensure!(
+            self.processes.has_data(number),
+            "{node}'s disk is empty, so it can't rejoin. Remove {node} and add a new node instead"
+        );
+
+        let ports = self.addresses.ports_of(number).context("it was removed")?;
+        self.start_process(number, ports, ClusterState::New)?;
         self.journal.record_action(action);
+
         sleep(RETRY_DELAY * 2).await;
-        if !self.processes.runs(number) {
-            bail!(
-                "{node} stopped again right after its restart: {}",
-                self.processes.fatal_error(number)
-            );
+        if !self.processes.is_running(number) {
+            let error = self.processes.last_fatal_error(number);
+            bail!("{node} stopped again right after its restart: {error}");
         }
         Ok(())
     }
 
-    /// Adds a member, or promotes a learner.
-    async fn add(&self, node: NodeId, is_learner: bool) -> Result<()> {
-        let number = node.0;
-        if self.addresses.of_node(number).is_some() {
-            let is_promotion = !is_learner && self.journal.look(|cluster| cluster.is_learner(node));
-            ensure!(is_promotion, "{node} is already a member");
-            let id = self.id_of(number).await?;
-            self.ask_leader("cluster/member/promote", &json!({ "ID": id.to_string() })).await?;
-            return Ok(());
+    /// Adds a new member, or promotes `node` if it's a learner that's being added as a voter.
+    async fn add_or_promote(&self, node: NodeId, as_learner: bool) -> Result<()> {
+        if self.addresses.ports_of(node.0).is_none() {
+            return self.add_member(node, as_learner).await;
         }
+
+        let is_promotion = !as_learner && self.journal.look(|cluster| cluster.is_learner(node));
+        ensure!(is_promotion, "{node} is already a member");
+        let id = self.fetch_member_id(node.0).await?;
+        self.call_leader("cluster/member/promote", &json!({ "ID": id.to_string() })).await?;
+        Ok(())
+    }
+
+    /// Registers a new member with the leader, and then starts its process.
+    async fn add_member(&self, node: NodeId, as_learner: bool) -> Result<()> {
+        let number = node.0;
         ensure!((1..=MAX_NODES as u32).contains(&number), "nodes are named n1 to n{MAX_NODES}");
         let ports = self.addresses.add(number)?;
         self.start_proxy(number, ports).await?;
-        let url = format!("http://127.0.0.1:{}", ports.gate);
-        let body = json!({ "peerURLs": [url], "isLearner": is_learner });
-        if let Err(error) = self.ask_leader("cluster/member/add", &body).await {
+
+        let body = json!({ "peerURLs": [local_url(ports.proxy)], "isLearner": as_learner });
+        if let Err(error) = self.call_leader("cluster/member/add", &body).await {
             self.release_ports(number)?;
             return Err(error);
         }
+
         self.wait_until_known_to_all(number).await;
-        self.start_member(number, ports, true)?;
+        self.start_member(number, ports, ClusterState::Existing)?;
         if self.wait_until_started(number).await {
             return Ok(());
         }
-        let why = self.processes.fatal_error(number);
-        // A member that never runs would only make majorities harder to reach.
-        self.remove(node).await.with_context(|| format!("{node} could not start: {why}"))?;
+
+        // A member that never runs would only make it harder to reach a majority.
+        let why = self.processes.last_fatal_error(number);
+        self.remove_member(node).await.with_context(|| format!("{node} could not start: {why}"))?;
         bail!("{node} could not start, so it was removed: {why}")
     }
 
-    /// Waits until every running member lists the new one. A new member compares its member list
-    /// with that of the first peer that answers, and exits if they differ.
-    async fn wait_until_known_to_all(&self, new: u32) {
-        let until = Instant::now() + self.options.pace.client_timeout();
+    /// Waits until every running member lists `new_node`, or until the timeout. A new member
+    /// compares its member list with that of the first peer to respond, and exits if they differ.
+    async fn wait_until_known_to_all(&self, new_node: u32) {
+        let deadline = Instant::now() + self.options.pace.client_timeout();
+        let body = json!({ "linearizable": false });
         for (node, ports) in self.addresses.all() {
-            while node != new && self.processes.is_up(node) && Instant::now() < until {
-                let body = json!({ "linearizable": false });
-                let answer = self
-                    .client
-                    .api
-                    .ask(&ports.url(), "cluster/member/list", &body, RETRY_DELAY)
-                    .await;
-                if answer.is_ok_and(|answer| self.members(&answer).any(|(member, _)| member == new))
-                {
+            if node == new_node {
+                continue;
+            }
+
+            let url = ports.client_url();
+            while self.processes.is_up(node) && Instant::now() < deadline {
+                let response =
+                    self.client.api.call(&url, "cluster/member/list", &body, RETRY_DELAY).await;
+                if response.is_ok_and(|list| self.find_member(&list, new_node).is_some()) {
                     break;
                 }
                 sleep(RETRY_DELAY / 10).await;
@@ -130,29 +150,30 @@ impl Cluster {
         }
     }
 
-    /// Waits until a new member reports its status or exits. Returns whether it runs.
+    /// Waits until a new member responds, exits, or times out. Returns whether it's running.
     async fn wait_until_started(&self, node: u32) -> bool {
-        let until = Instant::now() + self.options.pace.client_timeout();
-        let Some(ports) = self.addresses.of_node(node) else { return false };
-        while self.processes.runs(node) && Instant::now() < until {
-            let answer = self
-                .client
-                .api
-                .ask(&ports.url(), "maintenance/status", &json!({}), RETRY_DELAY)
-                .await;
-            if answer.is_ok() {
+        let deadline = Instant::now() + self.options.pace.client_timeout();
+        let Some(ports) = self.addresses.ports_of(node) else { return false };
+        let url = ports.client_url();
+
+        while self.processes.is_running(node) && Instant::now() < deadline {
+            let status =
+                self.client.api.call(&url, "maintenance/status", &json!({}), RETRY_DELAY).await;
+            if status.is_ok() {
                 return true;
             }
             sleep(RETRY_DELAY / 5).await;
         }
-        self.processes.runs(node)
+        self.processes.is_running(node)
     }
 
-    async fn remove(&self, node: NodeId) -> Result<()> {
-        let number = self.known(node)?;
-        let id = self.id_of(number).await?;
-        self.ask_leader("cluster/member/remove", &json!({ "ID": id.to_string() })).await?;
-        // The member may already have exited, on learning of its removal.
+    /// Removes a member from the cluster, kills its process, and deletes its data.
+    async fn remove_member(&self, node: NodeId) -> Result<()> {
+        let number = self.require_member(node)?;
+        let id = self.fetch_member_id(number).await?;
+        self.call_leader("cluster/member/remove", &json!({ "ID": id.to_string() })).await?;
+
+        // The member may already have exited after learning that it was removed.
         self.processes.kill(number);
         self.processes.wipe(number)?;
         self.release_ports(number)?;
@@ -160,59 +181,71 @@ impl Cluster {
         Ok(())
     }
 
-    async fn transfer(&self, node: NodeId) -> Result<()> {
-        let id = self.id_of(self.known(node)?).await?;
+    async fn transfer_leadership(&self, node: NodeId) -> Result<()> {
+        let id = self.fetch_member_id(self.require_member(node)?).await?;
         let body = json!({ "targetID": id.to_string() });
-        self.ask_leader("maintenance/transfer-leadership", &body).await.map(drop)
+        self.call_leader("maintenance/transfer-leadership", &body).await?;
+        Ok(())
     }
 
-    /// Etcd's own id of a member.
-    async fn id_of(&self, node: u32) -> Result<u64> {
-        let answer = self.ask_leader("cluster/member/list", &json!({})).await?;
-        let member = self.members(&answer).find(|(member, _)| *member == node);
-        let (_, member) =
-            member.with_context(|| format!("n{node} is not a member of the cluster"))?;
-        Ok(number(member, "ID"))
+    /// Asks the leader for the ID that etcd assigned to `node`.
+    async fn fetch_member_id(&self, node: u32) -> Result<u64> {
+        let list = self.call_leader("cluster/member/list", &json!({})).await?;
+        let member = self
+            .find_member(&list, node)
+            .with_context(|| format!("n{node} is not a member of the cluster"))?;
+        Ok(u64_field(member, "ID"))
     }
 
-    /// Our nodes in etcd's member list, each with its number.
-    pub(super) fn members<'a>(&self, list: &'a Value) -> impl Iterator<Item = (u32, &'a Value)> {
-        list["members"].as_array().into_iter().flatten().filter_map(|member| {
+    /// Finds the entry for `node` in etcd's member list.
+    fn find_member<'a>(&self, list: &'a Value, node: u32) -> Option<&'a Value> {
+        self.listed_members(list).find(|(number, _)| *number == node).map(|(_, member)| member)
+    }
+
+    /// Pairs each entry in etcd's member list with its node number, which we look up by peer port.
+    /// Skips entries whose port isn't one of ours.
+    pub(super) fn listed_members<'a>(
+        &self,
+        list: &'a Value,
+    ) -> impl Iterator<Item = (u32, &'a Value)> {
+        array_field(list, "members").filter_map(|member| {
             let (_, port) = member["peerURLs"][0].as_str()?.rsplit_once(':')?;
-            Some((self.addresses.at_gate(port.parse().ok()?)?, member))
+            let node = self.addresses.node_advertising(port.parse().ok()?)?;
+            Some((node, member))
         })
     }
 
-    /// Sends a request to the leader, with retries: etcd refuses a membership change until all
-    /// members are healthy.
-    async fn ask_leader(&self, path: &str, body: &Value) -> Result<Value> {
+    /// Sends a request to the leader. This retries for a while, because etcd rejects membership
+    /// changes until all members are healthy.
+    async fn call_leader(&self, path: &str, body: &Value) -> Result<Value> {
         let timeout = self.options.pace.client_timeout();
-        let until = Instant::now() + timeout * 2;
-        let mut last = ApiError::Unanswered;
-        while Instant::now() < until {
-            if let Some(ports) =
-                self.journal.leader().and_then(|leader| self.addresses.of_node(leader.0))
+        let deadline = Instant::now() + timeout * 2;
+        let mut last_error = ApiError::NoResponse;
+
+        while Instant::now() < deadline {
+            if let Some(leader) = self.journal.leader()
+                && let Some(ports) = self.addresses.ports_of(leader.0)
             {
-                match self.client.api.ask(&ports.url(), path, body, timeout).await {
-                    Ok(answer) => return Ok(answer),
-                    Err(ApiError::Refused { why, .. }) if !is_temporary(&why) => {
+                match self.client.api.call(&ports.client_url(), path, body, timeout).await {
+                    Ok(response) => return Ok(response),
+                    Err(ApiError::Rejected { why, .. }) if !is_temporary_rejection(&why) => {
                         bail!("etcd rejected the request: {why}")
                     }
-                    Err(error) => last = error,
+                    Err(error) => last_error = error,
                 }
             }
             sleep(RETRY_DELAY).await;
         }
+
         match self.journal.leader() {
             None => bail!("there is no leader, so this can't be done now"),
-            Some(_) => bail!("{last}"),
+            Some(_) => bail!("{last_error}"),
         }
     }
 }
 
-/// Whether a refusal is temporary.
-fn is_temporary(why: &str) -> bool {
+fn is_temporary_rejection(reason: &str) -> bool {
     ["unhealthy", "not enough started", "in sync with leader", "not leader"]
         .iter()
-        .any(|words| why.contains(words))
+        .any(|phrase| reason.contains(phrase))
 }

@@ -19,17 +19,19 @@ use tokio::time::timeout;
 use super::credentials::Credentials;
 use super::login::Login;
 
-/// The size limit of a response, in bytes. A page of a dump fits even with the longest values of
-/// etcd.
+/// Large enough for one page of a dump, even with the longest values that etcd allows.
 const MAX_RESPONSE_BYTES: usize = 300 * 1024 * 1024;
 
-pub(super) const SILENT: &str = "no response (it's down or unreachable)";
+/// How many characters of an unexpected response are quoted in the error.
+const MAX_EXCERPT_CHARS: usize = 160;
+
+pub(super) const NO_RESPONSE: &str = "no response (it's down or unreachable)";
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum ApiError {
     /// Timed out: the request may or may not have taken effect.
     #[error("the request timed out")]
-    Unanswered,
+    NoResponse,
     /// No connection was made, so the request was not sent.
     #[error("{0}")]
     Unreachable(String),
@@ -39,31 +41,36 @@ pub(super) enum ApiError {
     /// The response does not come from the JSON API. `text` is its first line.
     #[error("the response didn't come from the JSON API of etcd 3.4 or later ({status}: {text})")]
     NotApi { status: StatusCode, text: String },
-    /// Etcd refuses, with its reason and gRPC's status code.
+    /// etcd rejected the request. `code` is the gRPC status code.
     #[error("etcd rejected the request: {why}")]
-    Refused { why: String, code: u64 },
+    Rejected { why: String, code: u64 },
 }
 
 impl ApiError {
-    /// Whether etcd's reason for a refusal contains these words.
-    pub(super) fn says(&self, words: &str) -> bool {
-        matches!(self, Self::Refused { why, .. } if why.contains(words))
+    /// Whether etcd rejected the request with a reason that contains `phrase`.
+    pub(super) fn reason_contains(&self, phrase: &str) -> bool {
+        matches!(self, Self::Rejected { why, .. } if why.contains(phrase))
     }
 
-    /// Whether etcd refuses because its database has reached its quota.
+    /// Whether etcd rejected the request because its database has reached its quota.
     pub(super) fn is_out_of_space(&self) -> bool {
-        self.says("database space exceeded")
+        self.reason_contains("database space exceeded")
     }
 
-    /// Whether etcd has refused a request without executing it.
-    pub(super) fn is_refused_without_effect(&self) -> bool {
-        // The codes for an invalid argument, a missing permission, an exhausted resource, a failed
-        // precondition, and a missing login. Etcd stores the write that fills its database, but
-        // still reports an error.
-        matches!(self, Self::Refused { code: 3 | 7 | 8 | 9 | 16, .. }) && !self.is_out_of_space()
+    /// Whether etcd rejected the request without executing it.
+    pub(super) fn is_rejected_without_effect(&self) -> bool {
+        // etcd stores the write that fills its database, even though it reports an error.
+        if self.is_out_of_space() {
+            return false;
+        }
+
+        // These are gRPC's codes for an invalid argument, a missing permission, an exhausted
+        // resource, a failed precondition, and a missing login.
+        matches!(self, Self::Rejected { code: 3 | 7 | 8 | 9 | 16, .. })
     }
 }
 
+/// Sends requests to individual members, with a timeout and an optional login.
 pub(super) struct Api {
     transport: Transport,
     login: Option<Arc<Login>>,
@@ -72,15 +79,15 @@ pub(super) struct Api {
 impl Api {
     /// Fails if the credentials are invalid.
     pub(super) fn new(credentials: &Credentials) -> anyhow::Result<Self> {
-        let mut plain = HttpConnector::new();
-        plain.set_nodelay(true);
-        plain.enforce_http(false);
-        let connector = HttpsConnectorBuilder::new().with_tls_config(credentials.tls()?);
-        let connector = connector.https_or_http().enable_http1().wrap_connector(plain);
+        let mut tcp = HttpConnector::new();
+        tcp.set_nodelay(true);
+        tcp.enforce_http(false);
+        let connector = HttpsConnectorBuilder::new().with_tls_config(credentials.tls_config()?);
+        let connector = connector.https_or_http().enable_http1().wrap_connector(tcp);
         let transport = Transport(Client::builder(TokioExecutor::new()).build(connector));
 
         let login = credentials
-            .login()?
+            .user_and_password()?
             .map(|(user, password)| Login::new(transport.clone(), user, password));
         Ok(Self { transport, login })
     }
@@ -89,8 +96,8 @@ impl Api {
         self.login.is_some()
     }
 
-    /// Sends a request to the member with this client URL, and logs in if etcd demands it.
-    pub(super) async fn ask(
+    /// Sends a request to the member whose client URL is `url`, logging in if etcd requires it.
+    pub(super) async fn call(
         &self,
         url: &str,
         path: &str,
@@ -103,11 +110,16 @@ impl Api {
                 None => self.transport.post(url, path, body, None).await,
             }
         };
-        timeout(time_limit, response).await.unwrap_or(Err(ApiError::Unanswered))
+        timeout(time_limit, response).await.unwrap_or(Err(ApiError::NoResponse))
     }
 
     /// Reads a JSON page that is not part of the API, such as `version`.
-    pub(super) async fn page(&self, url: &str, path: &str, time_limit: Duration) -> Option<Value> {
+    pub(super) async fn get_page(
+        &self,
+        url: &str,
+        path: &str,
+        time_limit: Duration,
+    ) -> Option<Value> {
         let request = Request::get(format!("{url}/{path}")).body(Body::empty()).ok()?;
         timeout(time_limit, self.transport.send(request)).await.ok()?.ok()
     }
@@ -130,42 +142,55 @@ impl Transport {
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, token);
         }
-        self.send(request.body(Body::from(body.to_string())).map_err(broken)?).await
+        self.send(request.body(Body::from(body.to_string())).map_err(broken_connection)?).await
     }
 
+    /// Sends a request, and parses the response as JSON.
     async fn send(&self, request: Request<Body>) -> Result<Value, ApiError> {
         let response = self.0.request(request).await.map_err(|error| {
             if error.is_connect() {
                 ApiError::Unreachable(root_cause(error))
             } else {
-                broken(error)
+                broken_connection(error)
             }
         })?;
+
         let status = response.status();
-        let bytes =
-            to_bytes(Body::new(response.into_body()), MAX_RESPONSE_BYTES).await.map_err(broken)?;
-        match serde_json::from_slice(&bytes) {
-            Ok(answer) if status.is_success() => Ok(answer),
-            answer => Err(answer.ok().as_ref().and_then(refusal).unwrap_or_else(|| {
-                let text = String::from_utf8_lossy(&bytes);
-                let text = text.trim().lines().take(1).flat_map(str::chars).take(160).collect();
-                ApiError::NotApi { status, text }
-            })),
-        }
+        let bytes = to_bytes(Body::new(response.into_body()), MAX_RESPONSE_BYTES)
+            .await
+            .map_err(broken_connection)?;
+        parse_response(status, &bytes)
     }
 }
 
-fn broken(error: impl std::error::Error + Send + Sync + 'static) -> ApiError {
+/// Returns the JSON in a successful response. Anything else is either one of etcd's errors or a
+/// sign that we aren't talking to its API.
+fn parse_response(status: StatusCode, body: &[u8]) -> Result<Value, ApiError> {
+    if let Ok(json) = serde_json::from_slice::<Value>(body) {
+        if status.is_success() {
+            return Ok(json);
+        }
+        if let Some(error) = parse_error(&json) {
+            return Err(error);
+        }
+    }
+
+    let body = String::from_utf8_lossy(body);
+    let first_line = body.trim().lines().next().unwrap_or_default();
+    Err(ApiError::NotApi { status, text: first_line.chars().take(MAX_EXCERPT_CHARS).collect() })
+}
+
+fn broken_connection(error: impl std::error::Error + Send + Sync + 'static) -> ApiError {
     ApiError::Broken(root_cause(error))
 }
 
-/// Keeps only the root cause, and puts the usual ones into plain words.
+/// Returns the message of an error's root cause, using plainer wording for the common ones.
 fn root_cause(error: impl std::error::Error + Send + Sync + 'static) -> String {
     let error = anyhow::Error::new(error);
     let cause = error.root_cause();
     match cause.downcast_ref::<io::Error>().map(io::Error::kind) {
         Some(ErrorKind::ConnectionRefused) => "Connection refused: etcd is not running".into(),
-        Some(ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable) => SILENT.into(),
+        Some(ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable) => NO_RESPONSE.into(),
         Some(ErrorKind::ConnectionReset | ErrorKind::BrokenPipe) => {
             "the connection was lost".into()
         }
@@ -173,46 +198,53 @@ fn root_cause(error: impl std::error::Error + Send + Sync + 'static) -> String {
     }
 }
 
-/// Parses an error response. Returns `None` if it has no reason, as etcd's always have.
-fn refusal(answer: &Value) -> Option<ApiError> {
-    let why = answer.get("error").or(answer.get("message"))?.as_str()?;
-    // After these errors, the outcome is unknown.
-    let is_open =
+/// Parses an error response. Returns `None` if it gives no reason, because etcd always gives one.
+fn parse_error(response: &Value) -> Option<ApiError> {
+    let why = response.get("error").or(response.get("message"))?.as_str()?;
+
+    // After these errors the request may still take effect, just as if there were no response.
+    let is_outcome_unknown =
         ["timed out", "no leader", "leader changed", "unavailable", "deadline", "canceled"]
             .iter()
-            .any(|words| why.contains(words));
-    if is_open {
-        return Some(ApiError::Unanswered);
+            .any(|phrase| why.contains(phrase));
+    if is_outcome_unknown {
+        return Some(ApiError::NoResponse);
     }
+
     let why = why.trim_start_matches("etcdserver: ").trim_start_matches("mvcc: ").to_string();
-    Some(ApiError::Refused { why, code: number(answer, "code") })
+    Some(ApiError::Rejected { why, code: u64_field(response, "code") })
 }
 
-/// Parses a response to `maintenance/status`. `ids` maps etcd's member ids to node numbers.
-pub(super) fn status(node: u32, answer: &Value, ids: &BTreeMap<u64, u32>) -> Status {
+/// Parses a response to `maintenance/status`. `ids` maps etcd's member IDs to node numbers.
+pub(super) fn parse_status(node: u32, response: &Value, ids: &BTreeMap<u64, u32>) -> Status {
     Status {
         node,
         // Despite its name, this field is the term of the last applied entry.
-        term: number(answer, "raftTerm"),
-        leader: ids.get(&number(answer, "leader")).copied(),
-        commit_index: number(answer, "raftIndex"),
-        last_applied: number(answer, "raftAppliedIndex"),
+        term: u64_field(response, "raftTerm"),
+        leader: ids.get(&u64_field(response, "leader")).copied(),
+        commit_index: u64_field(response, "raftIndex"),
+        last_applied: u64_field(response, "raftAppliedIndex"),
     }
 }
 
-/// Base64, as etcd's JSON API expects for keys and values.
-pub(super) fn encoded(bytes: impl AsRef<[u8]>) -> String {
+/// Iterates over the array field `name`. etcd omits empty arrays.
+pub(super) fn array_field<'a>(value: &'a Value, name: &'a str) -> impl Iterator<Item = &'a Value> {
+    value[name].as_array().into_iter().flatten()
+}
+
+/// Encodes a key or a value for etcd's JSON API.
+pub(super) fn to_base64(bytes: impl AsRef<[u8]>) -> String {
     Base64::encode_string(bytes.as_ref())
 }
 
-/// Decodes the Base64 field `name`. Etcd omits an empty one.
-pub(super) fn decoded(value: &Value, name: &str) -> Vec<u8> {
+/// Decodes the Base64 field `name`. etcd omits an empty one.
+pub(super) fn bytes_field(value: &Value, name: &str) -> Vec<u8> {
     Base64::decode_vec(value[name].as_str().unwrap_or_default()).unwrap_or_default()
 }
 
-/// Reads the numeric field `name`. Etcd writes 64-bit numbers as strings, and omits zeros.
-pub(super) fn number(value: &Value, name: &str) -> u64 {
+/// Reads the numeric field `name`. etcd writes 64-bit numbers as strings, and omits zeros.
+pub(super) fn u64_field(value: &Value, name: &str) -> u64 {
     let field = value.get(name);
-    let text = field.and_then(Value::as_str).and_then(|text| text.parse().ok());
-    text.or(field.and_then(Value::as_u64)).unwrap_or_default()
+    let from_string = field.and_then(Value::as_str).and_then(|text| text.parse().ok());
+    from_string.or(field.and_then(Value::as_u64)).unwrap_or_default()
 }

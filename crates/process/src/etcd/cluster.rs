@@ -1,4 +1,4 @@
-//! Starts, watches and stops a local etcd cluster.
+//! Starts and stops a local etcd cluster, along with its proxies and background tasks.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -21,9 +21,9 @@ use super::api::Api;
 use super::client::Client;
 use super::credentials::Credentials;
 use super::executable::EtcdExecutable;
-use super::ports::{Addresses, LOCK, Ports};
-use super::processes::Processes;
-use super::proxy::{Http, MemberProxy, http, serve};
+use super::ports::{Addresses, LOCK_FILE, Ports, local_url};
+use super::processes::{ClusterState, Processes};
+use super::proxy::{HttpClient, MemberProxy, http_client, serve};
 use crate::live::network::Network;
 use crate::live::{Journal, Live, LiveStore, span};
 use crate::lock;
@@ -31,9 +31,9 @@ use crate::lock;
 /// The timing of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pace {
-    /// Ten times slower than etcd's default, with delayed messages, so that a viewer can follow.
+    /// Slow enough for a person to follow, with longer timeouts and delayed messages.
     Slow,
-    /// Etcd's default timing.
+    /// etcd's default timing.
     Fast,
 }
 
@@ -60,7 +60,7 @@ impl Pace {
         }
     }
 
-    /// The client timeout: somewhat longer than an election may take.
+    /// How long a client waits for a response, which is a little longer than an election may take.
     pub(super) const fn client_timeout(self) -> Duration {
         match self {
             Self::Slow => Duration::from_secs(15),
@@ -69,6 +69,7 @@ impl Pace {
     }
 }
 
+/// The settings for [`Cluster::start`].
 #[derive(Clone, Debug)]
 pub struct Options {
     pub program: EtcdExecutable,
@@ -79,16 +80,16 @@ pub struct Options {
     pub pace: Pace,
     /// The delay added to each message.
     pub latency: Duration,
-    /// Bypass the proxy, to measure its overhead. No messages are observed then.
+    /// Whether to bypass the proxy in order to measure its overhead. No messages are recorded then.
     pub is_direct: bool,
-    /// Delete existing data first.
+    /// Whether to delete any existing data first.
     pub is_new: bool,
 }
 
 /// Locks the data folder for as long as the returned file is open. Fails if another process holds
 /// the lock.
 fn lock_folder(folder: &Path) -> Result<File> {
-    let file = File::create(folder.join(LOCK))
+    let file = File::create(folder.join(LOCK_FILE))
         .with_context(|| format!("Can't write to {}.", folder.display()))?;
     let folder = folder.display();
     file.try_lock()
@@ -96,7 +97,7 @@ fn lock_folder(folder: &Path) -> Result<File> {
     Ok(file)
 }
 
-/// A real etcd cluster.
+/// An etcd cluster that Kvorum runs on this machine.
 pub struct Cluster {
     pub(super) options: Options,
     pub(super) journal: Arc<Journal>,
@@ -104,7 +105,7 @@ pub struct Cluster {
     pub(super) addresses: Arc<Addresses>,
     pub(super) processes: Processes,
     pub(super) client: Client,
-    http: Http,
+    http: HttpClient,
     /// Background tasks that live as long as the cluster.
     tasks: Mutex<JoinSet<()>>,
     /// The task of each member's proxy.
@@ -113,13 +114,13 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the members' processes, with their existing data if any. They exit when this process
-    /// does.
+    /// Starts the members, reusing any existing data. They exit when this process does.
     pub async fn start(options: Options) -> Result<Arc<Self>> {
         let folder = options.data.clone();
         if !(1..=9).contains(&options.members) {
             bail!("A real cluster can have 1 to 9 members, not {}.", options.members);
         }
+
         fs::create_dir_all(&folder).with_context(|| {
             let folder = folder.display();
             format!(
@@ -130,11 +131,13 @@ impl Cluster {
         if options.is_new {
             Addresses::delete_data(&folder)?;
         }
-        let addresses = Arc::new(Addresses::of(&folder, options.members)?);
-        let (program, pace) = (options.program.clone(), options.pace);
+        let addresses = Arc::new(Addresses::load_or_create(&folder, options.members)?);
+
+        let executable = options.program.clone();
+        let pace = options.pace;
         let has_data = |node: &u32| folder.join(format!("n{node}")).exists();
         let journal = Arc::new(Journal::new(SystemInfo {
-            engine: format!("etcd {}", program.version),
+            engine: format!("etcd {}", executable.version),
             heartbeat: span(pace.heartbeat()),
             election_timeout: span(pace.election_timeout()),
             latency: span(options.latency),
@@ -142,12 +145,13 @@ impl Cluster {
             has_old_data: addresses.all().keys().any(has_data),
             ..SystemInfo::default()
         }));
+
         let api = Api::new(&Credentials::default())?;
         let cluster = Arc::new(Self {
             network: Arc::new(Network::new(Arc::clone(&journal), options.latency)),
-            processes: Processes::new(program, folder, pace, Arc::clone(&journal)),
+            processes: Processes::new(executable, folder, pace, Arc::clone(&journal)),
             client: Client::new(api, Arc::clone(&journal), options.latency, pace.client_timeout()),
-            http: http(),
+            http: http_client(),
             tasks: Mutex::default(),
             proxies: Mutex::default(),
             folder_lock: Mutex::new(Some(folder_lock)),
@@ -155,27 +159,29 @@ impl Cluster {
             journal,
             addresses,
         });
-        cluster.start_all().await?;
+
+        cluster.start_all_members().await?;
         cluster.spawn_task(Arc::clone(&cluster).watch());
-        let compacting = Arc::clone(&cluster);
-        cluster.spawn_task(async move { compacting.client.keep_compact().await });
+        let task_cluster = Arc::clone(&cluster);
+        cluster.spawn_task(async move { task_cluster.client.compact_periodically().await });
         Ok(cluster)
     }
 
-    async fn start_all(&self) -> Result<()> {
+    /// Starts every proxy, and then every member whose disk wasn't wiped in an earlier run.
+    async fn start_all_members(&self) -> Result<()> {
         let members = self.addresses.all();
         let voters = members.keys().copied().collect();
         self.journal.record(TraceEventKind::Members { voters, learners: Vec::new() });
         for (node, ports) in &members {
             self.start_proxy(*node, *ports).await?;
         }
-        let is_new = members.keys().all(|node| !self.processes.has_data(*node));
+
+        let is_new_cluster = members.keys().all(|node| !self.processes.has_data(*node));
         for (node, ports) in members {
-            if is_new || self.processes.has_data(node) {
-                self.start_member(node, ports, false)?;
+            if is_new_cluster || self.processes.has_data(node) {
+                self.start_member(node, ports, ClusterState::New)?;
             } else {
-                // Its disk was wiped in an earlier run. If started, it would found a cluster of its
-                // own.
+                // A wiped member would form a cluster of its own if we started it.
                 self.journal.record(TraceEventKind::Started { node });
                 self.journal.record_action(&Action::Wipe(NodeId(node)));
             }
@@ -186,13 +192,14 @@ impl Cluster {
     /// Starts a member's proxy, on the port that its peers connect to.
     pub(super) async fn start_proxy(&self, node: u32, ports: Ports) -> Result<()> {
         let listener =
-            TcpListener::bind((Ipv4Addr::LOCALHOST, ports.gate)).await.with_context(|| {
+            TcpListener::bind((Ipv4Addr::LOCALHOST, ports.proxy)).await.with_context(|| {
                 format!(
                     "Another program is using port {}, which n{node} needs. Stop that program, \
                      or start a new cluster with `--new`.",
-                    ports.gate
+                    ports.proxy
                 )
             })?;
+
         let proxy = MemberProxy {
             node,
             network: Arc::clone(&self.network),
@@ -204,7 +211,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Stops the proxy of a node that is no member, and forgets its ports.
+    /// Stops the proxy and forgets the ports of a node that was removed or couldn't be added.
     pub(super) fn release_ports(&self, node: u32) -> Result<()> {
         let proxy = lock(&self.proxies).remove(&node);
         if let Some(proxy) = proxy {
@@ -213,24 +220,29 @@ impl Cluster {
         self.addresses.remove(node)
     }
 
-    /// Starts a member for the first time in this run. With `joins`, it joins an existing cluster.
-    pub(super) fn start_member(&self, node: u32, ports: Ports, joins: bool) -> Result<()> {
-        self.start_process(node, ports, joins)?;
+    /// Starts a member for the first time in this run, and records its name and URL.
+    pub(super) fn start_member(&self, node: u32, ports: Ports, state: ClusterState) -> Result<()> {
+        self.start_process(node, ports, state)?;
         self.journal.record(TraceEventKind::Started { node });
         let health =
-            Health { node, name: format!("n{node}"), url: ports.url(), ..Health::default() };
+            Health { node, name: format!("n{node}"), url: ports.client_url(), ..Health::default() };
         self.journal.record(TraceEventKind::Health(health));
         Ok(())
     }
 
-    pub(super) fn start_process(&self, node: u32, ports: Ports, joins: bool) -> Result<()> {
-        let all = self.addresses.all().into_iter();
-        let is_direct = self.options.is_direct;
-        let port = |ports: Ports| if is_direct { ports.peer } else { ports.gate };
-        let all = all.map(|(node, ports)| format!("n{node}=http://127.0.0.1:{}", port(ports)));
-        let members = all.collect::<Vec<_>>().join(",");
-        let ports = Ports { gate: port(ports), ..ports };
-        self.processes.start(node, ports, &members, joins)
+    /// Starts a member's process, telling it where to reach each of its peers.
+    pub(super) fn start_process(&self, node: u32, ports: Ports, state: ClusterState) -> Result<()> {
+        let bypasses_proxy = self.options.is_direct;
+        let advertised_port = |ports: Ports| if bypasses_proxy { ports.peer } else { ports.proxy };
+
+        let mut peer_urls = Vec::new();
+        for (member, member_ports) in self.addresses.all() {
+            peer_urls.push(format!("n{member}={}", local_url(advertised_port(member_ports))));
+        }
+
+        // The member advertises whichever port is in the `proxy` field.
+        let ports = Ports { proxy: advertised_port(ports), ..ports };
+        self.processes.start(node, ports, &peer_urls.join(","), state)
     }
 
     fn spawn_task(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
@@ -240,7 +252,7 @@ impl Cluster {
 
 impl LiveStore for Cluster {
     fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
-        Box::pin(self.answer(operation, via))
+        Box::pin(self.handle_http_request(operation, via))
     }
 
     fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer> {
@@ -248,7 +260,7 @@ impl LiveStore for Cluster {
     }
 
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
-        Box::pin(self.client.health())
+        Box::pin(self.client.check_health())
     }
 }
 

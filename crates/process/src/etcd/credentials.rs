@@ -1,5 +1,4 @@
-//! How Kvorum and an etcd cluster prove to each other who they are. The flags are those of
-//! `etcdctl`.
+//! The certificates and login for connecting to an existing cluster. The flags match `etcdctl`'s.
 
 #![cfg_attr(
     not(target_arch = "x86_64"),
@@ -40,7 +39,9 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    pub(super) fn tls(&self) -> Result<ClientConfig> {
+    /// Builds the TLS configuration from the certificate files. Only `--cacert` is trusted, so the
+    /// system's root certificates aren't used.
+    pub(super) fn tls_config(&self) -> Result<ClientConfig> {
         // Plain HTTP never calls the cryptography library, so it works on any processor.
         #[cfg(target_arch = "x86_64")]
         if self.cacert.is_some() || self.cert.is_some() {
@@ -49,28 +50,29 @@ impl Credentials {
 
         let mut roots = RootCertStore::empty();
         if let Some(file) = &self.cacert {
-            roots.add_parsable_certificates(certificates(file)?);
+            roots.add_parsable_certificates(read_certificates(file)?);
         }
         let tls = ClientConfig::builder_with_provider(Arc::new(default_provider()))
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots);
-        let (Some(cert), Some(file)) = (&self.cert, &self.key) else {
+
+        let (Some(cert), Some(key_file)) = (&self.cert, &self.key) else {
             return Ok(tls.with_no_client_auth());
         };
-        let key = PrivateKeyDer::from_pem_file(file).map_err(|why| {
-            anyhow!("{} doesn't contain a private key in PEM format: {why}", file.display())
+        let key = PrivateKeyDer::from_pem_file(key_file).map_err(|why| {
+            anyhow!("{} doesn't contain a private key in PEM format: {why}", key_file.display())
         })?;
-        tls.with_client_auth_cert(certificates(cert)?, key).with_context(|| {
+        tls.with_client_auth_cert(read_certificates(cert)?, key).with_context(|| {
             format!(
                 "The key in {} doesn't match the certificate in {}",
-                file.display(),
+                key_file.display(),
                 cert.display()
             )
         })
     }
 
-    /// Name and password.
-    pub(super) fn login(&self) -> Result<Option<(String, String)>> {
+    /// Returns the username and password, or `None` if `--user` wasn't given.
+    pub(super) fn user_and_password(&self) -> Result<Option<(String, String)>> {
         let Some(user) = &self.user else { return Ok(None) };
         if let Some((name, password)) = user.split_once(':') {
             return Ok(Some((name.to_string(), password.to_string())));
@@ -83,12 +85,16 @@ impl Credentials {
     }
 }
 
-fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
-    let all: Vec<_> = CertificateDer::pem_file_iter(file)
+fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
+    let certificates: Vec<_> = CertificateDer::pem_file_iter(file)
         .and_then(Iterator::collect)
         .map_err(|why| anyhow!("Can't read {}: {why}", file.display()))?;
-    ensure!(!all.is_empty(), "{} doesn't contain a certificate in PEM format.", file.display());
-    Ok(all)
+    ensure!(
+        !certificates.is_empty(),
+        "{} doesn't contain a certificate in PEM format.",
+        file.display()
+    );
+    Ok(certificates)
 }
 
 /// The features that Graviola panics without, and whether this processor has each one.

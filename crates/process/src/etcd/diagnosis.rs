@@ -1,28 +1,32 @@
-//! Explains why an endpoint of a cluster that somebody else runs can't be used, and what helps.
+//! Explains why an endpoint of an existing cluster doesn't work, and suggests a fix.
 
 use std::time::Duration;
 
 use axum::http::StatusCode;
 
-use super::api::{Api, ApiError, SILENT};
-use super::executable::release;
+use super::api::{Api, ApiError, NO_RESPONSE};
+use super::executable::{MIN_VERSION, parse_version};
 
-const HTTP_PORT: &str = "If etcd was started with --listen-client-http-urls, use that address";
+const HTTP_PORT_ADVICE: &str =
+    "If etcd was started with --listen-client-http-urls, use that address";
 
-const FREE_SPACE: &str = "Compact and defragment the database, then run `etcdctl alarm disarm`";
+const FREE_SPACE_ADVICE: &str =
+    "Compact and defragment the database, then run `etcdctl alarm disarm`";
 
-/// The cause of a failed request for a member's status. It may read further pages at the same
-/// address.
-pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: Duration) -> String {
-    let version = async || {
-        let page = api.page(url, "version", timeout).await?;
-        Some(page.get("etcdserver")?.as_str()?.to_string())
-    };
+/// Explains why a request for a member's status failed. This may send further requests to the same
+/// URL to narrow down the cause.
+pub(super) async fn explain_status_error(
+    api: &Api,
+    url: &str,
+    error: &ApiError,
+    timeout: Duration,
+) -> String {
     match error {
-        _ if error.says("permission denied") => {
-            let etcd = version()
-                .await
-                .map_or("this version of etcd".to_string(), |version| format!("etcd {version}"));
+        _ if error.reason_contains("permission denied") => {
+            let etcd = match fetch_version(api, url, timeout).await {
+                Some(version) => format!("etcd {version}"),
+                None => "this version of etcd".to_string(),
+            };
             format!(
                 "{etcd} only reports its status to users with the root role. Specify one with \
                  --user, or upgrade to a release that accepts any user (3.5.32 or later for \
@@ -34,65 +38,81 @@ pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: D
              common name (CN). Use a certificate without one, and log in with --user"
                 .to_string()
         }
-        ApiError::NotApi { status: StatusCode::NOT_FOUND, .. } => match version().await {
-            None => error.to_string(),
-            Some(version) if release(&version) < (3, 4, 0) => {
-                format!("found etcd {version}, but Kvorum needs 3.4 or later")
-            }
-            Some(_) if api.page(url, "raft/probing", timeout).await.is_some() => {
-                "this is the member's peer port. Use its client port instead, which is usually \
-                 2379"
-                    .to_string()
-            }
-            Some(version) => format!(
-                "etcd {version} is running with its JSON API disabled. Start it with \
-                 --enable-grpc-gateway, or add `enable-grpc-gateway: true` to its configuration \
-                 file"
-            ),
-        },
+        ApiError::NotApi { status: StatusCode::NOT_FOUND, .. } => {
+            explain_missing_api(api, url, timeout).await.unwrap_or_else(|| error.to_string())
+        }
         ApiError::Broken(why) | ApiError::Unreachable(why) if is_certificate_alert(why) => {
             format!(
                 "{why}: etcd requires a trusted client certificate. Provide one with --cert and \
                  --key"
             )
         }
-        // A port for gRPC alone begins every connection with a frame of HTTP/2.
+        // A port that serves only gRPC starts every connection with an HTTP/2 frame.
         ApiError::Broken(why)
             if why.contains("invalid HTTP version") || why.contains("unexpected message") =>
         {
-            format!("this port does not speak HTTP/1, which the JSON API needs. {HTTP_PORT}")
+            format!("this port does not speak HTTP/1, which the JSON API needs. {HTTP_PORT_ADVICE}")
         }
         ApiError::Broken(why) => {
-            let tls = if url.starts_with("http://") {
+            let tls_advice = if url.starts_with("http://") {
                 " If the port expects TLS, use https:// and add --cacert."
             } else {
                 ""
             };
-            format!("the connection closed without a response ({why}).{tls} {HTTP_PORT}")
+            format!(
+                "the connection closed without a response ({why}).{tls_advice} {HTTP_PORT_ADVICE}"
+            )
         }
-        ApiError::Unanswered => SILENT.to_string(),
+        ApiError::NoResponse => NO_RESPONSE.to_string(),
         _ => with_advice(api, error),
     }
 }
 
-/// Whether the other side has ended TLS because of our certificate, or its absence.
+/// Explains why `url` has no JSON API. Returns `None` if the server doesn't appear to be etcd.
+async fn explain_missing_api(api: &Api, url: &str, timeout: Duration) -> Option<String> {
+    let version = fetch_version(api, url, timeout).await?;
+    if parse_version(&version) < MIN_VERSION {
+        return Some(format!("found etcd {version}, but Kvorum needs 3.4 or later"));
+    }
+
+    let is_peer_port = api.get_page(url, "raft/probing", timeout).await.is_some();
+    if is_peer_port {
+        let explanation =
+            "this is the member's peer port. Use its client port instead, which is usually 2379";
+        return Some(explanation.to_string());
+    }
+
+    Some(format!(
+        "etcd {version} is running with its JSON API disabled. Start it with \
+         --enable-grpc-gateway, or add `enable-grpc-gateway: true` to its configuration file"
+    ))
+}
+
+async fn fetch_version(api: &Api, url: &str, timeout: Duration) -> Option<String> {
+    let page = api.get_page(url, "version", timeout).await?;
+    Some(page.get("etcdserver")?.as_str()?.to_string())
+}
+
+/// Whether the server ended the TLS session because our certificate is missing or untrusted.
 fn is_certificate_alert(why: &str) -> bool {
     why.contains("alert") && (why.contains("Certificate") || why.contains("UnknownCA"))
 }
 
 /// Explains an error in a member's status if it is an alarm, such as `memberID:7 alarm:NOSPACE`.
-pub(super) fn of_alarm(error: &str) -> Option<String> {
+pub(super) fn explain_alarm(error: &str) -> Option<String> {
     let alarm = error.split_once("alarm:")?.1.trim();
-    let advice = if alarm == "NOSPACE" { FREE_SPACE } else { "See `etcdctl alarm list`" };
+    let advice = if alarm == "NOSPACE" { FREE_SPACE_ADVICE } else { "See `etcdctl alarm list`" };
     Some(format!("etcd has raised the {alarm} alarm and is rejecting writes. {advice}"))
 }
 
-/// The error, and for a common refusal what helps.
+/// Formats an error, adding advice if it's caused by a missing login or a full database.
 pub(super) fn with_advice(api: &Api, error: &ApiError) -> String {
-    if error.says("user name is empty") || error.says("permission denied") && !api.has_login() {
+    let needs_login = error.reason_contains("user name is empty")
+        || (error.reason_contains("permission denied") && !api.has_login());
+    if needs_login {
         "this cluster requires authentication; log in with --user".to_string()
     } else if error.is_out_of_space() {
-        format!("{error}. {FREE_SPACE}")
+        format!("{error}. {FREE_SPACE_ADVICE}")
     } else {
         error.to_string()
     }
@@ -132,8 +152,9 @@ mod tests {
         let reader = Credentials { user: Some("reader:word".into()), ..Credentials::default() };
         let (api, timeout) = (Api::new(&reader).unwrap(), Duration::from_secs(60));
         for _ in 0..3 {
-            let error = api.ask(&url, "maintenance/status", &json!({}), timeout).await.unwrap_err();
-            let cause = of_status(&api, &url, &error, timeout).await;
+            let error =
+                api.call(&url, "maintenance/status", &json!({}), timeout).await.unwrap_err();
+            let cause = explain_status_error(&api, &url, &error, timeout).await;
             assert!(cause.starts_with("etcd 3.5.30 ") && cause.contains("root role"), "{cause}");
         }
         assert_eq!(logins.load(Ordering::Relaxed), 1);

@@ -1,7 +1,8 @@
-//! An etcd cluster that somebody else runs, seen through its API alone.
+//! Watches an etcd cluster that Kvorum didn't start, using only its API.
 //!
-//! Only the addresses that the user has named are contacted, never those that a member lists. The
-//! page gets no stores: they may be large, and their secrets would end up in recordings.
+//! We contact only the addresses that the user gave us, never the ones that a member lists. The
+//! members' stores aren't sent to the app, because they may be large and any secrets in them would
+//! end up in recordings.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -20,11 +21,11 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::api::{Api, ApiError, SILENT, number, status};
+use super::api::{Api, ApiError, NO_RESPONSE, array_field, parse_status, u64_field};
 use super::client::{Client, ClientError};
 use super::credentials::Credentials;
 use super::diagnosis;
-use super::urls::urls;
+use super::urls::parse_endpoints;
 use crate::live::{Journal, Live, LiveStore};
 use crate::lock;
 
@@ -33,16 +34,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// After this silence, a member that has answered before counts as unreachable.
+/// A member that has responded before is considered unreachable after this long without a response.
 const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The endpoints of one cluster.
+/// A connection to an existing cluster, which keeps polling the cluster's endpoints.
 pub struct Endpoints {
     client: Client,
     journal: Arc<Journal>,
-    /// Etcd's id of the cluster.
-    id: u64,
-    /// The endpoints that failed at the start, each with the cause.
+    cluster_id: u64,
+    /// The URL and the error of each endpoint that failed when we first connected.
     failures: Vec<(String, String)>,
     known: Mutex<KnownMembers>,
     watchers: Mutex<JoinSet<()>>,
@@ -51,7 +51,7 @@ pub struct Endpoints {
 /// The membership that was last written to the journal.
 #[derive(Default)]
 struct KnownMembers {
-    /// Maps etcd's member ids to node numbers. Numbers are never reused.
+    /// Maps etcd's member IDs to node numbers. Numbers are never reused.
     numbers: BTreeMap<u64, u32>,
     /// The current members.
     members: BTreeMap<u32, Member>,
@@ -65,113 +65,156 @@ struct Member {
     endpoint: Option<String>,
 }
 
-/// An endpoint's answers to `maintenance/status`, and to `cluster/member/list`, which a learner
-/// refuses.
-type PollResponses = (Value, Result<Value, ApiError>);
+/// An endpoint's responses to one poll.
+struct PollResponses {
+    status: Value,
+    /// Learners reject the request for this list.
+    member_list: Result<Value, ApiError>,
+}
+
+impl PollResponses {
+    fn cluster_id(&self) -> u64 {
+        u64_field(&self.status["header"], "cluster_id")
+    }
+
+    fn member_id(&self) -> u64 {
+        u64_field(&self.status["header"], "member_id")
+    }
+}
+
+/// The error is an explanation for the user.
+type PollResult = Result<PollResponses, String>;
 
 impl Endpoints {
-    /// Starts watching. An address is a URL, or a host with or without a port. Fails if no endpoint
-    /// answers, or if they belong to different clusters.
+    /// Starts watching a cluster. Each address is a URL, or a host with an optional port. Fails if
+    /// no endpoint returns the member list, or if the endpoints belong to different clusters.
     pub async fn connect(
         addresses: &[String],
         credentials: &Credentials,
         may_write: bool,
     ) -> Result<Arc<Self>> {
-        let urls = urls(addresses, credentials.cacert.is_some())?;
+        let urls = parse_endpoints(addresses, credentials.cacert.is_some())?;
         let api = Api::new(credentials)?;
-        let answers = join_all(urls.iter().map(|url| poll(&api, url, false))).await;
-        let answers: Vec<_> = urls.iter().zip(answers).collect();
-        let answered =
-            || answers.iter().filter_map(|(url, answer)| Some((url, answer.as_ref().ok()?)));
-        let Some((first, (report, Ok(list)))) = answered().find(|(_, answer)| answer.1.is_ok())
-        else {
-            let why = |(url, answer): &(_, Result<PollResponses, String>)| match answer {
-                Ok((_, Err(error))) if !error.says("for learner") => {
-                    format!("\n  {url}: can't get the member list: {error}")
-                }
-                Ok(_) => {
-                    format!(
-                        "\n  {url}: can't get the member list; use the endpoint of a voting member"
-                    )
-                }
-                Err(why) => format!("\n  {url}: {why}"),
-            };
-            bail!(
-                "Can't watch any of the endpoints.{}",
-                answers.iter().map(why).collect::<String>()
-            );
-        };
-        let id = number(&report["header"], "cluster_id");
-        if let Some((other, _)) =
-            answered().find(|(_, answer)| number(&answer.0["header"], "cluster_id") != id)
-        {
-            bail!("{first} and {other} belong to different clusters.");
+        let results = join_all(urls.iter().map(|url| poll(&api, url, false))).await;
+
+        let mut responding = Vec::new();
+        let mut failures = Vec::new();
+        for (url, result) in urls.iter().zip(&results) {
+            match result {
+                Ok(responses) => responding.push((url.as_str(), responses)),
+                Err(why) => failures.push((url.clone(), why.clone())),
+            }
         }
+
+        // The first endpoint that lists the members determines which cluster we're watching.
+        let first_with_list = responding.iter().find_map(|&(url, responses)| {
+            Some((url, responses, responses.member_list.as_ref().ok()?))
+        });
+        let Some((first_url, first, member_list)) = first_with_list else {
+            bail!("Can't watch any of the endpoints.{}", describe_failed_polls(&urls, &results));
+        };
+        let cluster_id = first.cluster_id();
+        for (url, responses) in &responding {
+            if responses.cluster_id() != cluster_id {
+                bail!("{first_url} and {url} belong to different clusters.");
+            }
+        }
+
         let journal = Arc::new(Journal::new(SystemInfo {
-            engine: format!("etcd {}", report["version"].as_str().unwrap_or_default()),
+            engine: format!("etcd {}", first.status["version"].as_str().unwrap_or_default()),
             system: if may_write { System::WritableEndpoints } else { System::Endpoints },
             ..SystemInfo::default()
         }));
-        let client = Client::new(api, Arc::clone(&journal), Duration::ZERO, REQUEST_TIMEOUT);
-        let (known, watchers) = Default::default();
-        let failed =
-            answers.iter().filter_map(|(url, answer)| Some((*url, answer.as_ref().err()?)));
-        let failures = failed.map(|(url, why)| (url.clone(), why.clone())).collect();
-        let cluster = Arc::new(Self { client, journal, id, failures, known, watchers });
-        let answering =
-            answered().map(|(url, answer)| (number(&answer.0["header"], "member_id"), *url));
-        cluster.update_members(list, &answering.map(|(id, url)| (id, url.as_str())).collect());
-        for (url, answer) in answers {
-            let watcher = watch(Arc::downgrade(&cluster), url.clone(), answer.is_ok());
-            cluster.update(url, answer);
+        let cluster = Arc::new(Self {
+            client: Client::new(api, Arc::clone(&journal), Duration::ZERO, REQUEST_TIMEOUT),
+            journal,
+            cluster_id,
+            failures,
+            known: Mutex::default(),
+            watchers: Mutex::default(),
+        });
+
+        let urls_by_id: BTreeMap<u64, &str> =
+            responding.iter().map(|&(url, responses)| (responses.member_id(), url)).collect();
+        cluster.update_members(member_list, &urls_by_id);
+        for (url, result) in urls.iter().zip(results) {
+            let watcher = watch_endpoint(Arc::downgrade(&cluster), url.clone(), result.is_ok());
+            cluster.record_poll(url, result);
             lock(&cluster.watchers).spawn(watcher);
         }
         Ok(cluster)
     }
 
-    /// A line for each member: `n1 is infra1 at http://10.0.0.1:2379`. Then a line for each
-    /// endpoint that failed and is not the address of a member.
+    /// Returns a line for each member, such as `n1 is infra1 at http://10.0.0.1:2379`, followed by
+    /// a line for each failed endpoint that doesn't belong to a member.
     pub fn introduction(&self) -> Vec<String> {
-        let line = |member: &Member| {
-            let Health { node, name, url, problem, .. } = &member.health;
-            let problem =
-                problem.as_ref().map(|problem| format!(": {problem}")).unwrap_or_default();
-            format!("n{node} is {name} at {url}{problem}")
-        };
         let known = lock(&self.known);
-        let is_member =
-            |url: &String| known.members.values().any(|member| member.health.url == *url);
-        let others = self.failures.iter().filter(|(url, _)| !is_member(url));
-        let others = others.map(|(url, why)| format!("{url}: {why}"));
-        known.members.values().map(line).chain(others).collect()
+        let mut lines = Vec::new();
+
+        for member in known.members.values() {
+            let Health { node, name, url, problem, .. } = &member.health;
+            lines.push(match problem {
+                Some(problem) => format!("n{node} is {name} at {url}: {problem}"),
+                None => format!("n{node} is {name} at {url}"),
+            });
+        }
+
+        for (url, why) in &self.failures {
+            let is_member = known.members.values().any(|member| member.health.url == *url);
+            if !is_member {
+                lines.push(format!("{url}: {why}"));
+            }
+        }
+        lines
     }
 
-    fn update(&self, url: &str, answers: Result<PollResponses, String>) {
-        let (report, list) = match answers {
-            Ok((report, _)) if number(&report["header"], "cluster_id") != self.id => {
-                return self.mark_unreachable(url, "its address now belongs to another cluster");
-            }
-            Ok(answers) => answers,
+    /// Records whatever has changed according to the latest poll of `url`.
+    fn record_poll(&self, url: &str, result: PollResult) {
+        let responses = match result {
+            Ok(responses) => responses,
             Err(why) => return self.mark_unreachable(url, &why),
         };
-        // A member that was cut off may have an old list.
-        let id = number(&report["header"], "member_id");
-        let has_latest =
-            number(&report, "leader") != 0 && number(&report, "raftTerm") >= self.current_term();
-        let leads = self.endpoint_of_leader().is_none_or(|leader| leader == url);
-        if let Some(list) = list.ok().filter(|_| has_latest && leads) {
-            self.update_members(&list, &BTreeMap::from([(id, url)]));
+        if responses.cluster_id() != self.cluster_id {
+            return self.mark_unreachable(url, "its address now belongs to another cluster");
         }
+
+        let member_id = responses.member_id();
+        if self.trusts_member_list(url, &responses.status)
+            && let Ok(list) = &responses.member_list
+        {
+            self.update_members(list, &BTreeMap::from([(member_id, url)]));
+        }
+        self.record_status(member_id, url, &responses.status);
+    }
+
+    /// Whether to believe the member list from `url`. A partitioned member may have an outdated
+    /// list, so we prefer the leader's, or else one from a member that has a current leader.
+    fn trusts_member_list(&self, url: &str, status: &Value) -> bool {
+        let has_current_leader = u64_field(status, "leader") != 0
+            && u64_field(status, "raftTerm") >= self.current_term();
+        has_current_leader && self.endpoint_of_leader().is_none_or(|leader| leader == url)
+    }
+
+    /// Records the health and status of the member that just responded at `url`, if they changed.
+    fn record_status(&self, member_id: u64, url: &str, response: &Value) {
         let mut known = lock(&self.known);
-        let Some(node) = known.numbers.get(&id).copied() else { return };
-        let status = status(node, &report, &known.numbers);
+        let Some(node) = known.numbers.get(&member_id).copied() else { return };
+        let status = parse_status(node, response, &known.numbers);
         let Some(member) = known.members.get_mut(&node) else { return };
         member.endpoint = Some(url.to_string());
-        let errors = report["errors"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let errors = errors.map(|error| error.trim().to_string()).collect();
-        let (url, name) = (url.to_string(), member.health.name.clone());
-        self.set_health(member, Health { node, name, url, problem: None, errors });
-        if member.status.replace(status.clone()).as_ref() != Some(&status) {
+
+        let errors = array_field(response, "errors").filter_map(Value::as_str);
+        let health = Health {
+            node,
+            name: member.health.name.clone(),
+            url: url.to_string(),
+            problem: None,
+            errors: errors.map(|error| error.trim().to_string()).collect(),
+        };
+        self.set_health(member, health);
+
+        if member.status.as_ref() != Some(&status) {
+            member.status = Some(status.clone());
             self.journal.record(TraceEventKind::Status(status));
         }
     }
@@ -184,16 +227,22 @@ impl Endpoints {
         statuses.map(|status| status.term).max().unwrap_or(0)
     }
 
+    /// Records `why` as the problem of any member at `url`, and forgets that member's status.
     fn mark_unreachable(&self, url: &str, why: &str) {
-        let is_there =
-            |member: &&mut Member| member.endpoint.as_deref().unwrap_or(&member.health.url) == url;
-        for member in lock(&self.known).members.values_mut().filter(is_there) {
+        for member in lock(&self.known).members.values_mut() {
+            let member_url = member.endpoint.as_deref().unwrap_or(&member.health.url);
+            if member_url != url {
+                continue;
+            }
+
             member.status = None;
-            let (problem, errors) = (Some(why.to_string()), Vec::new());
-            self.set_health(member, Health { problem, errors, ..member.health.clone() });
+            let problem = Some(why.to_string());
+            let health = Health { problem, errors: Vec::new(), ..member.health.clone() };
+            self.set_health(member, health);
         }
     }
 
+    /// Updates a member's health, and records it if it changed.
     fn set_health(&self, member: &mut Member, health: Health) {
         if member.health != health {
             member.health = health.clone();
@@ -201,73 +250,70 @@ impl Endpoints {
         }
     }
 
-    /// Updates the membership from etcd's `list`. `answering` maps member ids to the endpoints that
-    /// have just answered.
-    fn update_members(&self, list: &Value, answering: &BTreeMap<u64, &str>) {
-        let mut listed: Vec<_> = list["members"].as_array().into_iter().flatten().collect();
-        let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
-        // `etcd-9` comes before `etcd-10`.
-        listed.sort_by_key(|member| (text(&member["name"]).len(), text(&member["name"])));
-        listed.truncate(MAX_NODES);
+    /// Updates the membership from etcd's member `list`. `urls_by_id` holds the endpoints that just
+    /// responded. A new member that isn't among them is marked as having no endpoint.
+    fn update_members(&self, list: &Value, urls_by_id: &BTreeMap<u64, &str>) {
         let mut known = lock(&self.known);
-        let mut numbered = BTreeMap::new();
-        for member in listed {
-            let next = known.numbers.values().max().map_or(1, |node| node + 1);
-            numbered.insert(*known.numbers.entry(number(member, "ID")).or_insert(next), member);
-        }
+        let entries = known.assign_node_numbers(list);
+
         let (learners, voters) =
-            numbered.keys().partition(|node| numbered[*node]["isLearner"] == true);
+            entries.keys().partition(|node| entries[*node]["isLearner"] == true);
         self.journal.record_members(voters, learners);
-        known.members.retain(|node, _| numbered.contains_key(node));
-        for (node, listed) in numbered {
+        known.members.retain(|node, _| entries.contains_key(node));
+
+        for (node, entry) in entries {
             let member = known.members.entry(node).or_default();
-            let mut health = Health { node, name: text(&listed["name"]), ..member.health.clone() };
-            if let Some(url) = answering.get(&number(listed, "ID")) {
-                (health.url, health.problem) = (url.to_string(), None);
+            let name = string_or_empty(&entry["name"]);
+            let mut health = Health { node, name, ..member.health.clone() };
+            if let Some(url) = urls_by_id.get(&u64_field(entry, "ID")) {
+                health.url = url.to_string();
+                health.problem = None;
             } else if health.url.is_empty() {
-                health.url = text(&listed["clientURLs"][0]);
+                health.url = string_or_empty(&entry["clientURLs"][0]);
                 health.problem = Some(NO_ENDPOINT.to_string());
             }
             self.set_health(member, health);
         }
     }
 
-    /// The member's endpoint, if it is reachable.
+    /// Returns a member's endpoint, if it's reachable.
     fn endpoint(&self, node: NodeId) -> Option<String> {
         let known = lock(&self.known);
-        known
-            .members
-            .get(&node.0)
-            .filter(|member| member.health.problem.is_none())?
-            .endpoint
-            .clone()
+        let member = known.members.get(&node.0)?;
+        if member.health.problem.is_some() {
+            return None;
+        }
+        member.endpoint.clone()
     }
 
     fn endpoint_of_leader(&self) -> Option<String> {
         self.endpoint(self.journal.leader()?)
     }
 
-    /// Etcd's own id of a member.
-    fn id_of(&self, node: NodeId) -> Option<u64> {
+    /// Returns the ID that etcd assigned to `node`.
+    fn member_id(&self, node: NodeId) -> Option<u64> {
         lock(&self.known).numbers.iter().find(|(_, number)| **number == node.0).map(|(id, _)| *id)
     }
 
-    /// Answers a terminal.
-    async fn answer(&self, operation: Operation, via: Option<NodeId>) -> CurlAnswer {
+    /// Responds to an HTTP client. If the operation isn't allowed on this cluster, the response
+    /// says why, and suggests an `etcdctl` command for a membership change.
+    async fn handle_http_request(&self, operation: Operation, via: Option<NodeId>) -> CurlAnswer {
         if matches!(operation, Operation::Read { .. }) {
-            return self.client.answer(operation, via).await;
+            return self.client.handle_key_request(operation, via).await;
         }
+
         let action = action_of(ClientId::YOU, operation.clone(), via);
         let Err(why) = self.journal.system().check_action(&action) else {
-            return self.client.answer(operation, via).await;
+            return self.client.handle_key_request(operation, via).await;
         };
+
         let url = self.endpoint_of_leader().unwrap_or_else(|| "URL".to_string());
         let body = match action {
             Action::Add(_) => {
                 format!("{why}: use `etcdctl member add NAME --peer-urls=URL --endpoints={url}`")
             }
             Action::Remove(node) => {
-                let id = self.id_of(node).unwrap_or_default();
+                let id = self.member_id(node).unwrap_or_default();
                 format!("{why}: use `etcdctl member remove {id:x} --endpoints={url}`")
             }
             _ => why.to_string(),
@@ -275,6 +321,8 @@ impl Endpoints {
         CurlAnswer { status: 403, body }
     }
 
+    /// Performs a client request or a leadership transfer, which are the only actions that don't
+    /// need control of the cluster. Returns the response if the action is a request.
     async fn perform(&self, action: &Action) -> Result<Option<TraceAnswer>> {
         self.journal.system().check_action(action)?;
         match action {
@@ -284,57 +332,114 @@ impl Endpoints {
                 }
                 match self.client.request(Some(*client), operation, *via).await {
                     Err(error @ ClientError::NoMajority) => Err(error.into()),
-                    result => Ok(Some(self.client.outcome(operation, result))),
+                    result => Ok(Some(self.client.to_trace_answer(operation, result))),
                 }
             }
             Action::Transfer(node) => {
-                let id = self.id_of(*node).with_context(|| format!("there is no node {node}"))?;
-                let url = self.endpoint_of_leader().context("no leader can be reached")?;
-                let body = json!({ "targetID": id.to_string() });
-                let path = "maintenance/transfer-leadership";
-                match self.client.api.ask(&url, path, &body, REQUEST_TIMEOUT).await {
-                    Ok(_) => Ok(None),
-                    Err(error) if error.says("permission denied") => {
-                        bail!("only a user with the root role can transfer leadership")
-                    }
-                    Err(error) => bail!(diagnosis::with_advice(&self.client.api, &error)),
-                }
+                self.transfer_leadership(*node).await?;
+                Ok(None)
             }
             _ => bail!("Kvorum can't do this to a cluster that it didn't start"),
         }
     }
-}
 
-/// Polls one endpoint. Each has its own task, so that a silent one delays no other.
-async fn watch(cluster: Weak<Endpoints>, url: String, mut has_answered: bool) {
-    loop {
-        sleep(POLL_INTERVAL).await;
-        let Some(cluster) = cluster.upgrade() else { return };
-        let answers = poll(&cluster.client.api, &url, has_answered).await;
-        has_answered |= answers.is_ok();
-        cluster.update(&url, answers);
+    async fn transfer_leadership(&self, node: NodeId) -> Result<()> {
+        let id = self.member_id(node).with_context(|| format!("there is no node {node}"))?;
+        let url = self.endpoint_of_leader().context("no leader can be reached")?;
+
+        let path = "maintenance/transfer-leadership";
+        let body = json!({ "targetID": id.to_string() });
+        match self.client.api.call(&url, path, &body, REQUEST_TIMEOUT).await {
+            Ok(_) => Ok(()),
+            Err(error) if error.reason_contains("permission denied") => {
+                bail!("only a user with the root role can transfer leadership")
+            }
+            Err(error) => bail!(diagnosis::with_advice(&self.client.api, &error)),
+        }
     }
 }
 
-/// Polls an endpoint once. The error is the cause, in words.
-async fn poll(api: &Api, url: &str, has_answered: bool) -> Result<PollResponses, String> {
-    let timeout = if has_answered { POLL_TIMEOUT } else { REQUEST_TIMEOUT };
-    let report = match api.ask(url, "maintenance/status", &json!({}), timeout).await {
-        Ok(report) => report,
-        // The port is known to be right, so the member has stopped.
-        Err(ApiError::Broken(why)) if has_answered => return Err(why),
-        Err(error) => return Err(diagnosis::of_status(api, url, &error, REQUEST_TIMEOUT).await),
+impl KnownMembers {
+    /// Returns the entries of etcd's member list by node number, up to `MAX_NODES` of them. Members
+    /// that we haven't seen before are numbered in order of name.
+    fn assign_node_numbers<'a>(&mut self, list: &'a Value) -> BTreeMap<u32, &'a Value> {
+        let mut entries: Vec<_> = array_field(list, "members").collect();
+        // Shorter names go first, so that `etcd-9` comes before `etcd-10`.
+        entries.sort_by_key(|entry| {
+            let name = string_or_empty(&entry["name"]);
+            (name.len(), name)
+        });
+        entries.truncate(MAX_NODES);
+
+        let mut entries_by_node = BTreeMap::new();
+        for entry in entries {
+            let next_number = self.numbers.values().max().map_or(1, |node| node + 1);
+            let node = *self.numbers.entry(u64_field(entry, "ID")).or_insert(next_number);
+            entries_by_node.insert(node, entry);
+        }
+        entries_by_node
+    }
+}
+
+fn string_or_empty(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_string()
+}
+
+/// Explains why each endpoint didn't return a member list, on an indented line of its own.
+fn describe_failed_polls(urls: &[String], results: &[PollResult]) -> String {
+    let mut text = String::new();
+    for (url, result) in urls.iter().zip(results) {
+        let why = match result {
+            Ok(PollResponses { member_list: Err(error), .. })
+                if !error.reason_contains("for learner") =>
+            {
+                format!("can't get the member list: {error}")
+            }
+            Ok(_) => "can't get the member list; use the endpoint of a voting member".to_string(),
+            Err(why) => why.clone(),
+        };
+        text += &format!("\n  {url}: {why}");
+    }
+    text
+}
+
+/// Polls an endpoint until the cluster is dropped. Each endpoint has its own task, so that an
+/// unresponsive one doesn't delay the others.
+async fn watch_endpoint(cluster: Weak<Endpoints>, url: String, mut has_responded: bool) {
+    loop {
+        sleep(POLL_INTERVAL).await;
+        let Some(cluster) = cluster.upgrade() else { return };
+
+        let result = poll(&cluster.client.api, &url, has_responded).await;
+        if result.is_ok() {
+            has_responded = true;
+        }
+        cluster.record_poll(&url, result);
+    }
+}
+
+/// Fetches an endpoint's status and member list. `has_responded` is whether an earlier poll worked.
+async fn poll(api: &Api, url: &str, has_responded: bool) -> PollResult {
+    let timeout = if has_responded { POLL_TIMEOUT } else { REQUEST_TIMEOUT };
+    let status = match api.call(url, "maintenance/status", &json!({}), timeout).await {
+        Ok(status) => status,
+        // We know that the port is right, so advice about ports would be misleading.
+        Err(ApiError::Broken(why)) if has_responded => return Err(why),
+        Err(error) => {
+            return Err(diagnosis::explain_status_error(api, url, &error, REQUEST_TIMEOUT).await);
+        }
     };
-    match api.ask(url, "cluster/member/list", &json!({}), timeout).await {
-        // The member has failed since its report, which would otherwise count as news.
-        Err(ApiError::Unanswered) => Err(SILENT.to_string()),
-        list => Ok((report, list)),
+
+    match api.call(url, "cluster/member/list", &json!({}), timeout).await {
+        // The member has failed since it sent its status, so that status is no longer current.
+        Err(ApiError::NoResponse) => Err(NO_RESPONSE.to_string()),
+        member_list => Ok(PollResponses { status, member_list }),
     }
 }
 
 impl LiveStore for Endpoints {
     fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
-        Box::pin(self.answer(operation, via))
+        Box::pin(self.handle_http_request(operation, via))
     }
 
     fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer> {
@@ -342,7 +447,7 @@ impl LiveStore for Endpoints {
     }
 
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
-        Box::pin(self.client.health())
+        Box::pin(self.client.check_health())
     }
 }
 

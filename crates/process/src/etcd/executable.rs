@@ -1,10 +1,13 @@
-//! The `etcd` executable, and the check of its version.
+//! Checks that a file is an `etcd` executable with a version that Kvorum supports.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use tokio::process::Command;
 
+pub(super) const MIN_VERSION: (u32, u32, u32) = (3, 4, 0);
+
+/// An `etcd` executable whose version has been checked.
 #[derive(Clone, Debug)]
 pub struct EtcdExecutable {
     pub(super) file: PathBuf,
@@ -22,18 +25,20 @@ impl EtcdExecutable {
                 file.display()
             )
         })?;
+
         let text = String::from_utf8_lossy(&output.stdout);
         let version = text.lines().find_map(|line| line.strip_prefix("etcd Version: "));
         let version = version.with_context(|| format!("{} is not etcd.", file.display()))?.trim();
-        if release(version) < (3, 4, 0) {
+        if parse_version(version) < MIN_VERSION {
             bail!("Found etcd {version}, but Kvorum needs 3.4 or later.");
         }
         Ok(Self { file: file.to_path_buf(), version: version.to_string() })
     }
 }
 
-/// The three numbers of a version such as `3.5.1` or `3.6.0-rc.1`. A missing number is 0.
-pub(super) fn release(version: &str) -> (u32, u32, u32) {
+/// Parses a version such as `3.5.1` or `3.6.0-rc.1` into its major, minor, and patch numbers.
+/// Missing numbers are treated as 0.
+pub(super) fn parse_version(version: &str) -> (u32, u32, u32) {
     let mut numbers = version.split(['.', '-']).map(|number| number.parse().unwrap_or_default());
     let mut next = || numbers.next().unwrap_or_default();
     (next(), next(), next())

@@ -2,18 +2,24 @@
 //!
 //! A `message` stream carries whole, length-prefixed messages. A `msgapp` stream (`msgappv2` in
 //! etcd's source) carries only appends, and most of them omit the fields that follow from the
-//! previous one. So its reader keeps state, and dropping a frame corrupts the next.
+//! previous one. Its reader therefore keeps state, and dropping one frame would corrupt the next.
 //! [`Frame::whole`] encodes an append with all its fields.
 
 use axum::body::Bytes;
 use kvorum_trace::RaftMessage;
 use prost::Message as _;
 
-use super::raftpb::{APP, Message};
+use super::raftpb::{MSG_APP, Message};
 
-/// The size limit of a frame, in bytes. Etcd itself refuses longer ones.
+/// etcd itself rejects longer frames.
 const MAX_FRAME_BYTES: u64 = 512 * 1024 * 1024;
 
+// The first byte of each frame in an append stream gives its type.
+const KEEPALIVE_FRAME: u8 = 0;
+const ABBREVIATED_FRAME: u8 = 1;
+const FULL_FRAME: u8 = 2;
+
+/// The two kinds of streams between members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
     Message,
@@ -41,8 +47,9 @@ enum Content {
 pub struct Frames {
     stream: Stream,
     buffer: Vec<u8>,
-    /// The state of an append stream: the term, and the index of the last entry.
+    /// The term of the previous message, which an abbreviated append omits.
     term: u64,
+    /// The index that the previous message ended at, which an abbreviated append continues from.
     index: u64,
     has_failed: bool,
 }
@@ -50,7 +57,7 @@ pub struct Frames {
 /// A cursor over the buffered bytes.
 struct ByteCursor<'a> {
     bytes: &'a [u8],
-    at: usize,
+    position: usize,
 }
 
 enum FrameError {
@@ -60,23 +67,24 @@ enum FrameError {
 
 impl<'a> ByteCursor<'a> {
     fn take(&mut self, length: usize) -> Result<&'a [u8], FrameError> {
-        let part = self.bytes[self.at..].get(..length).ok_or(FrameError::Incomplete)?;
-        self.at += length;
+        let part = self.bytes[self.position..].get(..length).ok_or(FrameError::Incomplete)?;
+        self.position += length;
         Ok(part)
     }
 
-    fn number(&mut self) -> Result<u64, FrameError> {
+    fn read_u64(&mut self) -> Result<u64, FrameError> {
         let bytes = self.take(8)?.try_into().map_err(|_| FrameError::Malformed)?;
         Ok(u64::from_be_bytes(bytes))
     }
 
-    /// Reads a length-prefixed part.
-    fn part(&mut self) -> Result<&'a [u8], FrameError> {
-        let length = self.number()?;
+    /// Reads and decodes a length-prefixed protobuf message.
+    fn read_protobuf<M: prost::Message + Default>(&mut self) -> Result<M, FrameError> {
+        let length = self.read_u64()?;
         if length > MAX_FRAME_BYTES {
             return Err(FrameError::Malformed);
         }
-        self.take(usize::try_from(length).map_err(|_| FrameError::Malformed)?)
+        let length = usize::try_from(length).map_err(|_| FrameError::Malformed)?;
+        M::decode(self.take(length)?).map_err(|_| FrameError::Malformed)
     }
 }
 
@@ -90,48 +98,54 @@ impl Frames {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// The buffered bytes after the last returned frame.
-    pub(super) fn rest(self) -> Bytes {
+    /// Returns the buffered bytes that haven't been yielded as a frame.
+    pub(super) fn into_remaining_bytes(self) -> Bytes {
         self.buffer.into()
     }
 
-    fn read(&mut self) -> Result<(Content, usize), FrameError> {
-        let mut reader = ByteCursor { bytes: &self.buffer, at: 0 };
+    /// Decodes the first frame in the buffer, and returns it with its length in bytes.
+    fn decode_frame(&mut self) -> Result<(Content, usize), FrameError> {
+        let mut cursor = ByteCursor { bytes: &self.buffer, position: 0 };
         let message: Message = match self.stream {
-            Stream::Message => decode(reader.part()?)?,
-            Stream::Append => match reader.take(1)? {
-                [0] => return Ok((Content::Keepalive, reader.at)),
-                [1] => {
-                    let count = reader.number()?;
-                    let mut entries = Vec::new();
-                    for _ in 0..count {
-                        entries.push(decode(reader.part()?)?);
-                    }
-                    let (term, index) = (self.term, self.index);
-                    let commit = reader.number()?;
-                    Message {
-                        kind: APP,
-                        term,
-                        log_term: term,
-                        index,
-                        entries,
-                        commit,
-                        ..Message::default()
-                    }
-                }
-                [2] => decode(reader.part()?)?,
+            Stream::Message => cursor.read_protobuf()?,
+            Stream::Append => match cursor.take(1)? {
+                [KEEPALIVE_FRAME] => return Ok((Content::Keepalive, cursor.position)),
+                [ABBREVIATED_FRAME] => self.read_abbreviated_append(&mut cursor)?,
+                [FULL_FRAME] => cursor.read_protobuf()?,
                 _ => return Err(FrameError::Malformed),
             },
         };
-        let length = reader.at;
-        (self.term, self.index) = (message.term, message.index);
-        if let Some(last) = message.entries.last() {
-            self.index = last.index;
-        }
+        let length = cursor.position;
+
+        // The next frame may omit these.
+        self.term = message.term;
+        self.index = message.entries.last().map_or(message.index, |entry| entry.index);
+
         let is_keepalive = self.stream == Stream::Message && message.from == 0;
         let content =
             if is_keepalive { Content::Keepalive } else { Content::Message(Box::new(message)) };
         Ok((content, length))
+    }
+
+    /// Reads an append that has only entries and a commit index, and fills in its term and index
+    /// from the previous message.
+    fn read_abbreviated_append(&self, cursor: &mut ByteCursor<'_>) -> Result<Message, FrameError> {
+        let entry_count = cursor.read_u64()?;
+        let mut entries = Vec::new();
+        for _ in 0..entry_count {
+            entries.push(cursor.read_protobuf()?);
+        }
+        let commit = cursor.read_u64()?;
+
+        Ok(Message {
+            kind: MSG_APP,
+            term: self.term,
+            log_term: self.term,
+            index: self.index,
+            entries,
+            commit,
+            ..Message::default()
+        })
     }
 }
 
@@ -142,27 +156,26 @@ impl Iterator for Frames {
         if self.buffer.is_empty() {
             return None;
         }
-        let read = if self.has_failed { Err(FrameError::Malformed) } else { self.read() };
-        let (content, length) = match read {
-            Ok(read) => read,
+
+        // After an error, we no longer know where the next frame starts.
+        let result = if self.has_failed { Err(FrameError::Malformed) } else { self.decode_frame() };
+        let (content, length) = match result {
+            Ok(frame) => frame,
             Err(FrameError::Incomplete) => return None,
             Err(FrameError::Malformed) => {
                 self.has_failed = true;
                 (Content::Undecoded, self.buffer.len())
             }
         };
+
         let rest = self.buffer.split_off(length);
         let bytes = std::mem::replace(&mut self.buffer, rest).into();
         Some(Frame { bytes, content })
     }
 }
 
-fn decode<M: prost::Message + Default>(bytes: &[u8]) -> Result<M, FrameError> {
-    M::decode(bytes).map_err(|_| FrameError::Malformed)
-}
-
 impl Frame {
-    /// The frame's message; `None` for keepalives and undecoded frames.
+    /// Returns the frame's message, or `None` if it's a keepalive or couldn't be decoded.
     pub fn message(&self) -> Option<RaftMessage> {
         match &self.content {
             Content::Message(message) => Some(message.to_observed()),
@@ -180,13 +193,13 @@ impl Frame {
     }
 
     /// Encodes an abbreviated append in full, for a receiver that missed the previous frame. `from`
-    /// and `to` are etcd's member ids. Other frames are returned unchanged.
+    /// and `to` are etcd's member IDs. Other frames are returned unchanged.
     pub fn whole(&self, from: u64, to: u64) -> Bytes {
         match &self.content {
-            Content::Message(message) if self.bytes.first() == Some(&1) => {
+            Content::Message(message) if self.bytes.first() == Some(&ABBREVIATED_FRAME) => {
                 let message = Message { from, to, ..Message::clone(message) }.encode_to_vec();
                 let length = (message.len() as u64).to_be_bytes();
-                [&[2], &length[..], &message].concat().into()
+                [&[FULL_FRAME], &length[..], &message].concat().into()
             }
             _ => self.bytes.clone(),
         }
@@ -194,7 +207,7 @@ impl Frame {
 }
 
 /// Decodes the body of a request that carries a single message.
-pub(super) fn single(body: &[u8]) -> Option<RaftMessage> {
+pub(super) fn decode_single_message(body: &[u8]) -> Option<RaftMessage> {
     Message::decode(body).ok().map(|message| message.to_observed())
 }
 

@@ -1,13 +1,14 @@
-//! A real etcd cluster: its processes, and the wire between them.
+//! Starts a real etcd cluster, or watches one that's already running.
 //!
-//! Members advertise the addresses of our `proxy`, so all their traffic passes through this
-//! process. Messages are decoded (`frames`, `raftpb`), delayed by the network, and recorded in
-//! the journal (both in [`live`](crate::live)). `processes` starts and kills the members, and
-//! `actions` performs script actions. `api` speaks to one member, and `client` to the
-//! cluster.
+//! A [`Cluster`] runs its members as child `processes`. Each member advertises the address of our
+//! `proxy`, so all traffic between members passes through Kvorum. The messages are decoded by
+//! `frames` and `raftpb`, and then delayed and recorded by [`live`](crate::live). Faults and
+//! membership changes are in `actions`.
 //!
-//! A cluster that somebody else runs is seen through the API alone ([`Endpoints`]); `diagnosis`
-//! explains why an endpoint refuses.
+//! [`Endpoints`] connects to a cluster that Kvorum didn't start, so it sees only what etcd's API
+//! reports. If an endpoint doesn't work, `diagnosis` explains why.
+//!
+//! Both use `api` to call a single member, and `client` to call whichever member is available.
 
 mod actions;
 mod api;

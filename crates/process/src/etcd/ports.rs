@@ -1,5 +1,5 @@
-//! The members' ports. Etcd stores peer addresses with its data, so a restarted cluster must get
-//! the same ports.
+//! Allocates the members' ports and saves them in the data folder. etcd stores peer addresses with
+//! its data, so a restarted cluster must get the same ports.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -9,7 +9,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::{fs, io};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, bail};
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpSocket;
 
@@ -18,8 +18,9 @@ use crate::lock;
 /// The ports of a member, all on this machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Ports {
-    /// The port of our proxy, which is advertised to the peers.
-    pub(super) gate: u16,
+    /// Our proxy's port, which the member advertises to its peers.
+    #[serde(rename = "gate")]
+    pub(super) proxy: u16,
     /// The member's own port for peers.
     pub(super) peer: u16,
     /// The member's port for clients.
@@ -27,15 +28,18 @@ pub(super) struct Ports {
 }
 
 impl Ports {
-    /// The address for clients.
-    pub(super) fn url(self) -> String {
-        format!("http://127.0.0.1:{}", self.client)
+    pub(super) fn client_url(self) -> String {
+        local_url(self.client)
     }
+}
+
+pub(super) fn local_url(port: u16) -> String {
+    format!("http://127.0.0.1:{port}")
 }
 
 #[derive(Default, Serialize, Deserialize)]
 struct PortsFile {
-    /// The version of this file.
+    /// The version of the file format.
     kvorum_etcd: u32,
     members: BTreeMap<u32, Ports>,
 }
@@ -46,59 +50,73 @@ pub(super) struct Addresses {
     content: Mutex<PortsFile>,
 }
 
-const VERSION: u32 = 1;
+const FORMAT_VERSION: u32 = 1;
 
-/// The file with the addresses, and the one that is locked while the cluster runs.
-const FILE: &str = "cluster.json";
-pub(super) const LOCK: &str = "lock";
+const PORTS_FILE: &str = "cluster.json";
+
+/// The file in the data folder that stays locked while the cluster is running.
+pub(super) const LOCK_FILE: &str = "lock";
+
+impl PortsFile {
+    /// Returns `None` if the text is malformed, has a different version, or lists no members.
+    fn parse(text: &str) -> Option<Self> {
+        let content: Self = serde_json::from_str(text).ok()?;
+        let is_valid = content.kvorum_etcd == FORMAT_VERSION && !content.members.is_empty();
+        is_valid.then_some(content)
+    }
+
+    fn allocate(member_count: u32) -> Result<Self> {
+        let mut members = BTreeMap::new();
+        for node in 1..=member_count {
+            members.insert(node, free_ports()?);
+        }
+        Ok(Self { kvorum_etcd: FORMAT_VERSION, members })
+    }
+}
 
 impl Addresses {
-    /// Loads the addresses from a data folder, or allocates them for a new cluster of `members`.
-    /// Fails if the folder holds unrelated files or can't be written.
-    pub(super) fn of(folder: &Path, members: u32) -> Result<Self> {
-        let file = folder.join(FILE);
-        let advice = "Use `--new` to start a new cluster.";
+    /// Loads the addresses from a data folder, or allocates them if it holds no cluster yet. Fails
+    /// if the folder holds only unrelated files or isn't writable.
+    pub(super) fn load_or_create(folder: &Path, member_count: u32) -> Result<Self> {
+        let file = folder.join(PORTS_FILE);
         let content = match fs::read_to_string(&file) {
-            Ok(text) => serde_json::from_str::<PortsFile>(&text)
-                .ok()
-                .filter(|content| content.kvorum_etcd == VERSION && !content.members.is_empty())
-                .with_context(|| {
-                    format!("This version of Kvorum can't read {}. {advice}", file.display())
-                })?,
-            Err(_) if has_others(folder) => return Err(not_own(folder)),
-            Err(_) => {
-                let ports = (1..=members).map(|node| Ok((node, free_ports()?)));
-                PortsFile { kvorum_etcd: VERSION, members: ports.collect::<Result<_>>()? }
-            }
+            Ok(text) => PortsFile::parse(&text).with_context(|| {
+                format!(
+                    "This version of Kvorum can't read {}. Use `--new` to start a new cluster.",
+                    file.display()
+                )
+            })?,
+            Err(_) if has_files_besides_lock(folder) => return Err(unrelated_files_error(folder)),
+            Err(_) => PortsFile::allocate(member_count)?,
         };
+
         let addresses = Self { file, content: Mutex::new(content) };
-        addresses.write()?;
+        addresses.save()?;
         Ok(addresses)
     }
 
-    /// Deletes the members' data, and nothing else. Fails if the folder holds unrelated files and
-    /// no cluster.
+    /// Deletes the saved ports and the members' files, leaving everything else alone. Fails if the
+    /// folder holds unrelated files and no cluster.
     pub(super) fn delete_data(folder: &Path) -> Result<()> {
-        if !folder.join(FILE).exists() && has_others(folder) {
-            return Err(not_own(folder));
+        if !folder.join(PORTS_FILE).exists() && has_files_besides_lock(folder) {
+            return Err(unrelated_files_error(folder));
         }
+
         for entry in fs::read_dir(folder)?.filter_map(Result::ok) {
-            let (name, path) = (entry.file_name().to_string_lossy().into_owned(), entry.path());
-            let number = name.trim_end_matches(".log").trim_end_matches(".json").strip_prefix('n');
-            let is_member = number.is_some_and(|number| number.parse::<u32>().is_ok());
-            let removal = if !is_member && name != FILE {
-                Ok(())
-            } else if path.is_dir() {
-                fs::remove_dir_all(&path)
-            } else {
-                fs::remove_file(&path)
-            };
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if name != PORTS_FILE && !is_member_file(&name) {
+                continue;
+            }
+
+            let path = entry.path();
+            let removal =
+                if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
             removal.with_context(|| format!("Can't remove {}.", path.display()))?;
         }
         Ok(())
     }
 
-    fn write(&self) -> Result<()> {
+    fn save(&self) -> Result<()> {
         let text = serde_json::to_string(&*lock(&self.content))?;
         fs::write(&self.file, text)
             .with_context(|| format!("Can't write to {}.", self.file.display()))
@@ -108,70 +126,81 @@ impl Addresses {
         lock(&self.content).members.clone()
     }
 
-    pub(super) fn of_node(&self, node: u32) -> Option<Ports> {
+    pub(super) fn ports_of(&self, node: u32) -> Option<Ports> {
         lock(&self.content).members.get(&node).copied()
     }
 
-    /// The member that advertises this port: its proxy's, or its own if the proxy is bypassed.
-    pub(super) fn at_gate(&self, port: u16) -> Option<u32> {
+    /// Finds the member that advertises `port` to its peers. That's normally the port of its proxy,
+    /// but it's the member's own if the proxy is bypassed.
+    pub(super) fn node_advertising(&self, port: u16) -> Option<u32> {
         let content = lock(&self.content);
         let mut members = content.members.iter();
-        members.find(|(_, ports)| [ports.gate, ports.peer].contains(&port)).map(|(node, _)| *node)
+        members.find(|(_, ports)| [ports.proxy, ports.peer].contains(&port)).map(|(node, _)| *node)
     }
 
     /// Allocates and saves ports for a new member.
     pub(super) fn add(&self, node: u32) -> Result<Ports> {
         let ports = free_ports()?;
         lock(&self.content).members.insert(node, ports);
-        self.write()?;
+        self.save()?;
         Ok(ports)
     }
 
     pub(super) fn remove(&self, node: u32) -> Result<()> {
         lock(&self.content).members.remove(&node);
-        self.write()
+        self.save()
     }
 }
 
-/// Whether the folder contains anything but the lock file.
-fn has_others(folder: &Path) -> bool {
-    let entries = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
-    entries.into_iter().any(|entry| entry.file_name() != LOCK)
+/// Whether `name` is a member's data folder, log, or settings: `n1`, `n1.log`, or `n1.json`.
+fn is_member_file(name: &str) -> bool {
+    let stem = name.trim_end_matches(".log").trim_end_matches(".json");
+    stem.strip_prefix('n').is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
-fn not_own(folder: &Path) -> anyhow::Error {
+fn has_files_besides_lock(folder: &Path) -> bool {
+    let entries = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
+    entries.into_iter().any(|entry| entry.file_name() != LOCK_FILE)
+}
+
+fn unrelated_files_error(folder: &Path) -> anyhow::Error {
     anyhow!(
         "{} contains files that don't belong to a cluster. Choose another folder.",
         folder.display()
     )
 }
 
-/// Below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere), because an outgoing
-/// connection could take such a port just before its member starts or restarts.
+/// These are below the ephemeral ports, which start at 32768 on Linux and 49152 elsewhere. An
+/// outgoing connection could take an ephemeral port just before its member starts or restarts.
 const PORTS: Range<u16> = 16_384..32_768;
 
 fn free_ports() -> Result<Ports> {
-    Ok(Ports { gate: free_port()?, peer: free_port()?, client: free_port()? })
+    Ok(Ports { proxy: free_port()?, peer: free_port()?, client: free_port()? })
 }
 
-/// Successive calls return different ports, since a member binds its port only some time after the
-/// allocation.
+/// Finds an unused port. Each call continues where the last one stopped, because a port still looks
+/// free between being allocated and being bound by its member.
 fn free_port() -> Result<u16> {
-    static TRIED: AtomicU32 = AtomicU32::new(0);
-    let count = u32::from(PORTS.end - PORTS.start);
-    // Concurrent processes start at different offsets.
-    let begin = std::process::id().wrapping_mul(97);
-    let next = || begin.wrapping_add(TRIED.fetch_add(1, Ordering::Relaxed)) % count;
-    let ports = (0..count).map(|_| PORTS.start + u16::try_from(next()).unwrap_or_default());
-    ports
-        .into_iter()
-        .find(|port| probe(*port).is_ok())
-        .context("Can't find a free port on this machine.")
+    static ATTEMPTS: AtomicU32 = AtomicU32::new(0);
+    let port_count = u32::from(PORTS.end - PORTS.start);
+
+    // Keep concurrent Kvorum processes from trying the same ports.
+    let first_offset = std::process::id().wrapping_mul(97);
+
+    for _ in 0..port_count {
+        let attempt = ATTEMPTS.fetch_add(1, Ordering::Relaxed);
+        let offset = first_offset.wrapping_add(attempt) % port_count;
+        let port = PORTS.start + u16::try_from(offset).unwrap_or_default();
+        if probe(port).is_ok() {
+            return Ok(port);
+        }
+    }
+    bail!("Can't find a free port on this machine.")
 }
 
-/// Binds the port as a listener would, but does not listen. A process that another thread starts at
-/// this moment holds a copy of the socket until it executes its program, and a copy that listens
-/// would block the port for that long.
+/// Checks that a port is free by binding it without listening. If another thread starts a process
+/// right now, the child holds a copy of the socket until it executes its program, and a listening
+/// socket would block the port for that long.
 fn probe(port: u16) -> io::Result<TcpSocket> {
     let socket = TcpSocket::new_v4()?;
     // On Windows, this option would also allow a port that is in use.
@@ -199,8 +228,8 @@ mod tests {
     #[test]
     fn ports_are_different_and_none_is_for_outgoing_connections() {
         let all = (0..100).flat_map(|_| {
-            let Ports { gate, peer, client } = free_ports().unwrap();
-            [gate, peer, client]
+            let Ports { proxy, peer, client } = free_ports().unwrap();
+            [proxy, peer, client]
         });
         let all = all.collect::<Vec<_>>();
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), all.len());

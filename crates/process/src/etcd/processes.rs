@@ -1,4 +1,4 @@
-//! The members' processes, with their data folders and logs.
+//! Starts, pauses, and kills the members' processes, and manages their data folders and logs.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use super::cluster::Pace;
 use super::executable::EtcdExecutable;
-use super::ports::Ports;
+use super::ports::{Ports, local_url};
 use super::settings;
 use crate::live::Journal;
 use crate::lock;
@@ -26,12 +26,20 @@ struct RunningProcess {
     log: PathBuf,
 }
 
-/// The running processes, by their members' numbers.
+/// etcd's `initial-cluster-state` setting, which only matters to a member that has no data yet.
+#[derive(Clone, Copy)]
+pub(super) enum ClusterState {
+    New,
+    /// The member is joining a cluster that's already running.
+    Existing,
+}
+
+/// The running processes, by node number.
 type Running = BTreeMap<u32, RunningProcess>;
 
 /// The processes of all members. Dropping it kills them.
 pub(super) struct Processes {
-    program: EtcdExecutable,
+    executable: EtcdExecutable,
     folder: PathBuf,
     pace: Pace,
     running: Arc<Mutex<Running>>,
@@ -39,35 +47,50 @@ pub(super) struct Processes {
 
 impl Processes {
     pub(super) fn new(
-        program: EtcdExecutable,
+        executable: EtcdExecutable,
         folder: PathBuf,
         pace: Pace,
         journal: Arc<Journal>,
     ) -> Self {
         let running = Arc::default();
         tokio::spawn(record_exits(Arc::downgrade(&running), journal));
-        Self { program, folder, pace, running }
+        Self { executable, folder, pace, running }
     }
 
-    /// `members` is `n1=http://127.0.0.1:1234,...`, with this one. With `joins`, their cluster
-    /// exists already.
-    pub(super) fn start(&self, node: u32, ports: Ports, members: &str, joins: bool) -> Result<()> {
-        let log = self.log(node);
+    /// Starts a member with its output redirected to a log file. `initial_cluster` lists every
+    /// member, including this one, as in `n1=http://127.0.0.1:1234,n2=...`.
+    pub(super) fn start(
+        &self,
+        node: u32,
+        ports: Ports,
+        initial_cluster: &str,
+        state: ClusterState,
+    ) -> Result<()> {
+        let log = self.log_file(node);
         let output =
             File::create(&log).with_context(|| format!("Can't write to {}.", log.display()))?;
-        let mut command = self.command(node, ports, members, joins)?;
+        let mut command = self.etcd_command(node, ports, initial_cluster, state)?;
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
+
         let process = Process::start(&mut command)
-            .with_context(|| format!("Can't start {}.", self.program.file.display()))?;
+            .with_context(|| format!("Can't start {}.", self.executable.file.display()))?;
         lock(&self.running).insert(node, RunningProcess { process, is_paused: false, log });
         Ok(())
     }
 
-    fn command(&self, node: u32, ports: Ports, members: &str, joins: bool) -> Result<Command> {
-        let url = |port: u16| format!("http://127.0.0.1:{port}");
-        let mut command = Command::new(&self.program.file);
-        let state = if joins { "existing" } else { "new" };
-        let data = self.data(node);
+    /// Builds a member's command line and environment. Older versions also get a settings file.
+    fn etcd_command(
+        &self,
+        node: u32,
+        ports: Ports,
+        initial_cluster: &str,
+        state: ClusterState,
+    ) -> Result<Command> {
+        let state = match state {
+            ClusterState::New => "new",
+            ClusterState::Existing => "existing",
+        };
+        let data = self.data_folder(node);
         let data_dir = data.to_str().with_context(|| {
             format!(
                 "The path {} is not UTF-8. Choose another folder with `--data`.",
@@ -77,11 +100,11 @@ impl Processes {
         let settings = json!({
             "name": format!("n{node}"),
             "data-dir": data_dir,
-            "listen-peer-urls": url(ports.peer),
-            "initial-advertise-peer-urls": url(ports.gate),
-            "listen-client-urls": url(ports.client),
-            "advertise-client-urls": url(ports.client),
-            "initial-cluster": members,
+            "listen-peer-urls": local_url(ports.peer),
+            "initial-advertise-peer-urls": local_url(ports.proxy),
+            "listen-client-urls": local_url(ports.client),
+            "advertise-client-urls": local_url(ports.client),
+            "initial-cluster": initial_cluster,
             "initial-cluster-state": state,
             "initial-cluster-token": "kvorum",
             "heartbeat-interval": self.pace.heartbeat().as_millis(),
@@ -89,27 +112,32 @@ impl Processes {
             "logger": "zap",
             "log-level": "warn",
         });
-        let file = data.with_extension("json");
-        command.args(settings::arguments(&self.program.version, settings, &file)?);
-        // These variables belong to the user's own etcd. `ETCD_CONFIG_FILE` overrides all flags,
-        // even the data folder.
+
+        let settings_file = data.with_extension("json");
+        let mut command = Command::new(&self.executable.file);
+        command.args(settings::to_arguments(&self.executable.version, settings, &settings_file)?);
+
+        // These variables are meant for the user's own etcd. `ETCD_CONFIG_FILE` would override all
+        // of our flags, including the data folder.
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().to_ascii_uppercase().starts_with("ETCD_") {
                 command.env_remove(name);
             }
         }
-        // Etcd refuses to start on some architectures without this variable, though it works there.
+
+        // Without this variable, etcd won't start on some architectures where it works fine.
         command.env("ETCD_UNSUPPORTED_ARCH", std::env::consts::ARCH.replace("aarch64", "arm64"));
         Ok(command)
     }
 
-    /// Kills a member's process and waits for its exit. Returns whether it was running.
+    /// Kills a member's process by dropping it, which waits for it to exit. Returns whether it was
+    /// running.
     pub(super) fn kill(&self, node: u32) -> bool {
         lock(&self.running).remove(&node).is_some()
     }
 
     /// Pauses or resumes a process. Fails if it is down or already in that state.
-    pub(super) fn pause(&self, node: u32, is_paused: bool) -> Result<()> {
+    pub(super) fn set_paused(&self, node: u32, is_paused: bool) -> Result<()> {
         let mut running = lock(&self.running);
         let Some(member) = running.get_mut(&node) else { bail!("n{node} is down") };
         if member.is_paused == is_paused {
@@ -124,18 +152,18 @@ impl Processes {
         lock(&self.running).values().map(|member| member.process.id()).collect()
     }
 
-    pub(super) fn runs(&self, node: u32) -> bool {
+    pub(super) fn is_running(&self, node: u32) -> bool {
         lock(&self.running).contains_key(&node)
     }
 
-    /// Whether the member runs and is not paused.
+    /// Whether the member is running and isn't paused.
     pub(super) fn is_up(&self, node: u32) -> bool {
         lock(&self.running).get(&node).is_some_and(|running| !running.is_paused)
     }
 
     /// Deletes a member's data.
     pub(super) fn wipe(&self, node: u32) -> Result<()> {
-        let folder = self.data(node);
+        let folder = self.data_folder(node);
         if folder.exists() {
             fs::remove_dir_all(&folder)
                 .with_context(|| format!("Can't remove {}.", folder.display()))?;
@@ -145,19 +173,19 @@ impl Processes {
 
     /// Whether a member has anything on its disk.
     pub(super) fn has_data(&self, node: u32) -> bool {
-        self.data(node).exists()
+        self.data_folder(node).exists()
     }
 
-    /// The fatal error in a member's log; empty if there is none.
-    pub(super) fn fatal_error(&self, node: u32) -> String {
-        fatal_error(&self.log(node))
+    /// Returns the last fatal error in a member's log, or an empty string if there is none.
+    pub(super) fn last_fatal_error(&self, node: u32) -> String {
+        last_fatal_error(&self.log_file(node))
     }
 
-    fn data(&self, node: u32) -> PathBuf {
+    fn data_folder(&self, node: u32) -> PathBuf {
         self.folder.join(format!("n{node}"))
     }
 
-    fn log(&self, node: u32) -> PathBuf {
+    fn log_file(&self, node: u32) -> PathBuf {
         self.folder.join(format!("n{node}.log"))
     }
 }
@@ -167,26 +195,30 @@ async fn record_exits(running: Weak<Mutex<Running>>, journal: Arc<Journal>) {
     loop {
         sleep(EXIT_POLL_INTERVAL).await;
         let Some(running) = running.upgrade() else { return };
-        let ended: Vec<_> =
+
+        let exited: Vec<_> =
             lock(&running).extract_if(.., |_, member| member.process.ended().is_some()).collect();
-        for (node, mut member) in ended {
-            let said = match member.process.ended().and_then(platform::ending_signal) {
+        for (node, mut member) in exited {
+            let reason = match member.process.ended().and_then(platform::ending_signal) {
                 Some(signal) => format!("killed by signal {signal}"),
-                None => fatal_error(&member.log),
+                None => last_fatal_error(&member.log),
             };
-            journal.record(TraceEventKind::Ended { node, said });
+            journal.record(TraceEventKind::Ended { node, said: reason });
         }
     }
 }
 
-/// The last fatal error in a log. Etcd writes each line as JSON, with `msg` and `error`.
-fn fatal_error(log: &Path) -> String {
+fn last_fatal_error(log: &Path) -> String {
     let text = fs::read_to_string(log).unwrap_or_default();
-    let reason = |line: &str| {
-        let line: serde_json::Value = serde_json::from_str(line).ok()?;
-        let word = |name: &str| line.get(name).and_then(|value| value.as_str()).unwrap_or_default();
-        let is_last = matches!(word("level"), "fatal" | "panic");
-        is_last.then(|| format!("{} {}", word("msg"), word("error")).trim().to_string())
-    };
-    text.lines().rev().find_map(reason).unwrap_or_default()
+    text.lines().rev().find_map(parse_fatal_error).unwrap_or_default()
+}
+
+/// Returns the message in a line of etcd's JSON log, if that line reports a fatal error.
+fn parse_fatal_error(line: &str) -> Option<String> {
+    let record: serde_json::Value = serde_json::from_str(line).ok()?;
+    let field = |name: &str| record[name].as_str().unwrap_or_default();
+    if !matches!(field("level"), "fatal" | "panic") {
+        return None;
+    }
+    Some(format!("{} {}", field("msg"), field("error")).trim().to_string())
 }

@@ -1,4 +1,4 @@
-//! The proxy between etcd members: it sees, delays and drops their messages.
+//! The proxy that records, delays, and drops the messages between etcd members.
 //!
 //! Bytes are forwarded unchanged, except for the append after a dropped one, which is encoded in
 //! full because the receiver's state is out of date (see [`frames`](super::frames)). Cutting a link
@@ -26,14 +26,14 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::mpsc::{Sender, channel};
 use tokio::time::{Instant, sleep_until};
 
-use super::frames::{Frame, Frames, Stream, single};
+use super::frames::{Frame, Frames, Stream, decode_single_message};
 use super::ports::Addresses;
 use crate::live::network::{DeliveryDecision, Link, Network};
 
-/// The client that passes requests on.
-pub(super) type Http = Client<HttpConnector, Body>;
+/// The client that forwards requests to the members.
+pub(super) type HttpClient = Client<HttpConnector, Body>;
 
-pub(super) fn http() -> Http {
+pub(super) fn http_client() -> HttpClient {
     let mut connector = HttpConnector::new();
     connector.set_nodelay(true);
     Client::builder(TokioExecutor::new()).build(connector)
@@ -55,12 +55,13 @@ pub(super) struct MemberProxy {
     pub(super) node: u32,
     pub(super) network: Arc<Network>,
     pub(super) addresses: Arc<Addresses>,
-    pub(super) http: Http,
+    pub(super) http: HttpClient,
 }
 
-/// Serves until the task is aborted. The box keeps its code out of the unoptimized command line.
+/// Runs a proxy until the task is aborted. Boxing the future keeps its code out of the command-line
+/// crate, which isn't optimized.
 pub(super) fn serve(listener: TcpListener, proxy: MemberProxy) -> BoxFuture<'static, ()> {
-    let router = Router::new().fallback(pass).with_state(proxy);
+    let router = Router::new().fallback(handle_request).with_state(proxy);
     // Nagle's algorithm would delay a message by up to 40 ms. A failure is harmless.
     let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
     Box::pin(async {
@@ -69,23 +70,29 @@ pub(super) fn serve(listener: TcpListener, proxy: MemberProxy) -> BoxFuture<'sta
     })
 }
 
-async fn pass(State(proxy): State<MemberProxy>, request: Request) -> Response {
+/// Handles a peer's request according to how it carries Raft messages. A request that doesn't come
+/// from a known member is forwarded as it is.
+async fn handle_request(State(proxy): State<MemberProxy>, request: Request) -> Response {
     let Some(caller) = proxy.caller(request.headers()) else { return proxy.forward(request).await };
-    let (incoming, outgoing) = ((caller, proxy.node), (proxy.node, caller));
+    let incoming = (caller, proxy.node);
+    let outgoing = (proxy.node, caller);
+
     let path = request.uri().path();
     if path.starts_with("/raft/stream/") {
         let stream = if path.contains("/msgapp/") { Stream::Append } else { Stream::Message };
-        return proxy.stream(request, outgoing, stream).await;
+        return proxy.relay_stream(request, outgoing, stream).await;
     }
     match path {
-        "/raft" => proxy.single(request, incoming).await,
-        "/raft/snapshot" => proxy.snapshot(request, incoming).await,
-        _ if proxy.network.is_cut(incoming) || proxy.network.is_cut(outgoing) => cut(),
+        "/raft" => proxy.relay_message(request, incoming).await,
+        "/raft/snapshot" => proxy.relay_snapshot(request, incoming).await,
+        _ if proxy.network.is_cut(incoming) || proxy.network.is_cut(outgoing) => {
+            cut_link_response()
+        }
         _ => proxy.forward(request).await,
     }
 }
 
-fn cut() -> Response {
+fn cut_link_response() -> Response {
     (StatusCode::BAD_GATEWAY, "the link is cut\n").into_response()
 }
 
@@ -93,20 +100,23 @@ impl MemberProxy {
     /// The calling member, identified by the peer URL that it advertises.
     fn caller(&self, headers: &HeaderMap) -> Option<u32> {
         let urls = headers.get("x-peerurls")?.to_str().ok()?;
-        let port =
-            urls.split(',').next()?.rsplit_once(':')?.1.trim_end_matches('/').parse().ok()?;
-        self.addresses.at_gate(port)
+        let (_, port) = urls.split(',').next()?.rsplit_once(':')?;
+        let port = port.trim_end_matches('/').parse().ok()?;
+        self.addresses.node_advertising(port)
     }
 
     /// Forwards a request to the member, and returns its response.
     async fn forward(&self, mut request: Request) -> Response {
-        let Some(port) = self.addresses.of_node(self.node).map(|ports| ports.peer) else {
-            return cut();
+        let Some(port) = self.addresses.ports_of(self.node).map(|ports| ports.peer) else {
+            return cut_link_response();
         };
         let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-        let Ok(uri) = format!("http://127.0.0.1:{port}{path}").parse::<Uri>() else { return cut() };
+        let Ok(uri) = format!("http://127.0.0.1:{port}{path}").parse::<Uri>() else {
+            return cut_link_response();
+        };
         *request.uri_mut() = uri;
         request.headers_mut().remove(header::HOST);
+
         match self.http.request(request).await {
             Ok(response) => response.map(Body::new),
             Err(_) => (StatusCode::BAD_GATEWAY, "the member isn't responding\n").into_response(),
@@ -114,60 +124,65 @@ impl MemberProxy {
     }
 
     /// Proxies a request that carries a single message.
-    async fn single(&self, request: Request, link: Link) -> Response {
+    async fn relay_message(&self, request: Request, link: Link) -> Response {
         let (parts, body) = request.into_parts();
-        let Ok(body) = to_bytes(body, MAX_MESSAGE_BYTES).await else { return cut() };
-        let Some(message) = single(&body) else {
+        let Ok(body) = to_bytes(body, MAX_MESSAGE_BYTES).await else { return cut_link_response() };
+        let Some(message) = decode_single_message(&body) else {
             self.network.undecoded(link);
             return self.forward(Request::from_parts(parts, body.into())).await;
         };
         if self.network.is_cut(link) {
-            return cut();
+            return cut_link_response();
         }
+
         let id = self.network.send(link, message, self.network.latency);
-        let fate = self.wait_for_fate(id, link).await;
+        let fate = self.wait_for_delivery(id, link).await;
         self.network.finish(id, fate);
         match fate {
             Fate::Arrived => self.forward(Request::from_parts(parts, body.into())).await,
-            // Report success: a network does not tell the sender about a lost message.
+            // Report success, because a real network doesn't tell the sender about a lost message.
             Fate::Dropped => StatusCode::NO_CONTENT.into_response(),
-            _ => cut(),
+            _ => cut_link_response(),
         }
     }
 
     /// Proxies a snapshot: one message, followed by the whole store.
-    async fn snapshot(&self, request: Request, link: Link) -> Response {
+    async fn relay_snapshot(&self, request: Request, link: Link) -> Response {
         let (parts, body) = request.into_parts();
-        let (mut body, mut frames) = (body.into_data_stream(), Frames::new(Stream::Message));
-        let first = loop {
+        let mut body = body.into_data_stream();
+        let mut frames = Frames::new(Stream::Message);
+        let first_frame = loop {
             match body.next().await {
                 Some(Ok(bytes)) => frames.add(&bytes),
-                Some(Err(_)) | None => return cut(),
+                Some(Err(_)) | None => return cut_link_response(),
             }
             if let Some(frame) = frames.next() {
                 break frame;
             }
         };
-        let Some(message) = first.message().filter(|_| !self.network.is_cut(link)) else {
-            return cut();
-        };
+        let Some(message) = first_frame.message() else { return cut_link_response() };
+        if self.network.is_cut(link) {
+            return cut_link_response();
+        }
+
         let id = self.network.send(link, message, self.network.latency);
-        let fate = self.wait_for_fate(id, link).await;
+        let fate = self.wait_for_delivery(id, link).await;
         if fate != Fate::Arrived {
             self.network.finish(id, fate);
-            return cut();
+            return cut_link_response();
         }
-        let rest = frames.rest();
-        let head = stream::iter([Ok(first.bytes), Ok(rest)]);
-        let response =
-            self.forward(Request::from_parts(parts, Body::from_stream(head.chain(body)))).await;
+
+        // Put back the bytes that we've already taken from the body.
+        let bytes_read = stream::iter([Ok(first_frame.bytes), Ok(frames.into_remaining_bytes())]);
+        let body = Body::from_stream(bytes_read.chain(body));
+        let response = self.forward(Request::from_parts(parts, body)).await;
         let fate = if response.status().is_success() { Fate::Arrived } else { Fate::Unreachable };
         self.network.finish(id, fate);
         response
     }
 
-    /// Waits until a message is due, dropped or cut off.
-    async fn wait_for_fate(&self, id: u64, link: Link) -> Fate {
+    /// Waits until a message is due or dropped, or its link is cut, and returns which happened.
+    async fn wait_for_delivery(&self, id: u64, link: Link) -> Fate {
         let mut changes = self.network.changes();
         loop {
             let due = match self.network.decision(id, Instant::now()) {
@@ -184,134 +199,165 @@ impl MemberProxy {
     }
 
     /// Proxies a streaming response. Its messages flow from the called member to the caller.
-    async fn stream(&self, request: Request, link: Link, stream: Stream) -> Response {
+    async fn relay_stream(&self, request: Request, link: Link, stream: Stream) -> Response {
         if self.network.is_cut(link) {
-            return cut();
+            return cut_link_response();
         }
-        let ids = ids(&request);
+        let sender_id = member_id_header(request.headers(), "x-raft-to");
+        let receiver_id = member_id_header(request.headers(), "x-server-from");
         let response = self.forward(request).await;
         if !response.status().is_success() {
             return response;
         }
+
         let (parts, body) = response.into_parts();
-        let (to, from) = channel(MAX_QUEUED_FRAMES);
+        let (output, relayed) = channel(MAX_QUEUED_FRAMES);
         let relay = StreamRelay {
             network: Arc::clone(&self.network),
             link,
-            ids,
+            sender_id,
+            receiver_id,
             frames: Frames::new(stream),
-            waiting: VecDeque::new(),
-            to,
+            in_flight: VecDeque::new(),
+            output,
             has_gap: false,
         };
         tokio::spawn(relay.run(body.into_data_stream()));
-        let relayed = stream::unfold(from, |mut from| async { Some((from.recv().await?, from)) });
-        Response::from_parts(parts, Body::from_stream(relayed))
+
+        let chunks =
+            stream::unfold(relayed, |mut relayed| async { Some((relayed.recv().await?, relayed)) });
+        Response::from_parts(parts, Body::from_stream(chunks))
     }
 }
 
-/// Etcd's ids of the called member and of the caller, from the headers of a stream request.
-fn ids(request: &Request) -> (u64, u64) {
-    let header = |name: &str| {
-        let text = request.headers().get(name)?.to_str().ok()?;
-        u64::from_str_radix(text, 16).ok()
-    };
-    (header("x-raft-to").unwrap_or_default(), header("x-server-from").unwrap_or_default())
+/// Parses a header that holds a member ID in hexadecimal. Returns 0 if it's missing or invalid.
+fn member_id_header(headers: &HeaderMap, name: &str) -> u64 {
+    let text = headers.get(name).and_then(|value| value.to_str().ok());
+    text.and_then(|text| u64::from_str_radix(text, 16).ok()).unwrap_or_default()
 }
 
 /// Relays the frames of one stream.
 struct StreamRelay {
     network: Arc<Network>,
     link: Link,
-    /// The ids of the sender and of the receiver.
-    ids: (u64, u64),
+    /// etcd's IDs for the two members, which are needed to encode an append in full.
+    sender_id: u64,
+    receiver_id: u64,
     frames: Frames,
-    /// The frames in flight, each with its id if it is a message.
-    waiting: VecDeque<(Option<u64>, Frame)>,
-    to: Sender<Result<Bytes, Infallible>>,
-    /// Whether the frame before the next one was dropped.
+    in_flight: VecDeque<QueuedFrame>,
+    output: Sender<Result<Bytes, Infallible>>,
+    /// Whether a message has been dropped since we last forwarded one.
     has_gap: bool,
 }
 
+struct QueuedFrame {
+    frame: Frame,
+    /// The network's ID for the frame's message, if it has one.
+    message_id: Option<u64>,
+}
+
 impl StreamRelay {
+    /// Relays `body` until the link is cut, the receiver disconnects, or no frames are left.
     async fn run(mut self, mut body: BodyDataStream) {
         let mut changes = self.network.changes();
-        let mut is_open = true;
-        while !self.network.is_cut(self.link) && !self.to.is_closed() {
-            let due = self.pass_on();
-            if !is_open && self.waiting.is_empty() {
+        let mut is_body_open = true;
+        while !self.network.is_cut(self.link) && !self.output.is_closed() {
+            let due = self.forward_due_frames();
+            if !is_body_open && self.in_flight.is_empty() {
                 break;
             }
-            let has_room = self.waiting.len() < MAX_QUEUED_FRAMES;
+
+            let has_room = self.in_flight.len() < MAX_QUEUED_FRAMES;
             tokio::select! {
-                bytes = body.next(), if is_open && has_room => match bytes {
-                    Some(Ok(bytes)) => self.take(&bytes),
-                    Some(Err(_)) | None => is_open = false,
+                bytes = body.next(), if is_body_open && has_room => match bytes {
+                    Some(Ok(bytes)) => self.receive(&bytes),
+                    Some(Err(_)) | None => is_body_open = false,
                 },
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
                 _ = changes.changed() => {}
-                () = self.to.closed() => {}
+                () = self.output.closed() => {}
             }
         }
-        // The stream closes. Frames in flight are lost; those already forwarded still arrive.
-        for id in self.waiting.iter().filter_map(|(id, _)| *id) {
+
+        // Frames that are still in flight are lost, but the ones we've forwarded will arrive.
+        for id in self.in_flight.iter().filter_map(|queued| queued.message_id) {
             self.network.finish(id, Fate::Cut);
         }
     }
 
-    fn take(&mut self, bytes: &[u8]) {
+    /// Queues the frames that `bytes` completes, and records their messages as sent.
+    fn receive(&mut self, bytes: &[u8]) {
         self.frames.add(bytes);
         while let Some(frame) = self.frames.next() {
             if frame.is_undecoded() {
                 self.network.undecoded(self.link);
             }
-            if frame.is_keepalive() && self.to.try_send(Ok(frame.bytes.clone())).is_ok() {
-                // Keepalives overtake delayed messages, so that the connection does not time out.
+
+            // Keepalives skip the queue if they can, so that delays don't time out the connection.
+            if frame.is_keepalive() && self.output.try_send(Ok(frame.bytes.clone())).is_ok() {
                 continue;
             }
-            let id = frame
+
+            let message_id = frame
                 .message()
                 .map(|message| self.network.send(self.link, message, self.network.latency));
-            self.waiting.push_back((id, frame));
+            self.in_flight.push_back(QueuedFrame { frame, message_id });
         }
     }
 
-    /// Forwards the frames that are due, in order. Returns when to check again.
-    fn pass_on(&mut self) -> Option<Instant> {
-        while let Some((id, frame)) = self.waiting.front() {
-            let decision = id
-                .map_or(DeliveryDecision::Deliver, |id| self.network.decision(id, Instant::now()));
-            match decision {
+    /// Forwards or drops the frames that are due, in order. If one has to wait, returns when to
+    /// call this again.
+    fn forward_due_frames(&mut self) -> Option<Instant> {
+        while let Some(queued) = self.in_flight.front() {
+            let Some(id) = queued.message_id else {
+                // A frame without a message can't be delayed or dropped.
+                match self.try_forward(queued) {
+                    Ok(()) => self.in_flight.pop_front(),
+                    Err(error) => return retry_time(error),
+                };
+                continue;
+            };
+
+            match self.network.decision(id, Instant::now()) {
                 DeliveryDecision::HoldUntil(due) => return Some(due),
-                DeliveryDecision::Dropped => self.has_gap = true,
-                DeliveryDecision::Deliver => {
-                    let has_gap = self.has_gap && id.is_some();
-                    let bytes = if has_gap {
-                        frame.whole(self.ids.0, self.ids.1)
-                    } else {
-                        frame.bytes.clone()
-                    };
-                    match self.to.try_reserve() {
-                        Ok(place) => {
-                            // Record the arrival first, so that it precedes any reply in the trace.
-                            if let Some(id) = &id {
-                                self.network.finish(*id, Fate::Arrived);
-                            }
-                            place.send(Ok(bytes));
-                            self.has_gap &= !has_gap;
-                        }
-                        Err(TrySendError::Full(())) => return Some(Instant::now() + RETRY_DELAY),
-                        Err(TrySendError::Closed(())) => return None,
-                    }
+                DeliveryDecision::Dropped => {
+                    self.network.finish(id, Fate::Dropped);
+                    self.has_gap = true;
                 }
+                DeliveryDecision::Deliver => match self.try_forward(queued) {
+                    Ok(()) => self.has_gap = false,
+                    Err(error) => return retry_time(error),
+                },
             }
-            if let Some((Some(id), _)) = self.waiting.pop_front()
-                && decision == DeliveryDecision::Dropped
-            {
-                self.network.finish(id, Fate::Dropped);
-            }
+            self.in_flight.pop_front();
         }
         None
+    }
+
+    /// Passes a frame to the receiver, unless its buffer is full or it has disconnected.
+    fn try_forward(&self, queued: &QueuedFrame) -> Result<(), TrySendError<()>> {
+        // After a dropped message, the receiver can't fill in the fields that an append omits.
+        let bytes = if self.has_gap && queued.message_id.is_some() {
+            queued.frame.whole(self.sender_id, self.receiver_id)
+        } else {
+            queued.frame.bytes.clone()
+        };
+        let permit = self.output.try_reserve()?;
+
+        // Record the arrival first, so that it precedes any reply in the trace.
+        if let Some(id) = queued.message_id {
+            self.network.finish(id, Fate::Arrived);
+        }
+        permit.send(Ok(bytes));
+        Ok(())
+    }
+}
+
+/// Returns when to try forwarding a frame again, or `None` if the receiver has disconnected.
+fn retry_time(error: TrySendError<()>) -> Option<Instant> {
+    match error {
+        TrySendError::Full(()) => Some(Instant::now() + RETRY_DELAY),
+        TrySendError::Closed(()) => None,
     }
 }
 
@@ -330,7 +376,7 @@ mod tests {
     async fn what_is_let_through_arrives_byte_for_byte() {
         const BYTES: &[u8] = include_bytes!("samples/append.bin");
         let folder = tempfile::tempdir().unwrap();
-        let addresses = Arc::new(Addresses::of(folder.path(), 2).unwrap());
+        let addresses = Arc::new(Addresses::load_or_create(folder.path(), 2).unwrap());
         let ports = addresses.all();
         let member = TcpListener::bind((Ipv4Addr::LOCALHOST, ports[&1].peer)).await.unwrap();
         let pieces = || {
@@ -345,13 +391,13 @@ mod tests {
         let network = Arc::new(Network::new(Arc::clone(&journal), Duration::from_millis(5)));
         let at = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let port = at.local_addr().unwrap().port();
-        tokio::spawn(serve(at, MemberProxy { node: 1, network, addresses, http: http() }));
+        tokio::spawn(serve(at, MemberProxy { node: 1, network, addresses, http: http_client() }));
         let request = Request::get(format!("http://127.0.0.1:{port}/raft/stream/msgapp/2"))
-            .header("X-PeerURLs", format!("http://127.0.0.1:{}", ports[&2].gate))
+            .header("X-PeerURLs", format!("http://127.0.0.1:{}", ports[&2].proxy))
             .body(Body::empty())
             .unwrap();
         let mut body =
-            Body::new(http().request(request).await.unwrap().into_body()).into_data_stream();
+            Body::new(http_client().request(request).await.unwrap().into_body()).into_data_stream();
         let mut received = Vec::new();
         while let Some(Ok(bytes)) = body.next().await {
             received.extend_from_slice(&bytes);

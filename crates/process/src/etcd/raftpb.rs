@@ -11,7 +11,7 @@ pub(super) struct Message {
     pub(super) kind: i32,
     #[prost(uint64, tag = "2")]
     pub(super) to: u64,
-    /// 0 in a keepalive.
+    /// The sender's member ID, or 0 in a keepalive.
     #[prost(uint64, tag = "3")]
     pub(super) from: u64,
     #[prost(uint64, tag = "4")]
@@ -70,7 +70,7 @@ struct ConfChange {
 /// The store request in a normal entry.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Request {
-    /// For the v2 store, which holds the members' names and the cluster version.
+    /// A request to the v2 store, which holds the members' names and the cluster version.
     #[prost(message, optional, tag = "2")]
     v2: Option<RequestV2>,
     #[prost(message, optional, tag = "4")]
@@ -125,17 +125,23 @@ struct Compare {
     key: Vec<u8>,
 }
 
-/// A field of which only the presence matters.
+/// Stands in for a message when we only need to know whether it's present.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 struct EmptyMessage {}
 
-/// The message type of an append (`MsgApp`).
-pub(super) const APP: i32 = 3;
+/// The message type of an append.
+pub(super) const MSG_APP: i32 = 3;
+
+/// The entry type of everything except membership changes.
+const ENTRY_NORMAL: i32 = 0;
 
 /// The context of a vote request during a leadership transfer.
-const TRANSFER: &[u8] = b"CampaignTransfer";
+const TRANSFER_CONTEXT: &[u8] = b"CampaignTransfer";
 
-/// The kinds of messages, by their numbers from 2 on.
+/// The message type of the first element of [`KINDS`].
+const FIRST_KIND: i32 = 2;
+
+/// The kind for each of etcd's message types, in numerical order.
 const KINDS: [Kind; 17] = [
     Kind::Prop,
     Kind::App,
@@ -157,11 +163,16 @@ const KINDS: [Kind; 17] = [
 ];
 
 impl Message {
-    /// Converts to the trace's form of a message.
+    /// Converts the message to the form that's recorded in a trace.
     pub(super) fn to_observed(&self) -> RaftMessage {
-        let kind = usize::try_from(self.kind - 2).ok().and_then(|kind| KINDS.get(kind));
-        let metadata = self.snapshot.as_ref().and_then(|snapshot| snapshot.metadata);
-        let metadata = metadata.filter(|_| kind == Some(&Kind::Snap));
+        let kind = usize::try_from(self.kind - FIRST_KIND).ok().and_then(|index| KINDS.get(index));
+
+        // A snapshot message has its index and term in the snapshot's metadata.
+        let metadata = match (kind, &self.snapshot) {
+            (Some(Kind::Snap), Some(snapshot)) => snapshot.metadata,
+            _ => None,
+        };
+
         RaftMessage {
             kind: kind.copied().unwrap_or_default(),
             term: self.term,
@@ -171,7 +182,7 @@ impl Message {
             commit: self.commit,
             reject: self.reject,
             reject_hint: self.reject_hint,
-            transfer: self.context == TRANSFER,
+            transfer: self.context == TRANSFER_CONTEXT,
             ..RaftMessage::default()
         }
     }
@@ -179,56 +190,61 @@ impl Message {
 
 impl Entry {
     fn to_observed(&self) -> kvorum_trace::Entry {
-        let what = match self.kind {
-            0 if self.data.is_empty() => "empty".to_string(),
-            0 => command(&self.data),
-            _ => change(&self.data),
+        let description = match self.kind {
+            ENTRY_NORMAL if self.data.is_empty() => "empty".to_string(),
+            ENTRY_NORMAL => describe_command(&self.data),
+            _ => describe_membership_change(&self.data).to_string(),
         };
-        kvorum_trace::Entry::new(self.term, self.index, what)
+        kvorum_trace::Entry::new(self.term, self.index, description)
     }
 }
 
-fn change(data: &[u8]) -> String {
-    let kind = ConfChange::decode(data).map(|change| change.kind);
-    match kind {
+/// Describes an encoded `ConfChange` according to its `ConfChangeType`.
+fn describe_membership_change(data: &[u8]) -> &'static str {
+    match ConfChange::decode(data).map(|change| change.kind) {
         Ok(0) => "add a voter",
         Ok(1) => "remove a member",
         Ok(2) => "change an address",
         Ok(3) => "add a learner",
         Ok(_) | Err(_) => "change the members",
     }
-    .to_string()
 }
 
-/// Describes an entry's command, in the script language if possible.
-fn command(data: &[u8]) -> String {
+/// Describes the command in a normal entry, using script syntax if possible.
+fn describe_command(data: &[u8]) -> String {
     let Ok(request) = Request::decode(data) else { return "not decoded".to_string() };
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    let to_text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+
     if let Some(Put { key, value }) = &request.put {
-        let written = Key::new(text(key)).ok().zip(Value::new(text(value)).ok());
-        return written.map_or("a long put".to_string(), |(key, value)| {
-            Command::Set { key, value }.to_string()
-        });
+        return match (Key::new(to_text(key)), Value::new(to_text(value))) {
+            (Ok(key), Ok(value)) => Command::Set { key, value }.to_string(),
+            _ => "a long put".to_string(),
+        };
     }
     if let Some(DeleteRange { key }) = &request.delete_range {
-        let key = Key::new(text(key)).ok();
-        return key.map_or("delete".to_string(), |key| Command::Delete { key }.to_string());
+        return match Key::new(to_text(key)) {
+            Ok(key) => Command::Delete { key }.to_string(),
+            Err(_) => "delete".to_string(),
+        };
     }
     if let Some(Txn { compare }) = &request.txn {
-        let key = compare.first().map(|compare| text(&compare.key)).unwrap_or_default();
+        let key = compare.first().map(|compare| to_text(&compare.key)).unwrap_or_default();
         return format!("transaction on {key}");
     }
-    let others = [
-        (request.compaction.is_some(), "compaction"),
-        (request.lease_grant.is_some(), "grant a lease"),
-        (request.lease_revoke.is_some(), "revoke a lease"),
-        (request.alarm.is_some(), "alarm"),
-        (request.cluster_version_set.is_some(), "the cluster's version"),
-        (request.member_attr_set.is_some(), "a member's name"),
-    ];
-    let v2 = request.v2.map(|request| {
-        if request.path.ends_with("/version") { "the cluster's version" } else { "a member's name" }
-    });
-    let other = others.into_iter().find_map(|(is_present, words)| is_present.then_some(words));
-    v2.or(other).unwrap_or("a command").to_string()
+    describe_other_request(&request).to_string()
+}
+
+/// Describes a request that isn't a put, a delete, or a transaction.
+fn describe_other_request(request: &Request) -> &'static str {
+    match request {
+        Request { v2: Some(v2), .. } if v2.path.ends_with("/version") => "the cluster's version",
+        Request { v2: Some(_), .. } => "a member's name",
+        Request { compaction: Some(_), .. } => "compaction",
+        Request { lease_grant: Some(_), .. } => "grant a lease",
+        Request { lease_revoke: Some(_), .. } => "revoke a lease",
+        Request { alarm: Some(_), .. } => "alarm",
+        Request { cluster_version_set: Some(_), .. } => "the cluster's version",
+        Request { member_attr_set: Some(_), .. } => "a member's name",
+        _ => "a command",
+    }
 }

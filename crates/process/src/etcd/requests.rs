@@ -1,4 +1,4 @@
-//! The requests of scripts, pages and terminals to a cluster that Kvorum has started.
+//! Handles requests from scripts, the app, and HTTP clients for a cluster that Kvorum started.
 
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Change, NodeId};
@@ -9,8 +9,8 @@ use kvorum_trace::format::TraceAnswer;
 use super::cluster::Cluster;
 
 impl Cluster {
-    /// Sends a request once, to `via` or to the leader, so that the page shows what a fault does to
-    /// it.
+    /// Sends a request to `via` or the leader. It's never retried, so that the app can show how a
+    /// fault affects it.
     pub(super) async fn request_once(
         &self,
         client: ClientId,
@@ -18,19 +18,24 @@ impl Cluster {
         via: Option<NodeId>,
     ) -> TraceAnswer {
         let target = self.client.fixed_target(via.unwrap_or_else(|| self.default_target()));
-        self.client
-            .outcome(operation, self.client.attempt(Some(client), operation, via, target).await)
+        let result = self.client.attempt(Some(client), operation, via, target).await;
+        self.client.to_trace_answer(operation, result)
     }
 
-    /// The default target of a request: the leader, or any running member.
+    /// Picks the leader if it's up, or else the first member that is. Falls back to n1.
     fn default_target(&self) -> NodeId {
         let leader = self.journal.leader().map(|node| node.0);
         let mut nodes = leader.into_iter().chain(self.addresses.all().into_keys());
         NodeId(nodes.find(|node| self.processes.is_up(*node)).unwrap_or(1))
     }
 
-    /// Answers a terminal.
-    pub(super) async fn answer(&self, operation: Operation, via: Option<NodeId>) -> CurlAnswer {
+    /// Responds to an HTTP client. Membership changes are performed as actions, because they also
+    /// have to start or stop a process.
+    pub(super) async fn handle_http_request(
+        &self,
+        operation: Operation,
+        via: Option<NodeId>,
+    ) -> CurlAnswer {
         match &operation {
             Operation::Change(Change::Remove(node)) if self.addresses.all().len() == 1 => {
                 let body = format!("{}: add another node first", ActionError::Last(*node));
@@ -42,7 +47,7 @@ impl Cluster {
                     Err(error) => CurlAnswer::unavailable(format!("{error:#}")),
                 }
             }
-            _ => self.client.answer(operation, via).await,
+            _ => self.client.handle_key_request(operation, via).await,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Passes a member its settings, in the form that its version of etcd takes.
+//! Passes settings to a member in the form that its version of etcd accepts.
 
 use std::fs;
 use std::path::Path;
@@ -6,38 +6,42 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use super::executable::release;
+use super::executable::parse_version;
 
 /// A member takes a snapshot after this many entries: few enough that users get to see one.
 const SNAPSHOT_ENTRIES: u32 = 100;
 
-/// How many entries before a snapshot stay in the log. With etcd's default of 5,000, a member that
-/// was away would get these entries, and no snapshot.
+/// How many entries before a snapshot stay in the log. With etcd's default of 5,000, a lagging
+/// member would catch up from the log and never receive a snapshot.
 const CATCH_UP_ENTRIES: u32 = 20;
 
-/// The arguments that give etcd `settings`, named as its flags, and early snapshots.
+/// Converts `settings`, which are keyed by flag name, to command-line arguments. Also adds the
+/// settings that make snapshots happen early.
 ///
-/// Before 3.5.14, only a configuration file can set [`CATCH_UP_ENTRIES`], and etcd ignores all
-/// flags beside such a file. So for those versions, all settings are written to `file`.
-pub(super) fn arguments(version: &str, mut settings: Value, file: &Path) -> Result<Vec<String>> {
+/// Before 3.5.14, [`CATCH_UP_ENTRIES`] can only be set in a configuration file, and using one makes
+/// etcd ignore all other flags. For those versions, all settings are written to `file`.
+pub(super) fn to_arguments(version: &str, mut settings: Value, file: &Path) -> Result<Vec<String>> {
+    let version = parse_version(version);
     settings["snapshot-count"] = SNAPSHOT_ENTRIES.into();
-    let release = release(version);
-    if release < (3, 5, 14) {
+
+    if version < (3, 5, 14) {
         settings["SnapshotCatchUpEntries"] = CATCH_UP_ENTRIES.into();
-        // With a file, 3.4 has no JSON API by default.
+        // When 3.4 reads a configuration file, its JSON API is off by default.
         settings["enable-grpc-gateway"] = true.into();
-        // Etcd reads YAML, of which JSON is a part.
+        // etcd expects YAML, which is a superset of JSON.
         fs::write(file, settings.to_string())
             .with_context(|| format!("Can't write to {}.", file.display()))?;
         return Ok(vec![format!("--config-file={}", file.display())]);
     }
-    let prefix = if release < (3, 6, 0) { "experimental-" } else { "" };
+
+    let prefix = if version < (3, 6, 0) { "experimental-" } else { "" };
     settings[format!("{prefix}snapshot-catchup-entries")] = CATCH_UP_ENTRIES.into();
-    let flag = |(name, value): (&String, &Value)| match value {
+
+    let to_flag = |(name, value): (&String, &Value)| match value {
         Value::String(text) => format!("--{name}={text}"),
         value => format!("--{name}={value}"),
     };
-    Ok(settings.as_object().into_iter().flatten().map(flag).collect())
+    Ok(settings.as_object().into_iter().flatten().map(to_flag).collect())
 }
 
 #[cfg(test)]
@@ -50,7 +54,7 @@ mod tests {
     fn each_version_gets_the_option_that_it_has() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("n1.json");
-        let of = |version| arguments(version, json!({ "name": "n1" }), &file).unwrap();
+        let of = |version| to_arguments(version, json!({ "name": "n1" }), &file).unwrap();
         let has = |version, flag: &str| of(version).iter().any(|argument| argument == flag);
         assert!(has("3.6.0-rc.1", "--snapshot-catchup-entries=20") && has("3.6.4", "--name=n1"));
         assert!(has("3.5.14", "--experimental-snapshot-catchup-entries=20") && !file.exists());

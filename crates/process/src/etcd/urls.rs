@@ -1,41 +1,18 @@
-//! Reads the addresses of `--endpoints`.
+//! Parses the addresses given to `--endpoints`.
 
 use anyhow::{Context, Result, ensure};
 use axum::http::Uri;
+use axum::http::uri::Authority;
 
-/// Normalizes the addresses to URLs, without duplicates.
-pub(super) fn urls(addresses: &[String], has_authority: bool) -> Result<Vec<String>> {
+const ETCD_CLIENT_PORT: u16 = 2379;
+
+/// Converts lists of addresses, separated by commas or spaces, to URLs without duplicates.
+pub(super) fn parse_endpoints(lists: &[String], has_ca_cert: bool) -> Result<Vec<String>> {
+    let addresses = lists.iter().flat_map(|list| list.split([',', ' ']));
+
     let mut urls = Vec::new();
-    for address in addresses
-        .iter()
-        .flat_map(|list| list.split([',', ' ']))
-        .filter(|address| !address.is_empty())
-    {
-        let usual = if has_authority { "https" } else { "http" };
-        let (scheme, rest) = address.split_once("://").unwrap_or((usual, address));
-        let uri = format!("{scheme}://{rest}").parse::<Uri>().ok();
-        let uri = uri.filter(|uri| uri.path() == "/" && ["http", "https"].contains(&scheme));
-        let authority = uri.and_then(|uri| uri.into_parts().authority);
-        let authority = authority.filter(|authority| {
-            authority.port().is_some() || authority.as_str() == authority.host()
-        });
-        let authority =
-            authority.filter(|authority| !authority.as_str().contains('@')).with_context(|| {
-                format!(
-                    "`{address}` is not a valid endpoint. Use a URL such as \
-                     http://localhost:2379, and pass any username separately with --user."
-                )
-            })?;
-        ensure!(
-            scheme == "http" || has_authority,
-            "Connecting to {address} requires a CA certificate. Specify the file with --cacert."
-        );
-        let port = authority.port_u16().unwrap_or(match (address.contains("://"), scheme) {
-            (false, _) => 2379,
-            (true, "http") => 80,
-            (true, _) => 443,
-        });
-        let url = format!("{scheme}://{}:{port}", authority.host());
+    for address in addresses.filter(|address| !address.is_empty()) {
+        let url = parse_endpoint(address, has_ca_cert)?;
         if !urls.contains(&url) {
             urls.push(url);
         }
@@ -44,13 +21,53 @@ pub(super) fn urls(addresses: &[String], has_authority: bool) -> Result<Vec<Stri
     Ok(urls)
 }
 
+/// Converts an address to the form `scheme://host:port`. A bare host gets etcd's default port,
+/// whereas a URL gets the default port for its scheme.
+fn parse_endpoint(address: &str, has_ca_cert: bool) -> Result<String> {
+    let default_scheme = if has_ca_cert { "https" } else { "http" };
+    let (scheme, rest) = address.split_once("://").unwrap_or((default_scheme, address));
+    let authority = parse_host_and_port(scheme, rest).with_context(|| {
+        format!(
+            "`{address}` is not a valid endpoint. Use a URL such as http://localhost:2379, and \
+             pass any username separately with --user."
+        )
+    })?;
+    ensure!(
+        scheme == "http" || has_ca_cert,
+        "Connecting to {address} requires a CA certificate. Specify the file with --cacert."
+    );
+
+    let default_port = match scheme {
+        _ if !address.contains("://") => ETCD_CLIENT_PORT,
+        "http" => 80,
+        _ => 443,
+    };
+    let port = authority.port_u16().unwrap_or(default_port);
+    Ok(format!("{scheme}://{}:{port}", authority.host()))
+}
+
+/// Parses the `rest` of a URL after its scheme. Returns `None` if the scheme isn't HTTP or HTTPS,
+/// or if the URL has a path, a username, or an invalid port.
+fn parse_host_and_port(scheme: &str, rest: &str) -> Option<Authority> {
+    let uri: Uri = format!("{scheme}://{rest}").parse().ok()?;
+    if uri.path() != "/" || !["http", "https"].contains(&scheme) {
+        return None;
+    }
+
+    let authority = uri.into_parts().authority?;
+    let has_username = authority.as_str().contains('@');
+    let has_invalid_port = authority.port().is_none() && authority.as_str() != authority.host();
+    if has_username || has_invalid_port { None } else { Some(authority) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn addresses_are_read_as_people_write_them() {
-        let read = |text: &str, tls| urls(&[text.to_string()], tls).map(|urls| urls.join(" "));
+        let read =
+            |text: &str, tls| parse_endpoints(&[text.to_string()], tls).map(|urls| urls.join(" "));
         let all = read("a, http://a:2379/,b:1,[::1]:2,http://c,", false).unwrap();
         assert_eq!(all, "http://a:2379 http://b:1 http://[::1]:2 http://c:80");
         assert_eq!(read("a,http://b:1", true).unwrap(), "https://a:2379 http://b:1");

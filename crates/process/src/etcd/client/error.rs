@@ -1,24 +1,24 @@
-//! Why a request to etcd has no result, with its sentence and its HTTP status.
+//! The ways a request to etcd can fail, each with its message and HTTP status.
 
 use kvorum_script::CurlAnswer;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::etcd) enum ClientError {
-    /// No member could take the request in time, so it was never sent.
+    /// No member was able to serve the request in time, and it had no effect.
     #[error(
         "no leader with a majority can be reached, so nothing was changed; see /cluster for each \
          member's status"
     )]
     NoMajority,
-    /// The request did not reach this member, so another one may get it.
+    /// The request didn't reach this member, so it's safe to try another one.
     #[error("{0}; nothing was changed")]
     NotSent(String),
-    /// A read got no answer.
+    /// A read got no response.
     #[error("{0}; check /cluster to see if a majority is up")]
-    Unanswered(String),
-    /// A write got no answer. It must not be repeated.
+    NoResponse(String),
+    /// A write got no response. It must not be repeated.
     #[error("{0}: the write may or may not have happened, so read the key before you retry")]
-    UnknownFate(String),
+    UnknownOutcome(String),
     /// The member does not have the revision of a listing.
     #[error("etcd compacted its history while the keys were being read; try again")]
     MissingRevision,
@@ -30,8 +30,8 @@ pub(in crate::etcd) enum ClientError {
     #[error("{0}")]
     Denied(String),
     #[error("{0}")]
-    Refused(String),
-    /// Etcd contains data that an answer can't carry.
+    Rejected(String),
+    /// The data isn't text, or is too large for Kvorum to return.
     #[error("{0}")]
     Unreadable(String),
 }

@@ -1,8 +1,8 @@
 //! Chooses the member for a request, and moves on when that member fails.
 //!
-//! A request to a dead leader, or through a follower of one, hangs until etcd's own timeout. So a
-//! request waits here while there is no leader, and an attempt ends once another member leads. A
-//! read is then sent again, but a write only if it has certainly not arrived.
+//! A request to a dead leader, or to one of its followers, hangs until etcd's own timeout. To avoid
+//! that, we hold requests while there is no leader, and abandon an attempt when the leader changes.
+//! Reads are then retried, but a write is retried only if we're sure that it never arrived.
 
 use std::future;
 use std::time::Duration;
@@ -15,15 +15,16 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Client, ClientError};
-use crate::etcd::api::{ApiError, encoded};
+use crate::etcd::api::{ApiError, array_field, to_base64};
 use crate::etcd::diagnosis;
 
 /// How often a waiting request looks at the journal.
 const CHECK_INTERVAL: Duration = Duration::from_millis(25);
 
-/// The time that an answer still gets after a change of the leader, which often loses nothing.
+/// How long to keep waiting after the leader changes, because the response often still arrives.
 const GRACE_PERIOD: Duration = Duration::from_millis(200);
 
+/// The kind of a request, which determines who can serve it and whether it can be retried.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Access {
     Write,
@@ -42,108 +43,117 @@ impl Access {
     }
 }
 
-/// The member that gets one attempt.
+/// Where to send one attempt at a request, and when to give up on it.
 pub(in crate::etcd) struct Target {
     pub(super) node: NodeId,
-    /// The leader whose replacement ends the attempt.
+    /// If this is set, the attempt is abandoned once this node is no longer the leader.
     leader: Option<NodeId>,
     time_limit: Duration,
 }
 
 impl Client {
-    /// A member that keeps a request, whatever happens meanwhile.
+    /// Returns a target that waits for `node` until the timeout, even if the leader changes.
     pub(in crate::etcd) fn fixed_target(&self, node: NodeId) -> Target {
         Target { node, leader: None, time_limit: self.timeout }
     }
 
+    /// Calls `attempt` on one member after another, until it succeeds, fails in a way that can't be
+    /// retried, or runs out of time.
     pub(super) async fn with_failover<T, F: Future<Output = Result<T, ClientError>>>(
         &self,
         access: Access,
         attempt: impl Fn(Target) -> F,
     ) -> Result<T, ClientError> {
         let deadline = Instant::now() + self.timeout;
-        let mut failed = Vec::new();
+        let mut tried = Vec::new();
         while Instant::now() < deadline {
-            let Some(target) = self.choose(access, &failed, deadline) else {
-                failed.clear();
+            let Some(target) = self.choose_target(access, &tried, deadline) else {
+                // No member is left to try, so wait a moment and start over.
+                tried.clear();
                 sleep(CHECK_INTERVAL * 4).await;
                 continue;
             };
-            failed.push(target.node);
-            // A follower would pass the write to its dead leader, and nobody could tell its fate.
+            tried.push(target.node);
+
+            // A follower would forward the write to its dead leader, leaving the outcome unknown.
             if access == Access::Write
-                && self.doubts_leader(&target)
-                && self.probe(&target).await.is_err()
+                && self.is_fallback_from_leader(&target)
+                && self.check_majority(&target).await.is_err()
             {
                 continue;
             }
+
             match attempt(target).await {
-                Err(ClientError::NotSent(_) | ClientError::Unanswered(_)) => {}
+                Err(ClientError::NotSent(_) | ClientError::NoResponse(_)) => {}
                 result => return result,
             }
         }
         Err(ClientError::NoMajority)
     }
 
-    /// The leader, or else a voter that follows it. A local read takes any voter.
-    fn choose(&self, access: Access, failed: &[NodeId], deadline: Instant) -> Option<Target> {
-        let left = deadline.saturating_duration_since(Instant::now());
-        // A read leaves time for another member.
-        let time_limit =
-            if access == Access::Write { self.timeout } else { left.min(self.timeout * 3 / 5) };
+    /// Chooses a responsive voter that hasn't been tried yet, preferring the leader. Unless this is
+    /// a local read, any other choice must be following that leader.
+    fn choose_target(&self, access: Access, tried: &[NodeId], deadline: Instant) -> Option<Target> {
+        // A read can be retried, so leave some time for another member.
+        let time_left = deadline.saturating_duration_since(Instant::now());
+        let read_time_limit = time_left.min(self.timeout * 3 / 5);
+        let time_limit = if access == Access::Write { self.timeout } else { read_time_limit };
+
         self.journal.look(|cluster| {
             let leader = members::leader(cluster);
-            let usable = members::all(cluster).filter(|member| {
-                let follows =
+            let candidates = members::all(cluster).filter(|member| {
+                let leads_or_follows =
                     leader.is_some() && (member.leader == leader || leader == Some(member.node));
                 member.answers
                     && !cluster.is_learner(member.node)
-                    && !failed.contains(&member.node)
-                    && (follows || access == Access::LocalRead)
+                    && !tried.contains(&member.node)
+                    && (leads_or_follows || access == Access::LocalRead)
             });
-            let node = usable.map(|member| member.node).min_by_key(|node| Some(*node) != leader)?;
+
+            // The leader wins if it's a candidate, because `false` sorts first.
+            let node =
+                candidates.map(|member| member.node).min_by_key(|node| Some(*node) != leader)?;
             Some(Target { node, leader, time_limit })
         })
     }
 
-    /// Whether the target is a follower, chosen because the leader has failed to answer.
-    fn doubts_leader(&self, target: &Target) -> bool {
-        let other = target.leader.filter(|leader| *leader != target.node);
-        other.is_some_and(|leader| self.url(leader).is_some())
+    /// Whether the target is a follower that was chosen because the leader didn't respond, rather
+    /// than because we have no endpoint for the leader.
+    fn is_fallback_from_leader(&self, target: &Target) -> bool {
+        target.leader.is_some_and(|leader| leader != target.node && self.url(leader).is_some())
     }
 
-    /// A member's address, if Kvorum may use it.
+    /// Returns a member's client URL, if it's one that Kvorum may contact.
     pub(in crate::etcd) fn url(&self, node: NodeId) -> Option<String> {
         self.journal.look(|cluster| Some(members::one(cluster, node)?.endpoint()?.to_string()))
     }
 
     /// Checks that the member reaches a majority, as `etcdctl endpoint health` does.
-    async fn probe(&self, target: &Target) -> Result<(), ClientError> {
-        let body = json!({ "key": encoded("health"), "count_only": true });
+    async fn check_majority(&self, target: &Target) -> Result<(), ClientError> {
+        let body = json!({ "key": to_base64("health"), "count_only": true });
         match self.send(target, Access::Read, "kv/range", &body).await {
-            // Etcd checks the permission after it has heard from a majority.
+            // etcd checks permissions only after it has heard from a majority.
             Ok(_) | Err(ClientError::Denied(_)) => Ok(()),
             Err(error) => Err(error),
         }
     }
 
-    /// Fails during an alarm, as etcd's own `/health` does: reads may work then, but writes don't.
+    /// Fails if etcd has raised an alarm, as its own `/health` does, because writes are rejected.
     async fn check_alarms(&self, target: &Target) -> Result<(), ClientError> {
         let status = self.send(target, Access::Read, "maintenance/status", &json!({})).await?;
-        let mut errors =
-            status["errors"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let alarm = errors.find_map(diagnosis::of_alarm);
-        alarm.map_or(Ok(()), |why| Err(ClientError::Refused(why)))
+        let mut errors = array_field(&status, "errors").filter_map(Value::as_str);
+        let alarm = errors.find_map(diagnosis::explain_alarm);
+        alarm.map_or(Ok(()), |why| Err(ClientError::Rejected(why)))
     }
 
-    /// The answer to `/health`. It comes sooner than a request's failure, since a load balancer
-    /// waits.
-    pub(in crate::etcd) async fn health(&self) -> Result<(), CurlAnswer> {
-        let probe = self.with_failover(Access::Read, |target| async move {
-            self.probe(&target).await?;
+    /// Checks the cluster for `/health`. This gives up sooner than a normal request does, because a
+    /// load balancer is waiting for the result.
+    pub(in crate::etcd) async fn check_health(&self) -> Result<(), CurlAnswer> {
+        let check = self.with_failover(Access::Read, |target| async move {
+            self.check_majority(&target).await?;
             self.check_alarms(&target).await
         });
-        match timeout(self.timeout / 5, probe).await {
+        match timeout(self.timeout / 5, check).await {
             Ok(result) => Ok(result?),
             Err(_) => {
                 Err(CurlAnswer::unavailable("no leader with a majority can be reached".into()))
@@ -151,7 +161,7 @@ impl Client {
         }
     }
 
-    /// Sends one request of etcd's API.
+    /// Sends one API request to `target`, and classifies any error.
     pub(super) async fn send(
         &self,
         target: &Target,
@@ -161,9 +171,10 @@ impl Client {
     ) -> Result<Value, ClientError> {
         self.send_raw(target, path, body)
             .await
-            .map_err(|error| self.classify(&error, access, target))
+            .map_err(|error| self.classify_error(&error, access, target))
     }
 
+    /// Sends one API request to `target`, abandoning it if the target or its leader is lost.
     pub(super) async fn send_raw(
         &self,
         target: &Target,
@@ -175,16 +186,18 @@ impl Client {
             url.ok_or_else(|| ApiError::Unreachable("no endpoint is known for this node".into()))?;
         tokio::select! {
             biased;
-            answer = self.api.ask(&url, path, body, target.time_limit) => answer,
-            () = self.superseded(target) => Err(ApiError::Unanswered),
+            response = self.api.call(&url, path, body, target.time_limit) => response,
+            () = self.wait_until_superseded(target) => Err(ApiError::NoResponse),
         }
     }
 
-    /// Waits until the target is silent, or its leader is replaced.
-    async fn superseded(&self, target: &Target) {
+    /// Waits until the target stops responding or its leader is replaced, and then for the grace
+    /// period. Never returns if the target isn't tied to a leader.
+    async fn wait_until_superseded(&self, target: &Target) {
         if target.leader.is_none() {
             return future::pending().await;
         }
+
         let is_current = |cluster: &kvorum_trace::Cluster| {
             members::leader(cluster) == target.leader
                 && members::one(cluster, target.node).is_some_and(|member| member.answers)
@@ -195,7 +208,8 @@ impl Client {
         sleep(GRACE_PERIOD).await;
     }
 
-    pub(super) fn classify(
+    /// Converts an API error to one that tells the caller whether the request can be retried.
+    pub(super) fn classify_error(
         &self,
         error: &ApiError,
         access: Access,
@@ -206,12 +220,12 @@ impl Client {
         match error {
             ApiError::Unreachable(_) => ClientError::NotSent(failure),
             _ if error.is_out_of_space() => ClientError::Full(advice),
-            _ if error.says("request is too large") => ClientError::TooLarge,
-            _ if error.says("permission denied") => ClientError::Denied(advice),
-            _ if error.says("required revision") => ClientError::MissingRevision,
-            _ if error.is_refused_without_effect() => ClientError::Refused(advice),
-            _ if access == Access::Write => ClientError::UnknownFate(failure),
-            _ => ClientError::Unanswered(failure),
+            _ if error.reason_contains("request is too large") => ClientError::TooLarge,
+            _ if error.reason_contains("permission denied") => ClientError::Denied(advice),
+            _ if error.reason_contains("required revision") => ClientError::MissingRevision,
+            _ if error.is_rejected_without_effect() => ClientError::Rejected(advice),
+            _ if access == Access::Write => ClientError::UnknownOutcome(failure),
+            _ => ClientError::NoResponse(failure),
         }
     }
 }

@@ -1,7 +1,7 @@
-//! Reads many keys for `/keys` and `/dump`, in pages of one revision.
+//! Reads many keys for `/keys` and `/dump`, in pages that all come from the same revision.
 //!
-//! Etcd counts all keys of a range for each page, however small the page is. So the keys come in
-//! large pages, and the values, which may be long, in short ranges between known keys.
+//! For every page, etcd counts all the keys in the requested range, however small the page is. So
+//! we fetch the keys in large pages, and then the values, which may be long, in short ranges.
 
 use kvorum_script::{CurlAnswer, Listing};
 use serde_json::{Value, json};
@@ -9,29 +9,30 @@ use serde_json::{Value, json};
 use super::failover::Access;
 use super::operations::{key_of, value_of};
 use super::{Client, ClientError};
-use crate::etcd::api::{encoded, number};
+use crate::etcd::api::{array_field, to_base64, u64_field};
 
-/// Before 3.7, etcd loads the values of a page even for `keys_only`: up to 130 MB of ours.
+/// Before 3.7, etcd loads a page's values even with `keys_only`. Ours can add up to 130 MB.
 const KEYS_PER_PAGE: usize = 2_000;
 
-/// So many of our longest values fit into the 4 MiB that etcd's JSON API can send up to 3.4.16.
+/// This many of our longest values fit in 4 MiB, the JSON API's response limit up to etcd 3.4.16.
 const VALUES_PER_PAGE: usize = 60;
 
-/// A listing is held in memory, so that an error never leaves a client with a part of it.
+/// A listing is built in memory, so that an error never leaves a client with only part of it.
 const MAX_BYTES: usize = 200_000_000;
 
 impl Client {
+    /// Responds to `/keys` or `/dump`, holding off our own compactions in the meantime.
     pub(in crate::etcd) async fn list(&self, listing: &Listing) -> Result<CurlAnswer, ClientError> {
-        let _history = self.history.read().await;
+        let _guard = self.compaction_lock.read().await;
         match self.list_once(listing).await {
-            // Somebody else has compacted, which is rare enough for one more attempt.
+            // Someone else compacted our revision. That's rare, so one retry is enough.
             Err(ClientError::MissingRevision) => self.list_once(listing).await,
             result => result,
         }
     }
 
     async fn list_once(&self, listing: &Listing) -> Result<CurlAnswer, ClientError> {
-        let mut reader = Reader { client: self, revision: 0, bytes: 0 };
+        let mut reader = RevisionReader { client: self, revision: 0, bytes_read: 0 };
         match listing {
             Listing::Keys { prefix, after, offset, limit } => {
                 // etcd can't skip keys, so fetch those too. An extra key reveals another page.
@@ -48,14 +49,16 @@ impl Client {
     }
 }
 
-struct Reader<'a> {
+/// Reads pages of keys and values from a single revision of the store.
+struct RevisionReader<'a> {
     client: &'a Client,
     /// The revision of the first page. Until then it is 0, which asks for the latest.
     revision: u64,
-    bytes: usize,
+    bytes_read: usize,
 }
 
-impl Reader<'_> {
+impl RevisionReader<'_> {
+    /// Reads up to `limit` keys that start with `prefix` and sort later than `after`.
     async fn keys(
         &mut self,
         prefix: &str,
@@ -64,17 +67,20 @@ impl Reader<'_> {
     ) -> Result<Vec<String>, ClientError> {
         let mut keys: Vec<String> = Vec::new();
         loop {
-            let first =
-                successor(keys.last().map_or(after, String::as_str)).max(prefix.to_string());
+            let last_key = keys.last().map_or(after, String::as_str);
+            let start = successor(last_key).max(prefix.to_string());
             let range = json!({
-                "key": encoded(first),
-                "range_end": encoded(end_of_prefix(prefix)),
+                "key": to_base64(start),
+                "range_end": to_base64(end_of_prefix(prefix)),
                 "limit": KEYS_PER_PAGE.min(limit - keys.len()),
                 "keys_only": true,
             });
-            let page = self.page(range).await?;
-            for pair in pairs(&page) {
-                keys.push(self.count(key_of(pair)?)?);
+
+            let page = self.fetch_page(range).await?;
+            for pair in array_field(&page, "kvs") {
+                let key = key_of(pair)?;
+                self.count_toward_limit(&key)?;
+                keys.push(key);
             }
             if page["more"] != true || keys.len() >= limit {
                 return Ok(keys);
@@ -82,60 +88,66 @@ impl Reader<'_> {
         }
     }
 
+    /// Reads the values of `keys`, which must be consecutive keys in the store.
     async fn entries(&mut self, keys: &[String]) -> Result<Vec<(String, String)>, ClientError> {
         let mut entries = Vec::with_capacity(keys.len());
-        for keys in keys.chunks(VALUES_PER_PAGE) {
-            let end = successor(&keys[keys.len() - 1]);
-            let page =
-                self.page(json!({ "key": encoded(&keys[0]), "range_end": encoded(end) })).await?;
-            for pair in pairs(&page) {
-                entries.push((key_of(pair)?, self.count(value_of(pair)?)?));
+        for chunk in keys.chunks(VALUES_PER_PAGE) {
+            let end = successor(&chunk[chunk.len() - 1]);
+            let range = json!({ "key": to_base64(&chunk[0]), "range_end": to_base64(end) });
+
+            let page = self.fetch_page(range).await?;
+            for pair in array_field(&page, "kvs") {
+                let key = key_of(pair)?;
+                let value = value_of(pair)?;
+                self.count_toward_limit(&value)?;
+                entries.push((key, value));
             }
         }
         Ok(entries)
     }
 
-    async fn page(&mut self, mut range: Value) -> Result<Value, ClientError> {
+    /// Sends a range request. The first one determines the revision that all later ones read.
+    async fn fetch_page(&mut self, mut range: Value) -> Result<Value, ClientError> {
         let is_first = self.revision == 0;
         range["revision"] = self.revision.to_string().into();
         // A past revision never changes, so only the first page needs a majority.
         range["serializable"] = (!is_first).into();
-        let (client, range) = (self.client, &range);
+
+        let client = self.client;
+        let range = &range;
         let attempt =
             |target| async move { client.send(&target, Access::Read, "kv/range", range).await };
         let page = client.with_failover(Access::Read, attempt).await?;
         if is_first {
-            self.revision = number(&page["header"], "revision");
+            self.revision = u64_field(&page["header"], "revision");
         }
         Ok(page)
     }
 
-    fn count(&mut self, text: String) -> Result<String, ClientError> {
-        self.bytes += text.len();
-        if self.bytes > MAX_BYTES {
+    /// Adds `text` to the size of the listing, and fails if that now exceeds [`MAX_BYTES`].
+    fn count_toward_limit(&mut self, text: &str) -> Result<(), ClientError> {
+        self.bytes_read += text.len();
+        if self.bytes_read > MAX_BYTES {
             return Err(ClientError::Unreadable(format!(
                 "the listing exceeds the {} MB limit; use /keys with `limit`, or run `etcdctl \
                  snapshot save`",
                 MAX_BYTES / 1_000_000
             )));
         }
-        Ok(text)
+        Ok(())
     }
 }
 
-fn pairs(page: &Value) -> impl Iterator<Item = &Value> {
-    page["kvs"].as_array().into_iter().flatten()
-}
-
-/// The first key after this one.
+/// Returns the smallest key that sorts after `key`.
 fn successor(key: &str) -> String {
     format!("{key}\0")
 }
 
-/// The first key after all with this prefix. For etcd, a zero byte means that there is no end.
+/// Returns the smallest key that sorts after every key with this prefix. For an empty prefix,
+/// that's a zero byte, which etcd treats as a range without an end.
 fn end_of_prefix(prefix: &str) -> Vec<u8> {
     match prefix.as_bytes().split_last() {
-        // UTF-8 has no byte 255.
+        // This can't overflow, because UTF-8 never contains the byte 255.
         Some((last, rest)) => [rest, &[last + 1]].concat(),
         None => vec![0],
     }

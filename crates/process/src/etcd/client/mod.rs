@@ -1,5 +1,5 @@
-//! A client of one etcd cluster, started by Kvorum or not. It keeps no data: the journal tells it
-//! which member leads, and where each one listens.
+//! A client for an etcd cluster, whether or not Kvorum started it. It relies on the journal to know
+//! which member is the leader and where each member listens.
 //!
 //! [`operations`] translates requests to etcd's API, [`failover`] chooses the member, [`listing`]
 //! reads many keys, and [`compaction`] drops etcd's history.
@@ -30,10 +30,10 @@ pub(super) struct Client {
     pub(super) api: Api,
     journal: Arc<Journal>,
     requests: Requests,
-    /// The time for a request, over all its attempts.
+    /// The time limit for a request, including all of its attempts.
     timeout: Duration,
     /// Listings share this lock, so that a compaction can't drop the revision that they read.
-    history: RwLock<()>,
+    compaction_lock: RwLock<()>,
 }
 
 impl Client {
@@ -44,28 +44,39 @@ impl Client {
         timeout: Duration,
     ) -> Self {
         let requests = Requests::new(Arc::clone(&journal), latency);
-        Self { api, journal, requests, timeout, history: RwLock::default() }
+        Self { api, journal, requests, timeout, compaction_lock: RwLock::default() }
     }
 
-    /// Answers a terminal's request about a key.
-    pub(super) async fn answer(&self, mut operation: Operation, via: Option<NodeId>) -> CurlAnswer {
-        // Etcd lacks the reads in between, and a stronger one keeps their promises.
+    /// Responds to an HTTP client's request to read or write a key.
+    pub(super) async fn handle_key_request(
+        &self,
+        mut operation: Operation,
+        via: Option<NodeId>,
+    ) -> CurlAnswer {
+        // etcd has only stale and linearizable reads. A linearizable read provides the guarantees
+        // of all the levels in between.
         if let Operation::Read { consistency, .. } = &mut operation
             && *consistency != Consistency::Stale
         {
             *consistency = Consistency::Linearizable;
         }
-        // A judge needs every request. Without one, the page needs only as many as it can show.
-        let is_judged = !self.journal.system().is_endpoints();
-        let client = (is_judged || self.requests.take_sample()).then_some(ClientId::YOU);
+
+        // The checker needs every request. Without it, a sample is enough for the app to show.
+        let should_record = self.is_checked() || self.requests.take_sample();
+        let client = should_record.then_some(ClientId::YOU);
         match self.request(client, &operation, via).await {
             Ok(answer) => http_answer(&operation, &Answer::from(&answer)),
             Err(error) => error.into(),
         }
     }
 
-    /// Sends a request to `via`, or else to whichever member can serve it. The journal gets each
-    /// attempt of a `client`.
+    /// Whether the request history is checked, which it is only if Kvorum started the cluster.
+    fn is_checked(&self) -> bool {
+        !self.journal.system().is_endpoints()
+    }
+
+    /// Sends a request to `via`, or else to whichever member can serve it. If `client` is given,
+    /// each attempt is recorded in the journal.
     pub(super) async fn request(
         &self,
         client: Option<ClientId>,
@@ -79,7 +90,8 @@ impl Client {
         }
     }
 
-    /// Sends a request once.
+    /// Sends a request once. If `client` is given, the request and its response are also recorded
+    /// in the journal and delayed by the network's latency.
     pub(super) async fn attempt(
         &self,
         client: Option<ClientId>,
@@ -87,15 +99,17 @@ impl Client {
         via: Option<NodeId>,
         target: failover::Target,
     ) -> Result<TraceAnswer, ClientError> {
-        let Some(client) = client else { return self.operate(operation, &target).await };
+        let Some(client) = client else { return self.send_operation(operation, &target).await };
+
         let node = target.node.0;
         let request = self.requests.begin(client, operation, via, node);
         self.requests.travel().await;
-        let result = self.operate(operation, &target).await;
+        let result = self.send_operation(operation, &target).await;
         if let Err(error @ ClientError::Full(_)) = &result {
             self.journal.record(TraceEventKind::Problem { node, sentence: error.to_string() });
         }
-        let answer = self.outcome(operation, result.clone());
+
+        let answer = self.to_trace_answer(operation, result.clone());
         if answer != unanswered(operation) {
             self.requests.reply(request).await;
         }
@@ -103,18 +117,18 @@ impl Client {
         result
     }
 
-    /// The result of a request, for a script or the journal.
-    pub(super) fn outcome(
+    /// Converts the result of a request to the form used by scripts and the journal.
+    pub(super) fn to_trace_answer(
         &self,
         operation: &Operation,
         result: Result<TraceAnswer, ClientError>,
     ) -> TraceAnswer {
-        let is_judged = !self.journal.system().is_endpoints();
+        let is_checked = self.is_checked();
         result.unwrap_or_else(|error| match error {
-            ClientError::UnknownFate(_) | ClientError::Unanswered(_) => unanswered(operation),
-            // The judge relies on a failure having no effect, and a simulated node that is down is
-            // silent.
-            ClientError::Full(_) | ClientError::NotSent(_) if is_judged => unanswered(operation),
+            ClientError::UnknownOutcome(_) | ClientError::NoResponse(_) => unanswered(operation),
+            // The checker assumes that a failed request had no effect, but the write that fills the
+            // database is stored. An unreachable member is silent, like a crashed simulated node.
+            ClientError::Full(_) | ClientError::NotSent(_) if is_checked => unanswered(operation),
             error => TraceAnswer::Failed(error.to_string()),
         })
     }

@@ -60,7 +60,7 @@ impl Login {
 
         let mut guard = RenewOnDrop { login: self, url, suspect_token: token.as_deref() };
         let response = self.transport.post(url, path, body, token.as_deref()).await;
-        if response != Err(ApiError::Unanswered) {
+        if response != Err(ApiError::NoResponse) {
             guard.suspect_token = None;
         }
         drop(guard);
@@ -77,6 +77,7 @@ impl Login {
         self.transport.post(url, path, body, new_token.as_deref()).await
     }
 
+    /// Returns the current token, after waiting briefly for any login that's in progress at `url`.
     async fn latest_token(&self, url: &str) -> Option<String> {
         let pending_login = lock(&self.state).pending_logins.get(url).cloned();
         if let Some(pending_login) = pending_login {
@@ -105,10 +106,11 @@ impl Login {
         Some(pending_login.clone())
     }
 
+    /// Logs in and stores the new token. If that fails, the old token is kept.
     async fn authenticate(self: Arc<Self>, url: String) -> Result<(), ApiError> {
         let credentials = json!({ "name": self.user, "password": self.password });
         let request = self.transport.post(&url, "auth/authenticate", &credentials, None);
-        let response = timeout(LOGIN_TIMEOUT, request).await.unwrap_or(Err(ApiError::Unanswered));
+        let response = timeout(LOGIN_TIMEOUT, request).await.unwrap_or(Err(ApiError::NoResponse));
 
         let mut state = lock(&self.state);
         state.pending_logins.remove(&url);
@@ -117,13 +119,14 @@ impl Login {
     }
 }
 
+/// Whether logging in could fix the `error` from a request that was sent with `token`.
 fn needs_login(error: &ApiError, token: Option<&str>) -> bool {
     // If we're already logged in, a new token would have the same permissions.
-    if error.says("permission denied") {
+    if error.reason_contains("permission denied") {
         return token.is_none();
     }
 
-    error.says("user name is empty") || error.says("auth")
+    error.reason_contains("user name is empty") || error.reason_contains("auth")
 }
 
 /// Renews the token of a request that got no response. This has to happen on drop, because timeouts

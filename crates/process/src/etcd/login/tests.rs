@@ -78,7 +78,7 @@ impl Fixture {
 
     async fn write_concurrently(&self) -> Result<Vec<Value>, ApiError> {
         let body = json!({});
-        let writes = (0..CLIENTS).map(|_| self.api.ask(&self.url, "kv/put", &body, TIMEOUT));
+        let writes = (0..CLIENTS).map(|_| self.api.call(&self.url, "kv/put", &body, TIMEOUT));
         join_all(writes).await.into_iter().collect()
     }
 
