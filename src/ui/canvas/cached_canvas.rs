@@ -1,65 +1,61 @@
-//! A canvas that is redrawn only when its content changes, so that a still page costs the browser
-//! nothing.
+//! A canvas that's redrawn only when its content changes, so that an idle app does no drawing.
 
 use std::rc::Rc;
 
 use web_sys::{CanvasRenderingContext2d, Document};
 
 use crate::ui::canvas::palette::Palette;
-use crate::ui::canvas::surface::Surface;
+use crate::ui::canvas::surface::{CanvasSize, Surface};
 
-/// A canvas with the key of its content: `K` is everything that the picture depends on, apart from
-/// size and colors.
+/// A canvas that remembers what it shows. The key `K` must cover everything that the picture
+/// depends on, apart from its size and colors.
 pub(crate) struct CachedCanvas<K> {
-    /// The id of the canvas element.
-    id: &'static str,
+    element_id: &'static str,
     surface: Surface,
-    /// The maximum ratio of device pixels to CSS pixels.
-    finest: f64,
-    shows: Option<CanvasContent<K>>,
+    max_pixel_ratio: f64,
+    last_drawn: Option<CanvasContent<K>>,
 }
 
-/// Width and height in CSS pixels, and the device pixel ratio.
-type Size = (f64, f64, f64);
-
 struct CanvasContent<K> {
-    size: Size,
+    size: CanvasSize,
     palette: Rc<Palette>,
-    what: K,
+    key: K,
 }
 
 impl<K: PartialEq> CachedCanvas<K> {
-    /// For the canvas element with this id, which may come and go.
-    pub(crate) fn new(id: &'static str) -> Self {
-        Self { id, surface: Surface::default(), finest: 3.0, shows: None }
+    /// The element is looked up when it's needed, so it doesn't have to exist yet.
+    pub(crate) fn new(element_id: &'static str) -> Self {
+        Self { element_id, surface: Surface::default(), max_pixel_ratio: 3.0, last_drawn: None }
     }
 
-    /// For a canvas that changes in every frame. A third device pixel per pixel would double its
-    /// cost, and motion hides it.
-    pub(crate) fn moving(id: &'static str) -> Self {
-        Self { finest: 2.0, ..Self::new(id) }
+    /// Creates a canvas that changes in every frame, with a lower limit on its resolution. A pixel
+    /// ratio of 3 would double the cost of drawing, and motion hides the difference.
+    pub(crate) fn moving(element_id: &'static str) -> Self {
+        Self { max_pixel_ratio: 2.0, ..Self::new(element_id) }
     }
 
-    /// Clears the canvas and returns it with the device pixel ratio, unless it already shows the
-    /// `wanted` picture. Returns `None` if it does, or if the page has no such canvas.
+    /// Clears the canvas for a redraw, and returns its context and the device pixel ratio. Returns
+    /// `None` if the canvas is missing or already shows the picture that `key_for_size` describes.
     pub(crate) fn begin(
         &mut self,
         document: &Document,
         palette: &Rc<Palette>,
-        wanted: impl FnOnce((f64, f64)) -> K,
+        key_for_size: impl FnOnce((f64, f64)) -> K,
     ) -> Option<(CanvasRenderingContext2d, f64)> {
-        let (width, height, ratio) = self.surface.measure(document, self.id)?;
-        let size = (width, height, ratio.min(self.finest));
-        let what = wanted((size.0, size.1));
-        let is_there = self.shows.as_ref().is_some_and(|shown| {
-            Rc::ptr_eq(&shown.palette, palette) && (&shown.size, &shown.what) == (&size, &what)
+        let mut size = self.surface.measure(document, self.element_id)?;
+        size.pixel_ratio = size.pixel_ratio.min(self.max_pixel_ratio);
+        let key = key_for_size((size.width, size.height));
+
+        let is_up_to_date = self.last_drawn.as_ref().is_some_and(|drawn| {
+            Rc::ptr_eq(&drawn.palette, palette) && drawn.size == size && drawn.key == key
         });
-        if is_there && self.surface.is_attached() {
+        if is_up_to_date && self.surface.is_attached() {
             return None;
         }
-        let begun = self.surface.begin(document, self.id, size)?;
-        self.shows = Some(CanvasContent { size, palette: Rc::clone(palette), what });
-        Some(begun)
+
+        let ctx = self.surface.resize_and_clear(document, self.element_id, size)?;
+        self.last_drawn = Some(CanvasContent { size, palette: Rc::clone(palette), key });
+        Some((ctx, size.pixel_ratio))
     }
 
     /// The size in CSS pixels at the last redraw.

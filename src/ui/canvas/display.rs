@@ -8,19 +8,21 @@ use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs::{SignStyle, draw_at};
 use crate::ui::canvas::surface::set_origin_and_scale;
 
-/// Draws the list, and restores the canvas's state. `ratio` is the device pixel ratio.
+/// Draws the list's items in order. Their styles and clipping don't affect later drawing.
 pub(crate) fn draw(
     ctx: &CanvasRenderingContext2d,
-    ratio: f64,
+    pixel_ratio: f64,
     palette: &Palette,
     list: &DisplayList,
 ) {
-    set_origin_and_scale(ctx, 0.0, 0.0, ratio);
+    set_origin_and_scale(ctx, 0.0, 0.0, pixel_ratio);
     ctx.set_text_baseline("middle");
+
     ctx.save();
     for item in &list.items {
         match *item {
             Item::Clip(area) => {
+                // Restoring the saved state is the only way to remove the previous clip.
                 ctx.restore();
                 ctx.save();
                 if let Some(area) = area {
@@ -31,21 +33,19 @@ pub(crate) fn draw(
             }
             Item::Line { ref points, stroke, opacity } => {
                 ctx.set_global_alpha(opacity);
-                ctx.begin_path();
-                if let Some(&(x, y)) = points.first() {
-                    ctx.move_to(x, y);
-                }
-                for &(x, y) in points.iter().skip(1) {
-                    ctx.line_to(x, y);
-                }
+                begin_polyline(ctx, points);
                 stroke_path(ctx, palette, stroke);
             }
             Item::Rect { place, radius, fill, edge, opacity } => {
                 ctx.set_global_alpha(opacity);
                 ctx.begin_path();
-                let (x, y) = (place.left(), place.top());
-                // If the browser refuses the rectangle, it is just not drawn.
-                let _ = ctx.round_rect_with_f64(x, y, place.width, place.height, radius);
+                let _ = ctx.round_rect_with_f64(
+                    place.left(),
+                    place.top(),
+                    place.width,
+                    place.height,
+                    radius,
+                );
                 ctx.set_fill_style_str(palette.paint(fill));
                 ctx.fill();
                 if let Some(edge) = edge {
@@ -60,14 +60,26 @@ pub(crate) fn draw(
             }
             Item::Sign { at, sign, scale, own } => {
                 let term = if let Paint::Term(term) = own { term } else { 0 };
+                let style = SignStyle { palette, term, label: "" };
                 ctx.set_global_alpha(1.0);
-                draw_at(ctx, ratio, sign, (at, scale), &SignStyle { palette, term, label: "" });
+                draw_at(ctx, pixel_ratio, sign, (at, scale), &style);
             }
         }
     }
     ctx.restore();
 }
 
+fn begin_polyline(ctx: &CanvasRenderingContext2d, points: &[(f64, f64)]) {
+    ctx.begin_path();
+    if let Some(&(x, y)) = points.first() {
+        ctx.move_to(x, y);
+    }
+    for &(x, y) in points.iter().skip(1) {
+        ctx.line_to(x, y);
+    }
+}
+
+/// Sets the font and the alignment for the text that's drawn next.
 pub(crate) fn set_font(ctx: &CanvasRenderingContext2d, palette: &Palette, font: Font) {
     let (font, align) = match font {
         Font::Name(align) => (&palette.fonts.name, align),
@@ -81,12 +93,15 @@ pub(crate) fn set_font(ctx: &CanvasRenderingContext2d, palette: &Palette, font: 
     });
 }
 
-/// Strokes the current path, and leaves later lines solid.
+/// Strokes the current path. Any dash pattern is reset afterward, so that later lines are solid.
 fn stroke_path(ctx: &CanvasRenderingContext2d, palette: &Palette, stroke: Stroke) {
     ctx.set_stroke_style_str(palette.paint(stroke.paint));
     ctx.set_line_width(stroke.width);
-    let Some([dash, gap]) = stroke.dashes else { return ctx.stroke() };
-    // A list of numbers is never refused.
+    let Some([dash, gap]) = stroke.dashes else {
+        ctx.stroke();
+        return;
+    };
+
     let _ = ctx.set_line_dash(&js_sys::Array::of2(&JsValue::from(dash), &JsValue::from(gap)));
     ctx.stroke();
     let _ = ctx.set_line_dash(&js_sys::Array::new());

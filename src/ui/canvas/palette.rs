@@ -1,6 +1,6 @@
-//! Reads the colors and fonts of the style sheets, for drawing on a canvas.
+//! Reads the stylesheets' colors and fonts, so that a canvas can use them too.
 //!
-//! Only the style sheets define colors and typefaces. Each color has a hidden element (a *probe*)
+//! Only the stylesheets define colors and typefaces. Each color has a hidden element (a *probe*)
 //! that uses it as its text color, and the probe's computed style gives the value in the current
 //! theme.
 
@@ -13,7 +13,7 @@ use crate::browser::dom;
 
 pub(crate) use kvorum_render::drawing::colors::{TERM_HUES, hue};
 
-/// Resolved colors and fonts, in the canvas's syntax.
+/// The current theme's colors and fonts, as strings that a canvas accepts.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Palette {
     /// The color for term 0, then the colors that the other terms cycle through.
@@ -23,26 +23,25 @@ pub(crate) struct Palette {
     pub(crate) fonts: Fonts,
 }
 
-/// Fonts in the canvas's syntax.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Fonts {
-    /// On a message.
+    /// For a message's label.
     pub(crate) label: String,
-    /// At the ticks of the timeline.
+    /// For the timeline's tick labels.
     pub(crate) ticks: String,
-    /// On a term of the timeline.
+    /// For the terms on the timeline.
     pub(crate) term: String,
-    /// At the ticks of a diagram.
+    /// For a diagram's tick labels.
     pub(crate) axis: String,
     /// For the label of a diagram's row.
     pub(crate) name: String,
 }
 
 impl Palette {
+    /// A term's color. Term 0 has its own, and later terms cycle through [`TERM_HUES`] colors.
     pub(crate) fn term(&self, term: u64) -> &str {
-        let turn = term.checked_sub(1).map_or(0, |term| term % TERM_HUES + 1);
-        // At most `TERM_HUES`, so the cast is lossless.
-        self.terms.get(turn as usize).map_or("", String::as_str)
+        let index = if term == 0 { 0 } else { (term - 1) % TERM_HUES + 1 };
+        self.terms.get(index as usize).map_or("", String::as_str)
     }
 
     pub(crate) fn get(&self, color: Color) -> &str {
@@ -57,7 +56,7 @@ impl Palette {
         }
     }
 
-    /// Resolves a sign's color: `Color::Own` is the color of `term`.
+    /// Resolves one of a sign's colors, where `Color::Own` stands for the color of `term`.
     pub(crate) fn of_sign(&self, color: Color, term: u64) -> &str {
         if color == Color::Own { self.term(term) } else { self.get(color) }
     }
@@ -70,36 +69,44 @@ pub(crate) struct Probes {
 }
 
 impl Probes {
-    /// Puts the probes into the document.
+    /// Adds the probes to the document, where they stay until they're dropped.
     pub(crate) fn new(document: &Document) -> Option<Self> {
-        let home = document.create_element("div").ok()?;
-        home.set_attribute("hidden", "").ok()?;
-        home.set_attribute("aria-hidden", "true").ok()?;
-        // In forced-colors mode the CSS variables name system colors; without this, all probes
-        // would get the same one.
-        home.set_attribute("style", "forced-color-adjust:none").ok()?;
-        document.body()?.append_child(&home).ok()?;
-        let probe = |css: &str| probe(document, &home, css);
-        let terms = (0..=TERM_HUES).filter_map(|term| probe(&format!("var(--term-{})", hue(term))));
-        let terms = terms.collect();
-        let colors = Color::ALL.iter().filter_map(|color| probe(color.css())).collect();
+        let container = document.create_element("div").ok()?;
+        container.set_attribute("hidden", "").ok()?;
+        container.set_attribute("aria-hidden", "true").ok()?;
+        // In forced-colors mode, the browser would otherwise give every probe the same color
+        // instead of the system color that its CSS variable names.
+        container.set_attribute("style", "forced-color-adjust:none").ok()?;
+        document.body()?.append_child(&container).ok()?;
+
+        let add_probe = |css_color: &str| append_probe(document, &container, css_color);
+        let terms = (0..=TERM_HUES)
+            .filter_map(|term| add_probe(&format!("var(--term-{})", hue(term))))
+            .collect();
+        let colors = Color::ALL.iter().filter_map(|color| add_probe(color.css())).collect();
         Some(Self { terms, colors })
     }
 
     /// Reads the colors and fonts of the current theme.
     pub(crate) fn read(&self) -> Palette {
-        let read = |probes: &[HtmlElement]| probes.iter().map(color).collect();
-        Palette { terms: read(&self.terms), colors: read(&self.colors), fonts: self.fonts() }
+        let colors_of = |probes: &[HtmlElement]| probes.iter().map(computed_color).collect();
+        Palette {
+            terms: colors_of(&self.terms),
+            colors: colors_of(&self.colors),
+            fonts: self.fonts(),
+        }
     }
 
     fn fonts(&self) -> Fonts {
-        let style = self.colors.first().and_then(style);
-        let family = |name: &str| {
-            let family = style.as_ref().and_then(|style| style.get_property_value(name).ok());
-            // If the styles name no font family, use the browser's.
+        // Every probe inherits the variables that name the font families.
+        let style = self.colors.first().and_then(computed_style);
+        let family = |variable: &str| {
+            let family = style.as_ref().and_then(|style| style.get_property_value(variable).ok());
             family.filter(|family| !family.is_empty()).unwrap_or_else(|| "sans-serif".to_string())
         };
-        let (sans, mono) = (family("--sans"), family("--mono"));
+
+        let sans = family("--sans");
+        let mono = family("--mono");
         Fonts {
             label: format!("600 11px {sans}"),
             ticks: format!("12px {sans}"),
@@ -112,23 +119,25 @@ impl Probes {
 
 impl Drop for Probes {
     fn drop(&mut self) {
-        if let Some(home) = self.colors.first().and_then(|probe| probe.parent_element()) {
-            home.remove();
+        if let Some(container) = self.colors.first().and_then(|probe| probe.parent_element()) {
+            container.remove();
         }
     }
 }
 
-fn probe(document: &Document, home: &Element, css: &str) -> Option<HtmlElement> {
+fn append_probe(document: &Document, container: &Element, css_color: &str) -> Option<HtmlElement> {
     let element = document.create_element("i").ok()?.dyn_into::<HtmlElement>().ok()?;
-    element.style().set_property("color", css).ok()?;
-    home.append_child(&element).ok()?;
+    element.style().set_property("color", css_color).ok()?;
+    container.append_child(&element).ok()?;
     Some(element)
 }
 
-fn color(probe: &HtmlElement) -> String {
-    style(probe).and_then(|style| style.get_property_value("color").ok()).unwrap_or_default()
+fn computed_color(probe: &HtmlElement) -> String {
+    computed_style(probe)
+        .and_then(|style| style.get_property_value("color").ok())
+        .unwrap_or_default()
 }
 
-fn style(probe: &HtmlElement) -> Option<CssStyleDeclaration> {
+fn computed_style(probe: &HtmlElement) -> Option<CssStyleDeclaration> {
     dom::window()?.get_computed_style(probe).ok().flatten()
 }
