@@ -21,6 +21,7 @@ pub(crate) struct Parts {
     pub(crate) text: Html,
     /// The result, which screen readers announce too.
     pub(crate) outcome: Html,
+    /// A problem, which is shown as an alert.
     pub(crate) trouble: Option<String>,
     /// A question's answers (`.answers`), the row of buttons (`.guide-buttons`), or both.
     pub(crate) buttons: Html,
@@ -28,10 +29,10 @@ pub(crate) struct Parts {
     pub(crate) aside: Html,
 }
 
-/// Renders the panel with the accessible name `name`. The stylesheet reads its kind and state.
-/// Without a kind, it's hidden.
+/// Renders the guide's panel. The stylesheet reads `kind` and `state`, and the panel is hidden if
+/// there's no `kind`.
 pub(crate) fn bar(
-    name: &'static str,
+    accessible_name: &'static str,
     (kind, state): (Option<&'static str>, &'static str),
     parts: Parts,
     onkeydown: Callback<KeyboardEvent>,
@@ -39,7 +40,7 @@ pub(crate) fn bar(
     html! {
         <section
             class="guide"
-            aria-label={name}
+            aria-label={accessible_name}
             hidden={kind.is_none()}
             data-kind={kind}
             data-state={state}

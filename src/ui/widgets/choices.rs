@@ -1,7 +1,8 @@
 //! The controls for making a choice: a segmented control, a switch, and a checkbox.
 //!
 //! All three are native inputs, so the browser provides their keyboard handling and their roles.
-//! Use a switch for a setting that takes effect at once, and checkboxes for picking items in a form.
+//! Use a switch for a setting that takes effect at once, and checkboxes for picking items in a
+//! form.
 
 use yew::{AttrValue, Callback, Event, Html, Properties, classes, component, html};
 

@@ -11,17 +11,22 @@ pub(crate) struct Props {
     pub(crate) on_confirm: Callback<()>,
 }
 
-/// Acts only if it is pressed twice.
+/// A button that asks for confirmation by changing its label, and acts on the second click.
 #[component]
 pub(crate) fn ConfirmButton(props: &Props) -> Html {
-    let (is_sure, on_confirm) = (use_state(|| false), props.on_confirm.clone());
-    let label = props.labels[usize::from(*is_sure)];
+    let is_confirming = use_state(|| false);
+
+    let [first_label, confirm_label] = props.labels;
+    let label = if *is_confirming { confirm_label } else { first_label };
+
+    let on_confirm = props.on_confirm.clone();
     let onclick = move |_| {
-        if *is_sure {
+        if *is_confirming {
             on_confirm.emit(());
         }
-        is_sure.set(!*is_sure);
+        is_confirming.set(!*is_confirming);
     };
+
     html! {
         <button type="button" class={classes!("button", props.class)} {onclick}>{ label }</button>
     }

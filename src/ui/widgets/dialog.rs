@@ -1,7 +1,8 @@
 //! Modal dialogs.
 //!
-//! The app normally renders only the dialog that's open, with a new key each time it opens. A dialog
-//! that holds unsaved work stays rendered instead, and uses [`Props::opening`] to open and close.
+//! The app normally renders only the dialog that's open, with a new key each time it opens. A
+//! dialog that holds unsaved work stays rendered instead, and uses [`Props::opening`] to open and
+//! close.
 //!
 //! A dialog gives the focus to its *Close* button, unless another control has `autofocus`.
 
@@ -26,14 +27,15 @@ pub(crate) struct Props {
     pub(crate) class: &'static str,
     /// The accessible name.
     pub(crate) title: AttrValue,
-    /// The ID for the title's element. If it's set, the dialog shows its title and a *Close* button.
+    /// The ID for the title's element. If it's set, the dialog shows its title and a *Close*
+    /// button.
     #[prop_or_default]
     pub(crate) id: Option<&'static str>,
-    /// `None` while it is closed. The browser closes the element at once, but Yew may skip that
-    /// render, so each opening has a number.
+    /// A number that changes each time the dialog opens, or `None` while it's closed. A flag
+    /// wouldn't be enough, because Yew may skip the render between closing and reopening.
     #[prop_or(Some(0))]
     pub(crate) opening: Option<u32>,
-    /// Also called if the browser closes it, as for Escape.
+    /// Called for the *Close* button, and when the browser closes the dialog, such as for Escape.
     pub(crate) on_close: Callback<()>,
     pub(crate) children: Html,
 }
@@ -45,6 +47,7 @@ pub(crate) struct StayingProps {
     pub(crate) opening: Option<u32>,
 }
 
+/// A modal dialog, which is open for as long as it's rendered with an `opening`.
 #[component]
 pub(crate) fn Dialog(props: &Props) -> Html {
     let Props { class, title, id, opening, on_close, children } = props;
@@ -84,28 +87,34 @@ struct Modal {
 }
 
 impl Modal {
+    /// Opens the dialog, and calls `on_close` when the browser closes it.
     fn show(dialog: HtmlDialogElement, on_close: &Rc<RefCell<Callback<()>>>) -> Self {
         drop(dialog.show_modal());
         history::enter_dialog();
-        // Escape sends `cancel` at once, while the dialog is open, so the next key can open it
-        // again. `close` arrives a frame later, and is outdated if the dialog is open by then.
-        let _listeners = [("cancel", true), ("close", false)].map(|(name, is_open)| {
+
+        let close_on = |event_type: &'static str, should_be_open: bool| {
             let on_close = Rc::clone(on_close);
-            EventListener::new(&dialog, name, move |event| {
-                // A file field inside the dialog sends `cancel` too.
+            EventListener::new(&dialog, event_type, move |event| {
+                // Check the target, because a file input inside the dialog fires `cancel` too.
                 let target = event.target_dyn_into::<HtmlDialogElement>();
-                if target.is_some_and(|dialog| dialog.open() == is_open) {
+                if target.is_some_and(|dialog| dialog.open() == should_be_open) {
                     let on_close = on_close.borrow().clone();
                     on_close.emit(());
                 }
             })
-        });
-        Self { dialog, _listeners }
+        };
+
+        // Escape fires `cancel` at once, while the dialog is still open. Handling it lets the very
+        // next key reopen the dialog.
+        let on_cancel = close_on("cancel", true);
+        // `close` arrives a frame later, and is outdated if the dialog has been reopened by then.
+        let on_closed = close_on("close", false);
+        Self { dialog, _listeners: [on_cancel, on_closed] }
     }
 }
 
 impl Drop for Modal {
-    /// Closes the dialog before it is removed: only closing returns the focus to the element that
+    /// Closes the dialog, because merely removing it wouldn't return the focus to the element that
     /// had it before.
     fn drop(&mut self) {
         if self.dialog.open() {
@@ -115,21 +124,21 @@ impl Drop for Modal {
     }
 }
 
-/// The callback that closes the page's dialog, unless another one has been opened since.
+/// A callback that closes the current dialog, unless another one has been opened since.
 pub(crate) fn closer(session: &Session) -> Callback<()> {
-    let closed = PanelMessage::CloseDialog(session.state().panels.dialog_generation);
-    session.sender().reform(move |()| closed)
+    let close_message = PanelMessage::CloseDialog(session.state().panels.dialog_generation);
+    session.sender().reform(move |()| close_message)
 }
 
-/// Closes the page's dialog at once, and not with the next render. Closing restores the focus, and
-/// must do so before the action that the user has chosen in the dialog moves it.
+/// Closes the current dialog without waiting for the next render. Closing restores the focus, which
+/// has to happen before the action that the user chose in the dialog moves it elsewhere.
 pub(crate) fn close_now(session: &Session) {
     focus::close_modal();
-    let opening = session.state().panels.dialog_generation;
-    session.send(PanelMessage::CloseDialog(opening));
+    let generation = session.state().panels.dialog_generation;
+    session.send(PanelMessage::CloseDialog(generation));
 }
 
-/// A callback that closes the page's dialog, and then sends its argument.
+/// A callback that closes the current dialog and then sends its argument.
 pub(crate) fn close_then<T: Into<Event> + 'static>(session: &Session) -> Callback<T> {
     let session = session.clone();
     Callback::from(move |event: T| {

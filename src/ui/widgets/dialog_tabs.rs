@@ -49,6 +49,7 @@ pub(crate) fn DialogTabs(props: &Props) -> Html {
     }
 }
 
+/// Renders a tab's button. Only the selected one can be reached with the Tab key.
 fn tab(props: &Props, index: usize) -> Html {
     let is_selected = index == props.selected;
 

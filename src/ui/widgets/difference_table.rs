@@ -1,25 +1,27 @@
-//! The differences of a node, as a table.
+//! The table that compares two states of a node, field by field.
 
 use kvorum_playground::view::NodeDifference;
 use yew::{Html, html};
 
-/// Renders a node's differences, with `one` and `other` as the headings of the columns.
-pub(crate) fn difference(node: &NodeDifference, one: &str, other: &str) -> Html {
-    let row = |(what, mine, theirs): &(&'static str, String, String)| {
+/// Renders a row for each field that differs, with its two values side by side.
+pub(crate) fn difference(node: &NodeDifference, left_heading: &str, right_heading: &str) -> Html {
+    let row = |(field, left, right): &(&'static str, String, String)| {
         html! {
-            <tr key={*what}><th scope="row">{ *what }</th><td>{ mine }</td><td>{ theirs }</td></tr>
+            <tr key={*field}><th scope="row">{ *field }</th><td>{ left }</td><td>{ right }</td></tr>
         }
     };
-    // Put the time on its own line: some screens have no room for it beside the label.
-    let head = |words: &str| words.replacen(", ", ",\n", 1);
+    // A heading's time goes on its own line, because it doesn't fit beside the label on some
+    // screens.
+    let with_line_break = |heading: &str| heading.replacen(", ", ",\n", 1);
+
     html! {
         <table key={node.id.0} class="table difference" data-node={node.id.0.to_string()}>
             <caption>{ node.id.to_string() }</caption>
             <thead>
                 <tr>
                     <th scope="col"><span class="hidden">{ "Field" }</span></th>
-                    <th scope="col">{ head(one) }</th>
-                    <th scope="col">{ head(other) }</th>
+                    <th scope="col">{ with_line_break(left_heading) }</th>
+                    <th scope="col">{ with_line_break(right_heading) }</th>
                 </tr>
             </thead>
             <tbody>{ for node.rows.iter().map(row) }</tbody>

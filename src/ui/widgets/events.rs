@@ -1,12 +1,12 @@
-//! Reads the form control that an event comes from, and makes the callbacks that most controls
-//! need.
+//! Helpers for event handlers, which read the control that fired an event or build a common kind of
+//! callback.
 
 use web_sys::{Event, HtmlInputElement, HtmlSelectElement};
 use yew::{Callback, TargetCast, UseStateHandle};
 
-/// The value of an input, a text area or a select.
+/// The value of the input, text area, or select that fired `event`.
 pub(crate) fn field_value(event: impl TargetCast) -> String {
-    // The property has the same name in all three.
+    // The cast works for all three, because it only reads their `value` property.
     event.target_unchecked_into::<HtmlInputElement>().value()
 }
 
@@ -20,11 +20,16 @@ pub(crate) fn selected_index(event: Event) -> usize {
     usize::try_from(index).unwrap_or_default()
 }
 
-/// A callback that lends `handles` to `call` with each input.
-pub(crate) fn callback<H: 'static, T>(handles: H, call: impl Fn(&H, T) + 'static) -> Callback<T> {
-    Callback::from(move |input| call(&handles, input))
+/// Creates a callback that owns `captured` and passes it to `handler` on every call. This saves
+/// cloning each value into a separate variable for a `move` closure.
+pub(crate) fn callback<C: 'static, T>(
+    captured: C,
+    handler: impl Fn(&C, T) + 'static,
+) -> Callback<T> {
+    Callback::from(move |input| handler(&captured, input))
 }
 
+/// A callback that stores its argument in `state`.
 pub(crate) fn set_state<T: 'static>(state: &UseStateHandle<T>) -> Callback<T> {
     state.setter().into()
 }
@@ -34,13 +39,13 @@ pub(crate) fn toggle<E: 'static>(state: &UseStateHandle<bool>) -> Callback<E> {
     Callback::from(move |_| state.set(!*state))
 }
 
-/// Unlike [`toggle`], this may be called twice, as a dialog's `on_close` is for `cancel` and for
-/// `close`.
+/// A callback that sets `state` to `false`. Unlike [`toggle`], it's safe as a dialog's `on_close`,
+/// which may be called for both `cancel` and `close`.
 pub(crate) fn switch_off(state: &UseStateHandle<bool>) -> Callback<()> {
     set_state(state).reform(|()| false)
 }
 
-/// The index of the tab that a key chooses among `count` tabs.
+/// The index of the tab that `key` moves to, if any. The arrow keys wrap around at either end.
 pub(crate) fn next_tab(key: &str, current: usize, count: usize) -> Option<usize> {
     match key {
         "ArrowRight" => Some((current + 1) % count),

@@ -8,9 +8,9 @@ use yew::{Callback, Html, html};
 use crate::browser::files::{UNREADABLE, read_bytes, take_chosen};
 use crate::ui::widgets::events::field_value;
 
-/// A field of several lines.
-pub(crate) fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String>) -> Html {
-    let oninput = on_typed.reform(field_value);
+/// Renders a labeled text area.
+pub(crate) fn area(label: &str, value: &str, rows: u8, on_input: Callback<String>) -> Html {
+    let oninput = on_input.reform(field_value);
     html! {
         <label class="field">
             <span>{ label.to_string() }</span>
@@ -34,13 +34,13 @@ pub(crate) fn open_file(
 ) -> Html {
     let on_files = move |files: Vec<File>| {
         if let Some(file) = files.into_iter().next() {
-            read(file, max_bytes, on_text.clone());
+            read_text(file, max_bytes, on_text.clone());
         }
     };
     file_button(label, Some(".kvorum,.txt,.json,.html,text/plain"), false, on_files)
 }
 
-/// A button that passes on the files that are chosen.
+/// Renders a button that opens the file picker, and passes the chosen files to `on_files`.
 pub(crate) fn file_button(
     label: &'static str,
     accept: Option<&'static str>,
@@ -56,12 +56,19 @@ pub(crate) fn file_button(
     }
 }
 
-fn read(file: File, max_bytes: usize, on_text: Callback<Result<String, String>>) {
+/// Reads and decodes `file` in the background, and emits its text or an error message.
+fn read_text(file: File, max_bytes: usize, on_text: Callback<Result<String, String>>) {
     if file.size() > max_bytes as f64 {
-        return on_text.emit(Err("This file is too large.".to_string()));
+        on_text.emit(Err("This file is too large.".to_string()));
+        return;
     }
+
     spawn_local(async move {
-        let bytes = read_bytes(file).await.ok_or_else(|| UNREADABLE.to_string());
-        on_text.emit(bytes.map(|bytes| decode(&bytes).0.into_owned()));
+        let Some(bytes) = read_bytes(file).await else {
+            on_text.emit(Err(UNREADABLE.to_string()));
+            return;
+        };
+        let text = decode(&bytes).0.into_owned();
+        on_text.emit(Ok(text));
     });
 }

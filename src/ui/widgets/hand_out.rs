@@ -10,23 +10,27 @@ use crate::browser::{handout, public_address};
 use crate::model::link_scope::LinkBase;
 use crate::ui::widgets::events::{callback, field_value};
 
+const BYTES_PER_MEGABYTE: usize = 1_000_000;
+
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// Returns what the file opens with.
     pub(crate) content: Callback<(), Content>,
-    /// The public address has changed, and with it every link.
+    /// Called when the user changes the public URL, which changes every link.
     pub(crate) on_address: Callback<()>,
-    /// So that the component renders again with another address.
+    /// The start of every link. It's a property so that a new public URL triggers a render.
     #[prop_or_else(public_address::link_base)]
     pub(crate) base: LinkBase,
+    /// Whether a link is offered too. If not, the warning and the URL field are left out.
     #[prop_or(true)]
     pub(crate) has_link: bool,
 }
 
+/// The progress of building the standalone HTML file.
 #[derive(PartialEq)]
 enum Packing {
     NotRequested,
-    UnderWay,
+    InProgress,
     Saved { name: String, megabytes: usize },
     Failed,
 }
@@ -35,32 +39,21 @@ enum Packing {
 #[component]
 pub(crate) fn HandOut(props: &Props) -> Html {
     let packing = use_state(|| Packing::NotRequested);
+
     let on_save = callback((props.content.clone(), packing.clone()), |(content, packing), _| {
-        if **packing == Packing::UnderWay {
+        if **packing == Packing::InProgress {
             return;
         }
 
-        packing.set(Packing::UnderWay);
+        packing.set(Packing::InProgress);
         let content = content.emit(());
         let packing = packing.setter();
-        spawn_local(async move { packing.set(save(&content).await) });
+        spawn_local(async move { packing.set(pack_and_download(&content).await) });
     });
 
-    let status = match &*packing {
-        Packing::NotRequested => {
-            "This saves all of Kvorum as a single file that anyone can double-click to open, even \
-             offline."
-                .into()
-        }
-        Packing::UnderWay => "Preparing the file…".into(),
-        Packing::Saved { name, megabytes } => saved_status(format!(
-            "Saved as {name} ({megabytes} MB). You can now upload it or send it to others."
-        )),
-        Packing::Failed => {
-            "Part of Kvorum failed to load. Check your connection and try again.".into()
-        }
-    };
+    let status = status_text(&packing);
     let warning = if props.has_link { props.base.scope.warning() } else { None };
+    let typed_address = if props.has_link { props.base.typed_address.as_ref() } else { None };
 
     html! {
         <div class="message-box hand-out" data-tone={warning.map(|_| "warning")}>
@@ -75,14 +68,32 @@ pub(crate) fn HandOut(props: &Props) -> Html {
                 </button>
                 <p aria-live="polite">{ status }</p>
             </div>
-            if let (true, Some(typed)) = (props.has_link, &props.base.typed_address) {
-                { address_field(typed, props) }
+            if let Some(address) = typed_address {
+                { address_field(address, props) }
             }
         </div>
     }
 }
 
-fn address_field(typed: &str, props: &Props) -> Html {
+fn status_text(packing: &Packing) -> String {
+    match packing {
+        Packing::NotRequested => {
+            "This saves all of Kvorum as a single file that anyone can double-click to open, even \
+             offline."
+                .into()
+        }
+        Packing::InProgress => "Preparing the file…".into(),
+        Packing::Saved { name, megabytes } => saved_status(format!(
+            "Saved as {name} ({megabytes} MB). You can now upload it or send it to others."
+        )),
+        Packing::Failed => {
+            "Part of Kvorum failed to load. Check your connection and try again.".into()
+        }
+    }
+}
+
+/// Renders the collapsed field for the URL of the user's own copy of the app.
+fn address_field(typed_address: &str, props: &Props) -> Html {
     let oninput = props.on_address.reform(|event| public_address::set(field_value(event)));
     html! {
         <details>
@@ -95,7 +106,7 @@ fn address_field(typed: &str, props: &Props) -> Html {
                     maxlength="300"
                     placeholder="https://example.org/kvorum/"
                     spellcheck="false"
-                    value={typed.to_string()}
+                    value={typed_address.to_string()}
                     {oninput}
                 />
             </label>
@@ -108,9 +119,12 @@ fn address_field(typed: &str, props: &Props) -> Html {
     }
 }
 
-async fn save(content: &Content) -> Packing {
+/// Builds the standalone HTML file and downloads it.
+async fn pack_and_download(content: &Content) -> Packing {
     let Some(html) = handout::pack(content).await else { return Packing::Failed };
     let name = file_name(&content.title, "html");
     download(&name, &html);
-    Packing::Saved { name, megabytes: (html.len() + 500_000) / 1_000_000 }
+
+    let megabytes = (html.len() + BYTES_PER_MEGABYTE / 2) / BYTES_PER_MEGABYTE;
+    Packing::Saved { name, megabytes }
 }

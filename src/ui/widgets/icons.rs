@@ -1,42 +1,44 @@
-//! The few pictures of the page as SVG, in the color of the text around them, and the signs that it
-//! shares with the stage.
+//! The app's icons and logo, and SVG versions of the signs that the cluster view draws.
 //!
-//! All are decoration: words beside them say what they mean.
+//! They're hidden from screen readers, so each one needs text that says what it means.
 
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::{Color, Part, Sign};
 use yew::{Html, html};
 
-/// A sign that's centered on the origin of the enclosing SVG. Its own color is the text color there.
+/// Renders a sign centered on the enclosing SVG's origin, with the text color as its own color.
 pub(crate) fn sign(sign: Sign) -> Html {
-    let part = |(number, part): (usize, &Part)| {
-        let (path, inside, line) = part.drawn();
-        let (color, width) = line.unzip();
-        html! {
-            <path
-                key={number}
-                d={signs::path(path, "")}
-                fill={inside.map_or("none", Color::css)}
-                stroke={color.map(Color::css)}
-                stroke-width={width.map(|width| Fixed(width).to_string())}
-            />
-        }
-    };
-    html! { <g class="sign">{ for sign.iter().enumerate().map(part) }</g> }
+    let paths = sign.iter().enumerate().map(|(index, part)| sign_part(index, *part));
+    html! { <g class="sign">{ for paths }</g> }
 }
 
-/// A picture of a sign alone, of this width and height.
-pub(crate) fn picture(name: Sign, (width, height): (i32, i32)) -> Html {
-    let part = format!("{} {} {width} {height}", -width / 2, -height / 2);
+fn sign_part(index: usize, part: Part) -> Html {
+    let (path_data, fill, stroke) = part.drawn();
+    let (stroke_color, stroke_width) = stroke.unzip();
+
+    html! {
+        <path
+            key={index}
+            d={signs::path(path_data, "")}
+            fill={fill.map_or("none", Color::css)}
+            stroke={stroke_color.map(Color::css)}
+            stroke-width={stroke_width.map(|width| Fixed(width).to_string())}
+        />
+    }
+}
+
+/// Renders a sign centered in its own SVG element of the given size.
+pub(crate) fn picture(shape: Sign, (width, height): (i32, i32)) -> Html {
+    let view_box = format!("{} {} {width} {height}", -width / 2, -height / 2);
     html! {
         <svg
-            viewBox={part}
+            viewBox={view_box}
             width={width.to_string()}
             height={height.to_string()}
             aria-hidden="true"
         >
-            { sign(name) }
+            { sign(shape) }
         </svg>
     }
 }
@@ -54,7 +56,7 @@ pub(crate) fn logo() -> Html {
     }
 }
 
-/// Renders one of the paths below.
+/// Renders an icon from its path data, such as [`PLAY`].
 pub(crate) fn icon(path: &'static str) -> Html {
     html! { <svg class="icon" viewBox="0 0 16 16" aria-hidden="true"><path d={path} /></svg> }
 }

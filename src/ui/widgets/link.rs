@@ -25,17 +25,19 @@ pub(crate) const MAX_LINK_BYTES: usize = 16_000;
 /// The longest text that fits into a QR code, in bytes.
 const MAX_QR_BYTES: usize = 2_953;
 
+/// Who the link is meant for.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Audience {
-    /// They may have no Kvorum, and can get it as a file with this title.
+    /// People who may not have Kvorum. They can be sent a standalone HTML file with this title.
     Anybody { title: String },
-    /// A teacher's Kvorum reads the link, whatever its address. A form may cut it off.
+    /// A teacher, whose own Kvorum can read the link wherever it points. The link may be submitted
+    /// through a form that truncates it.
     Teacher,
 }
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// The id of its field.
+    /// The ID for the link's text field.
     pub(crate) id: &'static str,
     /// The field's label, such as `Link to the assignment`.
     pub(crate) label: &'static str,
@@ -49,7 +51,8 @@ pub(crate) struct Props {
     pub(crate) has_inline_code: bool,
 }
 
-/// A link in a field, with buttons to share it.
+/// Shows a link with buttons for sharing it. If the link may be truncated, this recommends saving
+/// it as a file instead.
 #[component]
 pub(crate) fn Link(props: &Props) -> Html {
     let field = use_node_ref();
@@ -61,27 +64,19 @@ pub(crate) fn Link(props: &Props) -> Html {
     let set_status = status.setter();
     use_effect_with(link.clone(), move |_| set_status.set(String::new()));
 
-    let is_short = link.len() <= MAX_LINK_BYTES;
+    let fits_most_apps = link.len() <= MAX_LINK_BYTES;
     let is_too_long_for_form =
         props.audience == Audience::Teacher && link.len() > MAX_FORM_FIELD_CHARS;
-    let prefers_file = !is_short || is_too_long_for_form;
+    let prefers_file = !fits_most_apps || is_too_long_for_form;
     // A sandbox can block downloads, so copying may be the only way to get even a long link out.
-    let has_field = is_short || is_sandboxed();
+    let has_field = fits_most_apps || is_sandboxed();
     let has_qr_code = link.len() <= MAX_QR_BYTES && LinkScope::of(&link) != LinkScope::Nobody;
-
-    let file = props.file.clone();
-    let on_save = callback((link.clone(), status.setter()), move |(link, status), _| {
-        download(&file, format!("{link}\n"));
-        status.set(saved_status(format!(
-            "Saved the link as {file}. You can open this file in Kvorum."
-        )));
-    });
 
     html! {
         <div class="stack">
-            if props.has_inline_code { { inline_code(&link) } }
+            if props.has_inline_code { { inline_qr_code(&link) } }
             if has_field { { link_field(props.id, props.label, &link, &field) } }
-            if !is_short {
+            if !fits_most_apps {
                 { too_long_warning(&link) }
             } else if is_too_long_for_form {
                 { form_field_warning(&link) }
@@ -91,16 +86,10 @@ pub(crate) fn Link(props: &Props) -> Html {
             >
                 if has_field { { copy_link_button(&link, &field, status.setter(), !prefers_file) } }
                 if has_qr_code { <QrButton link={link.clone()} /> }
-                <button
-                    type="button"
-                    class={classes!("button", prefers_file.then_some("primary"))}
-                    onclick={on_save}
-                >
-                    { "Save as file" }
-                </button>
+                { save_link_button(&link, &props.file, status.setter(), prefers_file) }
                 { status_line(&status) }
             </div>
-            { advice(props, on_address) }
+            { audience_advice(props, on_address) }
         </div>
     }
 }
@@ -151,14 +140,40 @@ pub(crate) fn copy_link_button(
     }
 }
 
+/// Renders the button that downloads the link as a text file.
+fn save_link_button(
+    link: &str,
+    file_name: &str,
+    status: UseStateSetter<String>,
+    is_primary: bool,
+) -> Html {
+    let onclick =
+        callback((link.to_string(), file_name.to_string()), move |(link, file_name), _| {
+            download(file_name, format!("{link}\n"));
+            status.set(saved_status(format!(
+                "Saved the link as {file_name}. You can open this file in Kvorum."
+            )));
+        });
+
+    html! {
+        <button
+            type="button"
+            class={classes!("button", is_primary.then_some("primary"))}
+            {onclick}
+        >
+            { "Save as file" }
+        </button>
+    }
+}
+
 /// Renders the link's QR code, provided that a phone could open the link.
-fn inline_code(link: &str) -> Html {
+fn inline_qr_code(link: &str) -> Html {
     if !matches!(LinkScope::of(link), LinkScope::ThisNetwork | LinkScope::Everybody) {
         return Html::default();
     }
     let Ok(code) = QrCode::encode_text(link, QrCodeEcc::Low) else { return Html::default() };
 
-    html! { <div class="link-code">{ squares(&code) }</div> }
+    html! { <div class="link-code">{ qr_code_svg(&code) }</div> }
 }
 
 fn too_long_warning(link: &str) -> Html {
@@ -177,7 +192,8 @@ fn form_field_warning(link: &str) -> Html {
     html! { <p class="quiet">{ warning }</p> }
 }
 
-fn advice(props: &Props, on_address: Callback<()>) -> Html {
+/// Tells the user what to do if the audience can't open the link.
+fn audience_advice(props: &Props, on_address: Callback<()>) -> Html {
     match &props.audience {
         Audience::Anybody { title } => {
             let content = Content::of_link(title, props.target.clone());
@@ -195,11 +211,11 @@ fn advice(props: &Props, on_address: Callback<()>) -> Html {
     }
 }
 
-/// A callback that renders the component again, whose links then have the new public address.
+/// Returns a callback that rerenders the component, so that its links pick up a new public URL.
 #[yew::hook]
 pub(crate) fn use_render_again() -> Callback<()> {
-    let component = yew::use_force_update();
-    Callback::from(move |()| component.force_update())
+    let updater = yew::use_force_update();
+    Callback::from(move |()| updater.force_update())
 }
 
 /// Selects a field's text when it gets the focus.
@@ -211,42 +227,46 @@ pub(crate) fn select_all() -> Callback<yew::FocusEvent> {
     })
 }
 
-/// Copies a field's text, and reports the result in `status`, calling the text `what`. Over plain
-/// `http` there is no clipboard API, so it falls back to `execCommand`.
+/// Copies `text`, which `field` shows, and reports the result in `status`. `noun` is what the
+/// report calls the text, such as "link."
 pub(crate) fn copy(
-    what: &'static str,
+    noun: &'static str,
     text: String,
     field: NodeRef,
     status: UseStateSetter<String>,
 ) {
     spawn_local(async move {
-        let is_copied = match clipboard() {
+        let used_clipboard_api = match clipboard() {
             Some(clipboard) => JsFuture::from(clipboard.write_text(&text)).await.is_ok(),
             None => false,
         };
-        let is_copied = is_copied || copy_selected(&field);
+        let is_copied = used_clipboard_api || select_and_copy(&field);
+
         status.set(if is_copied {
-            format!("Copied the {what}.")
+            format!("Copied the {noun}.")
         } else {
             format!(
-                "Your browser blocked automatic copying. The {what} is selected, so press Ctrl+C \
+                "Your browser blocked automatic copying. The {noun} is selected, so press Ctrl+C \
                  to copy it."
             )
         });
     });
 }
 
-/// The clipboard is undefined outside of a secure context, despite its type.
+/// Returns the Clipboard API. Despite its type, it's undefined outside a secure context, such as
+/// over plain HTTP.
 fn clipboard() -> Option<web_sys::Clipboard> {
     let clipboard = dom::window()?.navigator().clipboard();
     clipboard.is_truthy().then_some(clipboard)
 }
 
-fn copy_selected(field: &NodeRef) -> bool {
+/// Copies a field's text with `execCommand`, which doesn't need the Clipboard API. Returns whether
+/// that worked.
+fn select_and_copy(field: &NodeRef) -> bool {
     let Some(field) = field.cast::<HtmlTextAreaElement>() else { return false };
-    // If the field can't have the focus, nothing is copied, and the user is told so.
     let _ = field.focus();
     field.select();
+
     let document =
         dom::document().and_then(|document| document.dyn_into::<web_sys::HtmlDocument>().ok());
     document.is_some_and(|document| document.exec_command("copy").unwrap_or(false))
@@ -281,7 +301,7 @@ pub(crate) struct QrDialogProps {
     pub(crate) on_close: Callback<()>,
 }
 
-/// The link as a QR code over the whole screen.
+/// Shows a link as a full-screen QR code, with a warning if a phone won't be able to open it.
 #[component]
 pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
     let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();
@@ -302,7 +322,7 @@ pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
                         { " It won't work on a phone." }
                     </p>
                 }
-                { squares(&code) }
+                { qr_code_svg(&code) }
                 if props.link.len() < MAX_TYPED_LINK_BYTES {
                     <p class="code-address">{ props.link.clone() }</p>
                 }
@@ -313,18 +333,21 @@ pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
     }
 }
 
-/// The QR code is dark on light in every theme and has a quiet border: otherwise scanners can't
-/// read it.
-fn squares(code: &QrCode) -> Html {
+/// Renders a QR code. Scanners need it to be dark on light and to have a blank border, so it
+/// ignores the theme.
+fn qr_code_svg(code: &QrCode) -> Html {
     const BORDER: i32 = 4;
     let size = code.size();
+    let side = size + 2 * BORDER;
+
+    // Each dark module of the code becomes a unit square.
     let mut path = String::new();
     for y in 0..size {
         for x in (0..size).filter(|x| code.get_module(*x, y)) {
             path.push_str(&format!("M{} {}h1v1h-1z", x + BORDER, y + BORDER));
         }
     }
-    let side = size + 2 * BORDER;
+
     html! {
         <svg
             viewBox={format!("0 0 {side} {side}")}

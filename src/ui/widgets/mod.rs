@@ -1,5 +1,5 @@
-//! Widgets that several parts of the page use: the guide's bar, sliders, icons, popups, dialogs and
-//! marked-up sentences.
+//! The widgets that several parts of the app use, such as the guide's panel, sliders, icons,
+//! popups, dialogs, and formatted sentences.
 
 pub(crate) mod bar;
 pub(crate) mod choices;

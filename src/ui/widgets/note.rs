@@ -1,5 +1,5 @@
 //! The note about the user's last action, with a button to compare branches. It has its own row
-//! when all panels are shown, and overlays the stage otherwise.
+//! when all panels are shown, and overlays the cluster view otherwise.
 
 use kvorum_playground::Input;
 use kvorum_render::format::sentences::abridged;
@@ -10,14 +10,15 @@ use crate::ui::session::Session;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 pub(crate) fn note(session: &Session, note: &Note) -> Html {
-    let compare = note.compare.map(|branch| {
+    let compare_button = note.compare.map(|branch| {
         let onclick = session.on_click(Input::Compare(Some(branch)));
         html! { <button type="button" class="button" {onclick}>{ "Compare" }</button> }
     });
+
     html! {
         <section class="stage-note" aria-label="Status message" hidden={note.text.is_empty()}>
             <p role="status">{ text_with_marks(&abridged(&note.text)) }</p>
-            { compare }
+            { compare_button }
         </section>
     }
 }

@@ -11,27 +11,30 @@ pub(crate) enum VersionChoice {
     Discard,
 }
 
+/// Tells the user about versions from other tabs, with buttons to switch to them or discard them.
+/// If there aren't any, the status region is empty.
 pub(crate) fn other_versions(versions: &Versions, on_choice: &Callback<VersionChoice>) -> Html {
-    let count = versions.count_others();
-    let (text, switch, discard) = if count == 1 {
+    let other_count = versions.count_others();
+    let (summary, switch_label, discard_label) = if other_count == 1 {
         ("Both versions are saved.".into(), "Switch to the other version", "Discard the other one")
     } else {
-        let text = format!("All {} versions are saved.", count + 1);
-        (text, "Switch to the next version", "Discard the others")
+        let summary = format!("All {} versions are saved.", other_count + 1);
+        (summary, "Switch to the next version", "Discard the others")
     };
+
     html! {
         <div class="other-versions" role="status">
-            if count > 0 {
-                <p>{ format!("You also edited this in another tab. {text}") }</p>
+            if other_count > 0 {
+                <p>{ format!("You also edited this in another tab. {summary}") }</p>
                 <button
                     type="button"
                     class="button"
                     onclick={on_choice.reform(|_| VersionChoice::Switch)}
                 >
-                    { switch }
+                    { switch_label }
                 </button>
                 <ConfirmButton
-                    labels={[discard, "Yes, discard"]}
+                    labels={[discard_label, "Yes, discard"]}
                     on_confirm={on_choice.reform(|()| VersionChoice::Discard)}
                 />
             }

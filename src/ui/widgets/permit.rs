@@ -1,15 +1,15 @@
-//! Disables the controls whose actions the run does not permit, as in a challenge that allows or
-//! forbids some.
+//! Disables the controls for actions that the run doesn't permit, such as those that a challenge
+//! forbids.
 //!
 //! The root component provides the permission as a context. A [`Permit`] wraps a control, disables
-//! it if its action would be refused, and says why.
+//! it if its action would be rejected, and says why.
 
 use kvorum_playground::Permission;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::Action;
 use yew::{Html, Properties, component, html, use_context};
 
-/// The permission of the shown run; `None` if everything is allowed.
+/// What the current run permits, or `None` if everything is allowed.
 pub(crate) type PermissionContext = Option<Permission>;
 
 #[derive(Properties, PartialEq)]
@@ -19,30 +19,33 @@ pub(crate) struct Props {
     pub(crate) children: Html,
 }
 
+/// Renders its children, and disables them if the run doesn't permit their action.
 #[component]
 pub(crate) fn Permit(props: &Props) -> Html {
     let permission = use_context::<PermissionContext>().flatten();
-    let unavailable_reason = |permission: &Permission| {
-        props.action.as_ref().is_some_and(|action| !permission.allows(action))
-    };
-    match permission.filter(unavailable_reason) {
-        Some(permission) => disabled(props, &permission),
-        None => props.children.clone(),
+
+    if let Some(permission) = &permission
+        && let Some(action) = &props.action
+        && !permission.allows(action)
+    {
+        return disabled(props, permission);
     }
+    props.children.clone()
 }
 
+/// Wraps the children in a fieldset, which disables them all and gives screen readers the reason.
 #[inline(never)]
 fn disabled(props: &Props, permission: &Permission) -> Html {
-    let why = sentence(&permission.to_string());
-    // A disabled fieldset disables all controls in it, and labels the group for screen readers.
-    // Clicks on it must not reach the elements below.
+    let reason = sentence(&permission.to_string());
+    // A click on a disabled control must not trigger the handlers of the elements around it.
     let onclick = |event: web_sys::MouseEvent| event.stop_propagation();
+
     html! {
         <fieldset
             class="not-permitted"
             disabled=true
-            title={why.clone()}
-            aria-label={why}
+            title={reason.clone()}
+            aria-label={reason}
             {onclick}
         >
             { props.children.clone() }

@@ -1,4 +1,5 @@
-//! Popups on the stage: their placement, their heading, and their keys.
+//! The placement, headings, and keyboard handling of the popups that open over the cluster view,
+//! and of the guide's popovers.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -22,6 +23,8 @@ const MARGIN: f64 = 16.0;
 const PHONE_MARGIN: f64 = 8.0;
 const MAX_PHONE_WIDTH: f64 = 599.0;
 
+/// Matches the open popup.
+pub(crate) const POPUP_SELECTOR: &str = ".menu";
 const OPEN_GUIDE_POPOVER: &str = ".guide-popover:popover-open";
 
 /// Places a popup below `target` if there's room, or else above or beside it. If the popup fits
@@ -53,6 +56,7 @@ pub(crate) fn beside(
         return below();
     }
 
+    // If it doesn't fit above either, try the right and then the left.
     if height > room_above {
         let top = (layout.height - height - margin).min(target.top()).max(margin);
         let facing_y = target.y.max(top);
@@ -72,6 +76,7 @@ pub(crate) fn beside(
         return below();
     }
 
+    // Open above the target. If there's too little room even for scrolling, move down over it.
     let mut bottom = layout.height - target.top() + GAP;
     if room_above < MIN_HEIGHT {
         bottom = bottom.min(layout.height - height - margin).max(margin);
@@ -105,7 +110,7 @@ pub(crate) fn guard_dimmed_page() -> Option<[EventListener; 2]> {
     let document = dom::document()?;
     let options = EventListenerOptions { phase: EventListenerPhase::Capture, passive: false };
 
-    // The browser closes the popover before the click, so the press has to be judged earlier.
+    // The browser closes the popover before the click, so check where the press lands beforehand.
     let was_dimmed = Rc::new(Cell::new(false));
     let on_press = EventListener::new_with_options(&document, "pointerdown", options, {
         let was_dimmed = Rc::clone(&was_dimmed);
@@ -142,23 +147,20 @@ fn is_on_dimmed_page(event: &Event) -> bool {
     is_guide_popover_open() && !is_in_popover && viewport::has_sheets()
 }
 
-/// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys
-/// move from button to button.
+/// Handles a popup's keys. Escape closes it, and the up and down arrows move between its buttons.
 pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
     let on_close = on_close.clone();
     Callback::from(move |event: KeyboardEvent| {
-        // A slider and a field have arrows of their own.
-        let in_field = event.target_dyn_into::<HtmlInputElement>().is_some();
+        // Sliders and text fields need the arrow keys themselves.
+        let is_in_input = event.target_dyn_into::<HtmlInputElement>().is_some();
         match event.key().as_str() {
             "Escape" => on_close.emit(()),
-            "ArrowDown" if !in_field => focus::cycle_buttons(POPUP_SELECTOR, true),
-            "ArrowUp" if !in_field => focus::cycle_buttons(POPUP_SELECTOR, false),
+            "ArrowDown" if !is_in_input => focus::cycle_buttons(POPUP_SELECTOR, true),
+            "ArrowUp" if !is_in_input => focus::cycle_buttons(POPUP_SELECTOR, false),
             _ => return,
         }
+
         event.prevent_default();
         event.stop_propagation();
     })
 }
-
-/// The selector of the open popup.
-pub(crate) const POPUP_SELECTOR: &str = ".menu";

@@ -1,4 +1,4 @@
-//! The answers to a question of a lesson or a class, and how often a class chose each of them.
+//! The possible answers to a question in a lesson or a class, and how many students chose each one.
 
 use kvorum_hub_protocol::ClassQuestion;
 use yew::{Callback, Html, html};
@@ -22,7 +22,7 @@ pub(crate) fn answers(
         }
         (None, None) => {
             let rows = question.choices.iter().enumerate().map(|(index, label)| {
-                html! { <li class="answer" dir="auto">{ numbered(index, label) }</li> }
+                html! { <li class="answer" dir="auto">{ numbered_label(index, label) }</li> }
             });
             html! { <ol role="list" class="choices-read" aria-label="Answers">{ for rows }</ol> }
         }
@@ -46,7 +46,7 @@ pub(crate) fn answer_buttons(
                 aria-pressed={is_pressed(index).map(|is_pressed| is_pressed.to_string())}
                 onclick={on_answer.reform(move |_| index)}
             >
-                { numbered(index, label) }
+                { numbered_label(index, label) }
             </button>
         }
     });
@@ -56,15 +56,19 @@ pub(crate) fn answer_buttons(
 }
 
 /// Renders an answer's label after its number, which is also its keyboard shortcut.
-fn numbered(index: usize, label: &str) -> Html {
+fn numbered_label(index: usize, label: &str) -> Html {
     html! { <><span aria-hidden="true">{ index + 1 }</span>{ label }</> }
 }
 
+/// Renders a bar for each answer's count, relative to the most popular answer, followed by the
+/// explanation if there is one.
 fn tally_bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Html {
     let max_count = tally.iter().copied().max().unwrap_or_default().max(1);
     let choices = (0_u8..).zip(&question.choices).zip(tally);
     let bars = choices.map(|((index, label), count)| {
         let is_right = question.right == Some(index);
+        let percent = 100 * count / max_count;
+
         html! {
             <li
                 key={index}
@@ -75,7 +79,7 @@ fn tally_bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Ht
                 <span
                     class="tally-bar"
                     aria-hidden="true"
-                    style={format!("--part:{}%", 100 * count / max_count)}
+                    style={format!("--part:{percent}%")}
                 />
                 <b>{ count }</b>
             </li>

@@ -1,4 +1,4 @@
-//! A request's trace as a line of hops, and its answer in plain words.
+//! Shows the hops that a request took through the cluster, and the response that it got.
 
 use kvorum_playground::projection::request_trace::stale_note;
 use kvorum_playground::view::{AnswerKind, HopView, RequestTraceView};
@@ -11,36 +11,38 @@ pub(crate) struct Props {
     pub(crate) request_trace: RequestTraceView,
 }
 
-/// More hops are listed vertically.
+/// A trace with more hops than this is listed vertically.
 const MAX_HOPS_IN_A_ROW: usize = 6;
 
+/// Shows a request with its response and latency, above the hops on its path.
 #[component]
 pub(crate) fn RequestTrace(props: &Props) -> Html {
     let RequestTraceView { id, took, answer, hops, .. } = &props.request_trace;
-    let line = abridged(&props.request_trace.line());
-    let stale = stale_label(&props.request_trace);
-    let (tone, words) = match answer {
+    let command = abridged(&props.request_trace.line());
+    let stale_warning = stale_label(&props.request_trace);
+    let (tone, response_text) = match answer {
         None => ("waiting", "waiting for a reply".to_string()),
-        Some(answer) if stale.is_some() => ("stale", abridged(&answer.text)),
-        Some(answer) => (tone(answer.kind), abridged(&answer.text)),
+        Some(response) if stale_warning.is_some() => ("stale", abridged(&response.text)),
+        Some(response) => (tone(response.kind), abridged(&response.text)),
     };
     let translate = translate_attribute(&props.request_trace);
     let layout = if hops.len() > MAX_HOPS_IN_A_ROW { "list" } else { "line" };
+
     html! {
         <article
             class="journey"
             data-request={id.to_string()}
-            aria-label={format!("Request {line}")}
+            aria-label={format!("Request {command}")}
             data-tone={tone}
         >
             <p class="journey-head">
-                <code translate="no">{ line }</code>
-                <span class="journey-answer" {translate}>{ words }</span>
+                <code translate="no">{ command }</code>
+                <span class="journey-answer" {translate}>{ response_text }</span>
                 <span class="journey-took">{ span(*took) }</span>
             </p>
-            { stale }
+            { stale_warning }
             <ol role="list" class="hops" data-layout={layout}>
-                { for (0..hops.len()).map(|number| hop(hops, number)) }
+                { for (0..hops.len()).map(|index| hop_item(hops, index)) }
             </ol>
         </article>
     }
@@ -52,6 +54,7 @@ pub(crate) fn stale_label(request: &RequestTraceView) -> Option<Html> {
     Some(html! { <span class="request-stale">{ format!("stale: {note}") }</span> })
 }
 
+/// The `data-tone` attribute, which the stylesheet uses to color a response.
 pub(crate) fn tone(kind: AnswerKind) -> &'static str {
     match kind {
         AnswerKind::Success => "success",
@@ -60,27 +63,28 @@ pub(crate) fn tone(kind: AnswerKind) -> &'static str {
     }
 }
 
-fn hop(hops: &[HopView], number: usize) -> Html {
-    let hop = &hops[number];
-    let before =
-        number.checked_sub(1).and_then(|before| hops.get(before)).and_then(|before| before.at);
-    let leg = hop.at.zip(before).map(|(at, before)| span(at - before));
+/// Renders the hop at `index`, with the time that it took to get there from the previous one.
+fn hop_item(hops: &[HopView], index: usize) -> Html {
+    let hop = &hops[index];
+    let previous_at = if index == 0 { None } else { hops[index - 1].at };
+    let travel_time = hop.at.zip(previous_at).map(|(at, previous_at)| span(at - previous_at));
     let state = match (hop.failed, hop.at) {
         (true, _) => "failed",
         (false, Some(_)) => "passed",
         (false, None) => "ahead",
     };
+
     html! {
-        <li key={number} class="hop" data-state={state} title={abridged(&hop.title)}>
-            <span class="hop-leg">{ leg }</span>
+        <li key={index} class="hop" data-state={state} title={abridged(&hop.title)}>
+            <span class="hop-leg">{ travel_time }</span>
             <span class="hop-dot" aria-hidden="true" />
             <span class="hop-label">{ &hop.label }</span>
         </li>
     }
 }
 
-/// The attribute `translate` for a request's answer: a browser must not translate a value. A
-/// successful read has one, and so has a compare-and-set that fails.
+/// The `translate` attribute for a response. Browsers must not translate stored values, which
+/// appear in the response to a successful read or a failed compare-and-set.
 pub(crate) fn translate_attribute(request: &RequestTraceView) -> Option<&'static str> {
     let may_have_value = match request.answer.as_ref()?.kind {
         AnswerKind::Success => !request.is_write(),

@@ -1,7 +1,7 @@
-//! A small picture of a run, which the browser plays to draw it.
+//! A small picture of a scene, which the app draws by running the scene.
 //!
-//! All thumbnails share one queue, which works in short tasks. A picture is kept for the rest of
-//! the visit.
+//! All thumbnails share one queue, which works in short slices to keep the app responsive. Pictures
+//! are cached for the rest of the visit.
 
 use std::cell::{Cell, RefCell};
 
@@ -18,18 +18,22 @@ use crate::browser::{clock, task};
 /// The time after which the queue lets the browser paint and handle input.
 const SLICE_MS: f64 = 8.0;
 
-/// A scene, and whether it is played with the JavaScript engine.
-type Key = (Scene, bool);
+#[derive(Clone, Copy, PartialEq)]
+struct PictureKey {
+    scene: Scene,
+    /// Whether the scene is run with the JavaScript engine.
+    uses_engine: bool,
+}
 
-/// A thumbnail that waits for its picture.
+/// A thumbnail that's waiting for its picture.
 struct Request {
-    key: Key,
+    key: PictureKey,
     element: NodeRef,
     on_drawn: Callback<()>,
 }
 
 thread_local! {
-    static PICTURES: RefCell<Vec<(Key, AttrValue)>> = const { RefCell::new(Vec::new()) };
+    static PICTURES: RefCell<Vec<(PictureKey, AttrValue)>> = const { RefCell::new(Vec::new()) };
     static QUEUE: RefCell<Vec<Request>> = const { RefCell::new(Vec::new()) };
     static IS_DRAWING: Cell<bool> = const { Cell::new(false) };
 }
@@ -41,22 +45,30 @@ pub(crate) struct Props {
     pub(crate) has_engine: bool,
 }
 
+/// Shows a scene's picture, and queues it for drawing if it isn't cached yet.
 #[component]
 pub(crate) fn Thumbnail(props: &Props) -> Html {
-    let key = (props.scene, props.has_engine && props.scene.needs_engine());
-    let (element, render) = (use_node_ref(), use_force_update());
+    let uses_engine = props.has_engine && props.scene.needs_engine();
+    let key = PictureKey { scene: props.scene, uses_engine };
+
+    let element = use_node_ref();
+    let updater = use_force_update();
     use_effect_with(key, {
         let element = element.clone();
-        move |key| {
-            if picture(*key).is_none() {
-                let on_drawn = Callback::from(move |()| render.force_update());
-                enqueue(Request { key: *key, element: element.clone(), on_drawn });
+        move |&key| {
+            if cached_picture(key).is_none() {
+                let on_drawn = Callback::from(move |()| updater.force_update());
+                enqueue(Request { key, element: element.clone(), on_drawn });
             }
-            move || QUEUE.with_borrow_mut(|queue| queue.retain(|queued| queued.element != element))
+            move || cancel_request(&element)
         }
     });
-    let svg = picture(key).or_else(|| picture((props.scene, false)));
+
+    // Until the picture that needs the engine is ready, keep showing the one drawn without it.
+    let fallback_key = PictureKey { uses_engine: false, ..key };
+    let svg = cached_picture(key).or_else(|| cached_picture(fallback_key));
     let is_pair = matches!(props.scene, Scene::Counterexample(_));
+
     html! {
         <span
             class="thumbnail"
@@ -70,23 +82,35 @@ pub(crate) fn Thumbnail(props: &Props) -> Html {
     }
 }
 
-fn picture(key: Key) -> Option<AttrValue> {
-    PICTURES.with_borrow(|all| all.iter().find(|(of, _)| *of == key).map(|(_, svg)| svg.clone()))
+fn cached_picture(key: PictureKey) -> Option<AttrValue> {
+    PICTURES.with_borrow(|pictures| {
+        let (_, svg) = pictures.iter().find(|(cached_key, _)| *cached_key == key)?;
+        Some(svg.clone())
+    })
 }
 
+/// Adds a request to the queue, and starts the drawing task unless it's already running.
 fn enqueue(request: Request) {
     QUEUE.with_borrow_mut(|queue| queue.push(request));
-    if !IS_DRAWING.replace(true) {
-        spawn_local(draw_all());
+
+    let was_drawing = IS_DRAWING.replace(true);
+    if !was_drawing {
+        spawn_local(draw_queued_pictures());
     }
 }
 
-async fn draw_all() {
+fn cancel_request(element: &NodeRef) {
+    QUEUE.with_borrow_mut(|queue| queue.retain(|request| request.element != *element));
+}
+
+/// Works through the queue until it's empty, letting the browser paint between pictures.
+async fn draw_queued_pictures() {
     task::yield_to_browser().await;
     while let Some(Request { key, on_drawn, .. }) = QUEUE.with_borrow_mut(take_nearest) {
-        if picture(key).is_none() {
-            let svg = draw(key).await;
-            PICTURES.with_borrow_mut(|all| all.push((key, svg.into())));
+        // Another thumbnail may have requested the same picture.
+        if cached_picture(key).is_none() {
+            let svg = draw_scene(key).await;
+            PICTURES.with_borrow_mut(|pictures| pictures.push((key, svg.into())));
         }
         on_drawn.emit(());
         task::yield_to_browser().await;
@@ -94,23 +118,26 @@ async fn draw_all() {
     IS_DRAWING.set(false);
 }
 
-/// Takes the request that is nearest to the top of the window, so that visible pictures come first.
+/// Takes the request whose element is nearest to the top of the window, so that visible pictures
+/// come first. Within a row, the leftmost one wins.
 fn take_nearest(queue: &mut Vec<Request>) -> Option<Request> {
-    let distance = |request: &Request| {
-        let place = request.element.cast::<web_sys::Element>()?.get_bounding_client_rect();
-        Some((place.bottom().abs() as u32, place.left() as u32))
+    let distance_from_top_left = |request: &Request| {
+        let rect = request.element.cast::<web_sys::Element>()?.get_bounding_client_rect();
+        Some((rect.bottom().abs() as u32, rect.left() as u32))
     };
-    let nearest = (0..queue.len()).min_by_key(|place| distance(&queue[*place]))?;
+    let nearest = (0..queue.len()).min_by_key(|&index| distance_from_top_left(&queue[index]))?;
     Some(queue.remove(nearest))
 }
 
-async fn draw((scene, has_engine): Key) -> String {
-    let mut began = clock::now_ms();
-    let mut player = ScenePlayer::new(scene, has_engine);
+/// Runs a scene to its end, yielding to the browser after each slice, and returns its picture as
+/// SVG.
+async fn draw_scene(key: PictureKey) -> String {
+    let mut slice_start_ms = clock::now_ms();
+    let mut player = ScenePlayer::new(key.scene, key.uses_engine);
     loop {
-        if clock::now_ms() - began > SLICE_MS {
+        if clock::now_ms() - slice_start_ms > SLICE_MS {
             task::yield_to_browser().await;
-            began = clock::now_ms();
+            slice_start_ms = clock::now_ms();
         }
         if let Some(views) = player.advance() {
             return thumbnail(views);

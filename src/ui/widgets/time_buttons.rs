@@ -1,4 +1,4 @@
-//! Buttons that seek to an instant, and that zoom a time axis.
+//! The buttons for jumping to a moment and for zooming a time axis.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::Input;
@@ -24,19 +24,20 @@ pub(crate) fn moment(session: &Session, at: Time) -> Html {
 
 /// The two zoom buttons. `on_zoom` gets `true` for zooming in.
 pub(crate) fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
-    let button = |name: &'static str, sign: &str, zooms_in: bool| {
+    let button = |label: &'static str, symbol: &str, zooms_in: bool| {
         let onclick = on_zoom.reform(move |_| zooms_in);
         html! {
             <button
                 type="button"
                 class="button compact square"
-                aria-label={name}
-                title={name}
+                aria-label={label}
+                title={label}
                 {onclick}
             >
-                { sign }
+                { symbol }
             </button>
         }
     };
+
     html! { <>{ button("Show less time", "+", true) }{ button("Show more time", "−", false) }</> }
 }

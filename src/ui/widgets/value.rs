@@ -1,29 +1,37 @@
-//! A value of the store, marked with its state on one node.
+//! Shows a value from a node's store, marked with its state, such as applied or out of date.
 
 use kvorum_playground::view::{MAX_EXCERPT_CHARS, excerpt};
 use kvorum_render::format::columns::{fitted, has_right_to_left};
 use yew::{Html, html};
 
-/// No card or cell has room for more letters of a value. Its tooltip has more.
+/// No card or cell has room for more of a value than this.
 const MAX_COLUMNS: usize = 40;
+const MAX_TOOLTIP_CHARS: usize = 4 * MAX_EXCERPT_CHARS;
 
-/// `text` is `None` for a key without a value. `state` is for the styles, and `words` say the same.
-pub(crate) fn value(text: Option<&str>, state: &'static str, words: &'static str) -> Html {
-    let (whole, note) = (
-        excerpt(&text.unwrap_or("no value"), 4 * MAX_EXCERPT_CHARS),
-        if words.is_empty() { String::new() } else { format!(" ({words})") },
-    );
+/// Renders a value, or a dash if the key has none. The stylesheet reads `state`, and
+/// `state_description` puts it in words for the tooltip and for screen readers.
+pub(crate) fn value(
+    text: Option<&str>,
+    state: &'static str,
+    state_description: &'static str,
+) -> Html {
+    let visible_text = text.map_or("–".to_string(), |text| fitted(text, MAX_COLUMNS));
+    let tooltip_text = excerpt(&text.unwrap_or("no value"), MAX_TOOLTIP_CHARS);
+    let state_suffix = if state_description.is_empty() {
+        String::new()
+    } else {
+        format!(" ({state_description})")
+    };
+
     html! {
         <span
             class="pair-value"
-            dir={direction(&whole)}
+            dir={direction(&tooltip_text)}
             data-state={state}
-            title={format!("{whole}{note}")}
+            title={format!("{tooltip_text}{state_suffix}")}
         >
-            <span translate="no">
-                { text.map_or("–".to_string(), |text| fitted(text, MAX_COLUMNS)) }
-            </span>
-            <span class="hidden">{ note }</span>
+            <span translate="no">{ visible_text }</span>
+            <span class="hidden">{ state_suffix }</span>
         </span>
     }
 }

@@ -16,32 +16,34 @@ pub(crate) const LATENCIES: [u64; 16] =
 /// The stops for a probability, in percent.
 pub(crate) const CHANCES: [u64; 16] = [0, 1, 2, 5, 10, 15, 20, 25, 30, 40, 50, 60, 70, 80, 90, 100];
 
+const PPM_PER_PERCENT: u32 = 10_000;
+
 /// Converts a percentage to a [`Chance`].
 pub(crate) fn chance(percent: u64) -> Option<Chance> {
-    u32::try_from(percent * 10_000).ok().and_then(Chance::from_ppm)
+    u32::try_from(percent * u64::from(PPM_PER_PERCENT)).ok().and_then(Chance::from_ppm)
 }
 
 /// Converts parts per million to a percentage.
 pub(crate) fn percent(ppm: u32) -> u64 {
-    u64::from(ppm / 10_000)
+    u64::from(ppm / PPM_PER_PERCENT)
 }
 
-/// Renders a setting with one slider. `words` is the value as the user reads it.
+/// Renders a setting with one slider. `value_text` is the value as the user reads it.
 pub(crate) fn single(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
     value: u64,
-    words: &str,
+    value_text: &str,
     on_change: Callback<u64>,
 ) -> Html {
     let name = name.into();
-    let words = AttrValue::from(words.to_string());
+    let value_text = AttrValue::from(value_text.to_string());
 
     html! {
         <div class="setting">
             <span>{ &name }</span>
-            <output class="setting-value">{ &words }</output>
-            <Slider name={name.clone()} {stops} {value} words={words.clone()} {on_change} />
+            <output class="setting-value">{ &value_text }</output>
+            <Slider name={name.clone()} {stops} {value} words={value_text.clone()} {on_change} />
         </div>
     }
 }
@@ -51,10 +53,10 @@ pub(crate) fn span(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
     value: Duration,
-    words: &str,
+    value_text: &str,
     on_change: &Callback<Duration>,
 ) -> Html {
-    single(name, stops, value.as_millis(), words, on_change.reform(Duration::from_millis))
+    single(name, stops, value.as_millis(), value_text, on_change.reform(Duration::from_millis))
 }
 
 /// Renders a setting for a range of durations, as one slider with two thumbs. Moving one thumb past
@@ -81,14 +83,14 @@ pub(crate) fn range(
             />
         }
     };
-    let from = thumb_percent(stops, min.as_millis());
-    let to = thumb_percent(stops, max.as_millis());
+    let min_percent = thumb_percent(stops, min.as_millis());
+    let max_percent = thumb_percent(stops, max.as_millis());
 
     html! {
         <div class="setting" role="group" aria-label={name}>
             <span>{ name }</span>
             <output class="setting-value">{ latency_words((min, max)) }</output>
-            <div class="range" style={format!("--from:{from};--to:{to}")}>
+            <div class="range" style={format!("--from:{min_percent};--to:{max_percent}")}>
                 { thumb("minimum", min, on_min) }
                 { thumb("maximum", max, on_max) }
             </div>

@@ -20,21 +20,23 @@ pub(crate) struct Props {
     pub(crate) on_change: Callback<u64>,
 }
 
+/// A slider whose stops are evenly spaced, whatever their values. The input's own value is an index
+/// into `stops`.
 #[component]
 pub(crate) fn Slider(props: &Props) -> Html {
-    let last = props.stops.len().saturating_sub(1);
-    let position = nearest(props.stops, props.value);
-    let oninput = {
-        let stops = props.stops;
-        let on_change = props.on_change.clone();
-        Callback::from(move |event: InputEvent| {
-            let position = field_value(event).parse::<usize>().ok();
-            if let Some(value) = position.and_then(|position| stops.get(position)) {
-                on_change.emit(*value);
-            }
-        })
-    };
-    let filled = thumb_percent(props.stops, props.value);
+    let stops = props.stops;
+    let on_change = props.on_change.clone();
+    let oninput = Callback::from(move |event: InputEvent| {
+        if let Ok(index) = field_value(event).parse::<usize>()
+            && let Some(&value) = stops.get(index)
+        {
+            on_change.emit(value);
+        }
+    });
+
+    let last_index = stops.len().saturating_sub(1);
+    let selected_index = nearest(stops, props.value);
+    let filled_percent = thumb_percent(stops, props.value);
 
     html! {
         <input
@@ -42,11 +44,11 @@ pub(crate) fn Slider(props: &Props) -> Html {
             class="slider"
             aria-label={props.name.clone()}
             min="0"
-            max={last.to_string()}
+            max={last_index.to_string()}
             step="1"
-            value={position.to_string()}
+            value={selected_index.to_string()}
             aria-valuetext={props.words.clone()}
-            style={format!("--filled:{filled}%")}
+            style={format!("--filled:{filled_percent}%")}
             {oninput}
         />
     }
@@ -54,6 +56,6 @@ pub(crate) fn Slider(props: &Props) -> Html {
 
 /// How far along the track the thumb is at this value, in percent.
 pub(super) fn thumb_percent(stops: &[u64], value: u64) -> usize {
-    let last = stops.len().saturating_sub(1);
-    (nearest(stops, value) * 100).checked_div(last).unwrap_or(0)
+    let last_index = stops.len().saturating_sub(1);
+    (nearest(stops, value) * 100).checked_div(last_index).unwrap_or(0)
 }

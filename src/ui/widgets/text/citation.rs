@@ -3,13 +3,13 @@
 /// Adds a section sign to each reference, because "paper 2" would read like a second paper.
 pub(crate) fn with_section_signs(text: &str) -> String {
     let mut result = String::new();
-    let mut follows_source = false;
+    let mut follows_source_name = false;
     for word in text.split_inclusive(' ') {
-        if follows_source && word.starts_with(|first: char| first.is_ascii_digit()) {
+        if follows_source_name && word.starts_with(|first: char| first.is_ascii_digit()) {
             result.push('§');
         }
         result.push_str(word);
-        follows_source = matches!(word.trim_start_matches('('), "paper " | "thesis ");
+        follows_source_name = matches!(word.trim_start_matches('('), "paper " | "thesis ");
     }
     result
 }

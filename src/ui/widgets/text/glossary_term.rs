@@ -15,54 +15,63 @@ use crate::ui::widgets::popup::{guard_dimmed_page, popover_head};
 use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
+// Sizes in pixels.
+const DEFINITION_WIDTH: f64 = 320.0;
+const WINDOW_MARGIN: f64 = 8.0;
+const GAP_TO_TERM: f64 = 6.0;
+
 /// Renders `text` as a button that opens the definition of `word`, which must be spelled as in the
 /// glossary. This doesn't look the word up, so that the definitions stay out of the first download.
 pub(crate) fn glossary_term(text: &str, word: &str) -> Html {
+    // The browser opens the popover by itself, so the handler only has to position it.
     let onclick = Callback::from(|event: MouseEvent| {
-        let target = event.target_dyn_into::<Element>();
-        let line = target.as_ref().and_then(|target| target.get_attribute("popovertarget"));
-        if let (Some(target), Some(line)) = (target, line) {
-            place(&target, &line);
+        if let Some(button) = event.target_dyn_into::<Element>()
+            && let Some(popover_id) = button.get_attribute("popovertarget")
+        {
+            position_definition(&button, &popover_id);
         }
     });
+
     html! {
-        <button type="button" class="word" popovertarget={id(word)} {onclick}>
+        <button type="button" class="word" popovertarget={definition_id(word)} {onclick}>
             { text.to_string() }
         </button>
     }
 }
 
-fn id(word: &str) -> String {
+fn definition_id(word: &str) -> String {
     format!("word-{}", word.replace(' ', "-"))
 }
 
-/// Places the definition next to the term, on whichever side has more room.
-fn place(word: &Element, line: &str) {
-    const WIDTH: f64 = 320.0;
-    let Some(line) = dom::find_html(&format!("#{line}")) else {
-        return;
+/// Moves a definition's popover above or below its term, depending on which side has more room.
+fn position_definition(term: &Element, popover_id: &str) {
+    let Some(popover) = dom::find_html(&format!("#{popover_id}")) else { return };
+    let term_rect = term.get_bounding_client_rect();
+
+    let max_left = viewport::width() - DEFINITION_WIDTH - WINDOW_MARGIN;
+    let left = term_rect.left().min(max_left).max(WINDOW_MARGIN);
+
+    let window_height = dom::window().and_then(|window| window.inner_height().ok()?.as_f64());
+    let has_more_room_above =
+        window_height.is_some_and(|height| term_rect.top() > height - term_rect.bottom());
+    let (top, translate) = if has_more_room_above {
+        (term_rect.top() - GAP_TO_TERM, "0 -100%")
+    } else {
+        (term_rect.bottom() + GAP_TO_TERM, "0")
     };
-    let (at, width) = (word.get_bounding_client_rect(), viewport::width());
-    let left = at.left().min(width - WIDTH - 8.0).max(8.0);
-    let height = dom::window().and_then(|window| window.inner_height().ok()?.as_f64());
-    let is_above = height.is_some_and(|height| at.top() > height - at.bottom());
-    let (top, shift) =
-        if is_above { (at.top() - 6.0, "0 -100%") } else { (at.bottom() + 6.0, "0") };
-    let pixels = |value| format!("{}px", Fixed(value));
-    for (name, value) in [("left", pixels(left)), ("top", pixels(top)), ("translate", shift.into())]
-    {
-        // The browser accepts every length.
-        let _ = line.style().set_property(name, &value);
-    }
+
+    let style = popover.style();
+    let _ = style.set_property("left", &format!("{}px", Fixed(left)));
+    let _ = style.set_property("top", &format!("{}px", Fixed(top)));
+    let _ = style.set_property("translate", translate);
 }
 
 /// Renders a name. If it contains a glossary term, the whole name opens that term's definition.
 pub(crate) fn name_with_word(name: &str) -> Html {
-    let found = words_in(name).into_iter().next();
-    found.map_or_else(
-        || html! { { name.to_string() } },
-        |(_, entry)| glossary_term(name, entry.word),
-    )
+    match words_in(name).into_iter().next() {
+        Some((_, entry)) => glossary_term(name, entry.word),
+        None => html! { { name.to_string() } },
+    }
 }
 
 /// Renders a sentence whose glossary terms open their definitions.
@@ -71,33 +80,37 @@ pub(crate) fn text_with_words(text: &str) -> Html {
 }
 
 /// Like [`text_with_words`], for one of several sentences. Terms that an earlier sentence has
-/// linked are in `known`, and stay plain text.
+/// linked are in `linked_terms`, and stay plain text.
 #[inline(never)]
-pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
+pub(crate) fn text_with_new_words(text: &str, linked_terms: &mut Vec<&'static str>) -> Html {
     let text = &with_section_signs(text);
-    let (mut shown, mut done) = (Vec::new(), 0);
+    let mut fragments = Vec::new();
+    let mut rendered_end = 0;
+
     for (range, entry) in words_in(text) {
         // Terms inside backticks are code, and are not linked.
         let is_code = text[..range.start].matches('`').count() % 2 == 1;
-        if range.start < done || is_code || known.contains(&entry.word) {
+        if range.start < rendered_end || is_code || linked_terms.contains(&entry.word) {
             continue;
         }
-        known.push(entry.word);
+        linked_terms.push(entry.word);
 
-        // A term is a button, and browsers may break the line on either side of a button.
+        // Browsers may break a line on either side of a button, so group the term with its
+        // punctuation.
         let unbroken = with_punctuation(text, &range);
-        shown.push(text_with_marks(&text[done..unbroken.start]));
-        shown.push(html! {
+        fragments.push(text_with_marks(&text[rendered_end..unbroken.start]));
+        fragments.push(html! {
             <span class="word-group">
                 { &text[unbroken.start..range.start] }
                 { glossary_term(&text[range.clone()], entry.word) }
                 { &text[range.end..unbroken.end] }
             </span>
         });
-        done = unbroken.end;
+        rendered_end = unbroken.end;
     }
-    shown.push(text_with_marks(&text[done..]));
-    shown.into_iter().collect()
+
+    fragments.push(text_with_marks(&text[rendered_end..]));
+    fragments.into_iter().collect()
 }
 
 /// Extends a word's range over the punctuation and the possessive ending that belong on its line.
@@ -118,26 +131,29 @@ fn with_punctuation(text: &str, word: &Range<usize>) -> Range<usize> {
 /// The id of the whole glossary, for a button that opens it.
 pub(crate) const GLOSSARY_ID: &str = "glossary";
 
-/// The popovers of all definitions and of the whole glossary, closed. The page renders them once.
+/// A popover for each definition, and one for the whole glossary. The app renders them once, and
+/// buttons open them by ID.
 #[component]
 pub(crate) fn GlossaryPopovers() -> Html {
     let _listeners = use_memo((), |()| guard_dimmed_page());
 
-    let line = |entry: &Entry| {
+    let definition_popover = |entry: &Entry| {
+        let id = definition_id(entry.word);
         html! {
-            <p key={entry.word} id={id(entry.word)} class="popup word-line" popover="auto">
+            <p key={entry.word} {id} class="popup word-line" popover="auto">
                 <b>{ entry.word }</b>
                 { ": " }
                 { entry.line }
             </p>
         }
     };
-    let row = |entry: &Entry| {
+    let glossary_row = |entry: &Entry| {
         html! { <div key={entry.word}><dt>{ entry.word }</dt><dd>{ entry.line }</dd></div> }
     };
+
     html! {
         <div class="word-lines">
-            { for all_entries().map(line) }
+            { for all_entries().map(definition_popover) }
             <div
                 id={GLOSSARY_ID}
                 class="popup guide-popover"
@@ -147,7 +163,7 @@ pub(crate) fn GlossaryPopovers() -> Html {
                 tabindex="0"
             >
                 { popover_head("Glossary", GLOSSARY_ID) }
-                <dl class="glossary lined-list">{ for all_entries().map(row) }</dl>
+                <dl class="glossary lined-list">{ for all_entries().map(glossary_row) }</dl>
             </div>
         </div>
     }

@@ -1,5 +1,5 @@
-//! Renders a sentence with node names in bold, code as code, and search matches highlighted. A
-//! browser translates neither names nor code.
+//! Renders a sentence with node names in bold, code as code, and search matches highlighted. Names
+//! and code are marked so that browsers don't translate them.
 
 use std::ops::Range;
 
@@ -11,52 +11,58 @@ pub(crate) fn text_with_marks(text: &str) -> Html {
     text_with_matches(text, &[])
 }
 
-/// Like [`text_with_marks`], and highlights the byte ranges in `marks`.
-pub(crate) fn text_with_matches(text: &str, marks: &[Range<usize>]) -> Html {
-    let mut at = 0;
-    let mut shown = Vec::new();
+/// Like [`text_with_marks`], but also highlights `matches`, which are byte ranges in `text`.
+pub(crate) fn text_with_matches(text: &str, matches: &[Range<usize>]) -> Html {
+    let mut offset = 0;
+    let mut fragments = Vec::new();
     for piece in pieces(text) {
-        let (Piece::Plain(words) | Piece::Node(words) | Piece::Code(words)) = piece;
-        // Code is enclosed in two backticks, which are not shown.
-        let edge = usize::from(matches!(piece, Piece::Code(_)));
-        let words_shown = marked(words, at + edge, marks);
-        at += words.len() + 2 * edge;
-        shown.push(match piece {
-            Piece::Plain(_) => words_shown,
-            Piece::Node(_) => html! { <b translate="no">{ words_shown }</b> },
-            Piece::Code(_) => html! { <code translate="no">{ words_shown }</code> },
+        // The backticks around code aren't shown, but they count toward the offsets.
+        let (piece_text, delimiter_len) = match piece {
+            Piece::Plain(piece_text) | Piece::Node(piece_text) => (piece_text, 0),
+            Piece::Code(piece_text) => (piece_text, 1),
+        };
+        let content = highlight_matches(piece_text, offset + delimiter_len, matches);
+        offset += piece_text.len() + 2 * delimiter_len;
+
+        fragments.push(match piece {
+            Piece::Plain(_) => content,
+            Piece::Node(_) => html! { <b translate="no">{ content }</b> },
+            Piece::Code(_) => html! { <code translate="no">{ content }</code> },
         });
     }
-    shown.into_iter().collect()
+    fragments.into_iter().collect()
 }
 
-/// Renders a problem, or nothing: CSS hides the empty element around it.
+/// Renders a problem's text. Without one it renders nothing, so that CSS hides the enclosing
+/// element.
 pub(crate) fn problem_text(problem: Option<&str>) -> Html {
     problem.map(text_with_marks).unwrap_or_default()
 }
 
-/// The line below a control that says why an input was refused.
+/// Renders the line below a control that says why an input was rejected.
 pub(crate) fn problem_alert(problem: Option<&str>) -> Html {
     html! { <p class="problem" role="alert">{ problem_text(problem) }</p> }
 }
 
-/// Highlights the parts of `words` that `marks` cover. `at` is the offset of `words` in the
-/// sentence.
-fn marked(words: &str, at: usize, marks: &[Range<usize>]) -> Html {
-    let mut shown = Vec::new();
-    let mut done = 0;
-    for mark in marks {
-        let start = mark.start.saturating_sub(at).clamp(done, words.len());
-        let end = mark.end.saturating_sub(at).clamp(start, words.len());
+/// Renders a `piece` of a sentence, highlighting the parts that `matches` cover. Both
+/// `piece_offset` and `matches` count bytes from the start of the sentence.
+fn highlight_matches(piece: &str, piece_offset: usize, matches: &[Range<usize>]) -> Html {
+    let mut fragments = Vec::new();
+    let mut rendered_end = 0;
+    for range in matches {
+        // Clip the match to the part of the piece that hasn't been rendered yet.
+        let start = range.start.saturating_sub(piece_offset).clamp(rendered_end, piece.len());
+        let end = range.end.saturating_sub(piece_offset).clamp(start, piece.len());
         if start < end {
-            shown.push(html! {
+            fragments.push(html! {
                 <>
-                    { words[done..start].to_string() }
-                    <mark>{ words[start..end].to_string() }</mark>
+                    { piece[rendered_end..start].to_string() }
+                    <mark>{ piece[start..end].to_string() }</mark>
                 </>
             });
-            done = end;
+            rendered_end = end;
         }
     }
-    html! { <>{ for shown }{ words[done..].to_string() }</> }
+
+    html! { <>{ for fragments }{ piece[rendered_end..].to_string() }</> }
 }
