@@ -1,4 +1,5 @@
-//! Data of the last rendering that the frame loop needs.
+//! Passes data from Yew's latest render to the animation loop, which draws on the canvases between
+//! renders.
 
 use std::cell::{Ref, RefCell};
 use std::rc::Rc;
@@ -16,7 +17,7 @@ use kvorum_render::geometry::span::Span;
 use crate::browser::idle_loop;
 use crate::rc_by_pointer::RcByPointer;
 
-/// A shared handle to the data: renders write it, and the frame loop reads it.
+/// A shared handle to the [`RenderOutput`], which components write and the animation loop reads.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct FrameContext(RcByPointer<RefCell<RenderOutput>>);
 
@@ -39,37 +40,40 @@ pub(crate) struct RenderOutput {
     pub(crate) line: Option<(Point, Point)>,
 }
 
+/// What the animation loop needs to draw one cluster's messages.
 #[derive(Clone, Default)]
 pub(crate) struct AnimationData {
     pub(crate) layout: Rc<Layout>,
-    /// The ends of the cracks of a partition.
+    /// The endpoints of the cracks that separate a partition's sides.
     pub(crate) cracks: Rc<[(Point, Point)]>,
-    /// The names of a partition's sides, which labels must not cover.
+    /// Where the names of a partition's sides are, so that labels don't cover them.
     pub(crate) side_names: Rc<[Rect]>,
     pub(crate) data: MessageEmphasis,
     pub(crate) is_paused: bool,
 }
 
 impl AnimationData {
-    /// The traffic with the labels and the ends that this view gives its messages.
+    /// Prepares `traffic` for drawing, by labeling its messages and stopping them at the cracks.
     pub(crate) fn shown(&self, mut traffic: Traffic) -> Traffic {
         label_messages(&mut traffic.messages, &self.layout);
+
         let views = traffic.messages.iter_mut().map(|message| &mut message.view);
         stop_at_cracks(views, &self.layout, &self.cracks);
         traffic
     }
 
-    /// Places the messages of the [shown](Self::shown) traffic.
+    /// Positions the messages, keeping their labels clear of other text. `traffic` must come from
+    /// [`Self::shown`].
     pub(crate) fn messages<'a>(
         &self,
         traffic: &'a Traffic,
-        is_still: bool,
+        prefers_reduced_motion: bool,
     ) -> Vec<FlyingMessage<'a>> {
         let mut reserved = self.side_names.to_vec();
         reserved.extend(self.timer_callout(traffic).map(|callout| callout.place));
 
         let viewing = Viewing {
-            is_still,
+            is_still: prefers_reduced_motion,
             is_paused: self.is_paused,
             has_request: self.data.has_request,
             spelled_out: self.data.spelled_out,
@@ -95,7 +99,7 @@ pub(crate) struct MessageEmphasis {
     pub(crate) spelled_out: Option<MessageFilter>,
 }
 
-/// A marked message, and the point of its card that a line connects it to.
+/// The message whose card is open, and the point on the card where the line to the message starts.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Mark {
     pub(crate) message: u64,
@@ -107,6 +111,7 @@ impl FrameContext {
         self.0.borrow()
     }
 
+    /// Updates the data, and wakes the animation loop so that it draws the change.
     pub(crate) fn change(&self, change: impl FnOnce(&mut RenderOutput)) {
         change(&mut self.0.borrow_mut());
         idle_loop::wake();

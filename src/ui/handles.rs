@@ -1,4 +1,5 @@
-//! The handles that the page gives to its parts, each of which takes only those that it needs.
+//! Handles to the state that components share. The root component creates them all, and each
+//! component takes the ones that it needs.
 
 use std::cell::{Ref, RefCell};
 use std::rc::Rc;
@@ -27,7 +28,7 @@ pub(crate) struct Handles {
     pub(crate) practice_responses: StoredResponses,
 }
 
-/// The properties of a view that reads the cluster itself.
+/// The properties of a view that reads its data from the session rather than from its parent.
 #[derive(yew::Properties, PartialEq)]
 pub(crate) struct FeedProps {
     pub(crate) handles: Handles,
@@ -38,25 +39,28 @@ pub(crate) struct FeedProps {
 impl Handles {
     pub(crate) fn new(session: Session) -> Self {
         Self {
-            operations: OperationsCache { session: session.clone(), known: RcByPointer::default() },
+            operations: OperationsCache {
+                session: session.clone(),
+                cached: RcByPointer::default(),
+            },
             practice_responses: StoredResponses::new(&RESPONSES, session.clone()),
             session,
             frame: FrameContext::default(),
             pointer: Pointer::default(),
             choices: ViewChoices::default(),
-            keys: Keys::recall(),
+            keys: Keys::load(),
         }
     }
 }
 
-/// The user's keymap, saved in local storage; clones share it.
+/// A shared handle to the user's keyboard shortcuts, which are saved in local storage.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Keys(RcByPointer<RefCell<Keymap>>);
 
 impl Keys {
     const STORAGE_KEY: &str = "kvorum-keys";
 
-    fn recall() -> Self {
+    fn load() -> Self {
         let stored = storage::local_get(Self::STORAGE_KEY).unwrap_or_default();
         Self(RcByPointer::new(RefCell::new(Keymap::parse(&stored))))
     }
@@ -67,13 +71,14 @@ impl Keys {
 
     /// Changes the keymap, and saves it for the next visit if possible.
     pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Keymap) -> T) -> T {
-        // Another tab may have changed other shortcuts.
+        // Start from the stored keymap, so that another tab's changes aren't overwritten.
         if let Some(stored) = storage::local_get(Self::STORAGE_KEY) {
             self.0.replace(Keymap::parse(&stored));
         }
-        let changed = change(&mut self.0.borrow_mut());
+
+        let result = change(&mut self.0.borrow_mut());
         storage::local_set(Self::STORAGE_KEY, &self.look().to_string());
-        changed
+        result
     }
 }
 
@@ -82,23 +87,27 @@ impl Keys {
 #[derive(Clone, PartialEq)]
 pub(crate) struct OperationsCache {
     session: Session,
-    known: RcByPointer<RefCell<Option<VersionedOperations>>>,
+    cached: RcByPointer<RefCell<Option<VersionedOperations>>>,
 }
 
-/// The cached operations and their version.
-type VersionedOperations = (Version, Rc<Operations>);
+struct VersionedOperations {
+    version: Version,
+    operations: Rc<Operations>,
+}
 
 impl OperationsCache {
+    /// Returns the current operations, which are recomputed only if their version has changed.
     pub(crate) fn get(&self) -> Rc<Operations> {
         let version = self.session.shown().operations_version();
-        let mut known = self.known.borrow_mut();
-        match &*known {
-            Some((of, operations)) if *of == version => Rc::clone(operations),
-            _ => {
-                let operations = Rc::new(with_room_for_labels(self.session.shown().operations()));
-                *known = Some((version, Rc::clone(&operations)));
-                operations
-            }
+        let mut cache = self.cached.borrow_mut();
+        if let Some(cached) = &*cache
+            && cached.version == version
+        {
+            return Rc::clone(&cached.operations);
         }
+
+        let operations = Rc::new(with_room_for_labels(self.session.shown().operations()));
+        *cache = Some(VersionedOperations { version, operations: Rc::clone(&operations) });
+        operations
     }
 }

@@ -1,4 +1,4 @@
-//! The thing that the user points at in one view is marked in all views.
+//! Highlights the item under the pointer in every view that shows it.
 //!
 //! The attributes `data-node`, `data-entry`, `data-message` and `data-request` name what an element
 //! shows. The marked elements get `data-lit`, which Yew never writes. Code that draws on a canvas
@@ -15,20 +15,24 @@ use crate::model::layout::main_view::Highlight;
 use crate::rc_by_pointer::RcByPointer;
 
 impl Highlight {
-    /// The thing that an element shows, or the nearest element around it that shows one.
+    /// Finds the item that `element` or one of its ancestors shows. If there are several, an entry
+    /// takes priority, followed by a message, a request, and a node.
     pub(crate) fn of(element: &Element) -> Option<Self> {
-        let number = |name: &str| {
-            let bearer = element.closest(&format!("[{name}]")).ok().flatten()?;
-            bearer.get_attribute(name)?.parse::<u64>().ok()
-        };
-        let node = || number("data-node").and_then(|node| u32::try_from(node).ok()).map(NodeId);
-        let entry = number("data-entry").map(Self::Entry);
-        let message = || number("data-message").map(Self::Message);
-        let request = || number("data-request").map(Self::Request);
-        entry.or_else(message).or_else(request).or_else(|| node().map(Self::Node))
+        if let Some(index) = closest_number(element, "data-entry") {
+            return Some(Self::Entry(index));
+        }
+        if let Some(id) = closest_number(element, "data-message") {
+            return Some(Self::Message(id));
+        }
+        if let Some(id) = closest_number(element, "data-request") {
+            return Some(Self::Request(id));
+        }
+
+        let id = u32::try_from(closest_number(element, "data-node")?).ok()?;
+        Some(Self::Node(NodeId(id)))
     }
 
-    /// The highlight as the diagrams know it; they show no entries.
+    /// What the diagrams should emphasize. They don't show log entries, so an entry gives `None`.
     pub(crate) fn focus(self) -> Option<Focus> {
         match self {
             Self::Node(node) => Some(Focus::Node(node)),
@@ -39,6 +43,7 @@ impl Highlight {
         }
     }
 
+    /// The CSS selector for the elements that show this item. No element shows an instant.
     fn selector(self) -> Option<String> {
         match self {
             Self::Node(node) => Some(format!("[data-node=\"{}\"]", node.0)),
@@ -50,7 +55,13 @@ impl Highlight {
     }
 }
 
-/// A handle to the current highlight; clones share it.
+/// Parses `attribute` on `element`, or else on the closest ancestor that has it.
+fn closest_number(element: &Element, attribute: &str) -> Option<u64> {
+    let owner = element.closest(&format!("[{attribute}]")).ok().flatten()?;
+    owner.get_attribute(attribute)?.parse().ok()
+}
+
+/// A shared handle to the current highlight.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Pointer(RcByPointer<Cell<Option<Highlight>>>);
 
@@ -65,22 +76,25 @@ impl Pointer {
     }
 }
 
-/// A selector that matches no element.
-const NOTHING: &str = ":not(*)";
+const MATCH_NOTHING_SELECTOR: &str = ":not(*)";
 
-/// Maintains the attribute `data-lit` on the page's elements.
+/// Keeps the `data-lit` attribute on exactly the elements that are highlighted.
 #[derive(Default)]
 pub(crate) struct Marker {
     has_marks: bool,
 }
 
 impl Marker {
-    /// Marks the highlighted elements. Call it in each frame: a render may have given an element
-    /// another item to show.
-    pub(crate) fn mark(&mut self, lit: Option<Highlight>) {
-        let selector = lit.and_then(Highlight::selector);
-        let had_marks = std::mem::replace(&mut self.has_marks, selector.is_some());
-        let Some(selector) = selector.as_deref().or(had_marks.then_some(NOTHING)) else { return };
+    /// Marks the highlighted elements and unmarks all others. Call this in every frame, because a
+    /// render may have reused an element for a different item.
+    pub(crate) fn mark(&mut self, highlight: Option<Highlight>) {
+        let selector = highlight.and_then(Highlight::selector);
+        if selector.is_none() && !self.has_marks {
+            return;
+        }
+        self.has_marks = selector.is_some();
+
+        let selector = selector.as_deref().unwrap_or(MATCH_NOTHING_SELECTOR);
         for element in dom::find_all(&format!("[data-lit]:not({selector})")) {
             let _ = element.remove_attribute("data-lit");
         }

@@ -16,6 +16,7 @@ pub(crate) const RESPONSES: StorageSpec<PracticeResponses> = StorageSpec {
 
 pub(crate) type StoredResponses = StoredValue<PracticeResponses>;
 
+/// Records a response with [`PracticeResponses::record`], and writes it to local storage.
 #[inline(never)]
 pub(crate) fn save(
     stored: &StoredResponses,
@@ -39,12 +40,13 @@ impl PracticeResponses {
 
     /// Saves the response to the problem at `position` (from 0), unless it already has one.
     pub(crate) fn record(&mut self, variant: ProblemSet, position: usize, response: Response) {
-        let known = self.0.iter().position(|(set, _)| *set == variant);
-        let place = known.unwrap_or_else(|| {
+        let existing_index = self.0.iter().position(|(set, _)| *set == variant);
+        let index = existing_index.unwrap_or_else(|| {
             self.0.push((variant, Vec::new()));
             self.0.len() - 1
         });
-        let responses = &mut self.0[place].1;
+
+        let (_, responses) = &mut self.0[index];
         responses.resize(responses.len().max(position + 1), None);
         responses[position].get_or_insert(response);
     }

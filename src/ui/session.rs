@@ -34,51 +34,59 @@ pub(crate) struct SessionProps {
 
 struct Shared {
     state: RefCell<AppState>,
-    effects: RefCell<VecDeque<Effect>>,
-    /// Carries an effect out. It is taken while it does, so that the effects of its own events
-    /// queue up.
-    perform: RefCell<Option<Callback<Effect>>>,
+    pending_effects: RefCell<VecDeque<Effect>>,
+    /// Performs an effect. It's `None` while it's running, so that the effects of any events that
+    /// it sends wait in the queue.
+    effect_handler: RefCell<Option<Callback<Effect>>>,
 }
 
 impl Session {
     pub(crate) fn new(state: AppState) -> Self {
-        let (effects, perform) = (RefCell::default(), RefCell::default());
-        Self(RcByPointer::new(Shared { state: state.into(), effects, perform }))
+        Self(RcByPointer::new(Shared {
+            state: RefCell::new(state),
+            pending_effects: RefCell::default(),
+            effect_handler: RefCell::default(),
+        }))
     }
 
-    /// Sets who carries the effects out, including those that have come so far.
-    pub(crate) fn attach(&self, perform: Option<Callback<Effect>>) {
-        self.0.perform.replace(perform);
+    /// Sets or removes the handler that performs effects. A new handler first gets any effects that
+    /// are already waiting.
+    pub(crate) fn attach(&self, effect_handler: Option<Callback<Effect>>) {
+        self.0.effect_handler.replace(effect_handler);
         self.perform_effects();
     }
 
+    /// Updates the app's state with `event`, and performs the resulting effects.
     pub(crate) fn send(&self, event: impl Into<Event>) {
-        // Only `Event::Try` is refused.
+        // Only `Event::Try` can be rejected, and that's sent through `apply`.
         let _ = self.update(event.into());
     }
 
-    /// Applies a user's input for a form. A refused input changes nothing, and fails with a
-    /// sentence for the user. If the input has to wait, this succeeds, and a notice shows a later
-    /// refusal.
+    /// Applies a form's input, or returns a sentence that tells the user why it was rejected. If
+    /// the input has to wait, this returns `Ok`, and a later rejection appears in a notice.
     pub(crate) fn apply(&self, input: Input) -> Result<(), String> {
         self.update(Event::Try(input))
     }
 
+    /// Handles an event and performs its effects, except that a rejection is returned as an error.
     fn update(&self, event: Event) -> Result<(), String> {
         let Ok(mut state) = self.0.state.try_borrow_mut() else {
-            // The sender is still reading the state.
+            // The sender is still reading the state, so try again once it has finished.
             let session = self.clone();
             spawn_local(async move { session.send(event.postponed()) });
             return Ok(());
         };
+
         let mut result = Ok(());
         let (effects, is_active) = state.update_and_detect_activity(event);
         for effect in effects {
             match effect {
-                Effect::Refused(why) => result = Err(why),
-                effect => self.0.effects.borrow_mut().push_back(effect),
+                Effect::Refused(reason) => result = Err(reason),
+                effect => self.0.pending_effects.borrow_mut().push_back(effect),
             }
         }
+
+        // Effects may read the state or send more events, so release it first.
         drop(state);
         if is_active {
             idle_loop::wake();
@@ -87,14 +95,16 @@ impl Session {
         result
     }
 
+    /// Performs the queued effects in order, unless there's no handler or it's already running.
     fn perform_effects(&self) {
-        let Some(perform) = self.0.perform.take() else { return };
-        // The closure ends its borrow before an effect adds others.
-        let next = || self.0.effects.borrow_mut().pop_front();
-        while let Some(effect) = next() {
-            perform.emit(effect);
+        let Some(handler) = self.0.effect_handler.take() else { return };
+
+        // An effect may queue more effects, so the closure releases the queue before each one runs.
+        let next_effect = || self.0.pending_effects.borrow_mut().pop_front();
+        while let Some(effect) = next_effect() {
+            handler.emit(effect);
         }
-        self.0.perform.replace(Some(perform));
+        self.0.effect_handler.replace(Some(handler));
     }
 
     /// A callback that sends its argument. It equals only itself, so a component that gets a new
@@ -104,6 +114,7 @@ impl Session {
         Callback::from(move |event: T| session.send(event))
     }
 
+    /// A click handler that sends `event`.
     pub(crate) fn on_click<T: Into<Event> + Clone + 'static>(
         &self,
         event: T,
@@ -134,6 +145,7 @@ impl Session {
         Ref::map(self.state(), |state| &state.playground)
     }
 
+    /// The source of what's on screen, which is either the playground or an observed cluster.
     pub(crate) fn shown(&self) -> Ref<'_, dyn ViewSource> {
         Ref::map(self.state(), AppState::shown)
     }
@@ -162,16 +174,15 @@ impl Session {
         }
     }
 
-    /// The animated parts of the view. For a participant of a class, their own client appears as
-    /// "you".
+    /// The animated parts of the view. In a class, the participant's own client appears as "you."
     pub(crate) fn traffic(&self) -> Traffic {
         let mut traffic = self.shown().traffic();
-        if let Some(own) = self.state().own_client() {
-            for message in &mut traffic.messages {
-                for end in [&mut message.view.from, &mut message.view.to] {
-                    if *end == MessageEnd::Named(own) {
-                        *end = MessageEnd::You;
-                    }
+        let Some(own_client) = self.state().own_client() else { return traffic };
+
+        for message in &mut traffic.messages {
+            for endpoint in [&mut message.view.from, &mut message.view.to] {
+                if *endpoint == MessageEnd::Named(own_client) {
+                    *endpoint = MessageEnd::You;
                 }
             }
         }

@@ -1,7 +1,7 @@
 //! A value that is saved as text in local storage.
 //!
-//! A full, blocked or damaged storage causes one notice, but loses no work: the value stays in
-//! memory until the page is closed.
+//! If the storage is full, blocked, or damaged, the user gets one notice. The value stays in memory
+//! until the tab is closed, so they can keep working.
 
 use std::cell::{Cell, RefCell};
 
@@ -21,7 +21,7 @@ pub(crate) struct StorageSpec<T> {
     pub(crate) save_failure: &'static str,
 }
 
-/// A handle to a stored value; clones share it.
+/// A shared handle to a stored value.
 #[derive(Clone, PartialEq)]
 pub(crate) struct StoredValue<T: 'static>(RcByPointer<Shared<T>>);
 
@@ -35,25 +35,33 @@ struct Shared<T: 'static> {
 
 impl<T: Clone + Default + PartialEq> StoredValue<T> {
     pub(crate) fn new(spec: &'static StorageSpec<T>, session: Session) -> Self {
-        let (value, has_warned) = (RefCell::default(), Cell::new(false));
-        Self(RcByPointer::new(Shared { spec, session, value, has_warned }))
+        Self(RcByPointer::new(Shared {
+            spec,
+            session,
+            value: RefCell::default(),
+            has_warned: Cell::new(false),
+        }))
     }
 
-    /// Reads the value from the storage, since another tab may have changed it.
+    /// Returns the value, rereading it from storage because another tab may have changed it.
     pub(crate) fn get(&self) -> T {
-        let StorageSpec { storage_key, to_text, parse, read_failure, .. } = self.0.spec;
+        let StorageSpec { storage_key, parse, .. } = self.0.spec;
         if let Some(text) = storage::local_get(storage_key) {
             match parse(&text) {
                 Some(stored) => *self.0.value.borrow_mut() = stored,
-                None => {
-                    // Back the text up: a newer version may have written it.
-                    storage::local_set(&format!("{storage_key}-unreadable"), &text);
-                    storage::local_set(storage_key, &to_text(&self.0.value.borrow()));
-                    self.warn_once(read_failure);
-                }
+                None => self.replace_unreadable(&text),
             }
         }
         self.0.value.borrow().clone()
+    }
+
+    /// Overwrites stored text that can't be parsed with the value in memory. The text is backed up
+    /// first, because a newer version of the app may have written it.
+    fn replace_unreadable(&self, text: &str) {
+        let StorageSpec { storage_key, to_text, read_failure, .. } = self.0.spec;
+        storage::local_set(&format!("{storage_key}-unreadable"), text);
+        storage::local_set(storage_key, &to_text(&self.0.value.borrow()));
+        self.warn_once(read_failure);
     }
 
     /// Applies `change`, and saves the value if it differs.
@@ -67,18 +75,19 @@ impl<T: Clone + Default + PartialEq> StoredValue<T> {
     }
 
     /// Replaces and saves the value. Returns whether the browser stored it.
-    pub(crate) fn set(&self, new: T) -> bool {
-        let is_saved = storage::local_set(self.0.spec.storage_key, &(self.0.spec.to_text)(&new));
-        *self.0.value.borrow_mut() = new;
+    pub(crate) fn set(&self, value: T) -> bool {
+        let StorageSpec { storage_key, to_text, save_failure, .. } = self.0.spec;
+        let is_saved = storage::local_set(storage_key, &to_text(&value));
+        *self.0.value.borrow_mut() = value;
         if !is_saved {
-            self.warn_once(self.0.spec.save_failure);
+            self.warn_once(save_failure);
         }
         is_saved
     }
 
-    pub(super) fn warn_once(&self, words: &str) {
+    pub(super) fn warn_once(&self, message: &str) {
         if !self.0.has_warned.replace(true) {
-            self.0.session.show_problem(words);
+            self.0.session.show_problem(message);
         }
     }
 }

@@ -37,23 +37,34 @@ impl Versions {
         write: impl FnOnce() -> bool,
     ) -> bool {
         let base = self.base.borrow().clone();
-        if stored.as_ref() != Some(&base) {
-            let before = self.read();
-            // `new` supersedes the base, so two tabs that take turns don't make the list grow.
-            let mut list: Vec<String> =
-                before.iter().filter(|text| **text != base).cloned().collect();
-            if let Some(stored) = stored.filter(|text| text != new && !list.contains(text)) {
-                list.push(stored);
-            }
-            if list != before && !self.write(&list) {
-                return false;
-            }
+        let has_changed_elsewhere = stored.as_ref() != Some(&base);
+        if has_changed_elsewhere && !self.set_aside(stored, &base, new) {
+            return false;
         }
+
         let is_saved = write();
         if is_saved {
             self.rebase(new.to_string());
         }
         is_saved
+    }
+
+    /// Adds `stored` to the list before `new` replaces it. Returns `false` if the list can't be
+    /// saved.
+    fn set_aside(&self, stored: Option<String>, base: &str, new: &str) -> bool {
+        let old_list = self.read_list();
+
+        // `new` supersedes its base. Without this, two tabs that take turns would grow the list.
+        let mut list: Vec<String> =
+            old_list.iter().filter(|text| text.as_str() != base).cloned().collect();
+        if let Some(stored) = stored
+            && stored != new
+            && !list.contains(&stored)
+        {
+            list.push(stored);
+        }
+
+        list == old_list || self.write_list(&list)
     }
 
     /// The number of versions besides the one in the editor.
@@ -67,11 +78,13 @@ impl Versions {
         let mut list = self.others();
         list.retain(|text| *text != current);
         let newest = list.last()?.clone();
+
         list.insert(0, current);
-        self.write(&list).then(|| {
-            self.rebase(newest.clone());
-            newest
-        })
+        if !self.write_list(&list) {
+            return None;
+        }
+        self.rebase(newest.clone());
+        Some(newest)
     }
 
     pub(crate) fn discard_others(&self) {
@@ -79,17 +92,18 @@ impl Versions {
     }
 
     fn others(&self) -> Vec<String> {
-        self.read().into_iter().filter(|text| *text != *self.base.borrow()).collect()
+        self.read_list().into_iter().filter(|text| *text != *self.base.borrow()).collect()
     }
 
-    /// The list is a JSON array with the newest version last.
-    fn read(&self) -> Vec<String> {
+    /// Reads the versions that were set aside, oldest first. A missing or damaged list is empty.
+    fn read_list(&self) -> Vec<String> {
         let list = storage::local_get(&self.list_key)
             .and_then(|text| JSON::parse(&text).ok()?.dyn_into::<Array>().ok());
         list.iter().flat_map(Array::iter).filter_map(|text| text.as_string()).collect()
     }
 
-    fn write(&self, list: &[String]) -> bool {
+    /// Returns whether the browser stored the list.
+    fn write_list(&self, list: &[String]) -> bool {
         let list: Array = list.iter().map(|text| JsValue::from_str(text)).collect();
         JSON::stringify(&list)
             .is_ok_and(|text| storage::local_set(&self.list_key, &String::from(text)))

@@ -1,4 +1,4 @@
-//! The user's choices in views and dialogs. Closing a view or a dialog keeps them.
+//! The user's choices in views and dialogs, which are kept here so that they survive closing one.
 
 use std::cell::Cell;
 
@@ -9,7 +9,7 @@ use kvorum_render::geometry::spacetime::DEFAULT_SPAN;
 
 use crate::rc_by_pointer::RcByPointer;
 
-/// A handle to the choices; clones share it.
+/// A shared handle to the choices.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct ViewChoices(RcByPointer<Cell<Choices>>);
 
@@ -17,9 +17,9 @@ pub(crate) struct ViewChoices(RcByPointer<Cell<Choices>>);
 pub(crate) struct Choices {
     /// How much time the space-time diagram shows.
     pub(crate) spacetime: Duration,
-    /// How much time the view of the clients' operations shows; `None` for the whole run.
+    /// How much time the diagram of the clients' operations shows, or `None` for the whole run.
     pub(crate) operations: Option<Duration>,
-    /// Which states the view of differences compares.
+    /// Which nodes the differences view compares.
     pub(crate) compared: ComparedNodes,
     /// Where a shared link starts.
     pub(crate) link_start: LinkStart,
@@ -27,17 +27,21 @@ pub(crate) struct Choices {
 
 impl Default for Choices {
     fn default() -> Self {
-        let (compared, link_start) = Default::default();
-        Self { spacetime: DEFAULT_SPAN, operations: None, compared, link_start }
+        Self {
+            spacetime: DEFAULT_SPAN,
+            operations: None,
+            compared: ComparedNodes::default(),
+            link_start: LinkStart::default(),
+        }
     }
 }
 
 /// Which nodes are compared, and with what.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ComparedNodes {
-    /// `None` for all.
+    /// The node to compare, or `None` for all nodes.
     pub(crate) who: Option<NodeId>,
-    /// `None` for the pinned moment, or for the leader if nothing is pinned.
+    /// The node to compare it with. `None` means the pinned moment, or the leader if there is none.
     pub(crate) with: Option<NodeId>,
 }
 
