@@ -1,4 +1,7 @@
-//! The dialog that grades an answer by replaying its run in slices.
+//! The *Grade submissions* dialog.
+//!
+//! It grades a single submission by replaying its run, a slice at a time. For a whole class's
+//! submissions, it shows the gradebook instead.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -13,12 +16,13 @@ use kvorum_playground::formats::packed::{fragment, places};
 use kvorum_playground::{Archive, Bookmark, Input};
 use kvorum_render::format::sentences::sentence;
 use yew::{
-    Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_state,
+    Callback, Html, MouseEvent, Properties, UseStateHandle, UseStateSetter, component, hook, html,
+    use_effect_with, use_state,
 };
 
 use crate::browser::focus;
 use crate::features::course::answer_files::collect;
-use crate::features::course::homework::grading::gradebook::ClassGrades;
+use crate::features::course::homework::grading::gradebook::GradebookView;
 use crate::features::course::homework::state::HomeworkEvent;
 use crate::model::Event;
 use crate::model::notice::{Notice, Offer};
@@ -30,56 +34,52 @@ use crate::ui::widgets::events::callback;
 use crate::ui::widgets::fields::{area, file_button};
 use crate::ui::widgets::text::marked_text::problem_text;
 
-/// The number of events to replay before yielding, so that the page stays responsive.
-pub(crate) const EVENTS_PER_SLICE: u32 = 500;
+/// The number of events to replay before yielding, so that the app stays responsive.
+pub(super) const EVENTS_PER_SLICE: u32 = 500;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) opening: Option<u32>,
     pub(crate) session: Session,
-    /// The link of the answer; empty where none was opened.
+    /// The link to a single submission, or an empty string if none was opened.
     pub(crate) link: String,
-    /// The answers of a class, where those were opened instead.
+    /// A whole class's submissions, if the teacher opened those instead.
     pub(crate) collected: Option<RcByPointer<Submissions>>,
-    /// The link of the assignment whose file came with the answers.
+    /// The link to the assignment, if its file came with the submissions.
     pub(crate) assignment: Option<RcByPointer<String>>,
 }
 
-/// The state of grading a single answer.
+/// The state of grading a single submission.
 enum GradingState {
-    None,
-    UnderWay,
-    Refused(String),
-    Graded(Box<(Answer, Rc<Challenge>, Grade)>),
+    NoSubmission,
+    Replaying,
+    /// The submission can't be graded, for this reason.
+    Rejected(String),
+    Graded(Box<GradedRun>),
 }
 
+impl GradingState {
+    fn rejected(error: &BadHomework) -> Self {
+        Self::Rejected(sentence(&error.to_string()))
+    }
+}
+
+struct GradedRun {
+    submission: Answer,
+    challenge: Rc<Challenge>,
+    grade: Grade,
+}
+
+/// Shows the grade for one submission or the gradebook for a class, and lets the teacher add more.
 #[component]
 pub(crate) fn GradingDialog(props: &Props) -> Html {
-    let state = use_state(|| GradingState::None);
-    {
-        let set = state.setter();
-        use_effect_with(props.link.clone(), move |link| {
-            let is_wanted = Rc::new(Cell::new(true));
-            if !link.is_empty() {
-                set.set(GradingState::UnderWay);
-                let (link, is_wanted) = (link.clone(), Rc::clone(&is_wanted));
-                // Deferred, so that the dialog appears first.
-                Timeout::new(0, move || begin(&link, set, is_wanted)).forget();
-            }
-            move || is_wanted.set(false)
-        });
-    }
+    let state = use_submission_grading(&props.link);
 
     let session = props.session.clone();
-    let on_typed = Callback::from(move |text: String| {
-        let links = answer_links(&text);
-        if links.len() > 1 {
-            session.send(HomeworkEvent::PasteSubmissions(links));
-        } else if let Some(link) = homework_in(&text) {
-            session.send(HomeworkEvent::OpenLink(link));
-        }
-    });
+    let on_link_input = Callback::from(move |text: String| open_pasted_links(&session, &text));
+
     let has_class = props.collected.is_some();
+    let link_field_rows = if has_class { 1 } else { 2 };
 
     html! {
         <Dialog
@@ -90,37 +90,127 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
             on_close={closer(&props.session)}
         >
             if let Some(collected) = &props.collected {
-                <ClassGrades
+                <GradebookView
                     session={props.session.clone()}
                     collected={collected.clone()}
                     assignment={props.assignment.clone()}
                 />
             }
-            <div
-                class="stack"
-                role="status"
-            >
+            <div class="stack" role="status">
                 if !has_class { { grading_status(&state) } }
             </div>
-            { area("Submission link", &props.link, if has_class { 1 } else { 2 }, on_typed) }
+            { area("Submission link", &props.link, link_field_rows, on_link_input) }
             { footer(&props.session, has_class, &state) }
         </Dialog>
     }
 }
 
+/// Grades the submission in `link`, and starts over whenever the link changes.
+#[hook]
+fn use_submission_grading(link: &str) -> UseStateHandle<GradingState> {
+    let state = use_state(|| GradingState::NoSubmission);
+
+    let setter = state.setter();
+    use_effect_with(link.to_string(), move |link| {
+        let is_canceled = Rc::new(Cell::new(false));
+        if !link.is_empty() {
+            setter.set(GradingState::Replaying);
+
+            // Let the dialog appear before the work starts.
+            let link = link.clone();
+            let is_canceled = Rc::clone(&is_canceled);
+            Timeout::new(0, move || start_grading(&link, setter, is_canceled)).forget();
+        }
+        move || is_canceled.set(true)
+    });
+
+    state
+}
+
+/// Starts replaying the submission in `link`, or reports why it can't be graded.
+fn start_grading(link: &str, state: UseStateSetter<GradingState>, is_canceled: Rc<Cell<bool>>) {
+    match Replay::from_link(link) {
+        Ok(replay) => replay.run_in_slices(state, is_canceled),
+        Err(error) => state.set(GradingState::rejected(&error)),
+    }
+}
+
+/// A submission whose run is being replayed to find its grade.
+struct Replay {
+    submission: Answer,
+    challenge: Rc<Challenge>,
+    grading: Grading,
+}
+
+impl Replay {
+    fn from_link(link: &str) -> Result<Self, BadHomework> {
+        let submission = Answer::parse(link)?;
+        let challenge = submission.challenge()?;
+        let grading = submission.grading(&challenge)?;
+        Ok(Self { submission, challenge, grading })
+    }
+
+    /// Replays one slice now and schedules the next, until the result is in `state` or grading is
+    /// canceled.
+    fn run_in_slices(mut self, state: UseStateSetter<GradingState>, is_canceled: Rc<Cell<bool>>) {
+        if is_canceled.get() {
+            return;
+        }
+
+        match self.run_slice() {
+            Ok(None) => {
+                Timeout::new(0, move || self.run_in_slices(state, is_canceled)).forget();
+            }
+            Ok(Some(grade)) => {
+                let Self { submission, challenge, .. } = self;
+                let graded = GradedRun { submission, challenge, grade };
+                state.set(GradingState::Graded(Box::new(graded)));
+            }
+            Err(error) => state.set(GradingState::rejected(&error)),
+        }
+    }
+
+    /// Replays one slice of the run, and returns the grade once it's known.
+    fn run_slice(&mut self) -> Result<Option<Grade>, BadHomework> {
+        let grade = self.grading.go_on(EVENTS_PER_SLICE).map_err(BadHomework::Ungradable)?;
+        let Some(grade) = grade else { return Ok(None) };
+
+        self.submission.confirm(grade).map(Some)
+    }
+}
+
+/// Opens the homework link in `text`, or adds its submissions to the gradebook if it has several.
+fn open_pasted_links(session: &Session, text: &str) {
+    let links = submission_links(text);
+    if links.len() > 1 {
+        session.send(HomeworkEvent::PasteSubmissions(links));
+    } else if let Some(link) = homework_in(text) {
+        session.send(HomeworkEvent::OpenLink(link));
+    }
+}
+
+/// Finds every submission link in `text`. A student who copies a whole assignment sends one link
+/// for each task.
+fn submission_links(text: &str) -> Vec<String> {
+    places(text, ANSWER_MARK).filter_map(|link| fragment(&text[link.at..], ANSWER_MARK)).collect()
+}
+
+/// The buttons that clear the gradebook, open submission files, and show a single graded run.
 fn footer(session: &Session, has_class: bool, state: &GradingState) -> Html {
     let on_clear = session.sender().reform(|_| {
-        // This button is about to disappear.
+        // The clicked button is about to disappear, so move the focus to the file button.
         focus::set(".homework[open] input[multiple]");
         HomeworkEvent::ClearSubmissions
     });
     let on_files = callback(session.clone(), |session, files| collect(session.clone(), files));
-    let open_label = if has_class { "Add submissions…" } else { "Open class submissions…" };
     let on_watch = match state {
-        GradingState::Graded(graded) if !has_class => Some(watch(session, graded.0.to_watch())),
+        GradingState::Graded(graded) if !has_class => {
+            Some(on_watch_run(session, graded.submission.to_watch()))
+        }
         _ => None,
     };
 
+    let open_label = if has_class { "Add submissions…" } else { "Open class submissions…" };
     html! {
         <div class="dialog-foot">
             <button type="button" class="button text" hidden={!has_class} onclick={on_clear}>
@@ -134,95 +224,40 @@ fn footer(session: &Session, has_class: bool, state: &GradingState) -> Html {
     }
 }
 
-/// A student who copies a whole assignment sends one link for each task.
-fn answer_links(text: &str) -> Vec<String> {
-    places(text, ANSWER_MARK).filter_map(|link| fragment(&text[link.at..], ANSWER_MARK)).collect()
-}
-
+/// Shows how far the grading of a single submission has come, or explains how to open one.
 fn grading_status(state: &GradingState) -> Html {
     match state {
-        GradingState::None => html! {
+        GradingState::NoSubmission => html! {
             <p>
                 { "Open a submission link or paste it here. To grade a whole class, drop the \
                    submissions onto this page as files, an archive, or a CSV table." }
             </p>
         },
-        GradingState::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
-        GradingState::Refused(why) => {
-            html! {
-                <p class="message-box" data-tone="fault">
-                    { problem_text(Some(&format!("Not graded: {why}"))) }
-                </p>
-            }
-        }
-        GradingState::Graded(graded) => grade_view(&graded.0, &graded.1, &graded.2),
+        GradingState::Replaying => html! { <p>{ "Replaying the run…" }</p> },
+        GradingState::Rejected(reason) => html! {
+            <p class="message-box" data-tone="fault">
+                { problem_text(Some(&format!("Not graded: {reason}"))) }
+            </p>
+        },
+        GradingState::Graded(graded) => grade_view(graded),
     }
 }
 
-/// Reads an answer and begins to grade it.
-fn begin(link: &str, set: UseStateSetter<GradingState>, is_wanted: Rc<Cell<bool>>) {
-    let begun = Answer::parse(link).and_then(|answer| {
-        let challenge = answer.challenge()?;
-        let grading = answer.grading(&challenge)?;
-        Ok((answer, challenge, grading))
-    });
-    match begun {
-        Ok((answer, challenge, grading)) => go_on(answer, challenge, grading, set, is_wanted),
-        Err(why) => set.set(refused(&why)),
-    }
-}
-
-fn refused(why: &BadHomework) -> GradingState {
-    GradingState::Refused(sentence(&why.to_string()))
-}
-
-/// Replays one slice and schedules the next, unless another answer was opened meanwhile.
-fn go_on(
-    answer: Answer,
-    challenge: Rc<Challenge>,
-    mut grading: Grading,
-    set: UseStateSetter<GradingState>,
-    is_wanted: Rc<Cell<bool>>,
-) {
-    if !is_wanted.get() {
-        return;
-    }
-    let graded = grading.go_on(EVENTS_PER_SLICE).map_err(BadHomework::Ungradable);
-    match graded.and_then(|grade| grade.map(|grade| answer.confirm(grade)).transpose()) {
-        Ok(None) => {
-            let go_on = move || go_on(answer, challenge, grading, set, is_wanted);
-            Timeout::new(0, go_on).forget();
-        }
-        Ok(Some(grade)) => set.set(GradingState::Graded(Box::new((answer, challenge, grade)))),
-        Err(why) => set.set(refused(&why)),
-    }
-}
-
-fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
-    let name = if answer.name.is_empty() { "Unnamed student" } else { &answer.name };
-    let (verdict, actions, time) = match grade.solved {
-        Some(SolutionPoint { actions, time, .. }) => ("Passed".to_string(), actions, time),
-        None => (format!("Not passed: {}", missed(challenge, grade)), grade.actions, grade.time),
+/// Shows whether a submission passed, followed by the facts about its run.
+fn grade_view(graded: &GradedRun) -> Html {
+    let GradedRun { challenge, grade, .. } = graded;
+    let (verdict, tone) = if grade.solved.is_some() {
+        ("Passed".to_string(), "good")
+    } else {
+        (format!("Not passed: {}", failure_reason(challenge, grade)), "fault")
     };
-    let seconds = format!("{:.1} s", time.as_millis() as f64 / 1_000.0);
-    let is_known = Entry::named(challenge.id().as_str()).is_some();
-    let rows = [
-        ("From", name.to_string()),
-        ("Challenge", challenge.heading.title.clone()),
-        ("Actions", format!("{actions} (par is {})", challenge.par)),
-        ("Hints", format!("{} (self-reported)", answer.hints)),
-        ("Cluster time", seconds),
-    ];
-    let row = |(what, words): (&'static str, String)| {
-        html! { <><dt class="quiet">{ what }</dt><dd>{ words }</dd></> }
-    };
-    let tone = if grade.solved.is_some() { "good" } else { "fault" };
+    let is_in_course = Entry::named(challenge.id().as_str()).is_some();
 
     html! {
         <>
             <p class="message-box" data-tone={tone}><b>{ verdict }</b></p>
-            <dl class="grade-facts">{ for rows.into_iter().map(row) }</dl>
-            if !is_known {
+            { fact_list(graded) }
+            if !is_in_course {
                 <p class="quiet">
                     { format!("This challenge came with the submission and isn't part of the \
                         course. The task is: {}", challenge.task) }
@@ -232,33 +267,64 @@ fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
     }
 }
 
-/// Describes the missed goals, or the exceeded limits.
-fn missed(challenge: &Challenge, grade: &Grade) -> String {
+/// Lists who submitted the run, for which challenge, and how much effort it took.
+fn fact_list(GradedRun { submission, challenge, grade }: &GradedRun) -> Html {
+    let name = if submission.name.is_empty() { "Unnamed student" } else { &submission.name };
+
+    // Whatever the student did after solving the challenge doesn't count.
+    let (actions, time) = match grade.solved {
+        Some(SolutionPoint { actions, time, .. }) => (actions, time),
+        None => (grade.actions, grade.time),
+    };
+    let seconds = time.as_millis() as f64 / 1_000.0;
+
+    let facts = [
+        ("From", name.to_string()),
+        ("Challenge", challenge.heading.title.clone()),
+        ("Actions", format!("{actions} (par is {})", challenge.par)),
+        ("Hints", format!("{} (self-reported)", submission.hints)),
+        ("Cluster time", format!("{seconds:.1} s")),
+    ];
+    let row = |(label, value): (&'static str, String)| {
+        html! { <><dt class="quiet">{ label }</dt><dd>{ value }</dd></> }
+    };
+
+    html! { <dl class="grade-facts">{ for facts.into_iter().map(row) }</dl> }
+}
+
+/// Lists the goals that a failed run missed. If it met them all, it must have exceeded a limit.
+fn failure_reason(challenge: &Challenge, grade: &Grade) -> String {
     let goals = challenge.goals.iter().zip(&grade.goals);
-    let missed: Vec<&str> =
+    let missed_goals: Vec<&str> =
         goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| &*goal.told).collect();
-    if missed.is_empty() {
+
+    if missed_goals.is_empty() {
         let actions = counted(grade.actions as u64, "action", "actions");
         format!("exceeded the challenge's limits, using {actions}")
     } else {
-        missed.join("; ")
+        missed_goals.join("; ")
     }
 }
 
-/// Opens the run, as a link to it does.
-pub(crate) fn watch(session: &Session, run: Bookmark) -> Callback<yew::MouseEvent> {
+/// A click handler that closes the dialog and opens a submitted run in the cluster view.
+pub(super) fn on_watch_run(session: &Session, run: Bookmark) -> Callback<MouseEvent> {
     let session = session.clone();
     Callback::from(move |_| {
         close_now(&session);
+
+        // A run that includes programs is opened in the same way as a file.
         let archive = Archive::from(run.clone());
         if !archive.programs().is_empty() {
-            return session.send(Event::open(archive, RunSource::File(None)));
+            session.send(Event::open(archive, RunSource::File(None)));
+            return;
         }
+
         // The session reports the outcome when the run has opened.
         if session.apply(Input::Open(Box::new(archive))).is_ok() {
-            let words = "You're viewing the end of the submitted run.";
-            let notice = Notice::info(words).with_offer(Offer::FromTheStart);
-            session.send(notice.with_offer(Offer::AtTheLastAction));
+            let notice = Notice::info("You're viewing the end of the submitted run.")
+                .with_offer(Offer::FromTheStart)
+                .with_offer(Offer::AtTheLastAction);
+            session.send(notice);
         }
     })
 }

@@ -27,12 +27,14 @@ pub(super) struct OpenedSheet {
 }
 
 impl Choices {
+    /// The assignment's saved points, overridden by any that were typed into this gradebook.
     pub(super) fn point_fields(&self, assignment_key: &str) -> PointFields {
         let mut texts = self.decisions.points(assignment_key);
         texts.extend(self.typed_points.clone());
         PointFields(texts)
     }
 
+    /// Exported tables use the submissions' delimiter and the teacher's choice of decimal mark.
     pub(super) fn csv_style(&self, collected: &Submissions) -> CsvStyle {
         CsvStyle { delimiter: collected.delimiter, decimal_comma: self.decisions.decimal_comma }
     }
@@ -43,24 +45,24 @@ impl Choices {
 pub(super) struct PointFields(PointTexts);
 
 impl PointFields {
-    pub(super) fn text(&self, task: &str) -> String {
-        self.0.get(task).cloned().unwrap_or_else(|| Points::ONE.to_string())
+    pub(super) fn text(&self, task_id: &str) -> String {
+        self.0.get(task_id).cloned().unwrap_or_else(|| Points::ONE.to_string())
     }
 
-    /// A task whose field doesn't hold a valid number keeps its default value.
+    /// Parses the fields. A task whose field doesn't hold a valid number keeps its default value.
     pub(super) fn values(&self) -> PointValues {
         let mut values = PointValues::default();
-        for (task, text) in &self.0 {
+        for (task_id, text) in &self.0 {
             if let Ok(points) = text.parse() {
-                values.set(task, points);
+                values.set(task_id, points);
             }
         }
         values
     }
 
-    /// What's wrong with the text in this task's field.
-    pub(super) fn error(&self, task: &str) -> Option<String> {
-        let error = self.0.get(task)?.parse::<Points>().err()?;
+    /// What's wrong with the text in this task's field, if anything.
+    pub(super) fn error(&self, task_id: &str) -> Option<String> {
+        let error = self.0.get(task_id)?.parse::<Points>().err()?;
         Some(sentence(&error.to_string()))
     }
 }

@@ -20,7 +20,8 @@ pub(super) const DECISIONS: StorageSpec<Decisions> = StorageSpec {
         accepted submissions when you close this page.",
 };
 
-/// The [`assignment_key`] of a gradebook without an assignment, which uses each task's latest points.
+/// The [`assignment_key`] of a gradebook without an assignment, which uses each task's latest
+/// points.
 const NO_ASSIGNMENT: &str = "";
 
 /// The text in the points fields that the teacher has edited, by task ID.
@@ -47,15 +48,18 @@ impl Decisions {
         self.points.get(assignment_key).cloned().unwrap_or_default()
     }
 
-    /// A field that doesn't hold a valid number keeps its last saved value.
+    /// Remembers the typed points for an assignment. A field that doesn't hold a valid number keeps
+    /// its last saved value.
     pub(super) fn save_points(&mut self, assignment_key: &str, typed: &PointTexts) {
-        for (task, text) in typed {
-            if text.parse::<Points>().is_ok() {
-                // Next time, the teacher may add the submissions without the assignment.
-                for key in [assignment_key, NO_ASSIGNMENT] {
-                    let saved = self.points.entry(key.to_string()).or_default();
-                    saved.insert(task.clone(), text.clone());
-                }
+        for (task_id, text) in typed {
+            if text.parse::<Points>().is_err() {
+                continue;
+            }
+
+            // Next time, the teacher may add the submissions without the assignment.
+            for key in [assignment_key, NO_ASSIGNMENT] {
+                let saved = self.points.entry(key.to_string()).or_default();
+                saved.insert(task_id.clone(), text.clone());
             }
         }
     }
@@ -68,7 +72,8 @@ impl Decisions {
         }
     }
 
-    /// Works on a copy of the grades, so that the teacher can undo an acceptance.
+    /// Returns a copy of the grades in which the accepted submissions count. The originals stay
+    /// flagged, so that the teacher can undo an acceptance.
     pub(super) fn with_acceptances(&self, graded: &[GradedSubmission]) -> Vec<GradedSubmission> {
         let mut graded = graded.to_vec();
         for submission in &mut graded {

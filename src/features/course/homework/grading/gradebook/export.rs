@@ -19,6 +19,8 @@ use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::fields::file_button;
 use crate::ui::widgets::text::marked_text::problem_alert;
 
+/// The fields for each task's points, and the ways to export the grades. Nothing can be saved while
+/// a field is invalid.
 pub(super) fn section(class: &Class, gradebook: &Rc<Gradebook>, assignment_title: &str) -> Html {
     let tasks = &gradebook.overview.tasks;
     let points_error = tasks
@@ -30,6 +32,8 @@ pub(super) fn section(class: &Class, gradebook: &Rc<Gradebook>, assignment_title
     let on_save = callback(Rc::clone(gradebook), move |gradebook, _| {
         download("kvorum-students.csv", gradebook.to_csv(style));
     });
+    let decimal_comma_checkbox =
+        checkbox("Use decimal commas".into(), style.decimal_comma, &on_decimal_comma);
 
     html! {
         <>
@@ -52,7 +56,7 @@ pub(super) fn section(class: &Class, gradebook: &Rc<Gradebook>, assignment_title
                         { "Save gradebook as CSV" }
                     </button>
                     { open_sheet_button(class) }
-                    { checkbox("Use decimal commas".into(), style.decimal_comma, &on_decimal_comma) }
+                    { decimal_comma_checkbox }
                 </div>
                 if points_error.is_none() { { sheet_panel(class, gradebook, assignment_title) } }
             </div>
@@ -62,7 +66,7 @@ pub(super) fn section(class: &Class, gradebook: &Rc<Gradebook>, assignment_title
 
 fn points_field(class: &Class, task: &Task) -> Html {
     let task_id = task.id.clone();
-    let on_typed = class.on_choice(move |choices, text| {
+    let on_input = class.on_choice(move |choices, text| {
         choices.typed_points.insert(task_id.clone(), text);
     });
 
@@ -75,12 +79,13 @@ fn points_field(class: &Class, task: &Task) -> Html {
                 autocomplete="off"
                 aria-invalid={class.points.error(&task.id).is_some().then_some("true")}
                 value={class.points.text(&task.id)}
-                oninput={on_typed.reform(field_value)}
+                oninput={on_input.reform(field_value)}
             />
         </label>
     }
 }
 
+/// The button that opens a course platform's grade sheet, replacing any earlier sheet and column.
 fn open_sheet_button(class: &Class) -> Html {
     let on_sheet = class.on_choice(|choices, sheet| {
         choices.sheet = Some(sheet);
@@ -94,6 +99,7 @@ fn open_sheet_button(class: &Class) -> Html {
     })
 }
 
+/// Reads and parses a grade sheet. The error is a message for the teacher.
 async fn read_sheet(file: File) -> Result<Rc<OpenedSheet>, String> {
     if file.size() > MAX_SUBMISSION_BYTES as f64 {
         return Err("This file is too large to be a grade sheet.".to_string());
@@ -101,10 +107,12 @@ async fn read_sheet(file: File) -> Result<Rc<OpenedSheet>, String> {
 
     let file_name = file.name();
     let bytes = read_bytes(file).await.ok_or(UNREADABLE)?;
-    let sheet = GradeSheet::parse(&decode(&bytes).0).map_err(|error| error.to_string())?;
+    let (text, _) = decode(&bytes);
+    let sheet = GradeSheet::parse(&text).map_err(|error| error.to_string())?;
     Ok(Rc::new(OpenedSheet { file_name, sheet }))
 }
 
+/// Fills the grades into the opened sheet, if there is one, and lets the teacher pick the column.
 fn sheet_panel(class: &Class, gradebook: &Gradebook, assignment_title: &str) -> Html {
     let OpenedSheet { file_name, sheet } = match &class.choices.sheet {
         Some(Ok(opened)) => &**opened,
@@ -114,7 +122,7 @@ fn sheet_panel(class: &Class, gradebook: &Gradebook, assignment_title: &str) -> 
 
     let column = class.choices.column.as_deref().or_else(|| sheet.default_column(assignment_title));
     let result = match column.map(|column| sheet.fill(gradebook, column)) {
-        Some(Ok(filled)) => filled_sheet(filled, file_name),
+        Some(Ok(filled)) => filled_sheet_view(filled, file_name),
         Some(Err(error)) => problem_alert(Some(&error.to_string())),
         None => html! { <p>{ "Kvorum can't tell which column belongs to this assignment." }</p> },
     };
@@ -135,14 +143,20 @@ fn column_select(class: &Class, sheet: &GradeSheet, selected: Option<&str>) -> H
 
     let labels: Vec<&str> =
         options.iter().map(|option| option.as_deref().unwrap_or("Choose a column")).collect();
-    let index = options.iter().position(|option| option.as_deref() == selected).unwrap_or_default();
+    let selected_index =
+        options.iter().position(|option| option.as_deref() == selected).unwrap_or_default();
+
     let columns = options.clone();
     let on_select =
         class.on_choice(move |choices, index: usize| choices.column = columns[index].clone());
-    choice("Column for the grades", &labels, index, on_select)
+    choice("Column for the grades", &labels, selected_index, on_select)
 }
 
-fn filled_sheet(FilledSheet { text, filled, warnings }: FilledSheet, original_name: &str) -> Html {
+/// Reports how many grades were filled in, and offers to save the sheet.
+fn filled_sheet_view(
+    FilledSheet { text, filled, warnings }: FilledSheet,
+    original_name: &str,
+) -> Html {
     // A different name keeps the browser from offering to replace the original.
     let name = file_name("graded", original_name.trim_end_matches(".csv"), "csv");
     let onclick = callback(text, move |text, _| download(&name, text));

@@ -6,13 +6,14 @@ use yew::{Html, html};
 
 use super::{Class, item_button};
 
+/// The list of flagged submissions, in order of student, or nothing if there are none.
 pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     let mut items = Vec::new();
     for (student, record) in gradebook.students() {
         for &index in &record.submissions {
             // An accepted submission stays in the list so that the teacher can undo the decision.
             if class.graded[index].is_flagged() || class.graded[index].is_accepted() {
-                items.push(item(class, &student.name, index));
+                items.push(flagged_item(class, &student.name, index));
             }
         }
     }
@@ -33,17 +34,20 @@ pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     }
 }
 
-fn item(class: &Class, student_name: &str, index: usize) -> Html {
+/// Explains why the submission at `index` was flagged, and lets the teacher review or accept it.
+fn flagged_item(class: &Class, student_name: &str, index: usize) -> Html {
     let graded = &class.graded[index];
     let (status, toggle_label) = if graded.is_accepted() {
         ("You accepted this submission.".to_string(), "Undo")
     } else {
         (sentence(&graded.reason()), "Accept")
     };
+
     let fingerprint = graded.fingerprint();
     let should_accept = !graded.is_accepted();
     let on_toggle =
         class.on_decision(move |decisions, _| decisions.set_accepted(&fingerprint, should_accept));
+    let full_toggle_label = format!("{toggle_label}: {student_name}");
 
     html! {
         <li key={index} class="item-row">
@@ -54,7 +58,7 @@ fn item(class: &Class, student_name: &str, index: usize) -> Html {
             </div>
             { item_button("Review", format!("Review: {student_name}"), class.on_open(index)) }
             if graded.can_be_accepted() || graded.is_accepted() {
-                { item_button(toggle_label, format!("{toggle_label}: {student_name}"), Some(on_toggle)) }
+                { item_button(toggle_label, full_toggle_label, Some(on_toggle)) }
             }
         </li>
     }

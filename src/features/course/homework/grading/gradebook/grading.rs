@@ -14,6 +14,7 @@ use crate::features::programs::trials::{self, GradingError, VerdictCache};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
+/// The gradebook is updated each time that this many more submissions have been graded.
 const SUBMISSIONS_PER_UPDATE: usize = 10;
 
 pub(super) enum GradingProgress {
@@ -21,6 +22,7 @@ pub(super) enum GradingProgress {
         done: usize,
         total: usize,
     },
+    /// The programs can't be tested, because the JavaScript engine didn't load.
     NoEngine,
     /// The submissions that have been graded so far.
     Graded(Vec<GradedSubmission>),
@@ -35,12 +37,14 @@ impl GradingProgress {
     }
 }
 
+/// A job's progress, along with the submissions that it's about.
 struct Report {
     collected: RcByPointer<Submissions>,
     progress: Rc<GradingProgress>,
 }
 
-/// Grades the submissions whenever they or the assignment change. The callback starts over.
+/// Grades the submissions whenever they or the assignment change. Returns the progress so far, and
+/// a callback that starts grading again.
 #[hook]
 pub(super) fn use_grading(
     props: &Props,
@@ -61,6 +65,7 @@ pub(super) fn use_grading(
         let grader =
             assignment.as_ref().and_then(|assignment| SubmissionGrader::of(assignment).ok());
         let is_canceled = Rc::clone(&job.is_canceled);
+
         job.publish(GradingProgress::Graded(Vec::new()));
         spawn_local(job.run(grader.unwrap_or_default()));
         move || is_canceled.set(true)
@@ -71,18 +76,22 @@ pub(super) fn use_grading(
         Some(report) if report.collected == props.collected => Rc::clone(&report.progress),
         _ => Rc::new(GradingProgress::Graded(Vec::new())),
     };
-    (progress, Callback::from(move |()| retries.set(*retries + 1)))
+    let on_retry = Callback::from(move |()| retries.set(*retries + 1));
+    (progress, on_retry)
 }
 
+/// One pass over the submissions. It's canceled when another starts or the gradebook closes.
 struct GradingJob {
     session: Session,
     collected: RcByPointer<Submissions>,
+    /// The results of earlier jobs' tests, so that no program is tested twice.
     verdicts: Rc<VerdictCache>,
     report: UseStateSetter<Option<Report>>,
     is_canceled: Rc<Cell<bool>>,
 }
 
 impl GradingJob {
+    /// Tests the submitted programs and then grades every submission, publishing its progress.
     async fn run(self, mut grader: SubmissionGrader) {
         grader.identify(&self.collected);
         match self.test_programs(&mut grader).await {
@@ -104,10 +113,12 @@ impl GradingJob {
         self.publish(GradingProgress::Graded(graded));
     }
 
+    /// Tests the submitted programs, and gives their verdicts to `grader`.
     async fn test_programs(&self, grader: &mut SubmissionGrader) -> Result<(), GradingError> {
-        let last_published = Cell::new(None);
+        let last_published_count = Cell::new(None);
         let should_continue = |done, total| {
-            if last_published.replace(Some(done)) != Some(done) {
+            if last_published_count.get() != Some(done) {
+                last_published_count.set(Some(done));
                 self.publish(GradingProgress::TestingPrograms { done, total });
             }
             !self.is_canceled.get()
@@ -122,7 +133,8 @@ impl GradingJob {
         .await
     }
 
-    /// Returns `None` if the job is canceled first.
+    /// Grades one submission, yielding to the browser between slices. Returns `None` if the job is
+    /// canceled first.
     async fn grade(
         &self,
         grader: &mut SubmissionGrader,
@@ -138,6 +150,7 @@ impl GradingJob {
         None
     }
 
+    /// Shows `progress` in the gradebook. A canceled job must not overwrite its successor's report.
     fn publish(&self, progress: GradingProgress) {
         if !self.is_canceled.get() {
             self.report.set(Some(Report {

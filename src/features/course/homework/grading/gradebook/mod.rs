@@ -20,7 +20,7 @@ use kvorum_course::{
 };
 use kvorum_determinism::text::counts::counted;
 use yew::{
-    Callback, Html, MouseEvent, Properties, UseStateHandle, component, html, use_effect_with,
+    Callback, Html, MouseEvent, Properties, UseStateHandle, component, hook, html, use_effect_with,
     use_memo, use_state, use_state_eq,
 };
 
@@ -28,7 +28,7 @@ use self::choices::{Choices, PointFields};
 use self::decisions::{DECISIONS, Decisions, assignment_key};
 use self::grading::{GradingProgress, use_grading};
 use crate::browser::load_failure;
-use crate::features::course::homework::grading::dialog::watch;
+use crate::features::course::homework::grading::dialog::on_watch_run;
 use crate::features::course::homework::review::open_review;
 use crate::features::course::homework::student::work::practice_in;
 use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
@@ -46,29 +46,19 @@ pub(crate) struct Props {
     pub(crate) assignment: Option<RcByPointer<String>>,
 }
 
+/// Grades a class's submissions, and shows the results as they come in.
 #[component]
-pub(crate) fn ClassGrades(props: &Props) -> Html {
-    let link = use_state_eq(String::new);
-    let set_link = link.setter();
-    use_effect_with(props.assignment.clone(), move |dropped| {
-        if let Some(dropped) = dropped {
-            set_link.set(format!("#{}", dropped.as_str()));
-        }
-    });
-    let assignment = use_memo(link.to_string(), |link| Assignment::parse(link).ok());
+pub(crate) fn GradebookView(props: &Props) -> Html {
+    let assignment_link = use_assignment_link(props.assignment.clone());
+    let assignment = use_memo(assignment_link.to_string(), |link| Assignment::parse(link).ok());
     let tasks = use_memo(Rc::clone(&assignment), |assignment| {
         Option::as_ref(assignment).map(assigned_tasks).unwrap_or_default()
     });
     let assignment_key = assignment_key(&tasks);
 
-    let stored = use_memo((), |()| StoredValue::new(&DECISIONS, props.session.clone()));
-    let choices = use_state(|| Choices { decisions: stored.get(), ..Choices::default() });
-    use_effect_with(
-        (Rc::clone(&stored), assignment_key.clone(), choices.typed_points.clone()),
-        |(stored, key, typed)| stored.change(|decisions| decisions.save_points(key, typed)),
-    );
-
+    let (choices, stored_decisions) = use_choices(&props.session, &assignment_key);
     let (progress, on_retry) = use_grading(props, Option::clone(&assignment));
+
     let class = Class {
         session: props.session.clone(),
         collected: props.collected.clone(),
@@ -76,13 +66,13 @@ pub(crate) fn ClassGrades(props: &Props) -> Html {
         assigned_tasks: tasks,
         points: choices.point_fields(&assignment_key),
         choices,
-        stored,
+        stored_decisions,
     };
 
     html! {
         <>
             <div class="row">
-                <p class="class-verdict" role="status">{ status(&progress, &class) }</p>
+                <p class="class-verdict" role="status">{ status_text(&progress, &class) }</p>
                 <button
                     type="button"
                     class="button"
@@ -98,15 +88,50 @@ pub(crate) fn ClassGrades(props: &Props) -> Html {
                 <h3>{ "Add the assignment or more submissions" }</h3>
                 <AssignmentPicker
                     label="Assignment link (to count only assigned tasks)"
-                    link={link.to_string()}
-                    on_link={set_state(&link)}
+                    link={assignment_link.to_string()}
+                    on_link={set_state(&assignment_link)}
                 />
             </div>
         </>
     }
 }
 
-fn status(progress: &GradingProgress, class: &Class) -> String {
+/// The contents of the *Assignment link* field. It's filled in whenever an assignment's file comes
+/// with the submissions.
+#[hook]
+fn use_assignment_link(link_from_file: Option<RcByPointer<String>>) -> UseStateHandle<String> {
+    let link = use_state_eq(String::new);
+
+    let setter = link.setter();
+    use_effect_with(link_from_file, move |link_from_file| {
+        if let Some(fragment) = link_from_file {
+            setter.set(format!("#{}", fragment.as_str()));
+        }
+    });
+
+    link
+}
+
+/// The teacher's choices, which start from the decisions in the browser's storage, and a handle to
+/// that storage. Points are saved as they're typed.
+#[hook]
+fn use_choices(
+    session: &Session,
+    assignment_key: &str,
+) -> (UseStateHandle<Choices>, Rc<StoredValue<Decisions>>) {
+    let stored = use_memo((), |()| StoredValue::new(&DECISIONS, session.clone()));
+    let choices = use_state(|| Choices { decisions: stored.get(), ..Choices::default() });
+
+    use_effect_with(
+        (Rc::clone(&stored), assignment_key.to_string(), choices.typed_points.clone()),
+        |(stored, key, typed)| stored.change(|decisions| decisions.save_points(key, typed)),
+    );
+
+    (choices, stored)
+}
+
+/// Reports how far grading has come or, once it's done, how many submissions passed.
+fn status_text(progress: &GradingProgress, class: &Class) -> String {
     match progress {
         GradingProgress::TestingPrograms { done, total } => {
             format!("Testing programs: {done} of {total} done…")
@@ -126,6 +151,7 @@ fn status(progress: &GradingProgress, class: &Class) -> String {
     }
 }
 
+/// The sections that summarize the whole class, and so need every submission's grade.
 fn overview(class: &Class, assignment: Option<&Assignment>) -> Html {
     let points = class.points.values();
     let gradebook =
@@ -154,7 +180,7 @@ struct Class {
     assigned_tasks: Rc<Vec<Task>>,
     points: PointFields,
     choices: UseStateHandle<Choices>,
-    stored: Rc<StoredValue<Decisions>>,
+    stored_decisions: Rc<StoredValue<Decisions>>,
 }
 
 impl Class {
@@ -168,6 +194,7 @@ impl Class {
         assigned.map_or_else(|| task_title(task_id), |task| task.title.clone())
     }
 
+    /// A callback that applies `change` to the teacher's choices and renders the gradebook again.
     fn on_choice<T>(&self, change: impl Fn(&mut Choices, T) + 'static) -> Callback<T> {
         callback(self.choices.clone(), move |state, input| {
             let mut choices = Choices::clone(state);
@@ -176,32 +203,36 @@ impl Class {
         })
     }
 
-    /// Changes the stored decisions instead of replacing them, because another tab may have added
-    /// its own.
+    /// A callback that applies `change` to both this gradebook's decisions and the stored ones. The
+    /// stored ones aren't simply replaced, because another tab may have added its own.
     fn on_decision<T: 'static>(
         &self,
         change: impl Fn(&mut Decisions, &T) + 'static,
     ) -> Callback<T> {
-        let stored = Rc::clone(&self.stored);
+        let stored = Rc::clone(&self.stored_decisions);
         self.on_choice(move |choices, input| {
             change(&mut choices.decisions, &input);
             stored.change(|decisions| change(decisions, &input));
         })
     }
 
-    /// Opens a submission's practice answers, its run, or the test that its program failed.
+    /// A click handler that opens the submission at `index`: its practice answers, its run, or the
+    /// test that its program failed. Returns `None` if there's nothing to show.
     fn on_open(&self, index: usize) -> Option<Callback<MouseEvent>> {
-        let answer = self.collected.answers[index].answer.as_ref().ok()?;
-        if PracticeSubmission::of(answer).is_some() {
-            return self.on_review(index, 0);
+        let submission = self.collected.answers[index].answer.as_ref().ok()?;
+        if PracticeSubmission::of(submission).is_some() {
+            let first_problem = 0;
+            return self.on_review(index, first_problem);
         }
 
         let failed_trial = self.graded[index].failed_trial().cloned();
-        Some(watch(&self.session, failed_trial.unwrap_or_else(|| answer.to_watch())))
+        let run = failed_trial.unwrap_or_else(|| submission.to_watch());
+        Some(on_watch_run(&self.session, run))
     }
 
-    /// Opens a practice submission at the given problem, unless it has no answers to show.
-    fn on_review(&self, index: usize, problem: usize) -> Option<Callback<MouseEvent>> {
+    /// A click handler that opens the practice submission at `index`, starting with the problem at
+    /// `position`. Returns `None` if it has no answers to show.
+    fn on_review(&self, index: usize, position: usize) -> Option<Callback<MouseEvent>> {
         let graded = &self.graded[index];
         let submission = practice_in(self.collected.answers[index].answer.as_ref().ok()?)?;
         if graded.practice().is_none() || submission.answered() == 0 {
@@ -210,7 +241,7 @@ impl Class {
 
         let reviewer = Reviewer::Teacher { student_name: submission.name.clone() };
         Some(callback(self.session.clone(), move |session, _| {
-            open_review(session, submission.clone(), reviewer.clone(), problem);
+            open_review(session, submission.clone(), reviewer.clone(), position);
         }))
     }
 }
@@ -220,6 +251,7 @@ fn warning_box(warning: String) -> Html {
 }
 
 /// A button that repeats down a list. `full_label` tells screen readers which item it's for.
+/// Without a click handler, there's no button.
 fn item_button(label: &str, full_label: String, onclick: Option<Callback<MouseEvent>>) -> Html {
     html! {
         if let Some(onclick) = onclick {

@@ -33,18 +33,20 @@ fn card_list(title: &'static str, cards: Vec<Html>) -> Html {
     }
 }
 
-fn hard_task_card(class: &Class, overview: &Overview, task: &HardTask) -> Html {
-    let title = &overview.tasks[task.task].title;
-    let label = if task.mistake.is_some() { "Show this mistake" } else { "Show a solution" };
-    let on_open = task.example.and_then(|index| class.on_open(index));
+/// Describes how the class did on a task, and offers an example of the most common mistake or, if
+/// there is none, of a solution.
+fn hard_task_card(class: &Class, overview: &Overview, hard_task: &HardTask) -> Html {
+    let title = &overview.tasks[hard_task.task].title;
+    let label = if hard_task.mistake.is_some() { "Show this mistake" } else { "Show a solution" };
+    let on_open = hard_task.example.and_then(|index| class.on_open(index));
 
     html! {
-        <li key={task.task} class="panel">
+        <li key={hard_task.task} class="panel">
             <b>{ title }</b>
-            <p>{ task.words(overview.students.len()) }</p>
-            if let (Some((_, count)), Some(example)) = (&task.mistake, task.example) {
+            <p>{ hard_task.words(overview.students.len()) }</p>
+            if let (Some((_, count)), Some(example)) = (&hard_task.mistake, hard_task.example) {
                 <p>
-                    { format!("Most common mistake ({}): ", students(*count)) }
+                    { format!("Most common mistake ({}): ", student_count(*count)) }
                     { text_with_marks(&class.graded[example].reason()) }
                     { "." }
                 </p>
@@ -61,12 +63,12 @@ fn misconception_card(class: &Class, common: &CommonMisconception) -> Html {
     html! {
         <li key={common.misconception.id()} class="panel">
             <b>{ common.misconception.kind().title() }</b>
-            <p>{ format!("{} may be assuming that {belief}.", students(common.students)) }</p>
+            <p>{ format!("{} may be assuming that {belief}.", student_count(common.students)) }</p>
             { item_button("Show an example", format!("Show an example: {belief}"), on_review) }
         </li>
     }
 }
 
-fn students(count: usize) -> String {
+fn student_count(count: usize) -> String {
     counted(count as u64, "student", "students")
 }

@@ -9,6 +9,7 @@ use super::{Class, warning_box};
 pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     let task_titles = gradebook.overview.tasks.iter().map(|task| task.title.as_str());
     let headings = ["Student", "Passed", "Minutes", "Hints"].into_iter().chain(task_titles);
+    let heading_cells = headings.map(|heading| html! { <th scope="col">{ heading }</th> });
     let rows = gradebook.students().map(|(student, record)| row(class, gradebook, student, record));
 
     html! {
@@ -22,11 +23,7 @@ pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
                 aria-label="Students"
             >
                 <table class="table">
-                    <thead>
-                        <tr>
-                            { for headings.map(|heading| html! { <th scope="col">{ heading }</th> }) }
-                        </tr>
-                    </thead>
+                    <thead><tr>{ for heading_cells }</tr></thead>
                     <tbody>{ for rows }</tbody>
                 </table>
             </div>
@@ -38,6 +35,7 @@ pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     }
 }
 
+/// One student's totals, followed by their best result for each task.
 fn row(class: &Class, gradebook: &Gradebook, student: &Student, record: &StudentRecord) -> Html {
     let tasks = &gradebook.overview.tasks;
     let results = tasks.iter().zip(&student.best).map(|(task, best)| {
@@ -70,6 +68,7 @@ fn row(class: &Class, gradebook: &Gradebook, student: &Student, record: &Student
 fn name_cell(student: &Student, record: &StudentRecord) -> Html {
     let StudentRecord { identity, unreadable, flagged, remarks, .. } = record;
     let contact = identity.contact();
+    // `others` includes the unreadable submissions, which get their own line.
     let uncounted = student.others.saturating_sub(unreadable.len());
     let submissions = |count: usize| counted(count as u64, "submission", "submissions");
 
@@ -105,6 +104,7 @@ fn missing_result() -> Html {
     }
 }
 
+/// The result of the submission at `index`. It's a button if there's work that it can open.
 fn task_result(class: &Class, student_name: &str, task: &Task, index: usize, mark: Mark) -> Html {
     let graded = &class.graded[index];
     let label = match (graded.score(), mark) {
@@ -113,13 +113,15 @@ fn task_result(class: &Class, student_name: &str, task: &Task, index: usize, mar
         (None, Mark::AfterSolution) => "viewed solution".to_string(),
         (None, Mark::NotPassed | Mark::NotGraded) => mark.words().to_string(),
     };
+
     let onclick = class.on_open(index);
-    let tag = if onclick.is_some() { "button" } else { "span" };
+    let is_button = onclick.is_some();
+    let tag = if is_button { "button" } else { "span" };
 
     html! {
         <@{tag}
-            type={onclick.is_some().then_some("button")}
-            class={classes!("desk-mark", onclick.is_some().then_some("menu-item"))}
+            type={is_button.then_some("button")}
+            class={classes!("desk-mark", is_button.then_some("menu-item"))}
             data-passed={mark.has_passed().then_some("true")}
             title={graded.reason()}
             {onclick}
@@ -132,7 +134,7 @@ fn task_result(class: &Class, student_name: &str, task: &Task, index: usize, mar
     }
 }
 
-/// For example, `4 min, 1 hint`.
+/// The time and the hints that the student's browser reported, such as `4 min, 1 hint`.
 fn reported_effort(graded: &GradedSubmission) -> String {
     let mut parts = Vec::new();
     if let Some(minutes) = graded.minutes {

@@ -13,12 +13,14 @@ use crate::browser::download::download;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
+/// The *All submissions* table, which fills up during grading, and the button that saves it.
 pub(super) fn section(class: &Class) -> Html {
-    let listed = listed_answers(&class.graded, &class.collected.columns);
+    let listings = listed_answers(&class.graded, &class.collected.columns);
+
     let has_valid_points =
         class.graded.iter().all(|graded| class.points.error(&graded.task).is_none());
     let can_save = class.is_fully_graded() && has_valid_points;
-    let on_save = callback(class.clone(), |class, _| save(class));
+    let on_save = callback(class.clone(), |class, _| download_csv(class));
 
     html! {
         <div class="group">
@@ -38,7 +40,7 @@ pub(super) fn section(class: &Class) -> Html {
                             <th><span class="hidden">{ "Open" }</span></th>
                         </tr>
                     </thead>
-                    <tbody>{ for listed.iter().map(|answer| row(class, answer.index)) }</tbody>
+                    <tbody>{ for listings.iter().map(|listing| row(class, listing.index)) }</tbody>
                 </table>
             </div>
             for note in file_notes(&class.collected) { <p class="quiet">{ note }</p> }
@@ -46,7 +48,7 @@ pub(super) fn section(class: &Class) -> Html {
     }
 }
 
-fn save(Class { graded, collected, points, choices, .. }: &Class) {
+fn download_csv(Class { graded, collected, points, choices, .. }: &Class) {
     let style = choices.csv_style(collected);
     let csv = submissions_as_csv(graded, &collected.columns, &points.values(), style);
     download("kvorum-grades.csv", csv);
@@ -55,13 +57,16 @@ fn save(Class { graded, collected, points, choices, .. }: &Class) {
 /// A note for each file that was skipped or may have been misread.
 fn file_notes(Submissions { skipped, doubts, .. }: &Submissions) -> impl Iterator<Item = String> {
     let skipped = skipped.iter().map(|(file, reason)| format!("{file} was skipped: {reason}"));
-    skipped.chain(doubts.iter().map(|(file, warning)| format!("{file}: {warning}")))
+    let warnings = doubts.iter().map(|(file, warning)| format!("{file}: {warning}"));
+    skipped.chain(warnings)
 }
 
+/// The row for the submission at `index`, which ends with a button that opens the student's work.
 fn row(class: &Class, index: usize) -> Html {
     let graded = &class.graded[index];
     let name = if graded.name.is_empty() { &graded.source } else { &graded.name };
     let open_label = if graded.practice().is_some() { "Review" } else { "Watch" };
+    let open_button = item_button(open_label, format!("{open_label} {name}"), class.on_open(index));
 
     html! {
         <tr key={index} data-passed={graded.passed().then_some("true")}>
@@ -73,7 +78,7 @@ fn row(class: &Class, index: usize) -> Html {
             </td>
             <td>{ graded.actions().map(|actions| actions.to_string()) }</td>
             <td>{ graded.hints.map(|hints| hints.to_string()) }</td>
-            <td>{ item_button(open_label, format!("{open_label} {name}"), class.on_open(index)) }</td>
+            <td>{ open_button }</td>
         </tr>
     }
 }
