@@ -10,10 +10,11 @@ use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::state::round::Round;
 use crate::ui::session::Session;
 
+/// The row below a problem, with the buttons that check it or move on, the score, and the exits.
 pub(super) fn buttons(
     round: &Round,
     watch_button: Option<Html>,
-    on_link: Callback<MouseEvent>,
+    on_get_link: Callback<MouseEvent>,
     session: &Session,
 ) -> Html {
     html! {
@@ -27,8 +28,8 @@ pub(super) fn buttons(
             }
             { watch_button }
             <div class="row end">
-                <p class="quiet">{ score(round) }</p>
-                { exit_buttons(round, on_link, session) }
+                <p class="quiet">{ score_text(round) }</p>
+                { exit_buttons(round, on_get_link, session) }
             </div>
         </div>
     }
@@ -42,27 +43,18 @@ pub(super) fn watch_button(watch: &Watch, session: &Session) -> Html {
     button(label, "button", PracticeEvent::Watch, session)
 }
 
+/// The buttons that move on from a checked problem. After a wrong answer, they suggest a similar
+/// problem, except in homework.
 fn continue_buttons(round: &Round, feedback: &Feedback, session: &Session) -> Html {
-    let continue_button = |label: &'static str, event: PracticeEvent, is_primary: bool| {
-        let session = session.clone();
-        // These buttons replace "Check answer", so a double click on it would skip the feedback.
-        let onclick = Callback::from(move |click: MouseEvent| {
-            if click.detail() <= 1 {
-                session.send(event.clone());
-            }
-        });
-        let class = if is_primary { "button primary" } else { "button" };
-        html! { <button type="button" {class} {onclick}>{ label }</button> }
-    };
-
     let offers_similar = !round.source.is_homework();
     let suggests_similar = offers_similar && !feedback.is_correct;
     let is_last = round.session.number() == round.session.total();
     let next_label = if is_last { "See results" } else { "Next problem" };
 
-    let next = continue_button(next_label, PracticeEvent::Next, !suggests_similar);
+    let next = continue_button(next_label, PracticeEvent::Next, !suggests_similar, session);
     let similar = offers_similar.then(|| {
-        continue_button("Try a similar problem", PracticeEvent::TrySimilar, suggests_similar)
+        let label = "Try a similar problem";
+        continue_button(label, PracticeEvent::TrySimilar, suggests_similar, session)
     });
 
     // The primary button comes first.
@@ -73,7 +65,28 @@ fn continue_buttons(round: &Round, feedback: &Feedback, session: &Session) -> Ht
     }
 }
 
-fn score(round: &Round) -> String {
+/// A button that ignores the second click of a double click. It takes the place of *Check answer*,
+/// so a double click on that would otherwise skip the feedback.
+fn continue_button(
+    label: &'static str,
+    event: PracticeEvent,
+    is_primary: bool,
+    session: &Session,
+) -> Html {
+    let session = session.clone();
+    let onclick = Callback::from(move |click: MouseEvent| {
+        let click_count = click.detail();
+        if click_count <= 1 {
+            session.send(event.clone());
+        }
+    });
+
+    let class = if is_primary { "button primary" } else { "button" };
+    html! { <button type="button" {class} {onclick}>{ label }</button> }
+}
+
+/// The score so far. Before the first answer, homework shows a reminder instead.
+fn score_text(round: &Round) -> String {
     match round.session.attempted() {
         0 if round.source.is_homework() => "Only your first answer counts".to_string(),
         0 => String::new(),
@@ -84,7 +97,8 @@ fn score(round: &Round) -> String {
     }
 }
 
-fn exit_buttons(round: &Round, on_link: Callback<MouseEvent>, session: &Session) -> Html {
+/// Homework leads back to its assignment. Other sets offer the menu and a link to share.
+fn exit_buttons(round: &Round, on_get_link: Callback<MouseEvent>, session: &Session) -> Html {
     if round.source.is_homework() {
         let back = PracticeEvent::BackToAssignment;
         return button("Back to the assignment", "button text", back, session);
@@ -93,7 +107,7 @@ fn exit_buttons(round: &Round, on_link: Callback<MouseEvent>, session: &Session)
     html! {
         <>
             { button("Practice menu", "button text", PracticeEvent::Open(Link::Menu), session) }
-            <button type="button" class="button text" aria-haspopup="dialog" onclick={on_link}>
+            <button type="button" class="button text" aria-haspopup="dialog" onclick={on_get_link}>
                 { "Get a link…" }
             </button>
         </>

@@ -7,10 +7,11 @@ use kvorum_practice::{
 };
 use yew::{Callback, Html, html};
 
-use super::fields::{Editor, checkbox, number, radio_list, segments};
+use super::fields::{Editor, checkbox, number_field, radio_list, segments};
 use super::logs::{self, Cell, Checkbox};
 
-/// A callback that changes the response if it's of the given variant.
+/// Creates a callback that changes the response if it's of the given variant. For example,
+/// `edit!(editor, Vote, |vote, role| vote.role = role)` stores its argument in a `Response::Vote`.
 macro_rules! edit {
     ($editor:expr, $variant:ident, |$response:ident, $value:pat_param| $change:expr) => {
         $editor.callback(move |response, $value| {
@@ -21,12 +22,12 @@ macro_rules! edit {
     };
 }
 
-/// The part of the student's state that the problem shows but the answer can't change.
+/// The part of the node's state that the problem shows but the answer can't change.
 pub(super) fn given_state(question: &Question) -> Html {
     match question {
         Question::Vote(question) => own_log(&question.node),
         Question::Leader(question) => {
-            html! { <>{ own_log(&question.node) }{ followers(&question.followers) }</> }
+            html! { <>{ own_log(&question.node) }{ followers_table(&question.followers) }</> }
         }
         // In these problems, the logs are among the inputs.
         Question::Append(_) | Question::Winners(_) | Question::Safe(_) | Question::Possible(_) => {
@@ -35,28 +36,37 @@ pub(super) fn given_state(question: &Question) -> Html {
     }
 }
 
+/// The form controls for answering `question`, filled in from `response`.
 pub(super) fn inputs(question: &Question, response: &Response, editor: &Editor) -> Html {
     match (question, response) {
-        (Question::Vote(question), Response::Vote(response)) => vote(question, response, editor),
+        (Question::Vote(question), Response::Vote(response)) => {
+            vote_inputs(question, response, editor)
+        }
         (Question::Append(question), Response::Append(response)) => {
-            append(question, response, editor)
+            append_inputs(question, response, editor)
         }
         (Question::Leader(question), Response::Leader(response)) => {
-            leader(question, response, editor)
+            leader_inputs(question, response, editor)
         }
-        (Question::Winners(logs), Response::Winners(response)) => winners(logs, response, editor),
-        (Question::Safe(logs), Response::Safe(response)) => safe(logs, response, editor),
+        (Question::Winners(logs), Response::Winners(response)) => {
+            winners_inputs(logs, response, editor)
+        }
+        (Question::Safe(logs), Response::Safe(response)) => safe_inputs(logs, response, editor),
         (Question::Possible(logs), Response::Possible(response)) => {
-            possible(logs, response, editor)
+            possible_inputs(logs, response, editor)
         }
-        // A response always starts from its own problem.
+        // A response is created by its own problem, so the two are always of the same kind.
         _ => Html::default(),
     }
 }
 
 fn own_log(node: &NodeState) -> Html {
-    let cell = |index| Some(Cell::of(node.entry(index)?, index <= node.commit_index));
-    let row = logs::row("Your log".into(), node.last_index(), cell);
+    let cell_at = |index: Index| {
+        let is_committed = index <= node.commit_index;
+        Some(Cell::of(node.entry(index)?, is_committed))
+    };
+
+    let row = logs::row("Your log".into(), node.last_index(), cell_at);
     logs::table("Your log", node.last_index(), row)
 }
 
@@ -68,7 +78,8 @@ fn role_options(roles: &[Role]) -> impl Iterator<Item = (Role, &'static str)> {
     })
 }
 
-fn vote(
+/// Asks for a node's reply to a RequestVote message, and for its state afterward.
+fn vote_inputs(
     VoteQuestion { node, .. }: &VoteQuestion,
     response: &VoteResponse,
     editor: &Editor,
@@ -83,7 +94,7 @@ fn vote(
     let candidates = [(None, "Nobody".to_string())].into_iter().chain(nodes);
 
     let reply = segments("Reply", replies, response.vote_granted, &on_reply);
-    let term = number("currentTerm", response.current_term, on_term);
+    let term = number_field("currentTerm", response.current_term, on_term);
     let voted_for = segments("votedFor", candidates, Some(response.voted_for), &on_vote);
     let role = segments("Role", role_options(&Role::ALL), Some(response.role), &on_role);
 
@@ -97,15 +108,16 @@ fn vote(
     }
 }
 
-fn append(question: &AppendQuestion, response: &AppendResponse, editor: &Editor) -> Html {
+/// Asks for a node's reply to an AppendEntries message, and for its log and state afterward.
+fn append_inputs(question: &AppendQuestion, response: &AppendResponse, editor: &Editor) -> Html {
     let on_reply = edit!(editor, Append, |append, success| append.success = Some(success));
     let on_term = edit!(editor, Append, |append, term| append.current_term = term);
     let on_commit = edit!(editor, Append, |append, index| append.commit_index = index);
 
     let replies = [(true, "Success"), (false, "Reject")];
     let reply = segments("Reply", replies, response.success, &on_reply);
-    let term = number("currentTerm", response.current_term, on_term);
-    let commit_index = number("commitIndex", response.commit_index, on_commit);
+    let term = number_field("currentTerm", response.current_term, on_term);
+    let commit_index = number_field("commitIndex", response.commit_index, on_commit);
 
     html! {
         <>
@@ -122,51 +134,63 @@ fn append(question: &AppendQuestion, response: &AppendResponse, editor: &Editor)
 /// The node's log, the message's entries, and the log that results from the student's choices.
 fn log_editor(question: &AppendQuestion, response: &AppendResponse, editor: &Editor) -> Html {
     let AppendQuestion { node, request } = question;
-    let label = |verb: &str, index: Index, entry: &Entry| {
-        format!("{verb} entry {index} (term {}, {})", entry.term, entry.command)
-    };
 
-    let own = |index| {
+    let own_cell = |index| {
         let entry = node.entry(index)?;
-        let is_checked = response.deleted.contains(&index);
-        let on_toggle = edit!(editor, Append, |append, ()| append.toggle_deleted(index));
-        let label = label("Delete", index, entry);
-        let mistake = editor.checkbox_mistake(Input::Delete(index), is_checked);
-        Some(Cell {
-            is_struck_out: is_checked,
-            checkbox: Some(Checkbox { label, is_checked, is_copy: false, on_toggle, mistake }),
-            ..Cell::of(entry, index <= node.commit_index)
-        })
+        let is_deleted = response.deleted.contains(&index);
+        let checkbox = Checkbox {
+            label: entry_label("Delete", index, entry),
+            is_checked: is_deleted,
+            is_copy: false,
+            on_toggle: edit!(editor, Append, |append, ()| append.toggle_deleted(index)),
+            mistake: editor.checkbox_mistake(Input::Delete(index), is_deleted),
+        };
+        let is_committed = index <= node.commit_index;
+        let cell = Cell::of(entry, is_committed);
+        Some(Cell { is_struck_out: is_deleted, checkbox: Some(checkbox), ..cell })
     };
 
-    let offered = |index| {
+    let message_cell = |index| {
         let entry = request.entry(index)?;
-        let is_checked = response.taken.contains(&index);
-        let on_toggle = edit!(editor, Append, |append, ()| append.toggle_taken(index));
-        let label = label("Take", index, entry);
-        let mistake = editor.checkbox_mistake(Input::Take(index), is_checked);
-        let checkbox = Some(Checkbox { label, is_checked, is_copy: false, on_toggle, mistake });
-        Some(Cell { checkbox, ..Cell::of(entry, false) })
+        let is_taken = response.taken.contains(&index);
+        let checkbox = Checkbox {
+            label: entry_label("Take", index, entry),
+            is_checked: is_taken,
+            is_copy: false,
+            on_toggle: edit!(editor, Append, |append, ()| append.toggle_taken(index)),
+            mistake: editor.checkbox_mistake(Input::Take(index), is_taken),
+        };
+        let is_committed = false;
+        Some(Cell { checkbox: Some(checkbox), ..Cell::of(entry, is_committed) })
     };
 
-    let edited = response.log(question);
-    let result = |index: Index| {
+    let resulting_log = response.log(question);
+    let result_cell = |index: Index| {
+        let term = resulting_log[index as usize - 1]?.term;
         let is_committed = response.commit_index.is_some_and(|commit_index| index <= commit_index);
-        Some(Cell { term: edited[index as usize - 1]?.term, is_committed, ..Cell::default() })
+        Some(Cell { term, is_committed, ..Cell::default() })
     };
 
     let width = question.width();
     let rows = html! {
         <>
-            { logs::row("Your log".into(), width, own) }
-            if !request.entries.is_empty() { { logs::row("Message".into(), width, offered) } }
-            { logs::row("Result".into(), width, result) }
+            { logs::row("Your log".into(), width, own_cell) }
+            if !request.entries.is_empty() {
+                { logs::row("Message".into(), width, message_cell) }
+            }
+            { logs::row("Result".into(), width, result_cell) }
         </>
     };
     logs::table("Your log", width, rows)
 }
 
-fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor) -> Html {
+fn entry_label(verb: &str, index: Index, entry: &Entry) -> String {
+    format!("{verb} entry {index} (term {}, {})", entry.term, entry.command)
+}
+
+/// Asks for a leader's state after it handles a follower's reply. The fields for tracking that
+/// follower are hidden if the student says that the leader steps down.
+fn leader_inputs(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor) -> Html {
     let on_role = edit!(editor, Leader, |leader, role| leader.role = role);
     let on_term = edit!(editor, Leader, |leader, term| leader.current_term = term);
     let on_commit = edit!(editor, Leader, |leader, index| leader.commit_index = index);
@@ -176,10 +200,11 @@ fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor)
     let roles = role_options(&[Role::Leader, Role::Follower]);
     let follower = question.reply.from;
     let role = segments("Role", roles, Some(response.role), &on_role);
-    let term = number("currentTerm", response.current_term, on_term);
-    let commit_index = number("commitIndex", response.commit_index, on_commit);
-    let match_index = number(&format!("matchIndex[{follower}]"), response.match_index, on_match);
-    let next_index = number(&format!("nextIndex[{follower}]"), response.next_index, on_next);
+    let term = number_field("currentTerm", response.current_term, on_term);
+    let commit_index = number_field("commitIndex", response.commit_index, on_commit);
+    let match_index =
+        number_field(&format!("matchIndex[{follower}]"), response.match_index, on_match);
+    let next_index = number_field(&format!("nextIndex[{follower}]"), response.next_index, on_next);
 
     html! {
         <div class="practice-fields">
@@ -195,12 +220,13 @@ fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor)
 }
 
 /// What the leader knows about the other nodes before the reply arrives.
-fn followers(followers: &[Follower]) -> Html {
-    let name = |follower: &Follower| {
+fn followers_table(followers: &[Follower]) -> Html {
+    let name_cell = |follower: &Follower| {
         let status = if follower.is_down { " (down)" } else { "" };
         html! { <th scope="col">{ format!("{}{status}", follower.id) }</th> }
     };
-    let match_index = |follower: &Follower| html! { <td>{ follower.match_index }</td> };
+    let match_index_cell = |follower: &Follower| html! { <td>{ follower.match_index }</td> };
+
     html! {
         <table
             class="practice-table practice-followers"
@@ -208,12 +234,12 @@ fn followers(followers: &[Follower]) -> Html {
             aria-label="Your followers before the reply"
         >
             <thead>
-                <tr><th scope="col">{ "follower" }</th>{ for followers.iter().map(name) }</tr>
+                <tr><th scope="col">{ "follower" }</th>{ for followers.iter().map(name_cell) }</tr>
             </thead>
             <tbody>
                 <tr>
                     <th scope="row">{ "matchIndex" }</th>
-                    { for followers.iter().map(match_index) }
+                    { for followers.iter().map(match_index_cell) }
                 </tr>
             </tbody>
         </table>
@@ -229,52 +255,62 @@ fn node_name(row: &LogRow) -> Html {
     }
 }
 
+/// A table of every node's log. The caller supplies each row's heading and each entry's checkbox.
 fn cluster_logs(
     logs: &Logs,
-    heading: impl Fn(&LogRow) -> Html,
-    checkbox: impl Fn(&LogRow, EntryId) -> Option<Checkbox>,
+    heading_for: impl Fn(&LogRow) -> Html,
+    checkbox_for: impl Fn(&LogRow, EntryId) -> Option<Checkbox>,
 ) -> Html {
     let rows = logs.rows.iter().map(|row| {
-        logs::row(heading(row), logs.width(), |index| {
+        logs::row(heading_for(row), logs.width(), |index| {
             let entry = row.entries().nth(index as usize - 1)?;
-            Some(Cell { term: entry.term, checkbox: checkbox(row, entry), ..Cell::default() })
+            Some(Cell { term: entry.term, checkbox: checkbox_for(row, entry), ..Cell::default() })
         })
     });
     logs::table("Logs of all nodes", logs.width(), rows.collect())
 }
 
 /// Switches between the deliberate answer "none of them" and no answer at all.
-fn toggle_none<T>(marks: &mut Option<Vec<T>>) {
-    *marks = (!is_none_of_them(marks.as_deref())).then(Vec::new);
+fn toggle_none_of_them<T>(selection: &mut Option<Vec<T>>) {
+    *selection = if is_none_of_them(selection.as_deref()) { None } else { Some(Vec::new()) };
 }
 
-fn is_none_of_them<T>(marks: Option<&[T]>) -> bool {
-    marks.is_some_and(<[T]>::is_empty)
+/// An empty selection means "none of them," whereas `None` means that the student hasn't answered.
+fn is_none_of_them<T>(selection: Option<&[T]>) -> bool {
+    selection.is_some_and(<[T]>::is_empty)
 }
 
-fn none_of_them(is_checked: bool, on_toggle: &Callback<()>, editor: &Editor) -> Html {
+fn none_of_them_checkbox(is_checked: bool, on_toggle: &Callback<()>, editor: &Editor) -> Html {
     let mistake = editor.checkbox_mistake(Input::NoneOfThem, is_checked);
     checkbox("None of them".into(), is_checked, on_toggle, mistake)
 }
 
-fn winners(logs: &Logs, WinnersResponse { nodes }: &WinnersResponse, editor: &Editor) -> Html {
-    let heading = |row: &LogRow| {
+/// Asks which nodes could win an election, with a checkbox beside each node's log.
+fn winners_inputs(
+    logs: &Logs,
+    WinnersResponse { nodes }: &WinnersResponse,
+    editor: &Editor,
+) -> Html {
+    let node_checkbox = |row: &LogRow| {
         let id = row.id;
         let is_checked = nodes.as_ref().is_some_and(|nodes| nodes.contains(&id));
         let on_toggle = edit!(editor, Winners, |winners, ()| winners.toggle(id));
         let mistake = editor.checkbox_mistake(Input::Winner(id), is_checked);
         checkbox(node_name(row), is_checked, &on_toggle, mistake)
     };
-    let on_none = edit!(editor, Winners, |winners, ()| toggle_none(&mut winners.nodes));
+    let on_none = edit!(editor, Winners, |winners, ()| toggle_none_of_them(&mut winners.nodes));
+
     html! {
         <>
-            { cluster_logs(logs, heading, |_, _| None) }
-            { none_of_them(is_none_of_them(nodes.as_deref()), &on_none, editor) }
+            { cluster_logs(logs, node_checkbox, |_, _| None) }
+            { none_of_them_checkbox(is_none_of_them(nodes.as_deref()), &on_none, editor) }
         </>
     }
 }
 
-fn safe(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -> Html {
+/// Asks which entries are safe, with a checkbox on each entry. All copies of an entry are checked
+/// together.
+fn safe_inputs(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -> Html {
     let entry_checkbox = |row: &LogRow, entry: EntryId| {
         let is_checked = entries.as_ref().is_some_and(|entries| entries.contains(&entry));
         let first_holder = logs.rows.iter().find(|row| row.entries().any(|other| other == entry));
@@ -286,18 +322,20 @@ fn safe(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -
             on_toggle: edit!(editor, Safe, |safe, ()| safe.toggle(entry)),
         })
     };
-    let on_none = edit!(editor, Safe, |safe, ()| toggle_none(&mut safe.entries));
+    let on_none = edit!(editor, Safe, |safe, ()| toggle_none_of_them(&mut safe.entries));
+
     html! {
         <>
             { cluster_logs(logs, node_name, entry_checkbox) }
-            { none_of_them(is_none_of_them(entries.as_deref()), &on_none, editor) }
+            { none_of_them_checkbox(is_none_of_them(entries.as_deref()), &on_none, editor) }
         </>
     }
 }
 
-fn possible(logs: &Logs, response: &PossibleResponse, editor: &Editor) -> Html {
-    let on_verdict = edit!(editor, Possible, |verdict, value| verdict.possible = Some(value));
-    let on_reason = edit!(editor, Possible, |verdict, reason| verdict.violation = Some(reason));
+/// Asks whether Raft could produce these logs and, if the student says no, why not.
+fn possible_inputs(logs: &Logs, response: &PossibleResponse, editor: &Editor) -> Html {
+    let on_verdict = edit!(editor, Possible, |answer, verdict| answer.possible = Some(verdict));
+    let on_reason = edit!(editor, Possible, |answer, reason| answer.violation = Some(reason));
 
     let verdicts = [(true, "Possible"), (false, "Impossible")];
     let reasons = Violation::ALL.map(|violation| (violation, violation.label()));

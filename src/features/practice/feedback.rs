@@ -3,6 +3,7 @@
 use kvorum_practice::{Feedback, Mark, Step};
 use yew::{Html, html};
 
+/// Says whether the answer was correct, and why. After a wrong one, the steps start out expanded.
 pub(super) fn section(feedback: &Feedback) -> Html {
     let is_correct = feedback.is_correct;
     html! {
@@ -27,13 +28,14 @@ pub(super) fn section(feedback: &Feedback) -> Html {
             </div>
             <details open={!is_correct}>
                 <summary>{ feedback.steps_title }</summary>
-                <ol role="list">{ for feedback.steps.iter().map(step) }</ol>
+                <ol role="list">{ for feedback.steps.iter().map(step_item) }</ol>
             </details>
         </section>
     }
 }
 
-fn step(Step { text, mark }: &Step) -> Html {
+/// One step of the reasoning. If the student followed it, only screen readers get its label.
+fn step_item(Step { text, mark }: &Step) -> Html {
     let is_followed = *mark == Mark::Followed;
     html! {
         <li>

@@ -41,16 +41,17 @@ impl Editor {
         }
     }
 
-    /// The callback reads the response when it runs, because the rendered one may be out of date.
+    /// A callback that applies `change` to the current response. It reads the response when it
+    /// runs, because the rendered one may be out of date.
     pub(super) fn callback<T>(&self, change: impl Fn(&mut Response, T) + 'static) -> Callback<T> {
         let session = self.session.clone();
         Callback::from(move |value| {
             let response =
                 session.state().practice.attempt().map(|attempt| attempt.response.clone());
-            if let Some(mut response) = response {
-                change(&mut response, value);
-                session.send(PracticeEvent::Edit(response));
-            }
+            let Some(mut response) = response else { return };
+
+            change(&mut response, value);
+            session.send(PracticeEvent::Edit(response));
         })
     }
 }
@@ -111,7 +112,12 @@ pub(super) fn checkbox(
     }
 }
 
-pub(super) fn number(label: &str, value: Option<u32>, on_change: Callback<Option<u32>>) -> Html {
+/// A text field for a whole number. `value` sets only its initial text.
+pub(super) fn number_field(
+    label: &str,
+    value: Option<u32>,
+    on_change: Callback<Option<u32>>,
+) -> Html {
     html! { <NumberField label={label.to_string()} {value} {on_change} /> }
 }
 
@@ -126,8 +132,10 @@ struct NumberProps {
 #[component]
 fn NumberField(NumberProps { label, value, on_change }: &NumberProps) -> Html {
     let text = use_state_eq(|| value.map(|value| value.to_string()).unwrap_or_default());
+
     let oninput = {
-        let (text, on_change) = (text.setter(), on_change.clone());
+        let text = text.setter();
+        let on_change = on_change.clone();
         Callback::from(move |event| {
             let typed = field_value(event);
             let number = parse_number(&typed);
@@ -135,6 +143,7 @@ fn NumberField(NumberProps { label, value, on_change }: &NumberProps) -> Html {
             on_change.emit(number);
         })
     };
+
     let is_invalid = !text.trim().is_empty() && parse_number(&text).is_none();
     html! {
         <label class="practice-number field">
@@ -151,12 +160,14 @@ fn NumberField(NumberProps { label, value, on_change }: &NumberProps) -> Html {
     }
 }
 
-/// A number that is too large is still a complete answer, although a wrong one.
+/// Parses a whole number, ignoring invisible characters and accepting other scripts' digits.
 fn parse_number(text: &str) -> Option<u32> {
     let text: String = text.chars().filter_map(plain_character).collect();
     match text.trim().parse::<u32>() {
         Ok(number) => Some(number),
-        Err(error) => (*error.kind() == IntErrorKind::PosOverflow).then_some(u32::MAX),
+        // A number that's too large is still a complete answer, although a wrong one.
+        Err(error) if *error.kind() == IntErrorKind::PosOverflow => Some(u32::MAX),
+        Err(_) => None,
     }
 }
 

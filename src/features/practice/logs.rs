@@ -1,7 +1,7 @@
 //! Draws a problem's logs.
 //!
-//! The log table (`cluster/log_table`) reads a running cluster, so it can't show a problem's logs or
-//! make entries into form controls.
+//! The log table (`cluster/log_table`) reads a running cluster, so it can't show a problem's logs
+//! or make entries into form controls.
 
 use kvorum_practice::{Entry, Index, Term};
 use yew::{Callback, Html, html};
@@ -35,6 +35,7 @@ impl<'a> Cell<'a> {
     }
 }
 
+/// A table of logs with a column for each index from 1 to `width`. Build `rows` with [`row`].
 pub(super) fn table(label: &'static str, width: Index, rows: Html) -> Html {
     let headings = (1..=width).map(|index| html! { <th scope="col">{ index }</th> });
     html! {
@@ -54,7 +55,7 @@ pub(super) fn columns_style(columns: usize) -> String {
     format!("--columns:{}", columns.max(1))
 }
 
-/// A row with one cell for each index from 1 to `width`.
+/// A row with one cell for each index from 1 to `width`, or the word "empty" if it has no entries.
 pub(super) fn row<'a>(
     heading: Html,
     width: Index,
@@ -69,13 +70,14 @@ pub(super) fn row<'a>(
             if is_empty {
                 <td class="quiet" colspan={width.max(1).to_string()}>{ "empty" }</td>
             } else {
-                { for cells.into_iter().map(|cell| html! { <td>{ cell.map(entry) }</td> }) }
+                { for cells.into_iter().map(|cell| html! { <td>{ cell.map(entry_box) }</td> }) }
             }
         </tr>
     }
 }
 
-fn entry(Cell { term, command, is_committed, is_struck_out, checkbox }: Cell<'_>) -> Html {
+/// Draws an entry in its term's color, with its checkbox and any mistake that the student made.
+fn entry_box(Cell { term, command, is_committed, is_struck_out, checkbox }: Cell<'_>) -> Html {
     let mistake = checkbox.as_ref().and_then(|checkbox| checkbox.mistake);
     html! {
         <div

@@ -10,16 +10,17 @@ use crate::ui::session::Session;
 
 const MIXED_DESCRIPTION: &str = "Work through a set that draws on all six kinds.";
 
+/// Lists the kinds of problem, and offers to continue `round` if it isn't finished.
 pub(super) fn menu(round: Option<&Round>, progress: &Progress, session: &Session) -> Html {
     let unfinished = round.filter(|round| round.attempt.is_some());
     let kind_item = |kind: Kind| {
-        let is_open = unfinished.is_some_and(|round| round.source.kinds() == kind.into());
-        let summary = if is_open && progress.tally(kind).attempted == 0 {
+        let is_unfinished = unfinished.is_some_and(|round| round.source.kinds() == kind.into());
+        let summary = if is_unfinished && progress.tally(kind).attempted == 0 {
             "In progress".to_string()
         } else {
             progress.summary(kind)
         };
-        item(kind.into(), kind.description(), summary, session)
+        menu_item(kind.into(), kind.description(), summary, session)
     };
 
     html! {
@@ -32,7 +33,7 @@ pub(super) fn menu(round: Option<&Round>, progress: &Progress, session: &Session
             { unfinished.map(|round| continue_row(round, session)) }
             <ul role="list" class="practice-kinds lined-list">
                 { for Kind::ALL.map(kind_item) }
-                { item(Kinds::MIXED, MIXED_DESCRIPTION, total_progress(progress), session) }
+                { menu_item(Kinds::MIXED, MIXED_DESCRIPTION, total_progress(progress), session) }
             </ul>
         </div>
     }
@@ -53,14 +54,17 @@ fn continue_row(round: &Round, session: &Session) -> Html {
 fn total_progress(progress: &Progress) -> String {
     let tallies = Kind::ALL.map(|kind| progress.tally(kind));
     let solved: u32 = tallies.iter().map(|tally| tally.solved).sum();
-    match tallies.iter().map(|tally| tally.attempted).sum::<u32>() {
-        0 => String::new(),
-        attempted => format!("{solved} of {attempted} solved across all kinds"),
+    let attempted: u32 = tallies.iter().map(|tally| tally.attempted).sum();
+
+    if attempted == 0 {
+        return String::new();
     }
+    format!("{solved} of {attempted} solved across all kinds")
 }
 
-/// The description and the progress form the button's accessible description, not its name.
-fn item(kinds: Kinds, description: &str, progress: String, session: &Session) -> Html {
+/// A button that starts a set of these `kinds`. Screen readers get only the title as its name, and
+/// the rest as its description.
+fn menu_item(kinds: Kinds, description: &str, progress: String, session: &Session) -> Html {
     html! {
         <li>
             <button

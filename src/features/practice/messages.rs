@@ -7,6 +7,7 @@ use crate::ui::canvas::palette::hue;
 
 /// Draws each message in its term's color, as the cluster view does.
 pub(super) fn messages(question: &Question, cards: &[MessageCard]) -> Html {
+    // The terms are in the same order as the cards.
     let terms = match question {
         Question::Vote(question) => vec![question.request.term],
         Question::Append(question) => vec![question.request.term],
@@ -14,11 +15,11 @@ pub(super) fn messages(question: &Question, cards: &[MessageCard]) -> Html {
         Question::Winners(_) | Question::Safe(_) | Question::Possible(_) => return Html::default(),
     };
 
-    let messages = cards.iter().zip(terms).map(|(card, term)| message(card, term));
+    let messages = cards.iter().zip(terms).map(|(card, term)| message_card(card, term));
     html! { <div class="practice-messages">{ for messages }</div> }
 }
 
-fn message(card: &MessageCard, term: Term) -> Html {
+fn message_card(card: &MessageCard, term: Term) -> Html {
     let fields = card.fields.iter().map(|(name, value)| {
         html! { <li><span class="quiet">{ name }</span>{ " " }<b>{ value }</b></li> }
     });

@@ -51,6 +51,7 @@ pub(crate) fn screen(state: &AppState, session: &Session) -> Html {
     }
 }
 
+/// Shows the menu, the current problem, or the summary of a finished set.
 #[component]
 fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -> Html {
     use_saved_progress(session, progress);
@@ -69,25 +70,32 @@ fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -
         Some(round) => summary::summary(round, progress, session),
         None => menu::menu(round.as_ref(), progress, session),
     };
+
     html! { <main class="practice" aria-label="Practice" tabindex="-1">{ content }</main> }
 }
 
 /// The line that replaces the cluster's status in the header.
 #[inline(never)]
 pub(crate) fn heading(state: &AppState) -> String {
-    let round =
-        state.practice.round.as_ref().filter(|_| state.practice.view == PracticeView::Round);
-    let Some(round) = round else { return "Practice".to_string() };
+    let round = match &state.practice.round {
+        Some(round) if state.practice.view == PracticeView::Round => round,
+        _ => return "Practice".to_string(),
+    };
+
     let mode = match &round.review {
         Some(review) => review::title(review),
         None if round.source.is_homework() => "Homework".to_string(),
         None => "Practice".to_string(),
     };
+
     let Some(attempt) = &round.attempt else {
         return format!("{mode} · {}", round.source.kinds().title());
     };
-    let (number, total) = (round.session.number(), round.session.total());
-    format!("{mode} · {} · problem {number} of {total}", attempt.problem.id().kind.title())
+
+    let kind = attempt.problem.id().kind.title();
+    let number = round.session.number();
+    let total = round.session.total();
+    format!("{mode} · {kind} · problem {number} of {total}")
 }
 
 /// The header's button that returns to the cluster.

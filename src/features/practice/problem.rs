@@ -12,6 +12,7 @@ use crate::features::practice::state::round::{Attempt, Round};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::{switch_off, toggle};
 
+/// Lets the *Check answer* button submit the form from outside it.
 pub(super) const FORM_ID: &str = "practice-form";
 
 #[derive(Properties, PartialEq)]
@@ -23,7 +24,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn ProblemView(Props { session, round, can_watch }: &Props) -> Html {
-    let shows_link = use_state_eq(|| false);
+    let is_link_dialog_open = use_state_eq(|| false);
     let Some(attempt) = &round.attempt else { return Html::default() };
 
     let missing_input_prompt = match &attempt.outcome {
@@ -37,7 +38,7 @@ pub(super) fn ProblemView(Props { session, round, can_watch }: &Props) -> Html {
     };
     let buttons = match &round.review {
         Some(review) => review::navigation(review, round.position(), watch_button, session),
-        None => actions::buttons(round, watch_button, toggle(&shows_link), session),
+        None => actions::buttons(round, watch_button, toggle(&is_link_dialog_open), session),
     };
 
     html! {
@@ -48,17 +49,18 @@ pub(super) fn ProblemView(Props { session, round, can_watch }: &Props) -> Html {
                 <p class="problem" role="alert">{ missing_input_prompt }</p>
                 { buttons }
             </div>
-            if *shows_link {
+            if *is_link_dialog_open {
                 <LinkDialog
                     problem={attempt.problem.id()}
                     source={round.source}
-                    on_close={switch_off(&shows_link)}
+                    on_close={switch_off(&is_link_dialog_open)}
                 />
             }
         </div>
     }
 }
 
+/// The problem's statement and the inputs for the answer, which are disabled once it's checked.
 fn form(attempt: &Attempt, session: &Session) -> Html {
     let statement = attempt.problem.statement();
     let question = attempt.problem.question();

@@ -24,21 +24,28 @@ const PROGRESS: StorageSpec<Progress> = StorageSpec {
 #[hook]
 pub(super) fn use_saved_progress(session: &Session, progress: &Progress) {
     let stored = use_memo((), |()| StoredValue::new(&PROGRESS, session.clone()));
+
     let session = session.clone();
     use_effect_with(progress.clone(), move |progress| {
         let progress = progress.clone();
-        let merge = move || {
-            stored.change(|saved| saved.merge(&progress));
-            let saved = stored.get();
-            let mut merged = progress.clone();
-            merged.merge(&saved);
-            if merged != progress {
-                session.send(PracticeEvent::MergeProgress(saved));
-            }
-        };
-        merge();
+        let sync = move || sync_with_storage(&progress, &stored, &session);
+        sync();
+
+        // The browser fires this event when another tab changes the storage.
         let listener =
-            dom::window().map(|window| EventListener::new(&window, "storage", move |_| merge()));
+            dom::window().map(|window| EventListener::new(&window, "storage", move |_| sync()));
         || drop(listener)
     });
+}
+
+/// Adds this tab's results to the saved ones, and takes over any saved results that are new to it.
+fn sync_with_storage(progress: &Progress, stored: &StoredValue<Progress>, session: &Session) {
+    stored.change(|saved| saved.merge(progress));
+
+    let saved = stored.get();
+    let mut merged = progress.clone();
+    merged.merge(&saved);
+    if merged != *progress {
+        session.send(PracticeEvent::MergeProgress(saved));
+    }
 }

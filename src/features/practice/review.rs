@@ -14,7 +14,8 @@ pub(super) fn title(review: &Review) -> String {
     }
 }
 
-/// `current` is the position of the problem on the screen, counting from 0.
+/// The buttons that move between a review's problems or leave it. `current` is the position of the
+/// problem on the screen, counting from 0.
 pub(super) fn navigation(
     review: &Review,
     current: usize,
@@ -25,10 +26,11 @@ pub(super) fn navigation(
         Reviewer::Student => ("Back to the assignment", PracticeEvent::BackToAssignment),
         Reviewer::Teacher { .. } => ("Back to the gradebook", PracticeEvent::BackToGradebook),
     };
-    let next = review.next_answered(current + 1).map(|(position, _)| {
+
+    let next_button = review.next_answered(current + 1).map(|(position, _)| {
         button("Next problem", "button primary", PracticeEvent::ReviewProblem(position), session)
     });
-    let problems =
+    let problem_buttons =
         review.results.iter().enumerate().map(|(position, result)| {
             problem_button(position, *result, position == current, session)
         });
@@ -36,15 +38,16 @@ pub(super) fn navigation(
     html! {
         <>
             <div class="practice-actions row">
-                { next }
+                { next_button }
                 { watch_button }
                 { button(back_label, "button text end", back, session) }
             </div>
-            <nav class="review-problems row" aria-label="Problems">{ for problems }</nav>
+            <nav class="review-problems row" aria-label="Problems">{ for problem_buttons }</nav>
         </>
     }
 }
 
+/// A numbered button that shows a problem's result and opens it, unless it wasn't answered.
 fn problem_button(
     position: usize,
     result: Option<bool>,

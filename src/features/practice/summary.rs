@@ -10,13 +10,15 @@ use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::state::round::{Round, Source};
 use crate::ui::session::Session;
 
+/// The card that follows the last problem, with the score and what the student can do next.
 pub(super) fn summary(round: &Round, progress: &Progress, session: &Session) -> Html {
     let attempted = counted(round.session.attempted().into(), "problem", "problems");
     let body = if let Source::Homework(set) = round.source {
-        homework(set, round.session.solved(), session)
+        homework_result(set, round.session.solved(), session)
     } else {
         overall_progress(round, progress, session)
     };
+
     html! {
         <div class="practice-card practice-summary panel stack">
             <h2 id="practice-heading" tabindex="-1">
@@ -27,7 +29,7 @@ pub(super) fn summary(round: &Round, progress: &Progress, session: &Session) -> 
     }
 }
 
-fn homework(set: ProblemSet, correct: u32, session: &Session) -> Html {
+fn homework_result(set: ProblemSet, correct: u32, session: &Session) -> Html {
     let score = Score { correct, problems: set.count() };
     let back = PracticeEvent::BackToAssignment;
     html! {
@@ -40,15 +42,14 @@ fn homework(set: ProblemSet, correct: u32, session: &Session) -> Html {
             if set.has_attempts() {
                 <p>{ "You can also start a new attempt there. Your best attempt counts." }</p>
             }
-            <div
-                class="row"
-            >
+            <div class="row">
                 { button("Back to the assignment", "button primary", back, session) }
             </div>
         </>
     }
 }
 
+/// The student's progress on each kind of problem in the set, and a button that starts another set.
 fn overall_progress(round: &Round, progress: &Progress, session: &Session) -> Html {
     let kinds = round.source.kinds();
     let row = |kind: Kind| {
@@ -59,18 +60,20 @@ fn overall_progress(round: &Round, progress: &Progress, session: &Session) -> Ht
             </div>
         }
     };
-    let again = PracticeEvent::Open(match round.source {
+
+    let start_another = PracticeEvent::Open(match round.source {
         Source::Lesson(lesson) => Link::Lesson(lesson),
         _ => Link::Study(kinds),
     });
-    let menu = PracticeEvent::Open(Link::Menu);
+    let open_menu = PracticeEvent::Open(Link::Menu);
+
     html! {
         <>
             <p class="quiet">{ "Your progress so far, including earlier sets" }</p>
             <dl class="lined-list">{ for kinds.iter().map(row) }</dl>
             <div class="row">
-                { button("Start another set", "button primary", again, session) }
-                { button("Practice menu", "button", menu, session) }
+                { button("Start another set", "button primary", start_another, session) }
+                { button("Practice menu", "button", open_menu, session) }
             </div>
         </>
     }

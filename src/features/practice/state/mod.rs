@@ -10,15 +10,15 @@ pub(crate) mod round;
 use std::rc::Rc;
 
 use kvorum_playground::RunId;
-use kvorum_practice::{Error, Link, Outcome, ProblemSet, Progress, Response, Watch};
+use kvorum_practice::{Error, Link, ProblemSet, Progress, Response, Watch};
 use serde::{Deserialize, Serialize};
 
 use review::Review;
-use round::{Attempt, Round, SavedRound, Source};
+use round::{Attempt, NextProblem, Round, SavedRound, Source};
 
 /// The heading of the menu, the problem, or the summary.
-const HEADING: &str = "#practice-heading";
-const FEEDBACK: &str = "#practice-feedback";
+const HEADING_SELECTOR: &str = "#practice-heading";
+const FEEDBACK_SELECTOR: &str = "#practice-feedback";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum PracticeEvent {
@@ -57,12 +57,14 @@ pub(crate) enum PracticeEvent {
 /// Something that practice mode needs the rest of the app to do.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Request {
+    /// Moves the focus to the element that matches this selector.
     Focus(&'static str),
     ShowError(Error),
     /// Saves a response to the problem at this position of an assigned set.
     SaveResponse(ProblemSet, usize, Response),
     SaveProgress(String),
     Watch(Watch),
+    /// Runs the console command that delivers the problem's message.
     RunLine(String),
     OpenAssignment,
     OpenGradebook,
@@ -87,7 +89,8 @@ pub(crate) struct WatchedRun {
     pub(crate) actions: usize,
 }
 
-/// A first visit creates this too, so its default value must not need the practice crate.
+/// Practice mode's state. A first visit creates this too, so its default value must not need the
+/// practice crate.
 #[derive(Default)]
 pub(crate) struct Practice {
     pub(crate) view: PracticeView,
@@ -124,119 +127,153 @@ impl Practice {
         self.view == PracticeView::Watching
     }
 
-    /// `seed` is used only if the event starts a set of random problems.
+    /// Handles an event, and returns what the rest of the app has to do. `seed` is used only if the
+    /// event starts a set of random problems.
     #[inline(never)]
     pub(crate) fn update(&mut self, event: PracticeEvent, seed: u64) -> Vec<Request> {
         let progress = self.progress.get_or_insert_default();
-        match (event, self.round.as_deref_mut()) {
-            (PracticeEvent::Open(link), _) => {
-                let source = match link {
-                    Link::Menu => return self.show(PracticeView::Menu),
-                    Link::Study(kinds) => Source::Study(kinds),
-                    Link::Lesson(lesson) => Source::Lesson(lesson),
-                    Link::Problem(id) => Source::Problem(id),
-                    Link::Set(set) => Source::Set(set),
-                };
-                let round = Round::start(source, seed, progress);
-                self.start(round)
-            }
-            (PracticeEvent::OpenHomework(set, responses), _) => {
+
+        match event {
+            PracticeEvent::Open(link) => self.open_link(link, seed),
+            PracticeEvent::OpenHomework(set, responses) => {
                 self.start(Round::continue_homework(set, &responses))
             }
-            (PracticeEvent::OpenReview { review, position }, _) => {
+            PracticeEvent::OpenReview { review, position } => {
                 self.show_review(Rc::unwrap_or_clone(review), position)
             }
-            (PracticeEvent::MergeProgress(saved), _) => {
-                progress.merge(&saved);
+            PracticeEvent::ReviewProblem(position) => self.move_review_to(position),
+            PracticeEvent::Continue if self.round.is_some() => self.show(PracticeView::Round),
+            PracticeEvent::Continue => Vec::new(),
+            PracticeEvent::Edit(response) => {
+                if let Some(round) = &mut self.round {
+                    round.edit(response);
+                }
                 Vec::new()
             }
-            (PracticeEvent::DeleteProgress(saved), _) => self.delete_progress(saved.as_deref()),
-            (PracticeEvent::Exit, _) => {
-                self.view = PracticeView::Closed;
-                vec![Request::Focus("#lessons")]
-            }
-            (PracticeEvent::BackToAssignment, _) => {
-                self.view = PracticeView::Closed;
-                vec![Request::OpenAssignment]
-            }
-            (PracticeEvent::BackToGradebook, _) => {
-                self.view = PracticeView::Closed;
-                vec![Request::OpenGradebook]
-            }
-            (_, None) => Vec::new(),
-            (PracticeEvent::ReviewProblem(position), Some(round)) => match round.review.clone() {
-                Some(review) => self.show_review(review, position),
+            PracticeEvent::Check => match self.round.as_deref_mut() {
+                Some(round) => check_answer(round, progress),
                 None => Vec::new(),
             },
-            (PracticeEvent::Continue, Some(_)) => self.show(PracticeView::Round),
-            (PracticeEvent::Edit(response), Some(round)) => {
-                round.edit(response);
-                Vec::new()
-            }
-            (PracticeEvent::Check, Some(round)) => check(round, progress),
-            (event @ (PracticeEvent::Next | PracticeEvent::TrySimilar), Some(round)) => {
-                match round.advance(event == PracticeEvent::TrySimilar) {
-                    Ok(()) => self.show(PracticeView::Round),
-                    Err(error) => vec![Request::ShowError(error)],
-                }
-            }
-            (PracticeEvent::Watch, Some(round)) => {
-                round.watch().cloned().map(Request::Watch).into_iter().collect()
-            }
-            (PracticeEvent::Deliver, Some(round)) => match round.watch() {
+            PracticeEvent::Next => self.advance(NextProblem::InOrder),
+            PracticeEvent::TrySimilar => self.advance(NextProblem::Similar),
+            PracticeEvent::Watch => match self.watch() {
+                Some(watch) => vec![Request::Watch(watch.clone())],
+                None => Vec::new(),
+            },
+            PracticeEvent::Deliver => match self.watch() {
                 Some(Watch::Run { deliver, .. }) => vec![Request::RunLine(deliver.clone())],
                 Some(Watch::Board(_)) | None => Vec::new(),
             },
+            PracticeEvent::Exit => self.close_with(Request::Focus("#lessons")),
+            PracticeEvent::BackToAssignment => self.close_with(Request::OpenAssignment),
+            PracticeEvent::BackToGradebook => self.close_with(Request::OpenGradebook),
+            PracticeEvent::MergeProgress(saved) => {
+                progress.merge(&saved);
+                Vec::new()
+            }
+            PracticeEvent::DeleteProgress(saved) => self.delete_progress(saved.as_deref()),
         }
     }
 
-    /// The focus stays where it is, because a dialog asks for this.
-    fn delete_progress(&mut self, saved: Option<&str>) -> Vec<Request> {
+    /// Shows the menu, or starts the problems that `link` asks for.
+    fn open_link(&mut self, link: Link, seed: u64) -> Vec<Request> {
+        let source = match link {
+            Link::Menu => return self.show(PracticeView::Menu),
+            Link::Study(kinds) => Source::Study(kinds),
+            Link::Lesson(lesson) => Source::Lesson(lesson),
+            Link::Problem(id) => Source::Problem(id),
+            Link::Set(set) => Source::Set(set),
+        };
+
+        let progress = self.progress.get_or_insert_default();
+        let round = Round::start(source, seed, progress);
+        self.start(round)
+    }
+
+    /// Shows the next problem, or the summary after the last one.
+    fn advance(&mut self, next: NextProblem) -> Vec<Request> {
+        let Some(round) = &mut self.round else { return Vec::new() };
+
+        match round.advance(next) {
+            Ok(()) => self.show(PracticeView::Round),
+            Err(error) => vec![Request::ShowError(error)],
+        }
+    }
+
+    /// What *Watch it* would show for the current problem, once the answer has been checked.
+    fn watch(&self) -> Option<&Watch> {
+        self.round.as_ref()?.watch()
+    }
+
+    /// Closes practice mode. `request` says where the user goes next.
+    fn close_with(&mut self, request: Request) -> Vec<Request> {
+        self.view = PracticeView::Closed;
+        vec![request]
+    }
+
+    /// Deletes the current set and all results, given the text that's now in the browser's storage.
+    /// The focus stays where it is, because the request comes from a dialog.
+    fn delete_progress(&mut self, saved_text: Option<&str>) -> Vec<Request> {
         self.round = None;
         self.watched = None;
         self.view = if self.is_open() { PracticeView::Menu } else { PracticeView::Closed };
+
+        // Merging keeps the copy that was cleared more often, so catch up with the saved one first.
+        let saved = saved_text.and_then(|text| Progress::parse(text).ok()).unwrap_or_default();
         let progress = self.progress.get_or_insert_default();
-        progress.merge(&saved.and_then(|text| Progress::parse(text).ok()).unwrap_or_default());
+        progress.merge(&saved);
         progress.clear();
         vec![Request::SaveProgress(progress.to_text())]
     }
 
-    /// A set that can't be started doesn't replace the current one.
+    /// Makes `round` the current one and shows it. If it couldn't be created, the old one is kept.
     fn start(&mut self, round: Result<Round, Error>) -> Vec<Request> {
         match round {
             Ok(round) => {
                 self.round = Some(Box::new(round));
                 self.show(PracticeView::Round)
             }
-            Err(error) => self.fail(error),
+            Err(error) => self.show_menu_with_error(error),
         }
     }
 
+    /// Moves to another problem in the open review, if there is one.
+    fn move_review_to(&mut self, position: usize) -> Vec<Request> {
+        match self.round.as_ref().and_then(|round| round.review.clone()) {
+            Some(review) => self.show_review(review, position),
+            None => Vec::new(),
+        }
+    }
+
+    /// Shows the first saved answer in `review` at or after `position`.
     fn show_review(&mut self, review: Review, position: usize) -> Vec<Request> {
         match Round::review(review, position) {
             Ok(round) => {
                 self.round = Some(Box::new(round));
                 self.view = PracticeView::Round;
-                // The reviewer hasn't read the problem yet, so the focus doesn't skip to the feedback.
-                vec![Request::Focus(HEADING)]
+                // The reviewer hasn't read the problem yet, so don't skip to the feedback.
+                vec![Request::Focus(HEADING_SELECTOR)]
             }
-            Err(error) => self.fail(error),
+            Err(error) => self.show_menu_with_error(error),
         }
     }
 
-    fn fail(&mut self, error: Error) -> Vec<Request> {
+    fn show_menu_with_error(&mut self, error: Error) -> Vec<Request> {
         let mut requests = self.show(PracticeView::Menu);
         requests.push(Request::ShowError(error));
         requests
     }
 
+    /// Switches to `view`, and moves the focus to its feedback if it has any, or else its heading.
     fn show(&mut self, view: PracticeView) -> Vec<Request> {
         self.view = view;
+
         let has_feedback = view == PracticeView::Round
             && self.round.as_ref().is_some_and(|round| round.feedback().is_some());
-        vec![Request::Focus(if has_feedback { FEEDBACK } else { HEADING })]
+        vec![Request::Focus(if has_feedback { FEEDBACK_SELECTOR } else { HEADING_SELECTOR })]
     }
 
+    /// Serializes the state for [`Self::restore`]. `query` is the query of the tab's URL.
     pub(crate) fn to_text(&self, query: &str) -> Option<String> {
         let saved = SavedPractice {
             query: query.to_string(),
@@ -247,14 +284,16 @@ impl Practice {
         serde_json::to_string(&saved).ok()
     }
 
-    /// Restores the tab's set. If the tab was reloaded with `reloaded_query`, this also restores
-    /// the view and returns `true`.
+    /// Restores the tab's set from `text`. If the tab was reloaded and its URL still has the saved
+    /// query, this also restores the view and returns `true`.
     pub(crate) fn restore(&mut self, text: &str, reloaded_query: Option<&str>) -> bool {
         let Ok(saved) = serde_json::from_str::<SavedPractice>(text) else { return false };
         self.round = saved.round.and_then(|round| Round::restore(round).ok()).map(Box::new);
+
         if reloaded_query != Some(&saved.query) {
             return false;
         }
+
         self.has_paused_cluster = saved.has_paused_cluster;
         self.view = match saved.view {
             PracticeView::Closed | PracticeView::Menu => saved.view,
@@ -265,14 +304,19 @@ impl Practice {
     }
 }
 
-fn check(round: &mut Round, progress: &mut Progress) -> Vec<Request> {
+/// Checks the answer to the current problem. If that gives the problem its first result, this
+/// records it in `progress` and, for homework, asks for the response to be saved.
+fn check_answer(round: &mut Round, progress: &mut Progress) -> Vec<Request> {
     let is_first_result = match round.check() {
         Ok(is_first_result) => is_first_result,
         Err(error) => return vec![Request::ShowError(error)],
     };
+
+    // An incomplete answer gets a prompt instead of feedback.
     let Some(attempt) = &round.attempt else { return Vec::new() };
-    let Some(Outcome::Checked(feedback)) = &attempt.outcome else { return Vec::new() };
-    let mut requests = vec![Request::Focus(FEEDBACK)];
+    let Some(feedback) = attempt.feedback() else { return Vec::new() };
+
+    let mut requests = vec![Request::Focus(FEEDBACK_SELECTOR)];
     if is_first_result {
         progress.record(attempt.problem.id(), feedback.is_correct);
         if let Source::Homework(set) = round.source {

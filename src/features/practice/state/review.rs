@@ -14,11 +14,13 @@ pub(crate) struct Review {
     pub(crate) reviewer: Reviewer,
     /// Whether each problem was answered correctly, or `None` if it wasn't answered.
     pub(crate) results: Vec<Option<bool>>,
+    /// The student's variant of the assigned set.
     pub(super) variant: ProblemSet,
     responses: Vec<Option<Response>>,
 }
 
 impl Review {
+    /// Grades the saved `responses`, so that `reviewer` can look through them.
     pub(crate) fn new(
         variant: ProblemSet,
         responses: Vec<Option<Response>>,

@@ -37,6 +37,15 @@ impl Source {
     }
 }
 
+/// Which problem the student wants after the current one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NextProblem {
+    InOrder,
+    /// A new problem about the same idea.
+    Similar,
+}
+
+/// A problem and the student's answer so far.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Attempt {
     pub(crate) problem: RcByPointer<Problem>,
@@ -47,13 +56,13 @@ pub(crate) struct Attempt {
 
 impl Attempt {
     /// A blank attempt at the session's current problem, if it has one.
-    fn of(session: &Session) -> Result<Option<Self>, Error> {
+    fn blank(session: &Session) -> Result<Option<Self>, Error> {
         let Some(id) = session.current() else { return Ok(None) };
         let problem = RcByPointer::new(Problem::generate(id)?);
         Ok(Some(Self { response: problem.initial_response(), problem, outcome: None }))
     }
 
-    /// The node that the student plays, unless the problem is about whole logs.
+    /// The node that the student acts as, unless the problem is about whole logs.
     pub(crate) fn node(&self) -> Option<NodeId> {
         match self.problem.question() {
             Question::Vote(question) => Some(question.node.id),
@@ -74,6 +83,7 @@ impl Attempt {
 #[derive(Clone, PartialEq)]
 pub(crate) struct Round {
     pub(crate) source: Source,
+    /// The order of the problems, and their results so far.
     pub(crate) session: Session,
     /// `None` after the last problem.
     pub(crate) attempt: Option<Attempt>,
@@ -101,20 +111,22 @@ impl Round {
         Self::new(source, session)
     }
 
-    /// Starts at the first problem that has no response.
+    /// Opens an assigned set at the first problem that has no response.
     pub(super) fn continue_homework(
         set: ProblemSet,
         responses: &[Option<Response>],
     ) -> Result<Self, Error> {
         let mut session = Session::fixed(&set);
-        for is_correct in set.grade(responses)?.results.into_iter().map_while(|result| result) {
+        let results = set.grade(responses)?.results;
+        for is_correct in results.into_iter().map_while(|result| result) {
             session.record(is_correct);
             session.advance();
         }
         Self::new(Source::Homework(set), session)
     }
 
-    /// Shows the first saved answer at or after `start`. It's already checked, so it can't be edited.
+    /// Opens `review` at the first saved answer at or after `start`. The answer is checked right
+    /// away, so it shows its feedback and can't be edited.
     pub(super) fn review(review: Review, start: usize) -> Result<Self, Error> {
         let (position, response) = review.next_answered(start).ok_or(Error::DamagedResponse)?;
         let mut session = Session::fixed(&review.variant);
@@ -135,7 +147,7 @@ impl Round {
     }
 
     fn new(source: Source, session: Session) -> Result<Self, Error> {
-        Ok(Self { source, attempt: Attempt::of(&session)?, session, review: None })
+        Ok(Self { source, attempt: Attempt::blank(&session)?, session, review: None })
     }
 
     pub(super) fn to_saved(&self) -> SavedRound {
@@ -148,13 +160,20 @@ impl Round {
         }
     }
 
+    /// Rebuilds a saved round, generating its problem and any feedback again.
     pub(super) fn restore(saved: SavedRound) -> Result<Self, Error> {
         let mut round = Self::new(saved.source, saved.session)?;
         round.review = saved.review;
-        if let Some((attempt, response)) = round.attempt.as_mut().zip(saved.response) {
+
+        if let (Some(attempt), Some(response)) = (&mut round.attempt, saved.response) {
+            // This also rejects a damaged response, so it's done even if there's no result yet.
             let outcome = attempt.problem.check(&response)?;
             attempt.response = response;
-            attempt.outcome = round.session.result().map(|_| outcome);
+
+            let was_checked = round.session.result().is_some();
+            if was_checked {
+                attempt.outcome = Some(outcome);
+            }
         }
         Ok(round)
     }
@@ -163,9 +182,11 @@ impl Round {
         self.attempt.as_ref()?.feedback()
     }
 
-    /// Watching would give the answer away, so it's available only after the check.
+    /// What *Watch it* shows for the current problem. Watching would give the answer away, so this
+    /// is `None` until the answer has been checked.
     pub(crate) fn watch(&self) -> Option<&Watch> {
-        self.feedback().and(self.attempt.as_ref()).map(|attempt| attempt.problem.watch())
+        let attempt = self.attempt.as_ref()?;
+        if attempt.feedback().is_some() { Some(attempt.problem.watch()) } else { None }
     }
 
     /// The current attempt, unless it's final because it has been checked.
@@ -173,6 +194,7 @@ impl Round {
         self.attempt.as_mut().filter(|attempt| attempt.feedback().is_none())
     }
 
+    /// Replaces the response to the current problem, unless it has already been checked.
     pub(super) fn edit(&mut self, response: Response) {
         if let Some(attempt) = self.unchecked_attempt() {
             attempt.response = response;
@@ -180,29 +202,36 @@ impl Round {
         }
     }
 
-    /// Checks the response, and returns whether this produced a result that counts.
+    /// Checks the response, and returns whether this gave the problem its first result, which is
+    /// the only one that counts. An incomplete response gets no result.
     pub(super) fn check(&mut self) -> Result<bool, Error> {
         let Some(attempt) = self.unchecked_attempt() else { return Ok(false) };
         attempt.outcome = Some(attempt.problem.check(&attempt.response)?);
-        let is_correct = attempt.feedback().map(|feedback| feedback.is_correct);
-        Ok(is_correct.is_some_and(|is_correct| self.session.record(is_correct)))
+
+        let Some(feedback) = attempt.feedback() else { return Ok(false) };
+        let is_correct = feedback.is_correct;
+        Ok(self.session.record(is_correct))
     }
 
-    /// Moves on from a checked problem to the next one, or to a new problem about the same idea.
-    pub(super) fn advance(&mut self, wants_similar: bool) -> Result<(), Error> {
+    /// Moves on to another problem, but only after the current one has been checked.
+    pub(super) fn advance(&mut self, next: NextProblem) -> Result<(), Error> {
+        if self.feedback().is_none() {
+            return Ok(());
+        }
         // Advancing would open a blank problem and let the reviewer answer it.
         if self.review.is_some() {
             return Ok(());
         }
         // Responses are handed in by position, so homework can't have extra problems.
-        if self.feedback().is_none() || wants_similar && self.source.is_homework() {
+        if next == NextProblem::Similar && self.source.is_homework() {
             return Ok(());
         }
+
+        // Work on a copy, so that the round stays as it is if the problem can't be generated.
         let mut session = self.session.clone();
-        if wants_similar {
-            session.try_similar();
-        } else {
-            session.advance();
+        match next {
+            NextProblem::InOrder => session.advance(),
+            NextProblem::Similar => session.try_similar(),
         }
         *self = Self::new(self.source, session)?;
         Ok(())
