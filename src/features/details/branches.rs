@@ -1,4 +1,4 @@
-//! The branches of the run: their tree, and a comparison of two of them.
+//! The *Branches* tab, which shows the run's branches as a tree and compares two of them.
 
 use kvorum_determinism::text::counts::grouped;
 use kvorum_determinism::time::{Duration, Time};
@@ -6,7 +6,7 @@ use kvorum_playground::Input;
 use kvorum_playground::view::{BranchDivergence, BranchView, ComparisonView, DivergentStep};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::abridged;
-use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state};
+use yew::{Callback, Html, MouseEvent, Properties, UseStateHandle, component, html, use_state};
 
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
@@ -20,7 +20,7 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) branches: Vec<BranchView>,
     pub(crate) comparison: Option<ComparisonView>,
-    /// The instant that is shown.
+    /// The time on screen.
     pub(crate) now: Time,
     /// Increases when the branches may have advanced, to trigger a render.
     pub(crate) feed: u64,
@@ -29,125 +29,140 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Branches(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
-    // The branch whose deletion awaits confirmation.
-    let to_delete = use_state(|| None::<usize>);
+    let pending_delete = use_state(|| None::<usize>);
+
     let apply = {
-        let (session, problem) = (props.session.clone(), problem.setter());
+        let session = props.session.clone();
+        let problem = problem.setter();
         Callback::from(move |input| problem.set(session.apply(input).err()))
     };
-    let rows = Rows {
-        props,
-        ends: &props.session.playground().ends(),
-        apply: &apply,
-        to_delete: &to_delete,
-    };
-    let is_alone = props.branches.iter().filter(|branch| !branch.is_gone).count() == 1;
+
+    let end_times = props.session.playground().ends();
+    let tree =
+        BranchTree { props, end_times: &end_times, apply: &apply, pending_delete: &pending_delete };
+    let has_one_branch = props.branches.iter().filter(|branch| !branch.is_gone).count() == 1;
+
     html! {
         <div class="branches stack">
-            if is_alone {
+            if has_one_branch {
                 <p class="quiet">
                     { "To start a new branch, undo an action or go back in time and do something \
                        different. The current branch will be kept." }
                 </p>
             }
-            { rows.tree(None) }
+            { tree.child_list(None) }
             { problem_alert(problem.as_deref()) }
             if let Some(comparison) = &props.comparison {
-                { compared(props, comparison, &apply) }
+                { comparison_section(props, comparison, &apply) }
             }
         </div>
     }
 }
 
 /// The context for rendering the rows of the tree.
-struct Rows<'a> {
+struct BranchTree<'a> {
     props: &'a Props,
-    ends: &'a [Time],
+    end_times: &'a [Time],
     apply: &'a Callback<Input>,
-    to_delete: &'a UseStateHandle<Option<usize>>,
+    /// The branch that the user has asked to delete, until they confirm or cancel.
+    pending_delete: &'a UseStateHandle<Option<usize>>,
 }
 
-impl Rows<'_> {
-    /// The branches that fork from this one, recursively.
-    fn tree(&self, from: Option<usize>) -> Html {
-        let leaves = |(_, branch): &(usize, &BranchView)| {
-            !branch.is_gone && branch.left.map(|(from, _)| from) == from
+impl BranchTree<'_> {
+    /// Lists the branches that were forked from `parent`, each with its own children. With `None`,
+    /// this is the whole tree.
+    fn child_list(&self, parent: Option<usize>) -> Html {
+        let is_child = |(_, branch): &(usize, &BranchView)| {
+            !branch.is_gone && branch.left.map(|(forked_from, _)| forked_from) == parent
         };
-        let all = self.props.branches.iter().enumerate();
-        let own: Vec<(usize, &BranchView)> = all.filter(leaves).collect();
-        if own.is_empty() {
+        let children: Vec<_> = self.props.branches.iter().enumerate().filter(is_child).collect();
+        if children.is_empty() {
             return html! { <span hidden=true /> };
         }
+
         html! {
             <ul
                 role="list"
                 class="branch-tree"
-                aria-label={if from.is_none() { "Branches" } else { "Child branches" }}
+                aria-label={if parent.is_none() { "Branches" } else { "Child branches" }}
             >
-                { for own.into_iter().map(|(place, branch)| self.row(place, branch)) }
+                { for children.into_iter().map(|(index, branch)| self.row(index, branch)) }
             </ul>
         }
     }
 
-    fn row(&self, place: usize, branch: &BranchView) -> Html {
-        let branches = &self.props.branches;
-        let left = branch.left.and_then(|(from, at)| Some((branches.get(from)?, at)));
-        let left = left.map_or("from the beginning".to_string(), |(from, at)| {
-            format!("from {} at {}", from.name, clock_text(at))
-        });
-        let actions = if branch.actions == 1 { "action" } else { "actions" };
-        let end = self.ends.get(place).copied().unwrap_or_default();
-        let about = format!("{left} to {}, {} {actions}", clock_text(end), branch.actions);
-        // Even a branch that plays differently still has all its actions, at their times.
-        let differs = branch.differs_from.map(|event| {
+    /// One branch with its controls, followed by the branches that were forked from it.
+    fn row(&self, index: usize, branch: &BranchView) -> Html {
+        let on_rename = self.apply.reform(move |name: String| Input::Rename(index, name));
+        let divergence_note = branch.differs_from.map(|event| {
             format!("differs from the original recording starting at event {}", grouped(event))
         });
-        let on_name = self.apply.reform(move |name: String| Input::Rename(place, name));
+
         html! {
-            <li key={place}>
+            <li key={index}>
                 <div class="branch-row" data-current={branch.current.then_some("true")}>
-                    <BranchName name={branch.name.clone()} {on_name} />
+                    <BranchName name={branch.name.clone()} {on_rename} />
                     if branch.current { <span class="tag">{ "shown" }</span> }
-                    <small>{ about }</small>
-                    if let Some(differs) = differs { <small>{ differs }</small> }
-                    if !branch.current { { self.actions(place, &branch.name) } }
+                    <small>{ self.summary(index, branch) }</small>
+                    if let Some(note) = divergence_note { <small>{ note }</small> }
+                    if !branch.current { { self.controls(index, &branch.name) } }
                 </div>
-                { self.tree(Some(place)) }
+                { self.child_list(Some(index)) }
             </li>
         }
     }
 
-    /// The buttons of a branch that isn't shown, or the confirmation that replaces them.
-    fn actions(&self, place: usize, name: &str) -> Html {
-        if **self.to_delete == Some(place) {
-            self.last_question(place, name)
+    /// Says where a branch starts and ends, and how many actions it has.
+    fn summary(&self, index: usize, branch: &BranchView) -> String {
+        let branches = &self.props.branches;
+        let fork = branch.left.and_then(|(parent, at)| Some((branches.get(parent)?, at)));
+        let start = match fork {
+            Some((parent, at)) => format!("from {} at {}", parent.name, clock_text(at)),
+            None => "from the beginning".to_string(),
+        };
+
+        let end = self.end_times.get(index).copied().unwrap_or_default();
+        let noun = if branch.actions == 1 { "action" } else { "actions" };
+        format!("{start} to {}, {} {noun}", clock_text(end), branch.actions)
+    }
+
+    /// The buttons for a branch that isn't on screen, or the confirmation that replaces them.
+    fn controls(&self, index: usize, name: &str) -> Html {
+        if **self.pending_delete == Some(index) {
+            self.delete_confirmation(index, name)
         } else {
-            self.buttons(place, name)
+            self.buttons(index, name)
         }
     }
 
-    fn buttons(&self, place: usize, name: &str) -> Html {
+    /// A click handler that compares with a branch in the split view, or stops if `is_compared`.
+    fn toggle_comparison(&self, index: usize, is_compared: bool) -> Callback<MouseEvent> {
+        let apply = self.apply.clone();
+        let on_view_mode = self.props.session.sender().reform(Shortcut::View);
+
+        Callback::from(move |_: MouseEvent| {
+            if is_compared {
+                apply.emit(Input::Compare(None));
+                on_view_mode.emit(ViewMode::Cluster);
+            } else {
+                apply.emit(Input::Compare(Some(index)));
+                on_view_mode.emit(ViewMode::SplitView);
+            }
+        })
+    }
+
+    /// A branch's *Show*, *Compare*, and *Delete…* buttons.
+    fn buttons(&self, index: usize, name: &str) -> Html {
         let comparison = self.props.comparison.as_ref();
-        let is_compared = comparison.is_some_and(|comparison| comparison.with == place);
-        let on_compare = {
-            let (apply, on_view_mode) =
-                (self.apply.clone(), self.props.session.sender().reform(Shortcut::View));
-            Callback::from(move |_: web_sys::MouseEvent| {
-                apply.emit(Input::Compare((!is_compared).then_some(place)));
-                on_view_mode.emit(if is_compared {
-                    ViewMode::Cluster
-                } else {
-                    ViewMode::SplitView
-                });
-            })
-        };
+        let is_compared = comparison.is_some_and(|comparison| comparison.with == index);
+
         html! {
             <>
                 <button
                     key="show"
                     type="button"
                     class="button compact"
-                    onclick={self.apply.reform(move |_| Input::Branch(place))}
+                    onclick={self.apply.reform(move |_| Input::Branch(index))}
                     aria-label={format!("Show branch {name}")}
                 >
                     { "Show" }
@@ -158,7 +173,7 @@ impl Rows<'_> {
                     class="button compact"
                     aria-pressed={is_compared.to_string()}
                     aria-label={format!("Compare with branch {name}")}
-                    onclick={on_compare}
+                    onclick={self.toggle_comparison(index, is_compared)}
                 >
                     { "Compare" }
                 </button>
@@ -167,7 +182,7 @@ impl Rows<'_> {
                     type="button"
                     class="button compact"
                     aria-label={format!("Delete branch {name}…")}
-                    onclick={self.ask(Some(place))}
+                    onclick={self.set_pending_delete(Some(index))}
                 >
                     { "Delete…" }
                 </button>
@@ -175,15 +190,16 @@ impl Rows<'_> {
         }
     }
 
-    /// The confirmation before a branch is deleted, which can't be undone.
-    fn last_question(&self, place: usize, name: &str) -> Html {
-        let on_delete = {
-            let (apply, asked) = (self.apply.clone(), self.to_delete.setter());
-            Callback::from(move |_: web_sys::MouseEvent| {
-                asked.set(None);
-                apply.emit(Input::Delete(place));
-            })
-        };
+    /// Asks before deleting a branch, because that can't be undone.
+    fn delete_confirmation(&self, index: usize, name: &str) -> Html {
+        let apply = self.apply.clone();
+        let pending_delete = self.pending_delete.setter();
+        let on_delete = Callback::from(move |_: MouseEvent| {
+            pending_delete.set(None);
+            apply.emit(Input::Delete(index));
+        });
+        let on_keep = self.set_pending_delete(None);
+
         html! {
             <>
                 <button
@@ -195,38 +211,43 @@ impl Rows<'_> {
                 >
                     { "Delete forever" }
                 </button>
-                <button key="keep" type="button" class="button compact" onclick={self.ask(None)}>
+                <button key="keep" type="button" class="button compact" onclick={on_keep}>
                     { "Keep it" }
                 </button>
             </>
         }
     }
 
-    fn ask(&self, about: Option<usize>) -> Callback<web_sys::MouseEvent> {
-        set_state(self.to_delete).reform(move |_| about)
+    /// A click handler that shows the confirmation for a branch, or hides it for `None`.
+    fn set_pending_delete(&self, index: Option<usize>) -> Callback<MouseEvent> {
+        set_state(self.pending_delete).reform(move |_| index)
     }
 }
 
 #[derive(Properties, PartialEq)]
 struct NameProps {
     name: String,
-    on_name: Callback<String>,
+    on_rename: Callback<String>,
 }
 
-/// The field for a branch's name. It has its own state, so that typed text survives the renders of
-/// a running cluster.
+/// The field for renaming a branch. It keeps the draft in its own state, because a running cluster
+/// would otherwise reset the text on every render.
 #[component]
 fn BranchName(props: &NameProps) -> Html {
-    let typed = use_state(|| None::<String>);
-    let oninput = set_state(&typed).reform(|event| Some(field_value(event)));
+    let draft = use_state(|| None::<String>);
+
+    let oninput = set_state(&draft).reform(|event| Some(field_value(event)));
     let onchange = {
-        let (typed, on_name) = (typed.setter(), props.on_name.clone());
+        let draft = draft.setter();
+        let on_rename = props.on_rename.clone();
         Callback::from(move |event: web_sys::Event| {
-            on_name.emit(field_value(event));
-            typed.set(None);
+            on_rename.emit(field_value(event));
+            draft.set(None);
         })
     };
-    let value = (*typed).clone().unwrap_or_else(|| props.name.clone());
+
+    let value = (*draft).clone().unwrap_or_else(|| props.name.clone());
+
     html! {
         <input
             type="text"
@@ -240,18 +261,22 @@ fn BranchName(props: &NameProps) -> Html {
     }
 }
 
-fn compared(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>) -> Html {
-    let name = |place: Option<usize>| {
-        place.and_then(|place| props.branches.get(place)).map_or("", |branch| branch.name.as_str())
-    };
-    let ours = name(props.branches.iter().position(|branch| branch.current));
-    let theirs = name(Some(comparison.with));
+/// Compares the branch on screen with another one, showing where they diverge and how their nodes
+/// differ.
+fn comparison_section(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>) -> Html {
+    let name_of =
+        |index: usize| props.branches.get(index).map_or("", |branch| branch.name.as_str());
+    let ours = props.branches.iter().position(|branch| branch.current).map_or("", name_of);
+    let theirs = name_of(comparison.with);
+
+    // The other branch stops at its end, so it can be behind the time on screen.
     let at = clock_text(comparison.at);
     let title = if comparison.at < props.now {
         format!("Nodes in {ours} now, compared with the end of {theirs} ({at})")
     } else {
         format!("Nodes at {at}")
     };
+
     let differences = match &comparison.nodes {
         None => html! { <p role="status">{ format!("Replaying {theirs} up to this point…") }</p> },
         Some(nodes) if nodes.is_empty() => {
@@ -261,46 +286,42 @@ fn compared(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>)
             html! { <>{ for nodes.iter().map(|node| difference(node, ours, theirs)) }</> }
         }
     };
+
     html! {
         <section
             class="group comparison"
             aria-label={format!("Branch {ours} and branch {theirs}")}
         >
             <h3>{ format!("{ours} and {theirs}") }</h3>
-            { parting(comparison.parting.as_ref(), ours, theirs, apply) }
+            { first_difference(comparison.parting.as_ref(), ours, theirs, apply) }
             <h3>{ title }</h3>
             { differences }
         </section>
     }
 }
 
-fn parting(
-    parting: Option<&BranchDivergence>,
+/// Shows the first step that differs between the branches named `ours` and `theirs`, with a button
+/// that goes to just before it. `divergence` is `None` while the search is still running.
+fn first_difference(
+    divergence: Option<&BranchDivergence>,
     ours: &str,
     theirs: &str,
     apply: &Callback<Input>,
 ) -> Html {
-    let step = |name: &str, step: &Option<DivergentStep>| {
-        let words = step.as_ref().map_or("hasn't run this far".to_string(), |step| {
-            let text = step.text.as_deref().unwrap_or("no effect");
-            format!("{}: {text}", clock_text(step.at))
-        });
-        let words = abridged(&words);
-        html! {
-            <div key={name.to_string()}><dt>{ name }</dt><dd>{ text_with_marks(&words) }</dd></div>
-        }
-    };
-    match parting {
+    match divergence {
         None => html! { <p role="status">{ "Looking for the first step that differs…" }</p> },
         Some(BranchDivergence::Nowhere) => {
             html! { <p>{ "The two branches are identical so far." }</p> }
         }
-        Some(found @ BranchDivergence::At { ours: mine, theirs: other }) => {
+        Some(found @ BranchDivergence::At { ours: our_step, theirs: their_step }) => {
             let just_before = found.at().unwrap_or_default() - Duration::from_micros(1);
             html! {
                 <>
                     <p>{ "The first step that differs:" }</p>
-                    <dl class="parting">{ step(ours, mine) }{ step(theirs, other) }</dl>
+                    <dl class="parting">
+                        { step_row(ours, our_step.as_ref()) }
+                        { step_row(theirs, their_step.as_ref()) }
+                    </dl>
                     <button
                         type="button"
                         class="button compact"
@@ -311,5 +332,23 @@ fn parting(
                 </>
             }
         }
+    }
+}
+
+/// Describes what a branch did at the point of divergence. `step` is `None` if it ends earlier.
+fn step_row(branch_name: &str, step: Option<&DivergentStep>) -> Html {
+    let description = match step {
+        Some(step) => {
+            let text = step.text.as_deref().unwrap_or("no effect");
+            format!("{}: {text}", clock_text(step.at))
+        }
+        None => "hasn't run this far".to_string(),
+    };
+
+    html! {
+        <div key={branch_name.to_string()}>
+            <dt>{ branch_name }</dt>
+            <dd>{ text_with_marks(&abridged(&description)) }</dd>
+        </div>
     }
 }

@@ -1,8 +1,8 @@
-//! The answer to "Why?": the list of the events that led to something, the oldest first. A click
-//! goes to an event.
+//! The *Why?* button and its explanation, which lists the events that led to something, oldest
+//! first.
 //!
-//! Each event names its causes by their numbers. Writes to disks are left out unless the user asks
-//! for them. An event that was caused by such a write then names the causes of the write.
+//! Each event refers to its causes by number. Disk writes are hidden unless the user asks for them,
+//! and an event that was caused by a hidden write refers to that write's causes instead.
 
 use std::rc::Rc;
 
@@ -21,7 +21,7 @@ use crate::ui::widgets::choices::switch;
 use crate::ui::widgets::events::set_state;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
-/// Matches a “Why?” button that has the focus.
+/// Matches a *Why?* button that has focus.
 const FOCUSED_WHY_BUTTON: &str = ".why:focus, .verdict-asks button:focus";
 
 #[derive(Properties, PartialEq)]
@@ -29,53 +29,46 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) pointer: Pointer,
     pub(crate) explanation: Rc<Explanation>,
-    /// The number of events up to the shown instant.
-    pub(crate) events: u64,
+    /// The number of events up to the time on screen, which identifies the current step.
+    pub(crate) event_count: u64,
 }
 
 #[component]
 pub(crate) fn CauseList(props: &Props) -> Html {
-    let details = use_state_eq(|| false);
     let Explanation { question, at, answer, unseen } = &*props.explanation;
-    // The focus moves to the answer only if the button that asked has it still.
+
+    let shows_disk_writes = use_state_eq(|| false);
     use_effect_with((question.clone(), *at), |_| {
+        // Don't steal the focus if the user has moved on since clicking the button.
         if dom::exists(FOCUSED_WHY_BUTTON) {
             focus::set(".reason");
             dom::scroll_to_top_of(".reason");
         }
     });
-    let words = match answer {
-        Ok(steps)
-            if unseen.is_some()
-                && matches!(steps[..], [CauseView { kind: CauseKind::Server, .. }]) =>
-        {
-            format!("No cause was observed for this: {question} (at {at}).")
-        }
-        Ok(steps) => format!("{} led to this: {question} (at {at}).", counted(steps)),
-        Err(instead) => instead.clone(),
-    };
-    let steps = answer.as_ref().map(|steps| visible_rows(steps, *details)).unwrap_or_default();
-    let has_details =
-        answer.as_ref().is_ok_and(|steps| steps.iter().any(|step| step.kind.is_detail()));
-    // A message that was never sent leaves no record, so add a caveat. A trace needs none: its
-    // answer lists the faults.
-    let has_silence = props.session.observed().is_none()
-        && answer.as_ref().is_ok_and(|steps| {
-            steps.iter().any(|step| matches!(step.kind, CauseKind::Timer | CauseKind::Broken))
-        });
+
+    let on_disk_writes = set_state(&shows_disk_writes);
+
+    let steps = answer.as_deref().unwrap_or_default();
+    let rows = visible_rows(steps, *shows_disk_writes);
+    let has_disk_writes = steps.iter().any(|step| step.kind.is_detail());
+    // A message that never arrived isn't listed, although it may explain a timeout or a violation.
+    // A trace needs no such caveat, because its explanation lists the faults.
+    let needs_caveat = props.session.observed().is_none()
+        && steps.iter().any(|step| matches!(step.kind, CauseKind::Timer | CauseKind::Broken));
+
     html! {
         <section class="reason" tabindex="-1" aria-label={format!("Why: {question}")}>
-            <p class="reason-words" role="status">{ words }</p>
-            if has_details {
-                { switch(html! { "Include disk writes" }, *details, &set_state(&details)) }
+            <p class="reason-words" role="status">{ summary(&props.explanation) }</p>
+            if has_disk_writes {
+                { switch(html! { "Include disk writes" }, *shows_disk_writes, &on_disk_writes) }
             }
             <ol
                 role="list"
                 class="lined-list"
             >
-                { for steps.iter().map(|step| row(props, step)) }
+                { for rows.iter().map(|row| step_item(props, row)) }
             </ol>
-            <p class="quiet" hidden={!has_silence}>
+            <p class="quiet" hidden={!needs_caveat}>
                 { "This list doesn't include messages that never arrived, so a crashed node or a \
                    broken link may also have played a part." }
             </p>
@@ -86,23 +79,42 @@ pub(crate) fn CauseList(props: &Props) -> Html {
     }
 }
 
-/// Counts the steps before the last one, which is the event in question. Disk writes are counted
-/// separately, since the list hides them by default.
-fn counted(steps: &[CauseView]) -> String {
-    let before = &steps[..steps.len().saturating_sub(1)];
-    let writes = before.iter().filter(|step| step.kind.is_detail()).count();
-    let words = |count: usize, one: &str, many: &str| match count {
-        0 => None,
-        1 => Some(one.to_string()),
-        _ => Some(format!("{count} {many}")),
+/// The sentence above the list, which counts the causes or says why there's no explanation.
+fn summary(explanation: &Explanation) -> String {
+    let Explanation { question, at, answer, unseen } = explanation;
+    let steps = match answer {
+        Ok(steps) => steps,
+        Err(reason) => return reason.clone(),
     };
-    let events = words(before.len() - writes, "One event", "events");
-    match (events, words(writes, "One disk write", "disk writes")) {
+
+    let is_lone_node_event = matches!(steps[..], [CauseView { kind: CauseKind::Server, .. }]);
+    if is_lone_node_event && unseen.is_some() {
+        return format!("No cause was observed for this: {question} (at {at}).");
+    }
+    format!("{} led to this: {question} (at {at}).", cause_count_text(steps))
+}
+
+/// Counts the causes for the start of a sentence, as in “3 events and one disk write.” Disk writes
+/// are counted separately, because the list hides them by default.
+fn cause_count_text(steps: &[CauseView]) -> String {
+    let count_text = |count: usize, singular: &str, plural: &str| match count {
+        0 => None,
+        1 => Some(singular.to_string()),
+        _ => Some(format!("{count} {plural}")),
+    };
+
+    // The last step is the event that the user asked about.
+    let causes = &steps[..steps.len().saturating_sub(1)];
+    let write_count = causes.iter().filter(|step| step.kind.is_detail()).count();
+    let events = count_text(causes.len() - write_count, "One event", "events");
+    let writes = count_text(write_count, "One disk write", "disk writes");
+
+    match (events, writes) {
         (None, None) => match steps.last().map(|step| step.kind) {
             Some(CauseKind::Timer) => "A timeout".to_string(),
             _ => "No earlier event".to_string(),
         },
-        (Some(words), None) | (None, Some(words)) => words,
+        (Some(text), None) | (None, Some(text)) => text,
         (Some(events), Some(writes)) => format!("{events} and {}", writes.to_lowercase()),
     }
 }
@@ -111,40 +123,45 @@ fn counted(steps: &[CauseView]) -> String {
 struct Row<'a> {
     number: usize,
     step: &'a CauseView,
-    from: Vec<usize>,
+    cause_numbers: Vec<usize>,
 }
 
-/// The steps that are shown. A step that is left out is replaced by its causes.
-fn visible_rows(steps: &[CauseView], details: bool) -> Vec<Row<'_>> {
+/// Numbers the visible steps from 1. A reference to a hidden disk write is replaced by references
+/// to that write's own causes.
+fn visible_rows(steps: &[CauseView], shows_disk_writes: bool) -> Vec<Row<'_>> {
     let mut rows: Vec<Row<'_>> = Vec::new();
-    // For each step: its own number or, if it is hidden, the numbers of its causes.
-    let mut numbers: Vec<Vec<usize>> = Vec::new();
+    // The row numbers that stand for each step so far: its own, or its causes' if it's hidden.
+    let mut numbers_by_step: Vec<Vec<usize>> = Vec::new();
+
     for step in steps {
-        let causes = step.causes.iter().filter_map(|cause| numbers.get(*cause));
-        let from: Vec<usize> =
-            causes.flatten().copied().collect::<SortedSet<_>>().into_iter().collect();
-        if step.kind.is_detail() && !details {
-            numbers.push(from);
-            continue;
+        let causes = step.causes.iter().filter_map(|cause| numbers_by_step.get(*cause));
+        let distinct: SortedSet<usize> = causes.flatten().copied().collect();
+        let cause_numbers: Vec<usize> = distinct.into_iter().collect();
+
+        if step.kind.is_detail() && !shows_disk_writes {
+            numbers_by_step.push(cause_numbers);
+        } else {
+            let number = rows.len() + 1;
+            numbers_by_step.push(vec![number]);
+            rows.push(Row { number, step, cause_numbers });
         }
-        let number = rows.len() + 1;
-        numbers.push(vec![number]);
-        rows.push(Row { number, step, from });
     }
     rows
 }
 
-fn row(props: &Props, row: &Row<'_>) -> Html {
-    let Row { number, step, from } = row;
+/// One step of the explanation, with a button that goes to its event.
+fn step_item(props: &Props, row: &Row<'_>) -> Html {
+    let Row { number, step, cause_numbers } = row;
     let onclick = go_to_cause(&props.session, &props.pointer, step);
-    let from: Vec<String> = from.iter().map(ToString::to_string).collect();
-    let is_here = step.events == props.events;
+    let causes: Vec<String> = cause_numbers.iter().map(ToString::to_string).collect();
+    let is_current = step.events == props.event_count;
+
     html! {
         <li
             key={*number}
             class="reason-step"
             data-kind={step.kind.name()}
-            aria-current={is_here.then_some("step")}
+            aria-current={is_current.then_some("step")}
             data-node={step.node.map(|node| node.0.to_string())}
         >
             <span class="reason-number">{ *number }</span>
@@ -160,8 +177,8 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
                 <span class="tag" data-tone={(step.kind == CauseKind::Broken).then_some("fault")}>
                     { kind_label(step.kind) }
                 </span>
-                <span class="reason-from" hidden={from.is_empty()}>
-                    { format!("from {}", from.join(", ")) }
+                <span class="reason-from" hidden={causes.is_empty()}>
+                    { format!("from {}", causes.join(", ")) }
                 </span>
                 <p>{ text_with_marks(&abridged(&step.text)) }</p>
             </div>
@@ -169,27 +186,30 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
     }
 }
 
-/// The click handler that goes to where something happened, and marks the node.
+/// A click handler that goes to the event and highlights the node where it happened.
 pub(super) fn go_to_cause(
     session: &Session,
     pointer: &Pointer,
     cause: &CauseView,
 ) -> Callback<yew::MouseEvent> {
-    let (session, pointer, spot, node) = (session.clone(), pointer.clone(), cause.spot, cause.node);
+    let session = session.clone();
+    let pointer = pointer.clone();
+    let CauseView { spot, node, .. } = *cause;
+
     Callback::from(move |_| {
         session.send(Input::Return(spot));
         pointer.point(node.map(Highlight::Node));
     })
 }
 
-/// A small button that asks for the reason of something: `Why term 3 on n2?`.
-pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
+/// A small *Why?* button. Screen readers also announce `subject`, as in “Why term 3 on n2?”
+pub(crate) fn why_button(session: &Session, question: Question, subject: &str) -> Html {
     let onclick = session.on_click(Input::Why(question));
     html! {
         <button
             type="button"
             class="button text compact underlined why"
-            aria-label={format!("Why {what}?")}
+            aria-label={format!("Why {subject}?")}
             {onclick}
         >
             { "Why?" }

@@ -3,8 +3,8 @@
 //! and where it became unavoidable. One that holds shows its evidence, and one that wasn't checked
 //! shows why.
 //!
-//! A property that breaks after the instant that is shown is listed too, so that it stays there
-//! when the user goes back along the events that led to it.
+//! A property that's violated after the time on screen is marked too, so that it stays in view
+//! while the user steps back through the events that led to the violation.
 
 use std::rc::Rc;
 
@@ -17,7 +17,9 @@ use kvorum_playground::view::{
 use kvorum_render::format::sentences::{abridged, sentence};
 use kvorum_script::Question;
 use kvorum_sim::check::{Judgment, Judgments, Property, evidence_of};
-use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
+use yew::{
+    Callback, Html, Properties, UseStateHandle, component, html, use_effect_with, use_state_eq,
+};
 
 use crate::features::details::causes::{CauseList, go_to_cause};
 use crate::model::Event;
@@ -35,99 +37,155 @@ pub(crate) struct Props {
     pub(crate) pointer: Pointer,
     /// Increases when there are new events, to trigger a render.
     pub(crate) feed: u64,
-    /// The last “Why?” question, with its answer.
-    pub(crate) reason: Option<Rc<Explanation>>,
-    /// The number of events up to the shown instant, to mark the current step of that answer.
-    pub(crate) events: u64,
+    /// The last *Why?* question, with its explanation.
+    pub(crate) explanation: Option<Rc<Explanation>>,
+    /// The number of events up to the time on screen, to mark the explanation's current step.
+    pub(crate) event_count: u64,
 }
 
 /// The property that the clients view visualizes.
 const LINEARIZABILITY: &str = "linearizability";
 
+/// The list is sorted in the order of these variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum PropertyState {
-    Broken,
-    /// It breaks after the instant that is shown.
-    Later,
+    Violated,
+    /// The violation comes after the time on screen.
+    ViolatedLater,
     Holds,
-    NotJudged,
+    NotChecked,
 }
 
-/// A property, its state, and the known reasons why it broke.
+/// Everything that's known about one property in the list.
 pub(crate) struct VerdictRow {
     verdict: Verdict,
     state: PropertyState,
     judgment: Option<Judgment>,
-    found: Option<Contradiction>,
+    /// The facts that make up the violation, once they've been found.
+    contradiction: Option<Contradiction>,
+}
+
+impl VerdictRow {
+    /// Looks up the judgment and the contradiction for a verdict's property, and derives its state.
+    fn new(verdict: Verdict, judgments: &Judgments, contradictions: &[Contradiction]) -> Self {
+        let property = verdict.property;
+        let contradiction = contradictions.iter().find(|found| found.property == property).cloned();
+        let judgment = judgments
+            .iter()
+            .find(|(name, _)| *name == property)
+            .map(|(_, judgment)| judgment.clone());
+
+        let state = if verdict.broken.is_some() {
+            PropertyState::Violated
+        } else if contradiction.is_some() {
+            PropertyState::ViolatedLater
+        } else if matches!(judgment, Some(Judgment::Holds { .. })) {
+            PropertyState::Holds
+        } else {
+            PropertyState::NotChecked
+        };
+        Self { verdict, state, judgment, contradiction }
+    }
 }
 
 #[component]
 pub(crate) fn ChecksTab(props: &Props) -> Html {
-    let opened = use_state_eq(|| None::<&'static str>);
-    let playground = props.session.playground();
-    let shown = props.session.shown();
-    let judged = judged(shown.verdicts(), &shown.judgments(), &shown.contradictions());
-    drop(shown);
-    let missing =
-        judged.iter().find(|one| one.state == PropertyState::Broken && one.found.is_none());
-    let missing = missing.map(|one| one.verdict.property).filter(|_| !playground.is_playing());
-    let turning =
-        playground.turning_point().filter(|_| props.session.observed().is_none()).cloned();
-    let run = playground.run_id();
-    drop(playground);
-    {
-        // Search for the contradicting facts at once, without waiting for a click.
-        let session = props.session.clone();
-        use_effect_with((missing, run), move |(missing, _)| {
-            if let Some(property) = *missing {
-                // A refusal during a seek is harmless: the question is asked again afterwards.
+    let session = &props.session;
+    let rows = {
+        let shown = session.shown();
+        judged(shown.verdicts(), &shown.judgments(), &shown.contradictions())
+    };
+
+    // The property whose *Why?* list is open.
+    let explained = use_state_eq(|| None::<&'static str>);
+
+    // Once the run is paused, look for the evidence of a violation without waiting for a click.
+    let is_playing = session.playground().is_playing();
+    let to_investigate = if is_playing { None } else { violation_without_evidence(&rows) };
+    let run_id = session.playground().run_id();
+    use_effect_with((to_investigate, run_id), {
+        let session = session.clone();
+        move |(to_investigate, _)| {
+            if let Some(property) = *to_investigate {
+                // A rejection during a seek is harmless, because we ask again afterward.
                 session.send(Event::Background(Input::Why(Question::Broken(property))));
             }
-        });
-    }
-    let words = heading(&judged, props.session.observed().is_some());
-    let on_open = {
-        let (opened, session) = (opened.clone(), props.session.clone());
-        Callback::from(move |property: &'static str| {
-            if *opened == Some(property) {
-                opened.set(None);
-            } else {
-                session.send(Input::Why(Question::Broken(property)));
-                opened.set(Some(property));
-            }
-        })
-    };
-    let rows = judged.iter().map(|row| property(props, row, *opened, &on_open, turning.as_ref()));
+        }
+    });
+
+    let on_why = toggle_explanation(session, &explained);
+
+    let is_observed = session.observed().is_some();
+    let turning_point =
+        if is_observed { None } else { session.playground().turning_point().cloned() };
+    let items = rows
+        .iter()
+        .map(|row| property_item(props, row, *explained, &on_why, turning_point.as_ref()));
 
     html! {
         <div class="verdicts" role="group" aria-label="Property checks">
-            <p class="verdicts-words" role="status">{ words }</p>
-            <ul role="list">{ for rows }</ul>
+            <p class="verdicts-words" role="status">{ heading(&rows, is_observed) }</p>
+            <ul role="list">{ for items }</ul>
         </div>
     }
 }
 
-/// The sentence above the list.
+/// The first violated property whose contradicting facts haven't been found yet.
+fn violation_without_evidence(rows: &[VerdictRow]) -> Option<&'static str> {
+    rows.iter()
+        .find(|row| row.state == PropertyState::Violated && row.contradiction.is_none())
+        .map(|row| row.verdict.property)
+}
+
+/// A handler that asks why a property is violated, or closes the explanation if it's already open.
+fn toggle_explanation(
+    session: &Session,
+    explained: &UseStateHandle<Option<&'static str>>,
+) -> Callback<&'static str> {
+    let session = session.clone();
+    let explained = explained.clone();
+
+    Callback::from(move |property: &'static str| {
+        if *explained == Some(property) {
+            explained.set(None);
+        } else {
+            session.send(Input::Why(Question::Broken(property)));
+            explained.set(Some(property));
+        }
+    })
+}
+
+/// The summary above the list. For an observed cluster, it only claims that no violation was seen.
 pub(crate) fn heading(rows: &[VerdictRow], is_observed: bool) -> String {
     let count = |state| rows.iter().filter(|row| row.state == state).count() as u64;
-    let (all, open) = (rows.len() as u64, count(PropertyState::NotJudged));
-    let judged = counted(all - open, "property", "properties");
-    let words = match count(PropertyState::Broken) {
-        0 if open == all => return "No properties have been checked yet.".to_string(),
-        0 if is_observed => format!("Kvorum checked {judged} and saw no violations."),
-        0 if open == 0 => format!("All {judged} hold at this point."),
-        0 => format!("{judged} {} at this point.", noun(all - open, "holds", "hold")),
-        broken => {
-            return format!("{broken} of {all} properties {} violated.", noun(broken, "is", "are"));
-        }
+    let total = rows.len() as u64;
+    let violated = count(PropertyState::Violated);
+    let unchecked = count(PropertyState::NotChecked);
+    let checked = total - unchecked;
+
+    if violated > 0 {
+        let verb = noun(violated, "is", "are");
+        return format!("{violated} of {total} properties {verb} violated.");
+    }
+    if checked == 0 {
+        return "No properties have been checked yet.".to_string();
+    }
+
+    let properties = counted(checked, "property", "properties");
+    let summary = if is_observed {
+        format!("Kvorum checked {properties} and saw no violations.")
+    } else if unchecked == 0 {
+        format!("All {properties} hold at this point.")
+    } else {
+        format!("{properties} {} at this point.", noun(checked, "holds", "hold"))
     };
-    match open {
-        0 => words,
-        _ => format!("{words} {} not checked.", counted(open, "was", "were")),
+    match unchecked {
+        0 => summary,
+        _ => format!("{summary} {} not checked.", counted(unchecked, "was", "were")),
     }
 }
 
-/// How much evidence a property has, or why it is not judged and what would help.
+/// Says how much evidence supports a property, or why it wasn't checked and what would help.
 pub(crate) fn evidence(row: &VerdictRow) -> String {
     match &row.judgment {
         Some(Judgment::Holds { count, unit }) => format!("Evidence: {}.", unit.counted(*count)),
@@ -136,62 +194,57 @@ pub(crate) fn evidence(row: &VerdictRow) -> String {
     }
 }
 
-/// The broken ones first, in the order in which they broke; then those that break later. Those that
-/// are not judged come last.
+/// Builds a row for each property. Violations come first, in the order in which they happened,
+/// followed by later violations, the properties that hold, and those that weren't checked.
 pub(crate) fn judged(
     mut verdicts: Vec<Verdict>,
     judgments: &Judgments,
-    found: &[Contradiction],
+    contradictions: &[Contradiction],
 ) -> Vec<VerdictRow> {
+    // A property needs a row even if it only has a judgment.
     for property in judgments.iter().filter_map(|(name, _)| Property::named(name)) {
         if verdicts.iter().all(|verdict| verdict.property != property.name()) {
-            let (title, means, section) = (property.title(), property.means(), property.section());
             verdicts.push(Verdict {
                 property: property.name(),
-                title,
-                means,
-                section,
+                title: property.title(),
+                means: property.means(),
+                section: property.section(),
                 broken: None,
             });
         }
     }
-    let judge = |verdict: Verdict| {
-        let found = found.iter().find(|found| found.property == verdict.property).cloned();
-        let judgment = judgments.iter().find(|(name, _)| *name == verdict.property);
-        let judgment = judgment.map(|(_, judgment)| judgment.clone());
-        let state = match (&verdict.broken, &found, &judgment) {
-            (Some(_), ..) => PropertyState::Broken,
-            (None, Some(_), _) => PropertyState::Later,
-            (None, None, Some(Judgment::Holds { .. })) => PropertyState::Holds,
-            (None, None, _) => PropertyState::NotJudged,
-        };
-        VerdictRow { verdict, state, judgment, found }
-    };
-    let mut judged: Vec<VerdictRow> = verdicts.into_iter().map(judge).collect();
-    let at = |one: &VerdictRow| one.verdict.broken.as_ref().map_or(Time::END, |(at, _)| *at);
-    judged.sort_by_key(|one| (one.state, at(one)));
-    judged
+
+    let to_row = |verdict: Verdict| VerdictRow::new(verdict, judgments, contradictions);
+    let mut rows: Vec<VerdictRow> = verdicts.into_iter().map(to_row).collect();
+
+    let violated_at =
+        |row: &VerdictRow| row.verdict.broken.as_ref().map_or(Time::END, |(at, _)| *at);
+    rows.sort_by_key(|row| (row.state, violated_at(row)));
+    rows
 }
 
 /// Renders a property's line. It starts out expanded if the property is violated.
-fn property(
+fn property_item(
     props: &Props,
     row: &VerdictRow,
-    opened: Option<&'static str>,
-    on_open: &Callback<&'static str>,
-    turning: Option<&TurningPoint>,
+    explained: Option<&'static str>,
+    on_why: &Callback<&'static str>,
+    turning_point: Option<&TurningPoint>,
 ) -> Html {
     let VerdictRow { verdict, state, .. } = row;
-    let is_violated = matches!(state, PropertyState::Broken | PropertyState::Later);
-    let (standing, mark, status) = match state {
-        PropertyState::Broken => ("broken", "✕", "violated"),
-        PropertyState::Later => ("later", "◷", "violated later"),
+    let is_explained = explained == Some(verdict.property);
+    let turning_point = turning_point.filter(|point| point.property == verdict.property);
+
+    let is_violated = matches!(state, PropertyState::Violated | PropertyState::ViolatedLater);
+    let (state_attribute, mark, status) = match state {
+        PropertyState::Violated => ("broken", "✕", "violated"),
+        PropertyState::ViolatedLater => ("later", "◷", "violated later"),
         PropertyState::Holds => ("holds", "✓", "holds"),
-        PropertyState::NotJudged => ("not-judged", "?", "not checked"),
+        PropertyState::NotChecked => ("not-judged", "?", "not checked"),
     };
 
     html! {
-        <li key={verdict.property} class="verdict" data-standing={standing}>
+        <li key={verdict.property} class="verdict" data-standing={state_attribute}>
             <details open={is_violated}>
                 <summary>
                     <span class="verdict-title">{ verdict.title }</span>
@@ -203,10 +256,10 @@ fn property(
                 <div class="group">
                     <p>{ text_with_words(verdict.means) }</p>
                     if is_violated {
-                        { broken(props, row) }
-                        { asks(props, verdict.property, opened, on_open) }
-                        { turn(props, turning.filter(|turning| turning.property == verdict.property)) }
-                        { reason(props, opened.filter(|opened| *opened == verdict.property)) }
+                        { violation_details(props, row) }
+                        { violation_buttons(props, verdict.property, is_explained, on_why) }
+                        { turning_point_box(props, turning_point) }
+                        { cause_list(props, verdict.property, is_explained) }
                     } else {
                         <p>{ evidence(row) }</p>
                     }
@@ -220,36 +273,23 @@ fn property(
     }
 }
 
-/// Describes the violation, and the facts that contradict each other.
-fn broken(props: &Props, one: &VerdictRow) -> Html {
-    let found = one.found.as_ref();
-    let happened = match (&one.verdict.broken, found) {
+/// Says when and how a property is violated, followed by the evidence once it has been found.
+fn violation_details(props: &Props, row: &VerdictRow) -> Html {
+    let description = match (&row.verdict.broken, &row.contradiction) {
         (Some((at, how)), _) => {
-            let how = evidence_of(one.verdict.property, how);
-            format!("At {at}: {}", sentence(how))
+            format!("At {at}: {}", sentence(evidence_of(row.verdict.property, how)))
         }
-        (None, Some(found)) => format!("This property will be violated at {}.", found.broken_by.at),
+        (None, Some(contradiction)) => {
+            format!("This property will be violated at {}.", contradiction.broken_by.at)
+        }
         (None, None) => String::new(),
     };
-    let facts = found.map_or_else(Html::default, |found| {
-        let name = format!("Evidence that {} is violated", found.property);
-        html! {
-            <div class="contraries" role="group" aria-label={name}>
-                { for found.facts.iter().map(|fact| contrary(props, fact)) }
-                if one.state == PropertyState::Later {
-                    <div class="message-box contrary" data-tone="fault">
-                        <h3>{ "Where it's violated" }</h3>
-                        { go(props, &found.broken_by) }
-                    </div>
-                }
-            </div>
-        }
-    });
+
     html! {
         <>
-            <p class="problem">{ text_with_marks(&abridged(&happened)) }</p>
-            if found.is_some() {
-                { facts }
+            <p class="problem">{ text_with_marks(&abridged(&description)) }</p>
+            if let Some(contradiction) = &row.contradiction {
+                { contradicting_facts(props, contradiction, row.state) }
             } else {
                 <p class="quiet">{ "Looking for evidence of the violation…" }</p>
             }
@@ -257,7 +297,25 @@ fn broken(props: &Props, one: &VerdictRow) -> Html {
     }
 }
 
-fn contrary(props: &Props, fact: &ContraryFact) -> Html {
+/// A box for each fact. If the violation is still ahead, one more box lets the user go to it.
+fn contradicting_facts(props: &Props, contradiction: &Contradiction, state: PropertyState) -> Html {
+    let label = format!("Evidence that {} is violated", contradiction.property);
+
+    html! {
+        <div class="contraries" role="group" aria-label={label}>
+            { for contradiction.facts.iter().map(|fact| fact_box(props, fact)) }
+            if state == PropertyState::ViolatedLater {
+                <div class="message-box contrary" data-tone="fault">
+                    <h3>{ "Where it's violated" }</h3>
+                    { go_to_button(props, &contradiction.broken_by) }
+                </div>
+            }
+        </div>
+    }
+}
+
+/// One of the facts that make up a violation, with the event that made it true.
+fn fact_box(props: &Props, fact: &ContraryFact) -> Html {
     html! {
         <div
             key={fact.title.clone()}
@@ -267,49 +325,51 @@ fn contrary(props: &Props, fact: &ContraryFact) -> Html {
         >
             <h3>{ text_with_marks(&abridged(&fact.title)) }</h3>
             <p>{ text_with_marks(&abridged(&fact.made_by.text)) }</p>
-            { go(props, &fact.made_by) }
+            { go_to_button(props, &fact.made_by) }
         </div>
     }
 }
 
-/// A button that goes to where something happened, and marks the node.
-fn go(props: &Props, made_by: &CauseView) -> Html {
-    let onclick = go_to_cause(&props.session, &props.pointer, made_by);
+/// A button that goes to `event` and highlights the node where it happened.
+fn go_to_button(props: &Props, event: &CauseView) -> Html {
+    let onclick = go_to_cause(&props.session, &props.pointer, event);
     html! {
         <button type="button" class="button compact" {onclick}>
-            { format!("Go to {}", made_by.at) }
+            { format!("Go to {}", event.at) }
         </button>
     }
 }
 
-fn asks(
+/// The buttons for investigating a violated property.
+fn violation_buttons(
     props: &Props,
     property: &'static str,
-    opened: Option<&'static str>,
-    on_open: &Callback<&'static str>,
+    is_explained: bool,
+    on_why: &Callback<&'static str>,
 ) -> Html {
-    // A real cluster can't be played again with other rules.
-    let is_played = props.session.observed().is_none();
-    let is_open = opened == Some(property);
-    let on_avoid = props.session.on_click(Input::Bisect(property));
+    // Finding the turning point replays the run with all rules restored. A real cluster can't be
+    // replayed, and programs have no rules to restore.
+    let can_find_turning_point =
+        props.session.observed().is_none() && !props.session.playground().has_programs();
+    let on_find_turning_point = props.session.on_click(Input::Bisect(property));
+
     html! {
         <div class="row verdict-asks">
             <button
                 type="button"
                 class="button compact"
-                aria-expanded={is_open.to_string()}
+                aria-expanded={is_explained.to_string()}
                 aria-label={format!("Why is {property} violated?")}
-                onclick={on_open.reform(move |_| property)}
+                onclick={on_why.reform(move |_| property)}
             >
                 { "Why?" }
             </button>
-            // Programs have no rules that could be restored.
-            if is_played && !props.session.playground().has_programs() {
+            if can_find_turning_point {
                 <button
                     type="button"
                     class="button compact"
                     aria-label={format!("Find when it became unavoidable: {property}")}
-                    onclick={on_avoid}
+                    onclick={on_find_turning_point}
                 >
                     { "Find when it became unavoidable" }
                 </button>
@@ -327,9 +387,10 @@ fn asks(
     }
 }
 
-fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
-    let there = turning.and_then(|turning| Some((turning.spot?, turning.at?)));
-    let button = there.map_or_else(Html::default, |(spot, at)| {
+/// The result of *Find when it became unavoidable*, which is an empty box until there is one.
+fn turning_point_box(props: &Props, turning_point: Option<&TurningPoint>) -> Html {
+    let destination = turning_point.and_then(|point| Some((point.spot?, point.at?)));
+    let button = destination.map_or_else(Html::default, |(spot, at)| {
         let onclick = props.session.on_click(Input::Return(spot));
         html! {
             <button type="button" class="button compact" {onclick}>
@@ -337,33 +398,30 @@ fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
             </button>
         }
     });
+
     html! {
         <div class="message-box turning" role="status">
-            if let Some(turning) = turning {
-                <p>{ text_with_marks(&abridged(&turning.text)) }</p>
+            if let Some(point) = turning_point {
+                <p>{ text_with_marks(&abridged(&point.text)) }</p>
                 { button }
             }
         </div>
     }
 }
 
-/// The events that led to the violation, if the user has asked and the answer is ready.
-fn reason(props: &Props, opened: Option<&'static str>) -> Html {
-    let is_it = |reason: &&Rc<Explanation>| {
-        opened.is_some_and(|property| reason.question == Question::Broken(property))
-    };
-    match props.reason.as_ref().filter(is_it) {
-        Some(reason) => {
-            let events = props.events;
+/// The events that led to the violation, if the user has asked for them and they're ready.
+fn cause_list(props: &Props, property: &'static str, is_explained: bool) -> Html {
+    match &props.explanation {
+        Some(explanation) if is_explained && explanation.question == Question::Broken(property) => {
             html! {
                 <CauseList
                     session={props.session.clone()}
                     pointer={props.pointer.clone()}
-                    explanation={Rc::clone(reason)}
-                    {events}
+                    explanation={Rc::clone(explanation)}
+                    event_count={props.event_count}
                 />
             }
         }
-        None => html! { <span hidden=true /> },
+        _ => html! { <span hidden=true /> },
     }
 }

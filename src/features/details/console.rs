@@ -1,7 +1,7 @@
-//! The console: everything that can be clicked can be typed here.
+//! The *Console* tab, where the user can type commands instead of clicking.
 //!
-//! The core parses and answers the commands. This component adds history and completion, and runs
-//! pasted scripts.
+//! The playground parses and runs the commands. This component adds history and completion, and
+//! handles pasted scripts.
 
 use kvorum_playground::Input;
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
@@ -16,28 +16,34 @@ use crate::features::details::LogProps;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::{callback, field_value};
 
-/// The line that is being typed, and those before it.
+/// The state of the input field.
 #[derive(Clone, Default)]
 struct InputLine {
     text: String,
     history: Vec<String>,
-    /// The position in the history, counted back from the newest line.
-    back: usize,
+    /// How many lines back in the history the user has gone. At 0, they're typing a new line.
+    history_offset: usize,
+    /// The possible completions, if there are several.
     hints: Vec<String>,
 }
 
 #[component]
 pub(crate) fn Console(props: &LogProps) -> Html {
-    let line =
-        use_state(|| InputLine { history: typed_before(&props.session), ..InputLine::default() });
+    let shown = props.session.shown();
+    let next_line_id = shown.console(0).next_back().map_or(0, |line| line.id + 1);
+
+    let line = use_state(|| InputLine {
+        history: restore_history(&props.session),
+        ..InputLine::default()
+    });
     let output = use_node_ref();
-    let newest = props.session.shown().console(0).next_back().map_or(0, |line| line.id + 1);
-    use_effect_with((newest, output.clone()), |(_, output)| {
+    // Scroll to the bottom whenever a line is added.
+    use_effect_with((next_line_id, output.clone()), |(_, output)| {
         if let Some(output) = output.cast::<Element>() {
             output.set_scroll_top(output.scroll_height());
         }
     });
-    let playground = props.session.shown();
+
     html! {
         <div class="console">
             <div
@@ -47,14 +53,14 @@ pub(crate) fn Console(props: &LogProps) -> Html {
                 tabindex="0"
                 ref={output}
             >
-                if newest == 0 {
+                if next_line_id == 0 {
                     <p class="quiet">
                         { "Type " }
                         <code translate="no">{ "help" }</code>
                         { " to see the available commands." }
                     </p>
                 } else {
-                    <ol role="list">{ for playground.console(0).map(row) }</ol>
+                    <ol role="list">{ for shown.console(0).map(output_line) }</ol>
                 }
             </div>
             <p class="console-hints" translate="no" role="status">{ line.hints.join("   ") }</p>
@@ -63,31 +69,36 @@ pub(crate) fn Console(props: &LogProps) -> Html {
     }
 }
 
+/// The command field. Pasting several lines runs them right away and keeps what was already typed.
 fn input_form(session: &Session, line: &UseStateHandle<InputLine>) -> Html {
     let oninput = callback(line.clone(), move |line, event: InputEvent| {
         let text = field_value(event);
-        line.set(InputLine { text, back: 0, hints: Vec::new(), ..(**line).clone() });
+        line.set(InputLine { text, history_offset: 0, hints: Vec::new(), ..(**line).clone() });
     });
     let onsubmit = {
-        let (line, session) = (line.clone(), session.clone());
+        let line = line.clone();
+        let session = session.clone();
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
             submit(&session, &line);
         })
     };
     let onkeydown = {
-        let (line, session) = (line.clone(), session.clone());
-        Callback::from(move |event: KeyboardEvent| on_key(&session, &line, &event))
+        let line = line.clone();
+        let session = session.clone();
+        Callback::from(move |event: KeyboardEvent| on_keydown(&session, &line, &event))
     };
     let onpaste = {
-        let (line, session) = (line.clone(), session.clone());
+        let line = line.clone();
+        let session = session.clone();
         Callback::from(move |event: yew::Event| {
             if let Some(script) = pasted_script(&event) {
                 event.prevent_default();
-                run(&session, &line, &script, line.text.clone());
+                run_commands(&session, &line, &script, line.text.clone());
             }
         })
     };
+
     html! {
         <form class="console-form" {onsubmit}>
             <input
@@ -108,75 +119,93 @@ fn input_form(session: &Session, line: &UseStateHandle<InputLine>) -> Html {
     }
 }
 
-fn row(line: &ConsoleLine) -> Html {
+fn output_line(line: &ConsoleLine) -> Html {
     let kind = match line.kind {
         ConsoleKind::Input => "input",
         ConsoleKind::Output => "output",
         ConsoleKind::Error => "error",
     };
+
     let text = if line.kind == ConsoleKind::Input {
-        // A pasted script is long without any large value.
+        // A pasted script can be long even if its values are short, so abridge it line by line.
         line.text.lines().map(abridged).collect::<Vec<_>>().join("\n")
     } else {
         abridged(&line.text)
     };
-    // Commands and their output contain keys and values.
+
+    // Commands and their output contain keys and values, which the browser must not translate.
     let translate = (line.kind != ConsoleKind::Error).then_some("no");
     html! { <li key={line.id.to_string()} data-kind={kind} {translate}>{ text }</li> }
 }
 
-/// Rebuilds the history from the console's output, so that it survives a change of tabs.
-fn typed_before(session: &Session) -> Vec<String> {
-    let playground = session.shown();
-    let typed = playground.console(0).filter(|line| line.kind == ConsoleKind::Input);
-    typed.map(|line| line.text.trim_start_matches(['>', ' ', '›']).to_string()).collect()
+/// Rebuilds the history from the commands echoed in the output, so that it survives switching tabs.
+fn restore_history(session: &Session) -> Vec<String> {
+    const PROMPT_CHARS: [char; 3] = ['>', ' ', '›'];
+
+    let shown = session.shown();
+    let commands = shown.console(0).filter(|line| line.kind == ConsoleKind::Input);
+    commands.map(|line| line.text.trim_start_matches(PROMPT_CHARS).to_string()).collect()
 }
 
+/// Runs the typed command, unless it's blank, and clears the field.
 fn submit(session: &Session, line: &UseStateHandle<InputLine>) {
     let text = line.text.trim().to_string();
     if text.is_empty() {
         return;
     }
-    run(session, line, &text, String::new());
+    run_commands(session, line, &text, String::new());
 }
 
-/// Runs a line or a script, and leaves `rest` in the field.
-fn run(session: &Session, line: &UseStateHandle<InputLine>, text: &str, rest: String) {
-    // The console's output shows any error.
-    let _ = session.apply(Input::Console(text.to_string()));
-    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-    let history = line.history.iter().cloned().chain(lines.map(str::to_string)).collect();
-    line.set(InputLine { text: rest, history, ..InputLine::default() });
+/// Runs a command or a script and adds its lines to the history. The field then shows `next_text`.
+fn run_commands(
+    session: &Session,
+    line: &UseStateHandle<InputLine>,
+    script: &str,
+    next_text: String,
+) {
+    // Any error already appears in the console's output.
+    let _ = session.apply(Input::Console(script.to_string()));
+
+    let commands = script.lines().map(str::trim).filter(|command| !command.is_empty());
+    let history = line.history.iter().cloned().chain(commands.map(str::to_string)).collect();
+    line.set(InputLine { text: next_text, history, ..InputLine::default() });
 }
 
-/// The pasted text, if it has several lines: the input field would join them.
+/// Returns the pasted text if it has several lines, which the input field would join into one.
 fn pasted_script(event: &yew::Event) -> Option<String> {
-    let carried = event.dyn_ref::<ClipboardEvent>()?.clipboard_data()?;
-    carried.get_data("text/plain").ok().filter(|text| text.trim().contains('\n'))
+    let clipboard = event.dyn_ref::<ClipboardEvent>()?.clipboard_data()?;
+    clipboard.get_data("text/plain").ok().filter(|text| text.trim().contains('\n'))
 }
 
-fn on_key(session: &Session, line: &UseStateHandle<InputLine>, event: &KeyboardEvent) {
-    let back = match event.key().as_str() {
-        "ArrowUp" => (line.back + 1).min(line.history.len()),
-        "ArrowDown" => line.back.saturating_sub(1),
-        "Escape" => {
-            line.set(InputLine { hints: Vec::new(), ..(**line).clone() });
-            return;
+/// Browses the history with the arrow keys, completes with Tab, and hides the hints with Escape.
+fn on_keydown(session: &Session, line: &UseStateHandle<InputLine>, event: &KeyboardEvent) {
+    match event.key().as_str() {
+        "ArrowUp" => {
+            event.prevent_default();
+            recall_history(line, (line.history_offset + 1).min(line.history.len()));
         }
-        // With nothing to complete, Tab moves the focus as usual.
+        "ArrowDown" => {
+            event.prevent_default();
+            recall_history(line, line.history_offset.saturating_sub(1));
+        }
+        "Escape" => line.set(InputLine { hints: Vec::new(), ..(**line).clone() }),
         "Tab" if !event.shift_key() && !line.text.is_empty() => {
             let (text, hints) = complete(&line.text, session.shown().completions(&line.text));
+            // If there's nothing to complete, Tab moves the focus as usual.
             if text != line.text || !hints.is_empty() {
                 event.prevent_default();
                 line.set(InputLine { text, hints, ..(**line).clone() });
             }
-            return;
         }
-        _ => return,
-    };
-    event.prevent_default();
-    let text = line.history.iter().rev().nth(back.wrapping_sub(1)).cloned().unwrap_or_default();
-    line.set(InputLine { text, back, hints: Vec::new(), ..(**line).clone() });
+        _ => {}
+    }
+}
+
+/// Fills the field with the command from `history_offset` lines ago. An offset of 0 clears it.
+fn recall_history(line: &UseStateHandle<InputLine>, history_offset: usize) {
+    let index = line.history.len().checked_sub(history_offset);
+    let text = index.and_then(|index| line.history.get(index)).cloned().unwrap_or_default();
+    line.set(InputLine { text, history_offset, hints: Vec::new(), ..(**line).clone() });
 }
 
 /// Completes the last word to the candidates' common prefix. Also returns the candidates if several
@@ -184,19 +213,25 @@ fn on_key(session: &Session, line: &UseStateHandle<InputLine>, event: &KeyboardE
 pub(crate) fn complete(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
     let word = line.rfind(char::is_whitespace).map_or(line, |space| &line[space + 1..]);
     let head = &line[..line.len() - word.len()];
+
     match candidates.as_slice() {
         [] => (line.to_string(), Vec::new()),
         [only] => (format!("{head}{only} "), Vec::new()),
         [first, ..] => {
-            let agreed =
-                candidates.iter().fold(first.as_str(), |agreed, other| common(agreed, other));
-            let word = if agreed.len() > word.len() { agreed } else { word };
+            let prefix = candidates
+                .iter()
+                .fold(first.as_str(), |prefix, other| common_prefix(prefix, other));
+            let word = if prefix.len() > word.len() { prefix } else { word };
             (format!("{head}{word}"), candidates)
         }
     }
 }
 
-fn common<'a>(a: &'a str, b: &str) -> &'a str {
-    let end = a.char_indices().zip(b.chars()).find(|((_, a), b)| a != b).map(|((at, _), _)| at);
-    &a[..end.unwrap_or(a.len().min(b.len()))]
+fn common_prefix<'a>(a: &'a str, b: &str) -> &'a str {
+    for ((offset, a_char), b_char) in a.char_indices().zip(b.chars()) {
+        if a_char != b_char {
+            return &a[..offset];
+        }
+    }
+    &a[..a.len().min(b.len())]
 }

@@ -1,11 +1,11 @@
-//! The event log: one plain sentence for each event, the newest first. A click on its time goes to
-//! that instant.
+//! The *Events* tab, which describes each event in a sentence, newest first. Clicking an event's
+//! time goes to that moment.
 //!
-//! The list is a single tab stop. Inside it, the arrow keys move between events.
+//! The list is a single tab stop, and the arrow keys move between its events.
 //!
-//! The page holds only the newest events. While time passes it holds only as many as can be seen,
-//! unless the user scrolls or has the focus in the list. The app updates the list a few times a
-//! second, so that a fast run costs no more than a slow one.
+//! Only the newest events are rendered. During playback, that's just as many as fit, unless the
+//! user is reading the list. The app updates the list only a few times a second, so a fast run
+//! costs no more than a slow one.
 
 use kvorum_playground::view::{Sentence, Topic};
 use kvorum_playground::{Input, LogLine};
@@ -36,39 +36,35 @@ pub(crate) fn Events(props: &LogProps) -> Html {
     let filter = use_state(Filter::default);
     let is_filter_open = use_state(|| false);
     let search = use_state_eq(String::new);
-    let says = |sentence: &Sentence| {
-        search.is_empty() || !find_matches(&sentence.text, &search).is_empty()
-    };
-
     let list = use_node_ref();
-    let (height, is_read) = (use_state_eq(|| (0, 0)), use_state_eq(|| false));
-    use_size(&list, height.setter());
-    let on_read = callback((list.clone(), is_read.setter()), move |(list, is_read), ()| {
-        is_read.set(list.cast::<Element>().is_some_and(|list| reads(&list)))
+    let list_size = use_state_eq(|| (0, 0));
+    let is_reading = use_state_eq(|| false);
+    use_size(&list, list_size.setter());
+    let slots = use_mut_ref(Slots::default);
+
+    let update_reading = callback((list.clone(), is_reading.setter()), |(list, is_reading), ()| {
+        is_reading.set(list.cast::<Element>().is_some_and(|list| is_scrolled_or_focused(&list)))
     });
 
-    let playground = props.session.shown();
-    let is_glanced_at = playground.is_playing() && !*is_read && search.is_empty();
-    // No height is negative.
-    let seen = usize::try_from(height.1).unwrap_or_default() / MIN_ROW_HEIGHT + 2;
-    let shown = if is_glanced_at { seen.min(MAX_ROWS) } else { MAX_ROWS };
-    let lines = playground.lines(0).rev().filter(|line| filter.includes(line));
-    let newest: Vec<Sentence> = lines.map(LogLine::sentence).filter(says).take(shown).collect();
+    // During playback, skip the rows that are out of sight, unless the user may want to see them.
+    let shown = props.session.shown();
+    let needs_all_rows = !shown.is_playing() || *is_reading || !search.is_empty();
+    let (_, list_height) = *list_size;
+    let max_rows = if needs_all_rows { MAX_ROWS } else { rows_to_fill(list_height) };
 
-    let slots = use_mut_ref(Slots::default);
-    let numbers: Vec<_> = newest.iter().map(|sentence| sentence.id).collect();
-    let slots = slots.borrow_mut().of(&numbers);
-    let has_program_output = playground.lines(0).any(|line| line.topic() == Topic::Program);
-    let result = result_words(&search, newest.len());
-    let rows = newest
-        .iter()
-        .zip(slots)
-        .map(|(sentence, slot)| row(&props.session, (slot, sentence), &search));
+    let lines = shown.lines(0).rev().filter(|line| filter.includes(line));
+    let matches = lines.map(LogLine::sentence).filter(|event| matches_search(event, &search));
+    let events: Vec<Sentence> = matches.take(max_rows).collect();
+
+    let ids: Vec<_> = events.iter().map(|event| event.id).collect();
+    let keys = slots.borrow_mut().assign(&ids);
+    let rows = events.iter().zip(keys).map(|(event, key)| row(&props.session, key, event, &search));
+    let has_program_output = shown.lines(0).any(|line| line.topic() == Topic::Program);
 
     html! {
         <div class="events">
             <div class="event-search">
-                { search_field(&search, result) }
+                { search_field(&search, events.len()) }
                 { filter_button(&filter, &is_filter_open) }
             </div>
             if *is_filter_open {
@@ -76,7 +72,7 @@ pub(crate) fn Events(props: &LogProps) -> Html {
             } else {
                 <div hidden=true />
             }
-            // The list is not a live region: the announcer reads out the important events.
+            // The list isn't a live region, because the announcer reads out the important events.
             <div
                 class="event-list"
                 ref={list}
@@ -84,15 +80,15 @@ pub(crate) fn Events(props: &LogProps) -> Html {
                 aria-live="off"
                 aria-label="Events, newest first"
                 tabindex="0"
-                onkeydown={walk}
-                onscroll={on_read.reform(|_| ())}
-                onfocusin={on_read.reform(|_| ())}
-                onfocusout={on_read.reform(|_| ())}
+                onkeydown={on_list_keydown}
+                onscroll={update_reading.reform(|_| ())}
+                onfocusin={update_reading.reform(|_| ())}
+                onfocusout={update_reading.reform(|_| ())}
                 title="Use the arrow keys to select an event and Enter to jump to it"
             >
-                if newest.is_empty() {
+                if events.is_empty() {
                     <p class="quiet">
-                        { nothing_listed(playground.lines(0).next().is_some(), &search) }
+                        { empty_list_text(shown.lines(0).next().is_some(), &search) }
                     </p>
                 } else {
                     <ol role="list">{ for rows }</ol>
@@ -102,18 +98,33 @@ pub(crate) fn Events(props: &LogProps) -> Html {
     }
 }
 
-/// The text for an empty list. It says “latest” because older events are never listed.
-fn nothing_listed(has_any: bool, search: &str) -> &'static str {
-    match search {
-        _ if !has_any => "Nothing has happened yet.",
-        "" => "No recent events match the selected topics.",
-        _ => "No recent events match your search.",
+/// How many rows it takes to fill a list that's `height` pixels tall, with two to spare.
+fn rows_to_fill(height: i32) -> usize {
+    let whole_rows = usize::try_from(height).unwrap_or_default() / MIN_ROW_HEIGHT;
+    (whole_rows + 2).min(MAX_ROWS)
+}
+
+fn matches_search(event: &Sentence, search: &str) -> bool {
+    search.is_empty() || !find_matches(&event.text, search).is_empty()
+}
+
+/// Explains why the list is empty. It says “recent” because older events are never listed.
+fn empty_list_text(has_events: bool, search: &str) -> &'static str {
+    if !has_events {
+        "Nothing has happened yet."
+    } else if search.is_empty() {
+        "No recent events match the selected topics."
+    } else {
+        "No recent events match your search."
     }
 }
 
-fn search_field(search: &UseStateHandle<String>, result: Option<String>) -> Html {
+/// The search box, followed by the number of matches while it has text.
+fn search_field(search: &UseStateHandle<String>, match_count: usize) -> Html {
     let on_search =
         set_state(search).reform(|event| field_value(event).trim().to_ascii_lowercase());
+    let status = if search.is_empty() { None } else { Some(match_count_text(match_count)) };
+
     html! {
         <>
             <input
@@ -128,73 +139,77 @@ fn search_field(search: &UseStateHandle<String>, result: Option<String>) -> Html
                 spellcheck="false"
                 enterkeyhint="search"
             />
-            <span class="quiet" role="status">{ result }</span>
+            <span class="quiet" role="status">{ status }</span>
         </>
     }
 }
 
-/// Whether the user has scrolled the list or has the focus in it.
-fn reads(list: &Element) -> bool {
+fn is_scrolled_or_focused(list: &Element) -> bool {
     list.scroll_top() > 0 || list.matches(":focus-within").unwrap_or(false)
 }
 
-/// The number of matches, or `None` without a search.
-fn result_words(search: &str, count: usize) -> Option<String> {
+/// The search stops after `MAX_ROWS` matches, so a full list may have left some out.
+fn match_count_text(count: usize) -> String {
     let prefix = if count == MAX_ROWS { "at least " } else { "" };
-    (!search.is_empty()).then(|| format!("{prefix}{count} found"))
+    format!("{prefix}{count} found")
 }
 
-fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) -> Html {
-    let (topic, at) = (sentence.topic.name(), sentence.at);
+/// One event, with a button that goes to its time. Matches for `search` are highlighted.
+fn row(session: &Session, key: usize, event: &Sentence, search: &str) -> Html {
+    let at = event.at;
     let onclick = callback(session.clone(), move |session, _| {
         // Seeking replaces the rows, so move the focus to the list, which stays.
         focus::set(".event-list");
         session.send(Input::Seek(at));
     });
-    let name = format!("Go to {at}");
-    let text = abridged(&sentence.text);
-    let marks = if search.is_empty() { Vec::new() } else { find_matches(&text, search) };
+
+    let label = format!("Go to {at}");
+    let text = abridged(&event.text);
+    let matches = if search.is_empty() { Vec::new() } else { find_matches(&text, search) };
+
     html! {
         <li
-            key={slot}
+            key={key}
             class="event"
-            data-topic={topic}
-            data-detail={sentence.detail.then_some("true")}
+            data-topic={event.topic.name()}
+            data-detail={event.detail.then_some("true")}
         >
             <button
                 type="button"
                 class="button text compact event-at"
                 tabindex="-1"
-                aria-label={name.clone()}
-                title={name}
+                aria-label={label.clone()}
+                title={label}
                 {onclick}
             >
                 { at.to_string() }
             </button>
-            <span class="event-text">{ text_with_matches(&text, &marks) }</span>
+            <span class="event-text">{ text_with_matches(&text, &matches) }</span>
         </li>
     }
 }
 
-/// Moves the focus between the rows' time buttons with the arrow keys, Home and End.
-fn walk(event: KeyboardEvent) {
+/// Moves the focus between the rows' time buttons with the arrow keys, Home, and End.
+fn on_list_keydown(event: KeyboardEvent) {
     let target = event.target_dyn_into::<Element>();
     let row = target.as_ref().and_then(|target| target.closest("li").ok().flatten());
     let list = target.as_ref().and_then(|target| target.closest(".event-list").ok().flatten());
-    let first = || list.as_ref()?.query_selector("li").ok().flatten();
-    let last = || list.as_ref()?.query_selector("li:last-child").ok().flatten();
-    let next = match (event.key().as_str(), &row) {
+    let first_row = || list.as_ref()?.query_selector("li").ok().flatten();
+    let last_row = || list.as_ref()?.query_selector("li:last-child").ok().flatten();
+
+    let next_row = match (event.key().as_str(), &row) {
         ("ArrowDown", Some(row)) => row.next_element_sibling(),
         ("ArrowUp", Some(row)) => row.previous_element_sibling(),
-        ("ArrowDown", None) | ("Home", _) => first(),
-        ("End", _) => last(),
+        ("ArrowDown", None) | ("Home", _) => first_row(),
+        ("End", _) => last_row(),
         _ => return,
     };
+
     event.prevent_default();
     event.stop_propagation();
-    let time = next.and_then(|row| row.query_selector("button").ok().flatten());
-    if let Some(time) = time.and_then(|time| time.dyn_into::<HtmlElement>().ok()) {
+    let button = next_row.and_then(|row| row.query_selector("button").ok().flatten());
+    if let Some(button) = button.and_then(|button| button.dyn_into::<HtmlElement>().ok()) {
         // If the row has just been removed, the focus stays where it is.
-        let _ = time.focus();
+        let _ = button.focus();
     }
 }

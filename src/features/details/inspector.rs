@@ -12,7 +12,7 @@ use kvorum_render::format::words::{empty_log_words, safety_key, safety_words};
 use kvorum_script::Question;
 use yew::{Html, Properties, component, html};
 
-use crate::features::details::causes::{CauseList, why};
+use crate::features::details::causes::{CauseList, why_button};
 use crate::features::details::node_fields::node_fields;
 use crate::features::details::{machine, process, program};
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
@@ -30,17 +30,18 @@ pub(crate) struct Props {
     pub(crate) pointer: Pointer,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) selected: Option<NodeId>,
-    /// The last “Why?” question, with its answer.
-    pub(crate) reason: Option<Rc<Explanation>>,
-    /// The number of events up to the shown instant.
-    pub(crate) events: u64,
+    /// The last *Why?* question, with its explanation.
+    pub(crate) explanation: Option<Rc<Explanation>>,
+    /// The number of events up to the time on screen, to mark the explanation's current step.
+    pub(crate) event_count: u64,
 }
 
+/// Shows the selected node, or the first node if none is selected.
 #[component]
 pub(crate) fn Inspector(props: &Props) -> Html {
-    let chosen =
+    let selected_node =
         props.selected.and_then(|selected| props.nodes.iter().find(|node| node.id == selected));
-    let Some(node) = chosen.or_else(|| props.nodes.first()) else {
+    let Some(node) = selected_node.or_else(|| props.nodes.first()) else {
         return html! { <p class="empty-state">{ "There are no nodes to inspect." }</p> };
     };
     let session = &props.session;
@@ -49,11 +50,11 @@ pub(crate) fn Inspector(props: &Props) -> Html {
         <div class="inspector stack">
             { node_chooser(props, node.id) }
             <h3 class="hidden" translate="no">{ node.id.to_string() }</h3>
-            { reason(props, node.id) }
+            { cause_list(props, node.id) }
             if let Some(failure) = &node.failure {
                 <p class="problem">{ text_with_marks(&sentence(failure)) }</p>
             }
-            { node.process.as_deref().map(process::problems) }
+            { node.process.as_deref().map(process::problem_list) }
             { node_fields(session, node) }
             if node.has(Part::Store) {
                 <p>
@@ -66,11 +67,11 @@ pub(crate) fn Inspector(props: &Props) -> Html {
                     </button>
                 </p>
             }
-            { node.process.as_deref().and_then(process::printed) }
+            { node.process.as_deref().and_then(process::output_table) }
             { node.program.as_ref().map(|program| program::tables(session, node, program)) }
-            { followers(node) }
-            { machine::sliders(session, node) }
-            if node.has(Part::Log) { { log(session, node) } }
+            { follower_table(node) }
+            { machine::controls(session, node) }
+            if node.has(Part::Log) { { log_table(session, node) } }
         </div>
     }
 }
@@ -91,34 +92,36 @@ fn node_chooser(props: &Props, inspected: NodeId) -> Html {
     }
 }
 
-/// The answer to the last “Why?” question, if it is about this node.
-fn reason(props: &Props, node: NodeId) -> Html {
-    match props.reason.as_ref().filter(|reason| reason.question.node() == Some(node.0)) {
-        Some(reason) => html! {
+/// The explanation for the last *Why?* question, if it was about this node.
+fn cause_list(props: &Props, node: NodeId) -> Html {
+    match &props.explanation {
+        Some(explanation) if explanation.question.node() == Some(node.0) => html! {
             <CauseList
                 session={props.session.clone()}
                 pointer={props.pointer.clone()}
-                explanation={Rc::clone(reason)}
-                events={props.events}
+                explanation={Rc::clone(explanation)}
+                event_count={props.event_count}
             />
         },
-        None => html! { <div hidden=true /> },
+        _ => html! { <div hidden=true /> },
     }
 }
 
-fn or_none(index: u64) -> String {
+fn index_or_none(index: u64) -> String {
     if index == 0 { "none".to_string() } else { index.to_string() }
 }
 
-fn followers(node: &NodeView) -> Html {
+/// A leader's `matchIndex` and `nextIndex` for each follower.
+fn follower_table(node: &NodeView) -> Html {
     // A program keeps these numbers in its own memory, which a real process doesn't expose.
-    let is_program =
+    let is_progress_unknown =
         node.program.is_some() || node.process.as_ref().is_some_and(|process| !process.reports);
-    if node.followers.is_empty() || is_program {
+    if node.followers.is_empty() || is_progress_unknown {
         return html! { <div hidden=true /> };
     }
+
     let row = |follower: &FollowerView| {
-        let pace = match follower.pace {
+        let state = match follower.pace {
             ProgressStateView::Probing => "probing".to_string(),
             ProgressStateView::Streaming => "streaming".to_string(),
             ProgressStateView::Snapshot { bytes } => {
@@ -128,11 +131,12 @@ fn followers(node: &NodeView) -> Html {
         html! {
             <tr key={follower.id.0}>
                 <th scope="row" translate="no">{ follower.id.to_string() }</th>
-                <td>{ or_none(follower.match_index) }</td>
-                <td>{ follower.next_index }<small>{ pace }</small></td>
+                <td>{ index_or_none(follower.match_index) }</td>
+                <td>{ follower.next_index }<small>{ state }</small></td>
             </tr>
         }
     };
+
     html! {
         <table class="table">
             <caption>{ "What this node knows about the others" }</caption>
@@ -148,37 +152,18 @@ fn followers(node: &NodeView) -> Html {
     }
 }
 
-fn log(session: &Session, node: &NodeView) -> Html {
-    let id = node.id.0;
-    let row = |entry: &EntryView| {
-        let subject = format!("entry {} on n{id}", entry.index);
-        html! {
-            <tr key={entry.index.to_string()}>
-                <th scope="row">
-                    <span
-                        class="block"
-                        data-hue={hue(entry.term)}
-                        data-safety={safety_key(entry.safety)}
-                    >
-                        { entry.index }
-                    </span>
-                </th>
-                <td>{ entry.term }</td>
-                <td>
-                    <code translate="no">{ entry.what.to_string() }</code>
-                    <small>{ safety_words(entry.safety) }</small>
-                </td>
-                <td>{ why(session, Question::Entry(id, entry.index), &subject) }</td>
-            </tr>
-        }
-    };
-    let left_out = node.log_len.saturating_sub(node.log.len() as u64);
-    let caption = if left_out > 0 && !node.log.is_empty() {
+/// The end of the node's log, newest entry first.
+fn log_table(session: &Session, node: &NodeView) -> Html {
+    let row = |entry: &EntryView| entry_row(session, node.id, entry);
+
+    let omitted_count = node.log_len.saturating_sub(node.log.len() as u64);
+    let caption = if omitted_count > 0 && !node.log.is_empty() {
         format!("Log (last {} of {} entries)", node.log.len(), node.log_len)
     } else {
         "Log".to_string()
     };
-    let no_entries = if node.process.is_some() { empty_log_words(node) } else { "no entries yet" };
+    let empty_text = if node.process.is_some() { empty_log_words(node) } else { "no entries yet" };
+
     html! {
         <table class="table">
             <caption>{ caption }</caption>
@@ -193,8 +178,34 @@ fn log(session: &Session, node: &NodeView) -> Html {
             <tbody>
                 // A separate list, because Yew ignores keys in a list where some items have none.
                 { node.log.iter().rev().map(row).collect::<Html>() }
-                if node.log.is_empty() { <tr key="none"><td colspan="4">{ no_entries }</td></tr> }
+                if node.log.is_empty() { <tr key="none"><td colspan="4">{ empty_text }</td></tr> }
             </tbody>
         </table>
+    }
+}
+
+/// A log entry's index, term, and contents, with a *Why?* button.
+fn entry_row(session: &Session, node: NodeId, entry: &EntryView) -> Html {
+    let question = Question::Entry(node.0, entry.index);
+    let subject = format!("entry {} on n{}", entry.index, node.0);
+
+    html! {
+        <tr key={entry.index.to_string()}>
+            <th scope="row">
+                <span
+                    class="block"
+                    data-hue={hue(entry.term)}
+                    data-safety={safety_key(entry.safety)}
+                >
+                    { entry.index }
+                </span>
+            </th>
+            <td>{ entry.term }</td>
+            <td>
+                <code translate="no">{ entry.what.to_string() }</code>
+                <small>{ safety_words(entry.safety) }</small>
+            </td>
+            <td>{ why_button(session, question, &subject) }</td>
+        </tr>
     }
 }

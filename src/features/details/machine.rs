@@ -1,4 +1,4 @@
-//! The controls for a node's machine: its disk, its clock and its processor.
+//! The inspector's controls for a node's disk, clock, and CPU.
 
 use kvorum_playground::Input;
 use kvorum_playground::view::NodeView;
@@ -11,62 +11,74 @@ use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::settings::{single, span};
 
-/// Milliseconds.
-const FSYNCS: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
-/// Milliseconds.
-const CPU_TIMES: [u64; 9] = [0, 1, 2, 5, 10, 20, 50, 100, 200];
-/// Per cent of the true rate.
-const RATES: [u64; 15] = [50, 70, 80, 90, 95, 98, 99, 100, 101, 102, 105, 110, 120, 150, 200];
+// The values that the sliders stop at.
+const FSYNC_TIMES_MS: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
+const CPU_TIMES_MS: [u64; 9] = [0, 1, 2, 5, 10, 20, 50, 100, 200];
+const CLOCK_PERCENTS: [u64; 15] =
+    [50, 70, 80, 90, 95, 98, 99, 100, 101, 102, 105, 110, 120, 150, 200];
 
-/// The controls for the disk's state and latency, the clock's rate and the processor's speed.
-pub(crate) fn sliders(session: &Session, node: &NodeView) -> Html {
-    let (id, name) = (node.id, node.id.to_string());
-    let on_fsync = act(session, move |fsync| Some(Action::Disk { node: id, fsync }));
-    let on_cpu = act(session, move |takes| Some(Action::Cpu { node: id, takes }));
-    let on_rate = act(session, move |percent: u64| {
-        let rate = Some(Rate::from_millionths(u32::try_from(percent * 10_000).ok()?)?);
-        Some(Action::Clock { node: id, change: ClockChange { rate, ..ClockChange::default() } })
+const MILLIONTHS_PER_PERCENT: u64 = 10_000;
+
+/// A menu for the disk's state, and sliders for the fsync time, the clock rate, and the CPU time.
+pub(crate) fn controls(session: &Session, node: &NodeView) -> Html {
+    let id = node.id;
+    let on_fsync = action_callback(session, move |fsync| Some(Action::Disk { node: id, fsync }));
+    let on_cpu = action_callback(session, move |takes| Some(Action::Cpu { node: id, takes }));
+    let on_rate = action_callback(session, move |percent: u64| {
+        let millionths = u32::try_from(percent * MILLIONTHS_PER_PERCENT).ok()?;
+        let rate = Rate::from_millionths(millionths)?;
+        let change = ClockChange { rate: Some(rate), ..ClockChange::default() };
+        Some(Action::Clock { node: id, change })
     });
-    let rate = u64::from(node.clock_rate / 10_000);
+
+    let name = id.to_string();
+    let percent = u64::from(node.clock_rate) / MILLIONTHS_PER_PERCENT;
     let disk_label = format!("{name}'s fsync time");
     let clock_label = format!("{name}'s clock rate");
     let cpu_label = format!("{name}'s CPU time per event");
+
     html! {
         <section class="group machine" aria-label={format!("{name}'s machine")}>
-            { disk_choice(session, node) }
+            { disk_state_menu(session, node) }
             <Permit action={Action::Disk { node: id, fsync: node.fsync }}>
-                { span(disk_label, &FSYNCS, node.fsync, &millis(node.fsync), &on_fsync) }
+                { span(disk_label, &FSYNC_TIMES_MS, node.fsync, &millis(node.fsync), &on_fsync) }
             </Permit>
             <Permit action={Action::Clock { node: id, change: ClockChange::default() }}>
-                { single(clock_label, &RATES, rate, &format!("{rate} %"), on_rate) }
+                { single(clock_label, &CLOCK_PERCENTS, percent, &format!("{percent} %"), on_rate) }
             </Permit>
             <Permit action={Action::Cpu { node: id, takes: node.cpu }}>
-                { span(cpu_label, &CPU_TIMES, node.cpu, &millis(node.cpu), &on_cpu) }
+                { span(cpu_label, &CPU_TIMES_MS, node.cpu, &millis(node.cpu), &on_cpu) }
             </Permit>
         </section>
     }
 }
 
-/// Applies a control's action, and shows a notice if it is refused.
-fn act<T: 'static>(session: &Session, make: impl Fn(T) -> Option<Action> + 'static) -> Callback<T> {
+/// A callback that turns a control's value into an action and applies it. If the action is
+/// rejected, it shows the reason.
+fn action_callback<T: 'static>(
+    session: &Session,
+    to_action: impl Fn(T) -> Option<Action> + 'static,
+) -> Callback<T> {
     let session = session.clone();
     Callback::from(move |value| {
-        if let Some(Err(problem)) = make(value).map(|action| session.apply(Input::Act(action))) {
+        let Some(action) = to_action(value) else { return };
+        if let Err(problem) = session.apply(Input::Act(action)) {
             session.show_problem(problem);
         }
     })
 }
 
-/// The selector for how the node's disk treats writes.
-fn disk_choice(session: &Session, node: &NodeView) -> Html {
+/// The menu that sets how the node's disk handles writes.
+fn disk_state_menu(session: &Session, node: &NodeView) -> Html {
     let id = node.id;
-    let onchange = act(session, move |event: yew::Event| {
+    let onchange = action_callback(session, move |event: yew::Event| {
         let name = field_value(event);
         let state = DiskState::ALL.into_iter().find(|state| state.name() == name)?;
         Some(Action::SetDisk { node: id, state })
     });
+
     let option = |state: DiskState| {
-        let words = match state {
+        let label = match state {
             DiskState::Good => "ok",
             DiskState::Full => "disk full (node stops)",
             DiskState::Failing => "failing (node stops)",
@@ -74,10 +86,11 @@ fn disk_choice(session: &Session, node: &NodeView) -> Html {
         };
         html! {
             <option key={state.name()} value={state.name()} selected={node.disk == state}>
-                { words }
+                { label }
             </option>
         }
     };
+
     html! {
         <Permit action={Action::SetDisk { node: id, state: node.disk }}>
             <div class="field">

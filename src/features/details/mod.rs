@@ -37,7 +37,7 @@ use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::next_tab;
 
-/// The properties of the tabs that list lines.
+/// The properties of the *Events* and *Console* tabs.
 #[derive(Properties, PartialEq)]
 pub(crate) struct LogProps {
     pub(crate) session: Session,
@@ -60,13 +60,13 @@ pub(crate) struct Props {
     pub(crate) feed: u64,
     /// Whether the panel is open on a narrow screen, where it's a sheet.
     pub(crate) is_open: bool,
-    /// The last *Why?* question, with its answer.
+    /// The last *Why?* question, with its explanation.
     pub(crate) reason: Option<Rc<Explanation>>,
-    /// The number of events up to the shown instant, to mark the current step of that answer.
+    /// The number of events up to the time on screen, to mark the explanation's current step.
     pub(crate) events: u64,
     pub(crate) branches: Vec<BranchView>,
     pub(crate) comparison: Option<ComparisonView>,
-    /// The instant that's shown, which only matters to a comparison.
+    /// The time on screen, which only matters to a comparison.
     pub(crate) now: Time,
 }
 
@@ -146,17 +146,21 @@ fn tab_button(props: &Props, tab: Tab) -> Html {
 fn tab_content(props: &Props) -> Html {
     let session = props.session.clone();
     let pointer = props.pointer.clone();
-    let reason = props.reason.clone();
-    let Props { feed, events, selected, now, .. } = *props;
+    let explanation = props.reason.clone();
+    let Props { feed, events: event_count, selected, now, .. } = *props;
 
     match props.tab {
         Tab::Events => html! { <Events {session} {feed} /> },
         Tab::Requests => trace_list(&session, &props.request_traces),
         Tab::Inspector => {
             let nodes = props.nodes.clone();
-            html! { <Inspector {session} {pointer} {nodes} {selected} {reason} {events} /> }
+            html! {
+                <Inspector {session} {pointer} {nodes} {selected} {explanation} {event_count} />
+            }
         }
-        Tab::Checks => html! { <ChecksTab {session} {pointer} {feed} {reason} {events} /> },
+        Tab::Checks => {
+            html! { <ChecksTab {session} {pointer} {feed} {explanation} {event_count} /> }
+        }
         Tab::Console => html! { <Console {session} {feed} /> },
         Tab::Branches => {
             let branches = props.branches.clone();

@@ -10,7 +10,7 @@ use kvorum_render::format::words::{role_words, vote_count};
 use kvorum_script::Question;
 use yew::{Html, html};
 
-use crate::features::details::causes::why;
+use crate::features::details::causes::why_button;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::glossary_term::name_with_word;
 
@@ -37,12 +37,13 @@ impl Field {
     }
 
     fn render(self, session: &Session) -> Html {
-        let why_button = self.question.map(|(question, subject)| why(session, question, &subject));
+        let button =
+            self.question.map(|(question, subject)| why_button(session, question, &subject));
 
         html! {
             <div key={self.name}>
                 <dt>{ name_with_word(self.name) }</dt>
-                <dd><b>{ self.value }</b>{ why_button }<small>{ self.note }</small></dd>
+                <dd><b>{ self.value }</b>{ button }<small>{ self.note }</small></dd>
             </div>
         }
     }
@@ -71,7 +72,7 @@ fn election_fields(node: &NodeView) -> Vec<Field> {
     fields.extend(vote_count(node).map(|votes| Field::new("Votes", votes)));
 
     if node.has(Part::Term) {
-        // The API of etcd doesn't report the current term.
+        // etcd's API doesn't report the current term.
         let is_polled = node.process.as_ref().is_some_and(|process| !process.has_wire);
         let name =
             if is_polled && node.program.is_none() { "Applied term" } else { Part::Term.field() };
@@ -113,7 +114,8 @@ fn log_fields(node: &NodeView) -> Vec<Field> {
         let field = Field::new(Part::Commit.field(), index);
         fields.push(field.with_question(Question::Commit(node.id.0), subject));
     }
-    if process.map_or(is_built_in, |process| process.reports) {
+    let knows_last_applied = process.map_or(is_built_in, |process| process.reports);
+    if knows_last_applied {
         fields.push(Field::new("lastApplied", index_text(node.last_applied)));
     }
 
@@ -138,27 +140,33 @@ fn unobserved_text(node: &NodeView) -> Option<&'static str> {
 
 /// The fields that only some nodes have, or only at some times.
 fn occasional_fields(node: &NodeView) -> Vec<Field> {
-    let count = |count: u64| (count > 0).then(|| count.to_string());
-    let text = |text: &str| (!text.is_empty()).then(|| text.to_string());
-    let incoming = |(last, bytes)| format!("up to {last}: {}", counted(bytes, "byte", "bytes"));
+    let nonzero = |count: u64| (count > 0).then(|| count.to_string());
+    let nonempty = |text: &str| (!text.is_empty()).then(|| text.to_string());
+    let snapshot_progress =
+        |(last, bytes)| format!("up to {last}: {}", counted(bytes, "byte", "bytes"));
     let process = node.process.as_deref();
 
+    // Each field has a name, a value if it applies, and a note.
     let fields = [
-        ("Name", process.and_then(|process| text(&process.name)), ""),
-        ("URL", process.and_then(|process| text(&process.url)), ""),
+        ("Name", process.and_then(|process| nonempty(&process.name)), ""),
+        ("URL", process.and_then(|process| nonempty(&process.url)), ""),
         ("Blocked", node.blocked.as_ref().map(ToString::to_string), ""),
         ("Configuration", node.config.as_ref().map(ToString::to_string), ""),
-        ("Snapshot up to entry", count(node.snapshot), ""),
-        ("Receiving snapshot", node.incoming.map(incoming), ""),
+        ("Snapshot up to entry", nonzero(node.snapshot), ""),
+        ("Receiving snapshot", node.incoming.map(snapshot_progress), ""),
         ("Lease until", node.lease_end.map(|end| span(end.since(Time::ZERO))), ""),
         (
             "Handing over to",
             node.transfer.map(|to| to.to_string()),
             "not accepting commands until then",
         ),
-        ("Client sessions", count(node.sessions as u64), ""),
-        ("Clock", text(&node.clock), ""),
-        ("Waiting messages", count(node.waiting as u64), "will be processed when the node resumes"),
+        ("Client sessions", nonzero(node.sessions as u64), ""),
+        ("Clock", nonempty(&node.clock), ""),
+        (
+            "Waiting messages",
+            nonzero(node.waiting as u64),
+            "will be processed when the node resumes",
+        ),
     ];
     fields
         .into_iter()

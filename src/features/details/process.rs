@@ -1,5 +1,4 @@
-//! The inspector's parts for a node of a real cluster: its problems, and the lines that it has
-//! printed.
+//! The inspector's sections for a node in a real cluster, which show its problems and its output.
 
 use std::sync::Arc;
 
@@ -10,14 +9,20 @@ use yew::{Html, html};
 
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
-pub(super) fn problems(process: &ProcessView) -> Html {
-    let problem = |problem: &Arc<str>| {
+/// A paragraph for each of the process's problems, newest first.
+pub(super) fn problem_list(process: &ProcessView) -> Html {
+    let paragraph = |problem: &Arc<str>| {
         html! { <p class="problem">{ text_with_marks(&sentence(problem)) }</p> }
     };
-    process.problems.iter().rev().map(problem).collect()
+    process.problems.iter().rev().map(paragraph).collect()
 }
 
-pub(super) fn printed(process: &ProcessView) -> Option<Html> {
+/// The lines that the process printed recently, or `None` if there aren't any.
+pub(super) fn output_table(process: &ProcessView) -> Option<Html> {
+    if process.printed.is_empty() {
+        return None;
+    }
+
     let row = |(at, line): &(Time, Arc<str>)| {
         html! {
             <tr>
@@ -26,15 +31,14 @@ pub(super) fn printed(process: &ProcessView) -> Option<Html> {
             </tr>
         }
     };
-    (!process.printed.is_empty()).then(|| {
-        html! {
-            // It can have the focus, so that the keyboard can scroll it.
-            <div class="printed" role="group" tabindex="0" aria-label="Process output">
-                <table class="table program-data">
-                    <caption>{ "Recent output, newest first" }</caption>
-                    <tbody>{ for process.printed.iter().rev().map(row) }</tbody>
-                </table>
-            </div>
-        }
+
+    Some(html! {
+        // The box is focusable so that it can be scrolled with the keyboard.
+        <div class="printed" role="group" tabindex="0" aria-label="Process output">
+            <table class="table program-data">
+                <caption>{ "Recent output, newest first" }</caption>
+                <tbody>{ for process.printed.iter().rev().map(row) }</tbody>
+            </table>
+        </div>
     })
 }

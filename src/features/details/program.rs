@@ -1,5 +1,5 @@
-//! The inspector's tables for a node that runs a program: its memory, its saved data and its
-//! timers.
+//! The inspector's tables for a node that runs a program, which show its memory, its timers, and
+//! the data on its disk.
 
 use std::sync::Arc;
 
@@ -11,53 +11,69 @@ use kvorum_script::Question;
 use kvorum_sim::program::ProgramValue;
 use yew::{Html, html};
 
-use crate::features::details::causes::why;
+use crate::features::details::causes::why_button;
 use crate::ui::session::Session;
 
 const MAX_ROWS: usize = 100;
 
-/// The maximum number of characters shown of a name and of a value.
+// Longer names and values are cut off.
 const MAX_NAME_CHARS: usize = 40;
 const MAX_VALUE_CHARS: usize = 300;
 
+/// The *Memory* and *Timers* tables if the node's memory is known, and the *Saved on disk* table.
 pub(super) fn tables(session: &Session, node: &NodeView, program: &ProgramView) -> Html {
-    let id = node.id;
-    // The inspector shows the parts of Raft's state in their usual places.
-    let memory =
+    // Skip the fields that hold Raft's state, because the inspector already shows those.
+    let other_fields =
         node.memory.iter().flat_map(fields).filter(|(name, _)| !program.parts.covers(name));
-    let memory = memory.map(|(name, data)| {
-        let ask = why(
-            session,
-            Question::Field(id.0, name.to_string()),
-            &format!("{} on {id}", excerpt(name, MAX_NAME_CHARS)),
-        );
-        row(name, html! { <>{ value(data) }{ ask }</> })
+    let mut memory_rows = other_fields.map(|(name, data)| {
+        let question = Question::Field(node.id.0, name.to_string());
+        let subject = format!("{} on {}", excerpt(name, MAX_NAME_CHARS), node.id);
+        let button = why_button(session, question, &subject);
+        row(name, html! { <>{ value_excerpt(data) }{ button }</> })
     });
+
+    let mut timer_rows = program.timers.iter().map(|(name, at): &(Arc<str>, Time)| {
+        row(name, html! { { format!("fires at {}", clock_text(*at)) } })
+    });
+
     let saved: Vec<(&str, &ProgramValue)> = match &program.saved {
+        // A value without fields, such as a number, gets a single row.
         Some(data) if fields(data).is_empty() => vec![("data", data)],
         saved => saved.iter().flat_map(fields).map(|(name, data)| (&**name, data)).collect(),
     };
-    let timer = |(name, at): &(Arc<str>, Time)| {
-        row(name, html! { { format!("fires at {}", clock_text(*at)) } })
-    };
-    let mut saved_rows = saved.iter().map(|(name, data)| row(name, value(data)));
+    let mut saved_rows = saved.iter().map(|(name, data)| row(name, value_excerpt(data)));
+
     html! {
         <>
             if node.memory.is_some() {
-                { table("Memory", "no other fields", &mut { memory }) }
-                { table("Timers", "none set", &mut program.timers.iter().map(timer)) }
+                { table("Memory", "no other fields", &mut memory_rows) }
+                { table("Timers", "none set", &mut timer_rows) }
             }
             { table("Saved on disk", "nothing", &mut saved_rows) }
         </>
     }
 }
 
-fn table(name: &'static str, none: &'static str, rows: &mut dyn Iterator<Item = Html>) -> Html {
-    let first: Vec<Html> = rows.take(MAX_ROWS).collect();
+/// A table of up to `MAX_ROWS` rows, whose caption says so if there are more.
+fn table(
+    caption: &'static str,
+    empty_text: &'static str,
+    rows: &mut dyn Iterator<Item = Html>,
+) -> Html {
+    let shown_rows: Vec<Html> = rows.take(MAX_ROWS).collect();
+    let has_more = rows.next().is_some();
+    let limit_note = if has_more { Some(format!(" (first {MAX_ROWS})")) } else { None };
+
     html! {
         <table class="table program-data">
-            <caption>{ name }{ rows.next().map(|_| format!(" (first {MAX_ROWS})")) }</caption>
-            <tbody>if first.is_empty() { <tr><td>{ none }</td></tr> } else { { for first } }</tbody>
+            <caption>{ caption }{ limit_note }</caption>
+            <tbody>
+                if shown_rows.is_empty() {
+                    <tr><td>{ empty_text }</td></tr>
+                } else {
+                    { for shown_rows }
+                }
+            </tbody>
         </table>
     }
 }
@@ -71,11 +87,16 @@ fn row(name: &str, value: Html) -> Html {
     }
 }
 
-fn value(data: &ProgramValue) -> Html {
+/// Shows the start of a value. If that cuts off a list, it also says how long the list is.
+fn value_excerpt(data: &ProgramValue) -> Html {
     let text = excerpt(data, MAX_VALUE_CHARS);
-    let cut = data.as_list().filter(|_| text.ends_with('…'));
-    let length = cut.map(|items| {
-        html! { <small>{ counted(items.len() as u64, "element", "elements") }</small> }
-    });
+    let is_cut_off = text.ends_with('…');
+    let length = match data.as_list() {
+        Some(items) if is_cut_off => {
+            Some(html! { <small>{ counted(items.len() as u64, "element", "elements") }</small> })
+        }
+        _ => None,
+    };
+
     html! { <><code translate="no">{ text }</code>{ length }</> }
 }

@@ -7,28 +7,32 @@ use kvorum_determinism::sorted::SortedMap;
 /// move.
 #[derive(Default)]
 pub(crate) struct Slots {
-    /// The slots by item number.
+    /// The slot of each listed item, by its ID.
     taken: SortedMap<u64, usize>,
     free: Vec<usize>,
 }
 
 impl Slots {
-    /// Returns the slot of each item. `shown` has the items' numbers in descending order.
-    pub(crate) fn of(&mut self, shown: &[u64]) -> Vec<usize> {
+    /// Returns a slot for each item, and frees the slots of the items that are gone. `ids` must be
+    /// in descending order.
+    pub(crate) fn assign(&mut self, ids: &[u64]) -> Vec<usize> {
         let Self { taken, free } = self;
-        taken.retain(|number, slot| {
-            let stays = shown.binary_search_by(|shown| number.cmp(shown)).is_ok();
-            if !stays {
+
+        taken.retain(|id, slot| {
+            // The comparison is reversed because of the descending order.
+            let is_listed = ids.binary_search_by(|listed| id.cmp(listed)).is_ok();
+            if !is_listed {
                 free.push(*slot);
             }
-            stays
+            is_listed
         });
-        let mut slot = |number: &u64| {
+
+        let mut slot_for = |id: &u64| {
             // If no slot is free, the slots `0..taken.len()` are all taken.
-            let next = taken.len();
-            *taken.or_insert_with(*number, || free.pop().unwrap_or(next))
+            let new_slot = taken.len();
+            *taken.or_insert_with(*id, || free.pop().unwrap_or(new_slot))
         };
-        shown.iter().map(&mut slot).collect()
+        ids.iter().map(&mut slot_for).collect()
     }
 }
 
@@ -39,10 +43,10 @@ mod tests {
     #[test]
     fn what_stays_keeps_its_element_and_where_all_are_new_none_moves() {
         let mut slots = Slots::default();
-        assert_eq!(slots.of(&[3, 2, 1]), [0, 1, 2]);
-        assert_eq!(slots.of(&[4, 3, 2]), [2, 0, 1]);
-        assert_eq!(slots.of(&[9, 8, 7]), [2, 0, 1]);
-        assert_eq!(slots.of(&[9, 8, 7, 6]), [2, 0, 1, 3]);
-        assert_eq!(slots.of(&[12, 11]).len(), 2);
+        assert_eq!(slots.assign(&[3, 2, 1]), [0, 1, 2]);
+        assert_eq!(slots.assign(&[4, 3, 2]), [2, 0, 1]);
+        assert_eq!(slots.assign(&[9, 8, 7]), [2, 0, 1]);
+        assert_eq!(slots.assign(&[9, 8, 7, 6]), [2, 0, 1, 3]);
+        assert_eq!(slots.assign(&[12, 11]).len(), 2);
     }
 }
