@@ -13,10 +13,13 @@ pub(super) struct Props {
     pub(super) on_code: Callback<()>,
 }
 
+/// Lists the commands that run a user's own program, and offers the editor as an alternative.
 #[component]
 pub(super) fn TerminalCommands(props: &Props) -> Html {
-    let command =
-        |(title, about, line)| html! { <TerminalCommand key={title} {title} {about} {line} /> };
+    let command = |(title, description, line)| {
+        html! { <TerminalCommand key={title} {title} {description} {line} /> }
+    };
+
     html! {
         <ul role="list" class="lined-list terminal-commands">
             { for TERMINAL_COMMANDS.map(command) }
@@ -45,21 +48,23 @@ pub(super) fn TerminalCommands(props: &Props) -> Html {
 #[derive(Properties, PartialEq)]
 struct CommandProps {
     title: &'static str,
-    about: &'static str,
+    description: &'static str,
     line: &'static str,
 }
 
+/// A command line with its description and a *Copy* button.
 #[component]
-fn TerminalCommand(&CommandProps { title, about, line }: &CommandProps) -> Html {
+fn TerminalCommand(&CommandProps { title, description, line }: &CommandProps) -> Html {
     let field = use_node_ref();
     let status = use_state(String::new);
-    let onclick = callback((field.clone(), status.setter()), move |(field, status), _| {
+
+    let on_copy = callback((field.clone(), status.setter()), move |(field, status), _| {
         copy("command", line.to_string(), field.clone(), status.clone())
     });
 
     html! {
         <li>
-            <div><h3>{ title }</h3><p>{ about }</p></div>
+            <div><h3>{ title }</h3><p>{ description }</p></div>
             <div class="row">
                 <textarea
                     ref={field}
@@ -76,7 +81,7 @@ fn TerminalCommand(&CommandProps { title, about, line }: &CommandProps) -> Html 
                     type="button"
                     class="button"
                     aria-label={format!("Copy: {title}")}
-                    {onclick}
+                    onclick={on_copy}
                 >
                     { "Copy" }
                 </button>
