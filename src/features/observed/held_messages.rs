@@ -1,5 +1,5 @@
-//! Holds a real cluster's messages while the user reads them, since a real cluster can't be paused.
-//! The listed messages, or the one whose card is open, are released when the popup closes.
+//! Holds a real cluster's messages in flight while the user reads them, because a real cluster
+//! can't be paused. The messages are released when the popup that shows them closes.
 
 use crate::browser::{dom, focus};
 use crate::model::layout::main_view::Popup;
@@ -11,50 +11,63 @@ const MAX_HELD: usize = 40;
 
 #[derive(Default)]
 pub(crate) struct HeldMessages {
-    opened: Option<Popup>,
-    /// The messages that the hub was asked to hold.
-    asked: Vec<u64>,
-    /// Whether the hub has held a listed message. Fast messages arrive before it can; it is then
-    /// asked for the next ones.
-    has_caught: bool,
+    /// The popup that was open at the last update.
+    popup: Option<Popup>,
+    /// The IDs of the messages that we asked the server to hold.
+    requested: Vec<u64>,
+    /// Whether the server has held any of them since the popup opened.
+    has_caught_one: bool,
 }
 
 impl HeldMessages {
     /// Holds the messages that the open popup shows, and releases the others.
     #[inline(never)]
     pub(crate) fn follow(&mut self, session: &Session) {
-        let opened = session.state().main_view.popup;
-        let is_same = std::mem::replace(&mut self.opened, opened) == opened;
-        let flying: Vec<_> = self
-            .asked
+        let popup = session.state().main_view.popup;
+        let popup_changed = self.popup != popup;
+        let is_list_open = popup == Some(Popup::Messages);
+        self.popup = popup;
+
+        let in_flight: Vec<_> = self
+            .requested
             .iter()
             .filter_map(|id| session.shown().message(*id))
             .filter(|message| !message.has_ended())
             .collect();
-        let had_caught = self.has_caught;
-        self.has_caught = is_same && (had_caught || flying.iter().any(|message| message.is_held()));
-        let is_list = opened == Some(Popup::Messages);
-        if self.has_caught && is_list && (!had_caught || dom::exists(".stage:focus")) {
-            // The list was empty, or the message that had the focus has arrived. The held ones are
-            // the oldest, and come first.
+        let had_caught_one = self.has_caught_one;
+        self.has_caught_one =
+            !popup_changed && (had_caught_one || in_flight.iter().any(|message| message.is_held()));
+
+        // The list needs focus when it catches its first message, and again if the focused message
+        // is delivered. Held messages are the oldest, so the first item is one of them.
+        if is_list_open && self.has_caught_one && (!had_caught_one || dom::exists(".stage:focus")) {
             focus::set(".message-list .menu-item");
         }
-        let (read, hold) = match opened {
-            Some(Popup::Messages) if !is_same || (!self.has_caught && flying.is_empty()) => {
+
+        // Fast messages can all be delivered before the server gets our request, so try again.
+        let missed_all = is_list_open && !self.has_caught_one && in_flight.is_empty();
+        if popup_changed || missed_all {
+            self.request_holds(session);
+        }
+    }
+
+    /// Asks the server to hold the popup's messages instead of the ones that we requested before.
+    fn request_holds(&mut self, session: &Session) {
+        let (ids, request) = match self.popup {
+            Some(Popup::Messages) => {
                 let (messages, _) = session.shown().messages(MAX_HELD);
                 (messages.iter().map(|message| message.id).collect(), HoldRequest::WhileListed)
             }
-            _ if is_same => return,
             Some(Popup::Message(id)) => (vec![id], HoldRequest::WhileOpen),
             _ => (Vec::new(), HoldRequest::Release),
         };
-        let before = std::mem::replace(&mut self.asked, read);
-        let released = before.iter().filter(|id| !self.asked.contains(id));
-        for id in released {
+
+        let previous = std::mem::replace(&mut self.requested, ids);
+        for id in previous.iter().filter(|id| !self.requested.contains(id)) {
             session.send(ObservedEvent::Hold(*id, HoldRequest::Release));
         }
-        for id in &self.asked {
-            session.send(ObservedEvent::Hold(*id, hold));
+        for id in &self.requested {
+            session.send(ObservedEvent::Hold(*id, request));
         }
     }
 }

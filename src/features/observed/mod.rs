@@ -1,5 +1,5 @@
-//! The page's side of a real cluster: the connection to the hub that observes it, and its buttons
-//! in the header.
+//! Connects the app to the Kvorum server that observes a real cluster, and provides the header's
+//! buttons for that cluster or a recording of it.
 
 mod held_messages;
 
@@ -17,27 +17,31 @@ use crate::ui::session::Session;
 
 pub(crate) use self::held_messages::HeldMessages;
 
-/// The delay before reconnecting to a lost hub.
 const RECONNECT_DELAY_MS: u32 = 1_000;
 
-/// Observes the hub's real cluster until it is dropped.
+/// The message for a connection that closed without giving a reason.
+const PROCESS_EXITED: &str = "The process running the real cluster has exited. Everything observed \
+    so far is still here, so save it as a recording before you restart the process.";
+
+/// Receives updates about the server's real cluster, and keeps reconnecting until it's dropped.
 pub(crate) struct Observer {
-    line: Rc<RefCell<HubLink>>,
+    link: Rc<RefCell<ServerLink>>,
 }
 
 #[derive(Default)]
-struct HubLink {
+struct ServerLink {
     connection: Option<Connection>,
-    next: Option<Timeout>,
+    reconnect_timer: Option<Timeout>,
 }
 
 impl Observer {
     pub(crate) fn start(session: &Session) -> Self {
-        let observer = Self { line: Rc::default() };
-        connect(&observer.line, session);
+        let observer = Self { link: Rc::default() };
+        connect(&observer.link, session);
         observer
     }
 
+    /// Sends a command to the server that runs the cluster.
     #[inline(never)]
     pub(crate) fn send(&self, command: HubCommand) {
         let message = kvorum_hub_protocol::write(&match command {
@@ -45,7 +49,7 @@ impl Observer {
             HubCommand::Try(line) => FromPage::Try(line),
             HubCommand::Type(text) => FromPage::Type(text),
         });
-        if let Some(connection) = &self.line.borrow().connection {
+        if let Some(connection) = &self.link.borrow().connection {
             connection.send(&message);
         }
     }
@@ -53,42 +57,47 @@ impl Observer {
 
 impl Drop for Observer {
     fn drop(&mut self) {
-        *self.line.borrow_mut() = HubLink::default();
+        *self.link.borrow_mut() = ServerLink::default();
     }
 }
 
-fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
-    let (of_events, session) = (Rc::downgrade(line), session.clone());
+/// Opens a connection to the server and forwards its updates to the session.
+fn connect(link: &Rc<RefCell<ServerLink>>, session: &Session) {
+    // The link owns the connection, so a strong reference in its handler would form a cycle.
+    let weak_link = Rc::downgrade(link);
+    let session = session.clone();
+
     let connection = Connection::to_server("/hub/etcd", move |event| {
-        let Some(line) = of_events.upgrade() else { return };
+        let Some(link) = weak_link.upgrade() else { return };
         match event {
             ConnectionEvent::Open => session.send(ObservedEvent::ConnectionChanged(None)),
             ConnectionEvent::Message(bytes) => {
                 match kvorum_hub_protocol::read(&bytes, LIMITS.host_message_bytes) {
                     Ok(message) => session.send(ObservedEvent::Update(message)),
-                    Err(why) => session.show_problem(why.to_string()),
+                    Err(error) => session.show_problem(error.to_string()),
                 }
             }
             ConnectionEvent::Closed(reason) => {
-                let gone = "The process running the real cluster has exited. Everything observed \
-                    so far is still here, so save it as a recording before you restart the \
-                    process.";
-                session.send(ObservedEvent::ConnectionChanged(Some(
-                    reason.unwrap_or_else(|| gone.to_string()),
-                )));
-                let again = {
-                    let (line, session) = (Rc::downgrade(&line), session.clone());
-                    Timeout::new(RECONNECT_DELAY_MS, move || {
-                        if let Some(line) = line.upgrade() {
-                            connect(&line, &session);
-                        }
-                    })
-                };
-                line.borrow_mut().next = Some(again);
+                let reason = reason.unwrap_or_else(|| PROCESS_EXITED.to_string());
+                session.send(ObservedEvent::ConnectionChanged(Some(reason)));
+                schedule_reconnect(&link, &session);
             }
         }
     });
-    line.borrow_mut().connection = Some(connection);
+    link.borrow_mut().connection = Some(connection);
+}
+
+/// Connects again after a delay, unless the observer has been dropped by then.
+fn schedule_reconnect(link: &Rc<RefCell<ServerLink>>, session: &Session) {
+    let weak_link = Rc::downgrade(link);
+    let session = session.clone();
+
+    let timer = Timeout::new(RECONNECT_DELAY_MS, move || {
+        if let Some(link) = weak_link.upgrade() {
+            connect(&link, &session);
+        }
+    });
+    link.borrow_mut().reconnect_timer = Some(timer);
 }
 
 #[derive(Properties, PartialEq)]
@@ -97,13 +106,17 @@ pub(crate) struct Props {
     pub(crate) observed: ObservedCluster,
 }
 
-/// The part of the header that replaces the controls for simulated clusters.
+/// The header's buttons for a real cluster or a recording, which replace the simulation's controls.
 #[component]
 pub(crate) fn ObservedButtons(props: &Props) -> Html {
     let Props { session, observed } = props;
-    let saving = session.clone();
-    let on_save = move |_| saving.save_recording();
+
+    let on_save = {
+        let session = session.clone();
+        move |_| session.save_recording()
+    };
     let on_close = session.sender().reform(|_| ObservedEvent::Close);
+
     html! {
         <>
             <button
