@@ -1,4 +1,4 @@
-//! The command that starts a node.
+//! Parses the command that starts a node, runs it, and explains how to fix it if it can't be run.
 
 use std::fmt;
 use std::io::{self, ErrorKind};
@@ -9,8 +9,10 @@ use anyhow::{Context, Result, anyhow, ensure};
 
 use crate::system::supervisor::Process;
 
-/// The variable that names a node's own folder.
-const DATA: &str = "KVORUM_DATA";
+/// The environment variable that tells a node where to keep its data.
+const DATA_FOLDER_VARIABLE: &str = "KVORUM_DATA";
+
+const MAX_TITLE_CHARS: usize = 40;
 
 #[derive(Debug)]
 pub(crate) struct Pipes {
@@ -22,7 +24,7 @@ pub(crate) struct Pipes {
 /// A program with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeCommand {
-    /// Never empty.
+    /// The program, followed by its arguments. This is never empty.
     words: Vec<String>,
 }
 
@@ -36,19 +38,19 @@ impl NodeCommand {
             shlex::split(command)
                 .with_context(|| format!("The command `{command}` has an unclosed quote."))?
         };
-        Self::of(words)
+        Self::from_words(words)
     }
 
-    /// A command that the shell has already split. A single word goes through [`Self::parse`],
-    /// since it may be a whole command.
+    /// Takes a command that the shell has already split. A single word goes through
+    /// [`Self::parse`], since it may be a whole command in quotes.
     pub fn new(words: &[String]) -> Result<Self> {
         match words {
             [command] => Self::parse(command),
-            _ => Self::of(words.to_vec()),
+            _ => Self::from_words(words.to_vec()),
         }
     }
 
-    fn of(words: Vec<String>) -> Result<Self> {
+    fn from_words(words: Vec<String>) -> Result<Self> {
         ensure!(
             !words.is_empty(),
             "Specify the program for the nodes to run, such as \"python3 raft.py\"."
@@ -59,9 +61,12 @@ impl NodeCommand {
     /// Starts the program for a node that keeps its data in `folder`. The error suggests a fix.
     pub(crate) fn start(&self, folder: &Path) -> Result<(Process, Pipes)> {
         let mut command = Command::new(&self.words[0]);
-        command.args(&self.words[1..]).env(DATA, folder);
+        command.args(&self.words[1..]).env(DATA_FOLDER_VARIABLE, folder);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut process = Process::start(&mut command).map_err(|why| self.refused(&why))?;
+
+        let mut process =
+            Process::start(&mut command).map_err(|error| self.explain_start_error(&error))?;
+
         let child = process.child();
         let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
@@ -70,24 +75,19 @@ impl NodeCommand {
         Ok((process, Pipes { stdin, stdout, stderr }))
     }
 
-    /// A short name for the page and for files, without folders: `python3 raft.py`.
+    /// A short name for the app and for files. It leaves out folders, as in `python3 raft.py`.
     pub fn title(&self) -> String {
-        let names = self.words.iter().map(|word| word.rsplit('/').next().unwrap_or(word));
-        names.collect::<Vec<_>>().join(" ").chars().take(40).collect()
+        let file_names: Vec<_> =
+            self.words.iter().map(|word| word.rsplit('/').next().unwrap_or(word)).collect();
+        file_names.join(" ").chars().take(MAX_TITLE_CHARS).collect()
     }
 
-    /// Explains why the program could not be started, and suggests a fix.
-    fn refused(&self, error: &io::Error) -> anyhow::Error {
-        let (file, path) = (&self.words[0], Path::new(&self.words[0]));
-        let interpreter = match path.extension().and_then(|extension| extension.to_str()) {
-            Some("py") => Some("python3"),
-            Some("js" | "mjs") => Some("node"),
-            Some("rb") => Some("ruby"),
-            Some("jar") => Some("java -jar"),
-            Some("go") => Some("go run"),
-            _ => None,
-        };
-        match (path.is_file(), interpreter, error.kind()) {
+    /// Explains why the program couldn't be started, and suggests a fix.
+    fn explain_start_error(&self, error: &io::Error) -> anyhow::Error {
+        let file = &self.words[0];
+        let path = Path::new(file);
+
+        match (path.is_file(), interpreter_for(path), error.kind()) {
             (true, Some(interpreter), _) => {
                 anyhow!("{file} can't be run directly. Try \"{interpreter} {self}\".")
             }
@@ -106,10 +106,22 @@ impl NodeCommand {
     }
 }
 
+/// Guesses from a file's extension which command runs it.
+fn interpreter_for(path: &Path) -> Option<&'static str> {
+    match path.extension()?.to_str()? {
+        "py" => Some("python3"),
+        "js" | "mjs" => Some("node"),
+        "rb" => Some("ruby"),
+        "jar" => Some("java -jar"),
+        "go" => Some("go run"),
+        _ => None,
+    }
+}
+
 /// The command, quoted for a shell.
 impl fmt::Display for NodeCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let typed = shlex::try_join(self.words.iter().map(String::as_str));
-        f.write_str(&typed.unwrap_or_else(|_| self.words.join(" ")))
+        let quoted = shlex::try_join(self.words.iter().map(String::as_str));
+        f.write_str(&quoted.unwrap_or_else(|_| self.words.join(" ")))
     }
 }

@@ -8,8 +8,8 @@ use serde_json::json;
 
 use super::protocol::Message;
 
-/// The moments at which each message is printed. A lost message is never received, and a duplicated
-/// one twice.
+/// Whether to print messages when they're sent and when they're received. A lost message is never
+/// received, and a duplicated message is received twice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageLog {
     pub sent: bool,
@@ -17,13 +17,13 @@ pub struct MessageLog {
 }
 
 impl MessageLog {
-    pub(super) fn sent(self, message: impl Display) {
+    pub(super) fn print_sent(self, message: impl Display) {
         if self.sent {
             print("sent", message);
         }
     }
 
-    pub(super) fn received(self, message: impl Display) {
+    pub(super) fn print_received(self, message: impl Display) {
         if self.received {
             print("received", message);
         }

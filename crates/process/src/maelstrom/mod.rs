@@ -1,16 +1,18 @@
-//! A cluster of any program that speaks Maelstrom's protocol: one JSON message a line, on stdin and
-//! stdout.
+//! Runs a cluster of any program that speaks Maelstrom's protocol, which exchanges one JSON message
+//! per line on stdin and stdout.
 //!
-//! The [`NodeCommand`] runs once for each node, as a process that never outlives this one.
-//! `node.rs` reads and writes the lines of one process, and [`protocol`] interprets them.
-//! `router.rs` routes each message to its receiver: another node, a client, or one of Maelstrom's
-//! [`services`]. `actions.rs` performs script actions. `docs/test-your-system/nodes.md` has the
-//! rules for authors of programs.
+//! Start at [`Cluster`]. It runs the [`NodeCommand`] once for each node, in a process that never
+//! outlives Kvorum. `node.rs` reads the lines that a process prints, [`protocol`] parses them, and
+//! `router.rs` delivers each message to a node, a client, or one of Maelstrom's [`services`].
+//! `actions.rs` injects faults and sends requests.
+//!
+//! The rules that programs must follow are in `docs/test-your-system/nodes.md`.
 
 mod actions;
 mod cluster;
 mod command;
 pub(crate) mod exceptions;
+mod line_reader;
 pub(crate) mod lossless_json;
 mod message_log;
 mod names;

@@ -9,7 +9,7 @@ use kvorum_trace::Dialect;
 
 use super::{MessageLog, NodeCommand, NodeNames};
 
-/// The largest cluster: as many nodes as Maelstrom's exercises use.
+/// The maximum cluster size, which is the most that Maelstrom's exercises use.
 pub const MAX_PROCESS_NODES: u32 = 25;
 
 pub const DEFAULT_PROCESS_NODES: u32 = 5;
@@ -23,12 +23,12 @@ pub struct Options {
     pub nodes: u32,
     /// Whether the program's [names](NodeNames) begin with `n0`.
     pub has_n0: bool,
-    /// The folder that contains the nodes' folders.
+    /// The folder that contains each node's data folder.
     pub data: PathBuf,
     /// The mean delay added to each message.
     pub latency: Duration,
     pub distribution: LatencyDistribution,
-    /// How long a client waits for an answer.
+    /// How long a client waits for a response.
     pub patience: Duration,
     /// The program's names for Raft's messages.
     pub dialect: Dialect,
@@ -39,12 +39,11 @@ pub struct Options {
 /// Whose rules apply where Kvorum and Maelstrom differ.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Conventions {
-    /// The latency applies to clients, so that the page can show their requests, and not to
-    /// services.
+    /// Latency applies to clients, so that the app can show their requests, but not to services.
     #[default]
     Kvorum,
-    /// The latency applies to services and not to clients, and an answer must have exactly the
-    /// fields of its type.
+    /// Latency applies to services but not to clients, and a response must have exactly the fields
+    /// that its type calls for.
     Maelstrom,
 }
 
@@ -58,18 +57,20 @@ pub enum LatencyDistribution {
 }
 
 impl LatencyDistribution {
+    /// Draws a random delay for one message, such that the delays average out to `mean`.
     pub(super) fn draw(self, mean: Duration, rng: &mut Rng) -> Duration {
-        let share = rng.range(1..=1_000_000) as f64 / 1e6;
+        // This is never zero, which would make an exponential delay infinite.
+        let fraction = rng.range(1..=1_000_000) as f64 / 1e6;
         match self {
             Self::Constant => mean,
-            Self::Uniform => mean.mul_f64(2.0 * share),
-            Self::Exponential => mean.mul_f64(share.recip().ln()),
+            Self::Uniform => mean.mul_f64(2.0 * fraction),
+            Self::Exponential => mean.mul_f64(fraction.recip().ln()),
         }
     }
 }
 
 impl Options {
-    /// Five nodes, without a delay.
+    /// Returns the default options, which are five nodes with no latency.
     pub fn new(program: NodeCommand, data: PathBuf) -> Self {
         Self {
             program,
@@ -89,7 +90,7 @@ impl Options {
         NodeNames { count: self.nodes, has_n0: self.has_n0 }
     }
 
-    /// A node's own folder.
+    /// The folder in which a node keeps its data.
     pub fn folder(&self, node: u32) -> PathBuf {
         self.data.join(self.names().name(node))
     }
@@ -98,7 +99,7 @@ impl Options {
         self.conventions == Conventions::Maelstrom
     }
 
-    /// How long a node may take to answer `init` before that is a problem.
+    /// How long a node can take to respond to `init` before it's reported as a problem.
     pub(super) fn init_timeout(&self) -> Duration {
         match self.conventions {
             Conventions::Kvorum => self.patience,

@@ -1,4 +1,5 @@
-//! Maelstrom's protocol: its messages, and the requests and answers of its workload `lin-kv`.
+//! Parses and formats the messages of Maelstrom's protocol, including the requests and replies of
+//! its `lin-kv` workload.
 
 use std::fmt;
 
@@ -15,13 +16,13 @@ use super::NodeNames;
 use super::services::Service;
 use crate::live::unanswered;
 
-/// The code of the error with which a node says that it can't serve requests now.
-pub const UNAVAILABLE: u64 = 11;
+// Maelstrom's error codes.
 pub const NOT_SUPPORTED: u64 = 10;
+pub const UNAVAILABLE: u64 = 11;
 pub const NO_SUCH_KEY: u64 = 20;
-pub const OTHER_VALUE: u64 = 22;
+pub const PRECONDITION_FAILED: u64 = 22;
 
-/// Definite errors: the request had no effect.
+/// The codes and names of the errors which guarantee that a request had no effect.
 const DEFINITE_ERRORS: [(u64, &str); 9] = [
     (1, "node not found"),
     (NOT_SUPPORTED, "not supported"),
@@ -30,9 +31,12 @@ const DEFINITE_ERRORS: [(u64, &str); 9] = [
     (14, "aborted"),
     (NO_SUCH_KEY, "key does not exist"),
     (21, "key already exists"),
-    (OTHER_VALUE, "precondition failed"),
+    (PRECONDITION_FAILED, "precondition failed"),
     (30, "transaction conflict"),
 ];
+
+/// Integers up to this length are exact in JavaScript.
+const MAX_INTEGER_CHARS: usize = 15;
 
 /// The receiver of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,21 +49,22 @@ pub enum Address {
 /// A message that a node has printed.
 #[derive(Debug)]
 pub struct Message {
-    /// A node that forwards a client's request may keep the client's name here.
+    /// Usually the node's own name, but a node that forwards a request may keep the client's name.
     pub src: String,
     pub dest: String,
+    /// The receiver that `dest` names.
     pub to: Address,
     /// Always a JSON object.
     pub body: Value,
-    /// The raw body, so that the receiver gets the same field order and the same digits.
+    /// The body as it was printed, so that the receiver gets the same field order and digits.
     pub written: Box<RawValue>,
 }
 
-/// The body of a node's answer to a client.
+/// The body of a node's reply to a client.
 #[derive(Clone, Debug)]
 pub struct Reply {
     pub body: Value,
-    /// The raw body, in which integers have all their digits.
+    /// The body as it was printed. Unlike `body`, it keeps every digit of a very large integer.
     pub written: Box<RawValue>,
 }
 
@@ -71,68 +76,92 @@ struct Envelope {
 }
 
 impl Message {
-    /// Parses a line that the node `from` has printed. The error completes a sentence
-    /// that begins with "line 3 of its output".
+    /// Parses a line that the node `from` has printed. The error completes a sentence that starts
+    /// with "line 3 of its output".
     pub fn read(line: &str, from: u32, names: NodeNames) -> Result<Self> {
-        let shown = || printable(line, 80);
+        let excerpt = || printable(line, 80);
         ensure!(
             line.trim_start().starts_with('{'),
             "is not a message: `{}`. Print other text to stderr.",
-            shown()
+            excerpt()
         );
-        let unreadable = |why: serde_json::Error| {
-            let why = why.to_string().replace(" at line 1 column", " at column");
+
+        let explain_json_error = |error: serde_json::Error| {
+            // The parser sees only this line, so its line number would be misleading.
+            let reason = error.to_string().replace(" at line 1 column", " at column");
             let rule = "A message must be one line of JSON with src, dest, and body fields.";
-            anyhow!("is not a message ({why}): `{}`. {rule}", shown())
+            anyhow!("is not a message ({reason}): `{}`. {rule}", excerpt())
         };
-        let Envelope { src, dest, body: written } =
-            serde_json::from_str(line).map_err(unreadable)?;
-        let body: Value = serde_json::from_str(written.get()).map_err(unreadable)?;
-        ensure!(body.is_object(), "has a body that is not a JSON object: `{}`.", shown());
-        let number = |letter| dest.strip_prefix(letter)?.parse::<u32>().ok();
-        let node = number('n').and_then(|number| names.node(number));
-        let to = (node.map(Address::Node))
-            .or(number('c').map(|_| Address::Client))
-            .or(Service::named(&dest).map(Address::Service));
-        let to = to.with_context(|| {
+        let Envelope { src, dest, body: raw_body } =
+            serde_json::from_str(line).map_err(explain_json_error)?;
+        let body: Value = serde_json::from_str(raw_body.get()).map_err(explain_json_error)?;
+        ensure!(body.is_object(), "has a body that is not a JSON object: `{}`.", excerpt());
+
+        let to = Address::parse(&dest, names).with_context(|| {
             let dest = printable(&dest, 40);
-            format!("is a message to `{dest}`, which does not exist. {}", names.advice(&dest))
+            let hint = names.hint_for_unknown_name(&dest);
+            format!("is a message to `{dest}`, which does not exist. {hint}")
         })?;
-        Ok(Self { src: src.unwrap_or_else(|| names.name(from)), dest, to, body, written })
+        let src = src.unwrap_or_else(|| names.name(from));
+        Ok(Self { src, dest, to, body, written: raw_body })
     }
 }
 
-/// Formats a message as an input line, including the newline. As in Maelstrom, `id` numbers all
-/// messages.
-pub fn line(id: u64, src: &str, dest: &str, body: impl fmt::Display) -> String {
+impl Address {
+    /// Looks up a name such as `n2`, `c7`, or `lin-kv`. Any client number is accepted.
+    fn parse(name: &str, names: NodeNames) -> Option<Self> {
+        let number_after = |prefix: char| name.strip_prefix(prefix)?.parse::<u32>().ok();
+
+        if let Some(number) = number_after('n') {
+            names.node_with_number(number).map(Self::Node)
+        } else if number_after('c').is_some() {
+            Some(Self::Client)
+        } else {
+            Service::from_name(name).map(Self::Service)
+        }
+    }
+}
+
+/// Formats a message as a line of input, including the newline. As in Maelstrom, `id` is a serial
+/// number that's shared by all messages.
+pub fn format_line(id: u64, src: &str, dest: &str, body: impl fmt::Display) -> String {
     format!("{{\"id\":{id},\"src\":{},\"dest\":{},\"body\":{body}}}\n", json!(src), json!(dest))
 }
 
-/// The body of the first message to a node, without its `msg_id`.
+/// Builds the body of the first message that a node receives, without its `msg_id`.
 pub fn init(node: u32, names: NodeNames) -> Value {
     json!({ "type": "init", "node_id": names.name(node), "node_ids": names.all() })
 }
 
-/// The body of a client's request, without its `msg_id`; `None` if Maelstrom has no such operation.
+/// Builds the body of a client's request, without its `msg_id`. Returns `None` if Maelstrom has no
+/// such operation.
 pub fn request(operation: &Operation) -> Option<Value> {
-    Some(match operation {
-        Operation::Read { key, .. } => json!({ "type": "read", "key": typed(key.as_str()) }),
-        Operation::Write(Command::Set { key, value }) => {
-            json!({ "type": "write", "key": typed(key.as_str()), "value": typed(value.as_str()) })
+    match operation {
+        Operation::Read { key, .. } => {
+            Some(json!({ "type": "read", "key": number_or_string(key.as_str()) }))
         }
-        Operation::Write(Command::Cas { key, old, new }) => {
-            let (key, from, to) = (typed(key.as_str()), typed(old.as_str()), typed(new.as_str()));
-            json!({ "type": "cas", "key": key, "from": from, "to": to })
-        }
-        Operation::Write(Command::Delete { .. }) | Operation::Change(_) => return None,
-    })
+        Operation::Write(Command::Set { key, value }) => Some(json!({
+            "type": "write",
+            "key": number_or_string(key.as_str()),
+            "value": number_or_string(value.as_str()),
+        })),
+        Operation::Write(Command::Cas { key, old, new }) => Some(json!({
+            "type": "cas",
+            "key": number_or_string(key.as_str()),
+            "from": number_or_string(old.as_str()),
+            "to": number_or_string(new.as_str()),
+        })),
+        Operation::Write(Command::Delete { .. }) | Operation::Change(_) => None,
+    }
 }
 
-/// Sends integers as JSON numbers: Maelstrom's keys and values are integers, and statically typed
-/// programs accept nothing else. The limit of 15 digits keeps them exact in JavaScript.
-fn typed(text: &str) -> Value {
+/// Converts a key or value to JSON, as a number if nothing is lost that way. Maelstrom's keys and
+/// values are integers, so statically typed programs accept nothing else.
+fn number_or_string(text: &str) -> Value {
     match text.parse::<i64>() {
-        Ok(number) if number.to_string() == text && text.len() <= 15 => json!(number),
+        Ok(number) if number.to_string() == text && text.len() <= MAX_INTEGER_CHARS => {
+            json!(number)
+        }
         _ => json!(text),
     }
 }
@@ -146,20 +175,24 @@ pub(crate) fn request_type(operation: &Operation) -> &'static str {
     }
 }
 
-/// Parses the body of an answer to `operation`. If it does not fit the operation, the error is a
-/// sentence about the node.
+/// Converts the body of a reply to the outcome of `operation`. If the reply is invalid, the error
+/// describes what the node did wrong.
 pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, String> {
     let kind = request_type(operation);
-    let answered = body["type"].as_str().unwrap_or_default();
-    if answered.strip_suffix("_ok") == Some(kind) {
-        return Ok(match &body["value"] {
-            _ if kind != "read" => TraceAnswer::Written,
-            Value::Null => TraceAnswer::Value(None),
-            Value::String(text) => TraceAnswer::Value(Some(text.clone())),
-            other => TraceAnswer::Value(Some(other.to_string())),
-        });
+    let reply_type = body["type"].as_str().unwrap_or_default();
+
+    if reply_type.strip_suffix("_ok") == Some(kind) {
+        if kind != "read" {
+            return Ok(TraceAnswer::Written);
+        }
+        return Ok(TraceAnswer::Value(match &body["value"] {
+            Value::Null => None,
+            Value::String(text) => Some(text.clone()),
+            other => Some(other.to_string()),
+        }));
     }
-    if answered == "error" && body["code"].is_string() {
+
+    if reply_type == "error" && body["code"].is_string() {
         let code = printable(&body["code"].to_string(), 80);
         return Err(format!("it sent the error code `{code}` as a string instead of a number."));
     }
@@ -170,46 +203,68 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
              code."
         ));
     };
-    Ok(match (kind, code, DEFINITE_ERRORS.iter().find(|(definite, _)| *definite == code)) {
-        ("read", NO_SUCH_KEY, _) => TraceAnswer::Value(None),
-        ("cas", NO_SUCH_KEY, _) => TraceAnswer::Mismatch(None),
-        ("cas", OTHER_VALUE, _) => TraceAnswer::Differed,
-        (_, _, Some((_, name))) => {
-            let text = body["text"].as_str().filter(|text| !text.is_empty()).unwrap_or(name);
-            TraceAnswer::Failed(format!("{} (error {code})", printable(text, 120)))
-        }
-        (_, _, None) => unanswered(operation),
-    })
+    Ok(outcome_of_error(operation, code, body))
 }
 
-/// Checks the fields of a successful answer to a request of the type `kind` as Maelstrom does: none
-/// may be missing or extra. `result_field` belongs to the types that return something. The error is
-/// a sentence about the node.
-pub(super) fn check_fields(kind: &str, result_field: &str, body: &Value) -> Result<(), String> {
-    let answered = format!("{kind}_ok");
-    let Some(fields) = body.as_object().filter(|_| body["type"] == answered) else { return Ok(()) };
-    let result = matches!(kind, "echo" | "generate" | "read").then_some(result_field);
-    let is_known = |name| matches!(name, "type" | "in_reply_to" | "msg_id") || Some(name) == result;
-    let flaw = if let Some(name) = fields.keys().find(|name| !is_known(name.as_str())) {
+/// Interprets an error reply. Some errors are ordinary results, such as reading a missing key.
+fn outcome_of_error(operation: &Operation, code: u64, body: &Value) -> TraceAnswer {
+    match (request_type(operation), code) {
+        ("read", NO_SUCH_KEY) => TraceAnswer::Value(None),
+        ("cas", NO_SUCH_KEY) => TraceAnswer::Mismatch(None),
+        ("cas", PRECONDITION_FAILED) => TraceAnswer::Differed,
+        _ => match definite_error_name(code) {
+            Some(name) => {
+                let text = body["text"].as_str().filter(|text| !text.is_empty()).unwrap_or(name);
+                TraceAnswer::Failed(format!("{} (error {code})", printable(text, 120)))
+            }
+            // The request may or may not have taken effect, just as if it had timed out.
+            None => unanswered(operation),
+        },
+    }
+}
+
+/// Checks that a successful reply has no missing or extra fields, as Maelstrom does. Requests that
+/// return a result must put it in `result_field`. The error describes what the node did wrong.
+pub(super) fn check_reply_fields(
+    request_type: &str,
+    result_field: &str,
+    body: &Value,
+) -> Result<(), String> {
+    let ok_type = format!("{request_type}_ok");
+    if body["type"] != ok_type {
+        return Ok(());
+    }
+    let Some(fields) = body.as_object() else { return Ok(()) };
+
+    let has_result = matches!(request_type, "echo" | "generate" | "read");
+    let is_allowed = |name: &str| {
+        matches!(name, "type" | "in_reply_to" | "msg_id") || (has_result && name == result_field)
+    };
+
+    let flaw = if let Some(name) = fields.keys().find(|name| !is_allowed(name.as_str())) {
         format!("has an unexpected field, `{}`", printable(name, 40))
-    } else if let Some(name) = result.filter(|name| !fields.contains_key(*name)) {
-        format!("is missing the `{name}` field")
+    } else if has_result && !fields.contains_key(result_field) {
+        format!("is missing the `{result_field}` field")
     } else if fields.get("msg_id").is_some_and(|id| !id.is_u64() && !id.is_i64()) {
         "has a `msg_id` that isn't an integer".to_owned()
     } else {
         return Ok(());
     };
-    Err(format!("its `{answered}` {flaw}. As in Maelstrom, this makes the response invalid."))
+    Err(format!("its `{ok_type}` {flaw}. As in Maelstrom, this makes the response invalid."))
 }
 
-/// The code, if this is the body of an error.
+/// Returns the error code if `body` is an error reply.
 pub fn error_code(body: &Value) -> Option<u64> {
-    body["code"].as_u64().filter(|_| body["type"] == "error")
+    if body["type"] == "error" { body["code"].as_u64() } else { None }
 }
 
-/// Whether this is the body of an error which guarantees that the request had no effect.
+/// Whether `body` is an error reply which guarantees that the request had no effect.
 pub fn is_definite_error(body: &Value) -> bool {
-    DEFINITE_ERRORS.iter().any(|(code, _)| error_code(body) == Some(*code))
+    error_code(body).and_then(definite_error_name).is_some()
+}
+
+fn definite_error_name(code: u64) -> Option<&'static str> {
+    DEFINITE_ERRORS.iter().find(|(definite, _)| *definite == code).map(|(_, name)| *name)
 }
 
 /// Truncates a program's text to `max_chars` characters, and replaces control characters, which a
@@ -218,13 +273,14 @@ pub fn printable(text: &str, max_chars: usize) -> String {
     shortened(text.replace(char::is_control, " "), max_chars)
 }
 
-/// Whether a line on stderr explains the end of a process better than an earlier one. Python names
-/// its error in the last line; Go, Rust, Java and Node.js print more lines after it.
+/// Whether `line` on stderr explains a process's exit better than an `earlier` line. The last
+/// unindented line usually wins, since that's where Python names its error. But Go, Rust, Java, and
+/// Node.js print more lines afterward, so only another error can replace an error.
 pub(crate) fn explains_better(line: &str, earlier: &str) -> bool {
-    !line.starts_with(' ') && (names_error(line) || !names_error(earlier))
+    !line.starts_with(' ') && (mentions_error(line) || !mentions_error(earlier))
 }
 
 /// Whether a line on stderr looks like the report of an error.
-pub(super) fn names_error(line: &str) -> bool {
+pub(super) fn mentions_error(line: &str) -> bool {
     ["Error:", "error:", "Exception", "panic"].iter().any(|word| line.contains(word))
 }

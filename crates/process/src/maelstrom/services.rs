@@ -1,8 +1,12 @@
-//! Maelstrom's services: three stores and a counter that nodes can ask, and that never fail.
+//! Implements Maelstrom's services, which nodes can send requests to and which never fail.
 //!
-//! `lin-kv` is linearizable. `seq-kv` may answer from the past, but never goes back for the same
-//! sender. `lww-kv` has two replicas, of which a random one answers. Keys and values are
-//! canonical JSON.
+//! - `lin-kv` is a linearizable key-value store.
+//! - `seq-kv` is sequentially consistent. It may respond from an old state, but never from one
+//!   that's older than the same sender has already seen.
+//! - `lww-kv` is a last-write-wins store with two replicas, either of which may respond.
+//! - `lin-tso` hands out increasing timestamps.
+//!
+//! Keys and values are stored as canonical JSON text, so they can be compared as strings.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,10 +15,10 @@ use serde_json::json;
 use serde_json::value::RawValue;
 
 use super::lossless_json;
-use super::protocol::{NO_SUCH_KEY, NOT_SUPPORTED, OTHER_VALUE};
+use super::protocol::{NO_SUCH_KEY, NOT_SUPPORTED, PRECONDITION_FAILED};
 
-/// How many of its latest states `seq-kv` may answer from.
-const SEQUENTIAL_STATES: usize = 32;
+/// How many of its latest states `seq-kv` may respond from.
+const MAX_SEQUENTIAL_STATES: usize = 32;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
@@ -25,7 +29,7 @@ pub enum Service {
 }
 
 impl Service {
-    pub(super) fn named(name: &str) -> Option<Self> {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
         match name {
             "lin-kv" => Some(Self::LinKv),
             "seq-kv" => Some(Self::SeqKv),
@@ -46,53 +50,83 @@ pub(super) struct Services {
 }
 
 impl Services {
-    /// How often `seq-kv` has answered with a value that was outdated.
-    pub(super) fn stale_answers(&self) -> u64 {
-        self.sequential.stale_answers
+    /// How many responses from `seq-kv` were based on an outdated value.
+    pub(super) fn stale_responses(&self) -> u64 {
+        self.sequential.stale_responses
     }
 
-    /// The body of the answer to a request of `sender`.
-    pub(super) fn answer(
+    /// Executes a request from `sender`, and returns the JSON body of the response.
+    pub(super) fn respond(
         &mut self,
         service: Service,
         sender: &str,
         body: &RawValue,
         rng: &mut Rng,
     ) -> String {
-        let mut request = Request(lossless_json::fields(body));
-        let mut fields = match service {
-            Service::LinTso if request.kind() == "ts" => {
-                self.next_timestamp += 1;
-                format!(r#""type":"ts_ok","ts":{}"#, self.next_timestamp - 1)
-            }
-            Service::LinTso => unsupported(),
-            Service::LinKv => {
-                let (answer, new) = request.execute(self.linearizable.get(request.key()));
-                self.linearizable.extend(new.map(|new| (request.key().to_owned(), new)));
-                answer
-            }
-            Service::SeqKv => self.sequential.answer(sender, &request, rng),
+        let mut request = Request { fields: lossless_json::fields(body) };
+        let response = match service {
+            Service::LinTso => self.respond_lin_tso(&request),
+            Service::LinKv => self.respond_lin_kv(&request),
+            Service::SeqKv => self.sequential.respond(sender, &request, rng),
             Service::LwwKv => {
-                // Maelstrom's `lww-kv` does not know this field.
-                request.0.remove("create_if_not_exists");
-                let [from, to, answering] = [(); 3].map(|()| rng.range(0..=1) as usize);
-                if let Ok([from, to]) = self.replicas.get_disjoint_mut([from, to]) {
-                    to.merge(from);
-                }
-                self.replicas[answering].answer(&request)
+                // Maelstrom's `lww-kv` doesn't support this option.
+                request.fields.remove("create_if_not_exists");
+                self.respond_lww_kv(&request, rng)
             }
         };
-        fields.extend(request.0.get("msg_id").map(|id| format!(r#","in_reply_to":{id}"#)));
-        format!("{{{fields}}}")
+
+        match request.fields.get("msg_id") {
+            Some(id) => format!(r#"{{{response},"in_reply_to":{id}}}"#),
+            None => format!("{{{response}}}"),
+        }
+    }
+
+    fn respond_lin_tso(&mut self, request: &Request) -> ResponseFields {
+        if request.kind() != "ts" {
+            return unsupported_response();
+        }
+
+        let timestamp = self.next_timestamp;
+        self.next_timestamp += 1;
+        format!(r#""type":"ts_ok","ts":{timestamp}"#)
+    }
+
+    fn respond_lin_kv(&mut self, request: &Request) -> ResponseFields {
+        let (response, new_value) = request.evaluate(self.linearizable.get(request.key()));
+        if let Some(value) = new_value {
+            self.linearizable.insert(request.key().to_owned(), value);
+        }
+        response
+    }
+
+    /// Lets a random replica respond. Half of the time, one replica first catches up with the
+    /// other, so that they eventually converge.
+    fn respond_lww_kv(&mut self, request: &Request, rng: &mut Rng) -> ResponseFields {
+        let mut random_replica = || rng.range(0..=1) as usize;
+        let source = random_replica();
+        let target = random_replica();
+        let responder = random_replica();
+
+        if let Ok([source, target]) = self.replicas.get_disjoint_mut([source, target]) {
+            target.merge_from(source);
+        }
+        self.replicas[responder].respond(request)
     }
 }
 
-/// The fields of a request.
-struct Request(BTreeMap<String, String>);
+/// The fields of a response as JSON text. The braces are left off so that `in_reply_to` can be
+/// added.
+type ResponseFields = String;
+
+struct Request {
+    /// Each field's value is canonical JSON text.
+    fields: BTreeMap<String, String>,
+}
 
 impl Request {
+    /// Returns a field as JSON text, treating a missing field as `null`.
     fn field(&self, name: &str) -> &str {
-        self.0.get(name).map_or("null", String::as_str)
+        self.fields.get(name).map_or("null", String::as_str)
     }
 
     fn kind(&self) -> &str {
@@ -103,100 +137,143 @@ impl Request {
         self.field("key")
     }
 
-    /// Returns the fields of the answer, and the key's new value if it is written.
-    fn execute(&self, value: Option<&String>) -> (String, Option<String>) {
-        let creates = self.field("create_if_not_exists") == "true";
-        let missing = || (error(NO_SUCH_KEY, "the key does not exist"), None);
+    /// Works out what this request does if its key currently has `value`. Returns the response,
+    /// along with the key's new value if the request writes one.
+    fn evaluate(&self, value: Option<&String>) -> (ResponseFields, Option<String>) {
+        let may_create = self.field("create_if_not_exists") == "true";
+        let no_such_key = || (error_response(NO_SUCH_KEY, "the key does not exist"), None);
+
         match (self.kind(), value) {
             ("read", Some(value)) => (format!(r#""type":"read_ok","value":{value}"#), None),
-            ("read", None) => missing(),
-            ("cas", None) if !creates => missing(),
+            ("read", None) => no_such_key(),
+            ("cas", None) if !may_create => no_such_key(),
             ("cas", Some(value)) if value != self.field("from") => {
-                (error(OTHER_VALUE, &format!("the key has the value {value}")), None)
+                let text = format!("the key has the value {value}");
+                (error_response(PRECONDITION_FAILED, &text), None)
             }
             ("cas", _) => (r#""type":"cas_ok""#.into(), Some(self.field("to").into())),
             ("write", _) => (r#""type":"write_ok""#.into(), Some(self.field("value").into())),
-            _ => (unsupported(), None),
+            _ => (unsupported_response(), None),
         }
     }
 }
 
-fn error(code: u64, text: &str) -> String {
+fn error_response(code: u64, text: &str) -> ResponseFields {
     format!(r#""type":"error","code":{code},"text":{}"#, json!(text))
 }
 
-fn unsupported() -> String {
-    error(NOT_SUPPORTED, "this service doesn't support that request type")
+fn unsupported_response() -> ResponseFields {
+    error_response(NOT_SUPPORTED, "this service doesn't support that request type")
 }
 
-/// `seq-kv`. Its states are numbered by the updates that led to them.
+/// The `seq-kv` service. Each update creates a new version of the store, and an undo log makes it
+/// possible to read recent versions.
 #[derive(Default)]
 struct SequentialStore {
     values: BTreeMap<String, String>,
-    latest: u64,
-    /// The key and the former value of each recent update, the oldest first.
-    undo_log: VecDeque<(String, Option<String>)>,
-    /// The state that each sender has last seen.
-    seen: BTreeMap<String, u64>,
-    stale_answers: u64,
+    latest_version: u64,
+    /// The recent updates, oldest first.
+    undo_log: VecDeque<Update>,
+    /// The newest version that each sender has seen.
+    seen_versions: BTreeMap<String, u64>,
+    stale_responses: u64,
+}
+
+struct Update {
+    key: String,
+    old_value: Option<String>,
 }
 
 impl SequentialStore {
-    /// A request that changes nothing in a random recent state is answered from it. Any other meets
-    /// the latest state.
-    fn answer(&mut self, sender: &str, request: &Request, rng: &mut Rng) -> String {
-        let (key, oldest) = (request.key(), self.latest - self.undo_log.len() as u64);
-        let seen = self.seen.entry(sender.to_owned()).or_default();
-        *seen = rng.range(oldest.max(*seen)..=self.latest);
-        let current = self.values.get(key);
-        let mut later = self.undo_log.iter().skip((*seen - oldest) as usize);
-        let past = later
-            .find(|(changed, _)| changed == key)
-            .map_or(current, |(_, former)| former.as_ref());
-        let (answer, new) = request.execute(past);
-        if new.is_none() || new.as_ref() == past {
-            self.stale_answers += u64::from(past != current);
-            return answer;
+    /// Responds from a random recent version, but no older than the sender has already seen. If the
+    /// request would change that version, it runs against the latest version instead.
+    fn respond(&mut self, sender: &str, request: &Request, rng: &mut Rng) -> ResponseFields {
+        let seen_version = self.seen_versions.get(sender).copied().unwrap_or_default();
+        let mut version = rng.range(self.oldest_version().max(seen_version)..=self.latest_version);
+
+        let past_value = self.value_at(request.key(), version);
+        let (mut response, new_value) = request.evaluate(past_value);
+        let changes_value = new_value.is_some() && new_value.as_ref() != past_value;
+
+        if changes_value {
+            response = self.update(request);
+            version = self.latest_version;
+        } else if past_value != self.values.get(request.key()) {
+            self.stale_responses += 1;
         }
-        let (answer, new) = request.execute(current);
-        self.undo_log.push_back((key.to_owned(), current.cloned()));
-        if self.undo_log.len() == SEQUENTIAL_STATES {
+
+        self.seen_versions.insert(sender.to_owned(), version);
+        response
+    }
+
+    fn oldest_version(&self) -> u64 {
+        self.latest_version - self.undo_log.len() as u64
+    }
+
+    /// Returns the value that `key` had in a recent version, which is the value that the key's next
+    /// update replaced.
+    fn value_at(&self, key: &str, version: u64) -> Option<&String> {
+        let earlier_updates = (version - self.oldest_version()) as usize;
+        match self.undo_log.iter().skip(earlier_updates).find(|update| update.key == key) {
+            Some(next_update) => next_update.old_value.as_ref(),
+            None => self.values.get(key),
+        }
+    }
+
+    /// Runs a request against the latest version. This creates a new version even if it fails.
+    fn update(&mut self, request: &Request) -> ResponseFields {
+        let key = request.key();
+        let old_value = self.values.get(key).cloned();
+        let (response, new_value) = request.evaluate(old_value.as_ref());
+
+        self.undo_log.push_back(Update { key: key.to_owned(), old_value });
+        if self.undo_log.len() == MAX_SEQUENTIAL_STATES {
             self.undo_log.pop_front();
         }
-        self.values.extend(new.map(|new| (key.to_owned(), new)));
-        self.latest += 1;
-        *seen = self.latest;
-        answer
+
+        if let Some(value) = new_value {
+            self.values.insert(key.to_owned(), value);
+        }
+        self.latest_version += 1;
+        response
     }
 }
 
-/// One replica of `lww-kv`.
+/// One of the two replicas of `lww-kv`.
 #[derive(Default)]
 struct Replica {
     /// A Lamport clock.
     clock: u64,
-    /// Each key's value with the time of its write. The greater pair wins.
+    /// The time of each key's last write, and its value. In a merge, the greater pair wins.
     values: BTreeMap<String, (u64, String)>,
-    /// The keys that were written here since the other replica has last merged this one.
-    unmerged: Vec<String>,
+    /// The keys that have been written here since the other replica last caught up with this one.
+    unmerged_keys: Vec<String>,
 }
 
 impl Replica {
-    fn answer(&mut self, request: &Request) -> String {
-        let (answer, new) = request.execute(self.values.get(request.key()).map(|(_, value)| value));
-        if let Some(new) = new {
+    fn respond(&mut self, request: &Request) -> ResponseFields {
+        let key = request.key();
+        let old_value = self.values.get(key).map(|(_, value)| value);
+        let (response, new_value) = request.evaluate(old_value);
+
+        if let Some(value) = new_value {
             self.clock += 1;
-            self.values.insert(request.key().to_owned(), (self.clock, new));
-            self.unmerged.push(request.key().to_owned());
+            self.values.insert(key.to_owned(), (self.clock, value));
+            self.unmerged_keys.push(key.to_owned());
         }
-        answer
+        response
     }
 
-    fn merge(&mut self, other: &mut Self) {
+    /// Catches up with the other replica's recent writes, keeping the later write for each key.
+    fn merge_from(&mut self, other: &mut Self) {
         self.clock = self.clock.max(other.clock);
-        for key in other.unmerged.drain(..) {
-            let newer = other.values.get(&key).filter(|value| Some(*value) > self.values.get(&key));
-            self.values.extend(newer.cloned().map(|newer| (key, newer)));
+
+        for key in other.unmerged_keys.drain(..) {
+            if let Some(theirs) = other.values.get(&key)
+                && self.values.get(&key).is_none_or(|ours| theirs > ours)
+            {
+                self.values.insert(key, theirs.clone());
+            }
         }
     }
 }
@@ -214,7 +291,7 @@ mod tests {
         let (mut services, mut rng) = (Services::default(), Rng::new(1, 0));
         move |sender, fields| {
             let body = RawValue::from_string(format!("{{{fields}}}")).unwrap();
-            services.answer(service, sender, &body, &mut rng)
+            services.respond(service, sender, &body, &mut rng)
         }
     }
 
@@ -246,7 +323,7 @@ mod tests {
         let (mut services, mut rng) = (Services::default(), Rng::new(1, 0));
         let mut ask = |sender, fields: &str| {
             let body = RawValue::from_string(format!("{{{fields}}}")).unwrap();
-            value(&services.answer(Service::SeqKv, sender, &body, &mut rng))
+            value(&services.respond(Service::SeqKv, sender, &body, &mut rng))
         };
         let mut outdated = 0;
         for written in 0..50 {
@@ -254,7 +331,7 @@ mod tests {
             outdated += u64::from(ask("n2", READ) != Some(written));
         }
         assert!((1..50).contains(&outdated), "{outdated}");
-        assert_eq!(services.stale_answers(), outdated);
+        assert_eq!(services.stale_responses(), outdated);
     }
 
     #[test]

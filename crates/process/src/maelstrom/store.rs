@@ -1,4 +1,4 @@
-//! The store's HTTP interface, as far as Maelstrom's protocol allows it.
+//! Serves the store's HTTP API from a cluster of processes, as far as Maelstrom's protocol allows.
 
 use std::future::ready;
 
@@ -16,10 +16,11 @@ use crate::live::{Live, LiveStore};
 impl LiveStore for Cluster {
     fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
         Box::pin(async move {
-            match self.act(&action_of(ClientId::YOU, operation.clone(), via)).await {
+            let action = action_of(ClientId::YOU, operation.clone(), via);
+            match self.act(&action).await {
                 Ok(Some(answer)) => http_answer(&operation, &Answer::from(&answer)),
                 Ok(None) => CurlAnswer::unavailable("the cluster didn't respond".to_string()),
-                // Not 503: a retry would not help.
+                // A 503 would invite the client to retry, which wouldn't help.
                 Err(error) if error.is::<UnsupportedCommand>() => {
                     CurlAnswer { status: 403, body: error.to_string() }
                 }
@@ -33,7 +34,8 @@ impl LiveStore for Cluster {
         Box::pin(ready(CurlAnswer { status: 501, body }))
     }
 
-    /// A program need not be a Raft, so one running node may be enough.
+    /// Succeeds if any node is running. The program may not use Raft, so it may not need a
+    /// majority.
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
         Box::pin(async {
             if self.journal().look(|cluster| members::all(cluster).any(|member| member.answers)) {
