@@ -1,5 +1,7 @@
-//! Everything that was observed of the cluster since it started: written as a trace, and sent to
-//! all listeners.
+//! Records everything that Kvorum observes about a real cluster, in the trace format.
+//!
+//! The trace is kept in memory so that the app can connect at any time. When it grows too large,
+//! its older half is replaced with a summary: a few events that recreate the cluster's state.
 
 use std::sync::Mutex;
 
@@ -14,13 +16,14 @@ use tokio::time::Instant;
 use super::problems::Problems;
 use crate::lock;
 
-/// The size limit of the trace that is kept for pages that connect later, in bytes.
+/// The trace is compacted when it grows beyond this size.
 const MAX_TRACE_BYTES: usize = 48 * 1024 * 1024;
 
-/// The trace so far. Writing never waits for a reader.
+/// A real cluster's trace so far. Readers fetch new events at their own pace, so a slow reader
+/// never holds up the cluster.
 pub struct Journal {
     system: System,
-    began: Instant,
+    started_at: Instant,
     buffer: Mutex<TraceBuffer>,
     /// Signals each new event.
     changes: watch::Sender<()>,
@@ -29,49 +32,56 @@ pub struct Journal {
 #[derive(Default)]
 struct TraceBuffer {
     text: String,
-    /// The offset of `text` in the whole trace, after old events were discarded.
-    forgotten: usize,
+    /// How much compaction has shortened `text`. Readers' offsets still count these bytes.
+    discarded_bytes: usize,
     /// The length of the summary at the start of `text`.
     summary_bytes: usize,
-    /// The length of the text that is discarded next, and the events that summarize it.
-    cut: Option<(usize, String)>,
+    checkpoint: Option<Checkpoint>,
     /// The cluster's state according to the trace.
     cluster: kvorum_trace::Cluster,
     problems: Problems,
 }
 
+/// The point up to which the next compaction will discard the trace.
+struct Checkpoint {
+    /// How many bytes of text come before the checkpoint.
+    length: usize,
+    /// The events that will replace that text.
+    summary: String,
+}
+
 impl Journal {
-    /// Starts a trace, with now as time zero.
+    /// Starts a trace whose clock counts from now.
     pub(crate) fn new(info: SystemInfo) -> Self {
         let journal = Self {
             system: info.system,
-            began: Instant::now(),
+            started_at: Instant::now(),
             buffer: Mutex::default(),
             changes: watch::Sender::new(()),
         };
-        journal.record(TraceEventKind::Begun(SystemInfo { began_ms: now_ms(), ..info }));
+        journal.record(TraceEventKind::Begun(SystemInfo { began_ms: unix_time_ms(), ..info }));
         journal
     }
 
-    /// The kind of system that is observed.
+    /// The kind of system that's being observed.
     pub fn system(&self) -> System {
         self.system
     }
 
-    /// The trace of what was seen so far.
+    /// Returns a copy of the trace so far.
     pub fn trace(&self) -> String {
         lock(&self.buffer).text.clone()
     }
 
-    /// The time of the trace at an instant.
+    /// Converts an instant to a time on the trace's clock.
     pub fn time_of(&self, instant: Instant) -> Time {
-        Time::ZERO + span(instant.saturating_duration_since(self.began))
+        Time::ZERO + span(instant.saturating_duration_since(self.started_at))
     }
 
     /// Records an event at the current time.
     pub fn record(&self, what: TraceEventKind) {
         let mut buffer = lock(&self.buffer);
-        // Under the lock, so that times never go back.
+        // Read the clock while holding the lock, so that events are always in time order.
         buffer.push(&TraceEvent { at: self.time_of(Instant::now()), what });
         drop(buffer);
         self.changes.send_replace(());
@@ -82,7 +92,7 @@ impl Journal {
         self.record(TraceEventKind::Done { action: action.to_string() });
     }
 
-    /// Records the members, unless they are unchanged.
+    /// Records the cluster's membership if it has changed.
     pub(crate) fn record_members(&self, voters: Vec<u32>, learners: Vec<u32>) {
         let members = TraceEventKind::Members { voters, learners };
         if self.look(|cluster| cluster.members()) != members {
@@ -90,38 +100,39 @@ impl Journal {
         }
     }
 
-    /// Counts a problem of a node, whether or not the trace gets an event for it.
+    /// Counts a node's protocol violation for the report, without adding an event to the trace.
     pub(crate) fn count_problem(&self, node: u32, sentence: &str) {
         lock(&self.buffer).problems.add(node, sentence);
     }
 
-    /// Each kind of problem once, with its nodes and its count.
+    /// Describes each kind of problem, including which nodes had it and how often.
     pub(crate) fn problems(&self) -> Vec<String> {
-        lock(&self.buffer).problems.lines()
+        lock(&self.buffer).problems.summaries()
     }
 
-    /// Calls `look` with the cluster's observed state.
-    pub fn look<T>(&self, look: impl FnOnce(&kvorum_trace::Cluster) -> T) -> T {
-        look(&lock(&self.buffer).cluster)
+    /// Calls `query` with the cluster's observed state. The journal is locked during the call.
+    pub fn look<T>(&self, query: impl FnOnce(&kvorum_trace::Cluster) -> T) -> T {
+        query(&lock(&self.buffer).cluster)
     }
 
     pub fn leader(&self) -> Option<NodeId> {
         self.look(|cluster| cluster.leader())
     }
 
-    /// The trace from `offset` on; moves `offset` to its end. A reader whose offset was discarded
-    /// gets all that is kept.
+    /// Returns the trace from `offset` onward, and advances `offset` to the end. If that part has
+    /// been compacted away, the reader gets everything that's left, starting with the summary.
     pub fn read_from(&self, offset: &mut usize) -> String {
         let buffer = lock(&self.buffer);
-        let from = offset.saturating_sub(buffer.forgotten);
-        let from = if from < buffer.summary_bytes { 0 } else { from };
-        *offset = buffer.end();
-        buffer.text.get(from..).unwrap_or_default().to_string()
+        let position = offset.saturating_sub(buffer.discarded_bytes);
+        let start = if position < buffer.summary_bytes { 0 } else { position };
+
+        *offset = buffer.end_offset();
+        buffer.text.get(start..).unwrap_or_default().to_string()
     }
 
-    /// The offset of the trace's end, in bytes.
+    /// The offset from which [`Self::read_from`] will return only future events.
     pub(crate) fn end(&self) -> usize {
-        lock(&self.buffer).end()
+        lock(&self.buffer).end_offset()
     }
 
     /// Subscribes to notifications of new events.
@@ -135,45 +146,47 @@ pub fn span(real: std::time::Duration) -> Duration {
     Duration::from_micros(u64::try_from(real.as_micros()).unwrap_or(u64::MAX))
 }
 
-/// The time of this machine's clock, in milliseconds since 1970.
+/// The wall-clock time, in milliseconds since 1970.
 #[expect(
     clippy::disallowed_methods,
-    reason = "when a recording began is for people, and decides nothing"
+    reason = "a recording's start time is only displayed, so it can't affect a run"
 )]
-fn now_ms() -> u64 {
+fn unix_time_ms() -> u64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     now.ok().and_then(|now| u64::try_from(now.as_millis()).ok()).unwrap_or_default()
 }
 
 impl TraceBuffer {
+    /// Appends an event, and compacts the trace if it has grown too large.
     fn push(&mut self, event: &TraceEvent) {
         self.cluster.apply(event);
         self.text.push_str(&format::write(event));
+
         if self.text.len() > MAX_TRACE_BYTES {
-            self.forget_half();
+            self.compact();
         }
-        if self.cut.is_none() && self.text.len() > MAX_TRACE_BYTES / 2 {
-            self.mark_cut();
+        if self.checkpoint.is_none() && self.text.len() > MAX_TRACE_BYTES / 2 {
+            self.take_checkpoint();
         }
     }
 
-    fn end(&self) -> usize {
-        self.forgotten + self.text.len()
+    fn end_offset(&self) -> usize {
+        self.discarded_bytes + self.text.len()
     }
 
-    /// Prepares a cut at the present end. To work out its state later would stall the members'
-    /// messages.
-    fn mark_cut(&mut self) {
+    /// Summarizes the trace so far for the next compaction. Doing that later would mean replaying
+    /// the trace, which would hold up the nodes' messages.
+    fn take_checkpoint(&mut self) {
         let at = self.cluster.now();
-        let lines =
-            self.cluster.retell().into_iter().map(|what| format::write(&TraceEvent { at, what }));
-        self.cut = Some((self.text.len(), lines.collect()));
+        let events = self.cluster.retell().into_iter().map(|what| TraceEvent { at, what });
+        let summary = events.map(|event| format::write(&event)).collect();
+        self.checkpoint = Some(Checkpoint { length: self.text.len(), summary });
     }
 
-    /// Replaces the trace before the cut with its summary.
-    fn forget_half(&mut self) {
-        let Some((length, summary)) = self.cut.take() else { return };
-        self.forgotten = (self.forgotten + length).saturating_sub(summary.len());
+    /// Replaces the trace before the checkpoint with its summary.
+    fn compact(&mut self) {
+        let Some(Checkpoint { length, summary }) = self.checkpoint.take() else { return };
+        self.discarded_bytes = (self.discarded_bytes + length).saturating_sub(summary.len());
         self.summary_bytes = summary.len();
         self.text.replace_range(..length, &summary);
     }
@@ -202,11 +215,11 @@ mod tests {
             [TraceEventKind::Begun(SystemInfo::default()), members].into_iter().chain(statuses)
         {
             if matches!(what, TraceEventKind::Status(Status { term: 5, .. })) {
-                buffer.mark_cut();
+                buffer.take_checkpoint();
             }
             buffer.push(&TraceEvent { at: Time::ZERO, what });
         }
-        buffer.forget_half();
+        buffer.compact();
         let events = format::read(&buffer.text).expect("the trace can be read");
         let terms: Vec<u64> = events
             .iter()

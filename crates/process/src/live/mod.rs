@@ -1,11 +1,12 @@
-//! The common parts of real clusters, of [etcd](crate::etcd) and of [any
+//! The code that's shared by real clusters, whether they run [etcd](crate::etcd) or [any other
 //! program](crate::maelstrom).
 //!
-//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions.
-//! Scripts (`script.rs`) need nothing else, and the server only [`LiveStore`] besides. If its
-//! messages pass through this process, a `Network` delays and drops them.
+//! A real cluster implements [`Live`], which means that it performs actions and records events in a
+//! [`Journal`]. That's all it takes to run scripts, and the server needs only [`LiveStore`] in
+//! addition. If the cluster's messages pass through Kvorum, a `Network` delays and drops them.
 //!
-//! The journal is a trace, so a live cluster, a recording and a log take one path to the page.
+//! The journal is written as a trace, so the app displays live clusters, recordings, and logs in
+//! the same way.
 
 mod journal;
 pub(crate) mod network;
@@ -32,25 +33,25 @@ pub trait Live: Send + Sync + 'static {
     /// The record of everything observed so far.
     fn journal(&self) -> &Arc<Journal>;
 
-    /// Performs an action. For a client's request, waits for the answer and returns it.
+    /// Performs an action. For a client's request, this waits for the response and returns it.
     fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>>;
 
-    /// The ids of the running processes that Kvorum started.
+    /// The IDs of the running processes that Kvorum started.
     fn process_ids(&self) -> Vec<u32> {
         Vec::new()
     }
 
-    /// Stops the processes that Kvorum started, and stops watching.
+    /// Stops observing the cluster, and stops any processes that Kvorum started.
     fn end(&self) -> BoxFuture<'_, ()>;
 }
 
-/// A cluster that answers the store's HTTP interface.
+/// A real cluster that can serve the store's HTTP API.
 pub trait LiveStore: Live {
-    /// Reads or writes a key, or changes the members.
+    /// Reads or writes a key, or changes the cluster's membership.
     fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer>;
 
     fn list(&self, listing: Listing) -> BoxFuture<'_, CurlAnswer>;
 
-    /// Fails if a request would not be served now.
+    /// Checks whether the cluster can serve requests. If it can't, the error is the HTTP response.
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>>;
 }

@@ -1,10 +1,14 @@
-//! The network between real nodes: cut links, latency, and faults on single messages in flight.
+//! Simulates the network between real nodes, with latency, cut links, and faults that affect
+//! individual messages.
+//!
+//! The network doesn't carry any data. It decides when each message may be delivered and records
+//! what happens to it, while the caller holds on to the message itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::format::{Fate, Mail};
@@ -15,7 +19,7 @@ use tokio::time::Instant;
 use super::journal::Journal;
 use crate::lock;
 
-/// A directed link: the numbers of sender and receiver.
+/// A one-way link, given as the sender's and the receiver's node numbers.
 pub(crate) type Link = (u32, u32);
 
 pub(crate) struct Network {
@@ -29,9 +33,10 @@ pub(crate) struct Network {
 
 #[derive(Default)]
 struct NetworkState {
-    cuts: BTreeSet<Link>,
+    cut_links: BTreeSet<Link>,
+    /// The messages in flight, keyed by ID.
     flights: BTreeMap<u64, Flight>,
-    sent: u64,
+    last_id: u64,
 }
 
 struct Flight {
@@ -40,11 +45,10 @@ struct Flight {
     is_dropped: bool,
 }
 
-/// The decision about the message at the head of a stream.
+/// What to do with a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeliveryDecision {
     Deliver,
-    /// Hold it until this instant.
     HoldUntil(Instant),
     Dropped,
 }
@@ -54,30 +58,34 @@ impl Network {
         Self { journal, latency, state: Mutex::default(), changes: watch::Sender::new(()) }
     }
 
-    /// Records that a message was sent, and returns its id.
-    pub(crate) fn send(&self, link: Link, message: RaftMessage, latency: Duration) -> u64 {
-        let (id, due) = self.launch(latency);
-        let ((from, to), arrives_at) = (link, self.journal.time_of(due));
+    /// Puts a message in flight and records it. Returns the message's ID.
+    pub(crate) fn send(&self, (from, to): Link, message: RaftMessage, latency: Duration) -> u64 {
+        let (id, due) = self.add_flight(latency);
+        let arrives_at = self.journal.time_of(due);
         self.journal.record(TraceEventKind::Sent(Mail { id, from, to, arrives_at, message }));
         id
     }
 
-    /// Sends a copy of a message that is in flight. Returns the copy's number.
-    pub(crate) fn copy(&self, id: u64) -> u64 {
-        let (copy, due) = self.launch(self.latency);
+    /// Puts a copy of the message `id` in flight and records it. Returns the copy's ID.
+    pub(crate) fn duplicate(&self, id: u64) -> u64 {
+        let (copy, due) = self.add_flight(self.latency);
         let arrives_at = self.journal.time_of(due);
         self.journal.record(TraceEventKind::Duplicated { id, copy, arrives_at });
         copy
     }
 
-    fn launch(&self, latency: Duration) -> (u64, Instant) {
-        let (due, mut state) = (Instant::now() + latency, lock(&self.state));
-        state.sent += 1;
-        let id = state.sent;
+    /// Starts tracking a new message. Returns its ID and the time at which it's due.
+    fn add_flight(&self, latency: Duration) -> (u64, Instant) {
+        let due = Instant::now() + latency;
+
+        let mut state = lock(&self.state);
+        state.last_id += 1;
+        let id = state.last_id;
         state.flights.insert(id, Flight { due, is_dropped: false });
         (id, due)
     }
 
+    /// Decides what to do with a message at `now`. The caller must check for a cut link itself.
     pub(crate) fn decision(&self, id: u64, now: Instant) -> DeliveryDecision {
         match lock(&self.state).flights.get(&id) {
             Some(flight) if flight.is_dropped => DeliveryDecision::Dropped,
@@ -86,49 +94,62 @@ impl Network {
         }
     }
 
-    /// Records a message's fate, and removes it from those in flight.
+    /// Records whether a message arrived or how it was lost, unless it's no longer in flight.
     pub(crate) fn finish(&self, id: u64, fate: Fate) {
         if lock(&self.state).flights.remove(&id).is_some() {
             self.journal.record(TraceEventKind::Over { id, fate });
         }
     }
 
+    /// Records that Kvorum couldn't decode the traffic on a link.
     pub(crate) fn undecoded(&self, (from, to): Link) {
         self.journal.record(TraceEventKind::Undecoded { from, to });
     }
 
     pub(crate) fn is_cut(&self, link: Link) -> bool {
-        lock(&self.state).cuts.contains(&link)
+        lock(&self.state).cut_links.contains(&link)
     }
 
-    /// Partitions the cluster, heals it, or cuts or restores one link. Fails for an unknown node,
-    /// or a partition with only one group.
+    /// Partitions or heals the cluster, or cuts or restores a single link.
     pub(crate) fn change_links(&self, action: &Action) -> Result<()> {
-        let named: Vec<NodeId> = match action {
-            Action::Partition(groups) => groups.concat(),
-            Action::Cut { from, to } | Action::Mend { from, to } => vec![*from, *to],
-            _ => Vec::new(),
-        };
-        let nodes: Vec<_> =
-            self.journal.look(|cluster| cluster.servers().map(|(node, _)| node).collect());
-        if let Some(node) = named.iter().find(|node| !nodes.contains(node)) {
-            bail!("there is no node {node}");
-        }
-        if let Action::Partition(groups) = action
-            && groups.len() + usize::from(nodes.iter().any(|node| !named.contains(node))) < 2
-        {
-            bail!("a partition needs two groups");
-        }
+        self.check_link_change(action)?;
+
+        // Recording the action makes the journal work out which links are now cut.
         self.journal.record_action(action);
-        let cuts =
+        let cut_links =
             self.journal.look(|cluster| cluster.cuts().map(|(from, to)| (from.0, to.0)).collect());
-        lock(&self.state).cuts = cuts;
+        lock(&self.state).cut_links = cut_links;
+
         self.changes.send_replace(());
         Ok(())
     }
 
-    /// Drops, delays or delivers a message, and returns its id. The caller makes the
-    /// [copy](Self::copy) for a duplicate. Fails if no such message is in flight.
+    /// Fails if `action` names an unknown node, or if it's a partition with only one group.
+    fn check_link_change(&self, action: &Action) -> Result<()> {
+        let named_nodes: Vec<NodeId> = match action {
+            Action::Partition(groups) => groups.concat(),
+            Action::Cut { from, to } | Action::Mend { from, to } => vec![*from, *to],
+            _ => Vec::new(),
+        };
+        let all_nodes: Vec<_> =
+            self.journal.look(|cluster| cluster.servers().map(|(node, _)| node).collect());
+        if let Some(node) = named_nodes.iter().find(|node| !all_nodes.contains(node)) {
+            bail!("there is no node {node}");
+        }
+
+        if let Action::Partition(groups) = action {
+            // Any nodes that aren't named form one more group.
+            let has_unnamed_nodes = all_nodes.iter().any(|node| !named_nodes.contains(node));
+            let group_count = if has_unnamed_nodes { groups.len() + 1 } else { groups.len() };
+            if group_count < 2 {
+                bail!("a partition needs two groups");
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies an action to a message in flight and records it. Returns the message's ID, or fails
+    /// if there's no such message. For a duplicate, the caller must also call [`Self::duplicate`].
     pub(crate) fn handle(&self, which: MessageRef, handling: MessageAction) -> Result<u64> {
         let id = match which {
             MessageRef::Numbered(id) => Some(id.0),
@@ -136,25 +157,29 @@ impl Network {
                 self.journal.look(|cluster| cluster.oldest_message(kind, from, to))
             }
         };
-        let id = id.filter(|id| self.reschedule(*id, handling));
-        let id = id.context("no such message is in flight")?;
+        let id = match id {
+            Some(id) if self.try_update_flight(id, handling) => id,
+            _ => bail!("no such message is in flight"),
+        };
+
         if let MessageAction::Delay(_) = handling {
             self.journal.record(TraceEventKind::Held { id });
         }
-        self.journal
-            .record_action(&Action::Mail { which: MessageRef::Numbered(MessageId(id)), handling });
+        let which = MessageRef::Numbered(MessageId(id));
+        self.journal.record_action(&Action::Mail { which, handling });
+
         self.changes.send_replace(());
         Ok(id)
     }
 
-    /// Returns whether the message is still in flight.
-    fn reschedule(&self, id: u64, handling: MessageAction) -> bool {
+    /// Marks a message as dropped or changes when it's due. Returns false if it isn't in flight.
+    fn try_update_flight(&self, id: u64, handling: MessageAction) -> bool {
         let mut state = lock(&self.state);
         let Some(flight) = state.flights.get_mut(&id) else { return false };
         match handling {
             MessageAction::Drop => flight.is_dropped = true,
-            MessageAction::Delay(span) => {
-                flight.due = Instant::now() + Duration::from_micros(span.as_micros());
+            MessageAction::Delay(delay) => {
+                flight.due = Instant::now() + Duration::from_micros(delay.as_micros());
             }
             MessageAction::Deliver => flight.due = Instant::now(),
             MessageAction::Duplicate => {}
@@ -162,6 +187,7 @@ impl Network {
         true
     }
 
+    /// Subscribes to changes in the links and in the messages' schedules.
     pub(crate) fn changes(&self) -> watch::Receiver<()> {
         self.changes.subscribe()
     }

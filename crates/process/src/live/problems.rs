@@ -1,19 +1,21 @@
-//! Counts the ways in which nodes break the protocol, so that a report names each of them once.
+//! Groups the nodes' protocol violations by kind, so that a report mentions each kind only once.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
 use kvorum_determinism::text::counts::grouped;
 
-/// How many kinds of problems are counted.
+/// Once there are this many kinds of problems, new kinds are ignored.
 const MAX_KINDS: usize = 10;
 
 /// The problems of a cluster, in the order in which their kinds first appeared.
 #[derive(Default)]
-pub(crate) struct Problems(Vec<Problem>);
+pub(crate) struct Problems {
+    groups: Vec<ProblemGroup>,
+}
 
 /// All problems of one kind.
-struct Problem {
+struct ProblemGroup {
     kind: String,
     first_sentence: String,
     /// The lines that are quoted below the sentence.
@@ -22,11 +24,11 @@ struct Problem {
     count: u64,
 }
 
-/// The part of a problem's sentence that stays the same when it repeats: all but numbers and
-/// quotations.
+/// Strips the digits and the text in backticks from a problem's description. What remains is the
+/// same each time the problem occurs, so it identifies the kind of problem.
 pub(crate) fn problem_kind(sentence: &str) -> String {
-    let unquoted = sentence.split('`').step_by(2).flat_map(str::chars);
-    unquoted.filter(|letter| !letter.is_ascii_digit()).collect()
+    let outside_backticks = sentence.split('`').step_by(2).flat_map(str::chars);
+    outside_backticks.filter(|character| !character.is_ascii_digit()).collect()
 }
 
 impl Problems {
@@ -34,7 +36,7 @@ impl Problems {
         self.add_with_details(node, sentence, Vec::new);
     }
 
-    /// Calls `details` only for the first problem of a kind.
+    /// Counts a problem. If it's the first of its kind, `details` supplies lines to quote below it.
     pub(crate) fn add_with_details(
         &mut self,
         node: u32,
@@ -42,22 +44,27 @@ impl Problems {
         details: impl FnOnce() -> Vec<String>,
     ) {
         let kind = problem_kind(sentence);
-        if let Some(known) = self.0.iter_mut().find(|known| known.kind == kind) {
-            known.nodes.insert(node);
-            known.count += 1;
-        } else if self.0.len() < MAX_KINDS {
-            let (first_sentence, details) = (sentence.to_string(), details());
-            self.0.push(Problem { kind, first_sentence, details, nodes: [node].into(), count: 1 });
+        if let Some(group) = self.groups.iter_mut().find(|group| group.kind == kind) {
+            group.nodes.insert(node);
+            group.count += 1;
+        } else if self.groups.len() < MAX_KINDS {
+            self.groups.push(ProblemGroup {
+                kind,
+                first_sentence: sentence.to_string(),
+                details: details(),
+                nodes: [node].into(),
+                count: 1,
+            });
         }
     }
 
-    /// One text for each kind.
-    pub(crate) fn lines(&self) -> Vec<String> {
-        self.0.iter().map(Problem::to_string).collect()
+    /// Describes each kind of problem, including which nodes had it and how often.
+    pub(crate) fn summaries(&self) -> Vec<String> {
+        self.groups.iter().map(ProblemGroup::to_string).collect()
     }
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for ProblemGroup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let nodes: Vec<_> = self.nodes.iter().map(|node| format!("n{node}")).collect();
         write!(f, "{}: {}", nodes.join(", "), self.first_sentence)?;
@@ -79,6 +86,6 @@ mod tests {
         problems.add(2, "it floods stderr.");
         problems.add(1, "line 10 is no message: `world`.");
         let lines = ["n1, n2: line 9 is no message: `hello`. (2 times)", "n2: it floods stderr."];
-        assert_eq!(problems.lines(), lines);
+        assert_eq!(problems.summaries(), lines);
     }
 }

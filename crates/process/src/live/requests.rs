@@ -1,4 +1,4 @@
-//! Records each client request and its answer in the journal, and delays both by the network's
+//! Records client requests and their responses in the journal, and delays both to simulate network
 //! latency.
 
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,16 +16,27 @@ use tokio::time::{Instant, sleep};
 use super::Journal;
 use crate::lock;
 
-const SAMPLES_PER_SECOND: u64 = 20;
+const MAX_SAMPLES_PER_SECOND: u64 = 20;
 
-/// The requests to one cluster.
+/// Records and delays the client requests to one cluster.
 pub(crate) struct Requests {
     journal: Arc<Journal>,
-    /// The delay of a request, and again of its answer.
+    /// The delay in each direction.
     latency: Duration,
-    count: AtomicU64,
-    /// The start of the current second, and its requests so far.
-    samples: Mutex<(Instant, u64)>,
+    last_id: AtomicU64,
+    sample_window: Mutex<SampleWindow>,
+}
+
+/// How many requests [`Requests::take_sample`] has seen during one second.
+struct SampleWindow {
+    started_at: Instant,
+    requests: u64,
+}
+
+impl SampleWindow {
+    fn starting_now() -> Self {
+        Self { started_at: Instant::now(), requests: 0 }
+    }
 }
 
 impl Requests {
@@ -33,32 +44,36 @@ impl Requests {
         Self {
             journal,
             latency,
-            count: AtomicU64::new(0),
-            samples: Mutex::new((Instant::now(), 0)),
+            last_id: AtomicU64::new(0),
+            sample_window: Mutex::new(SampleWindow::starting_now()),
         }
     }
 
-    /// Records and delays a request to the node `to`, awaits `answer`, which performs it, then
-    /// records and delays the reply.
-    pub(crate) async fn follow(
+    /// Records a request to the node `to` from start to finish, adding latency in both directions.
+    /// `send_request` is the future that actually contacts the node.
+    pub(crate) async fn record_round_trip(
         &self,
         client: ClientId,
         operation: &Operation,
         via: Option<NodeId>,
         to: u32,
-        answer: impl Future<Output = TraceAnswer>,
+        send_request: impl Future<Output = TraceAnswer>,
     ) -> TraceAnswer {
         let request = self.begin(client, operation, via, to);
         self.travel().await;
-        let answer = answer.await;
-        if !matches!(answer, TraceAnswer::Unknown | TraceAnswer::Unread) {
+
+        let outcome = send_request.await;
+        let has_response = !matches!(outcome, TraceAnswer::Unknown | TraceAnswer::Unread);
+        if has_response {
             self.reply(request).await;
         }
-        self.end(request, &answer);
-        answer
+
+        self.end(request, &outcome);
+        outcome
     }
 
-    /// Records a request to the node `to`, and returns its number.
+    /// Records that a client has sent a request to the node `to`, and returns the request's ID.
+    /// `via` is the node that the client asked for, if any.
     pub(crate) fn begin(
         &self,
         client: ClientId,
@@ -66,49 +81,51 @@ impl Requests {
         via: Option<NodeId>,
         to: u32,
     ) -> u64 {
-        let request = self.count.fetch_add(1, Ordering::Relaxed) + 1;
+        let request = self.last_id.fetch_add(1, Ordering::Relaxed) + 1;
         let action = Action::Request { client, operation: operation.clone(), via }.to_string();
-        let arrives_at = self.arrival();
+        let arrives_at = self.arrival_time();
         self.journal.record(TraceEventKind::Asked { request, action, to, arrives_at });
         request
     }
 
-    /// Records and delays the node's reply.
+    /// Records that the node has replied, and waits for the reply to reach the client.
     pub(crate) async fn reply(&self, request: u64) {
-        self.journal.record(TraceEventKind::Replied { request, arrives_at: self.arrival() });
+        self.journal.record(TraceEventKind::Replied { request, arrives_at: self.arrival_time() });
         self.travel().await;
     }
 
-    /// Records the outcome for the client.
+    /// Records the outcome that the client saw.
     pub(crate) fn end(&self, request: u64, answer: &TraceAnswer) {
         self.journal.record(TraceEventKind::Answered { request, answer: answer.clone() });
     }
 
-    /// Waits for the latency. Even a sleep of zero would last until the timer's next millisecond.
+    /// Waits for as long as a message takes to travel between a client and a node.
     pub(crate) async fn travel(&self) {
+        // Even a sleep of zero would last until the timer's next millisecond.
         if !self.latency.is_zero() {
             sleep(self.latency).await;
         }
     }
 
-    /// Counts a request that need not be recorded. Returns whether it is among the first of its
-    /// second.
+    /// Decides whether to record a request that no checker needs. Only the first few in each second
+    /// are recorded, because the app can't show more.
     pub(crate) fn take_sample(&self) -> bool {
-        let (since, count) = &mut *lock(&self.samples);
-        if since.elapsed() >= Duration::from_secs(1) {
-            (*since, *count) = (Instant::now(), 0);
+        let mut window = lock(&self.sample_window);
+        if window.started_at.elapsed() >= Duration::from_secs(1) {
+            *window = SampleWindow::starting_now();
         }
-        *count += 1;
-        *count <= SAMPLES_PER_SECOND
+
+        window.requests += 1;
+        window.requests <= MAX_SAMPLES_PER_SECOND
     }
 
-    /// When a message arrives that is sent now.
-    fn arrival(&self) -> Time {
+    /// When a message that's sent now will arrive.
+    fn arrival_time(&self) -> Time {
         self.journal.time_of(Instant::now() + self.latency)
     }
 }
 
-/// The outcome of an operation that got no answer.
+/// The outcome of an operation that got no response. Unlike a read, a write may still take effect.
 pub(crate) fn unanswered(operation: &Operation) -> TraceAnswer {
     if matches!(operation, Operation::Read { .. }) {
         TraceAnswer::Unread

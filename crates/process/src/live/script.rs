@@ -1,6 +1,7 @@
-//! Runs scripts of the common language on a real cluster, in real time.
+//! Runs scripts on a real cluster, in real time.
 //!
-//! The scripts of `tests/data/real` pass here and on a simulated cluster.
+//! The language is the same as for simulated clusters, and the scripts in `tests/data/real` pass on
+//! both. [`run_script`] runs a whole script, and [`LiveScriptRunner`] runs console input.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -16,10 +17,10 @@ use tokio::time::{Instant, timeout_at};
 use super::{Journal, Live};
 use crate::lock;
 
-/// How long an expectation may take to be met: observations lag behind the real cluster.
+/// How long `expect` waits for its condition, since observations lag behind the real cluster.
 const EXPECT_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A sink for output lines.
+/// Receives each line of output.
 pub(super) type OutputSink = Arc<dyn Fn(String) + Send + Sync>;
 
 /// Executes script commands on a real cluster.
@@ -27,41 +28,51 @@ pub(super) type OutputSink = Arc<dyn Fn(String) + Send + Sync>;
 pub struct LiveScriptRunner {
     cluster: Arc<dyn Live>,
     answers: Arc<Mutex<Answers>>,
-    /// Describes a background action that was refused after its line had ended.
-    late_refusal: Arc<Mutex<Option<String>>>,
+    /// The error from a background action that was rejected after its line had finished.
+    background_error: Arc<Mutex<Option<String>>>,
     print: OutputSink,
 }
 
-/// Parses a script. Fails at the first line that is invalid or that `system` does not support.
+/// Parses a script. Fails at the first line that's invalid or that `system` doesn't support.
 pub fn read_script(text: &str, system: System) -> Result<Interpreter> {
-    let script = Interpreter::parse(text).map_err(|mistake| anyhow!("{mistake}"))?;
+    let script = Interpreter::parse(text).map_err(|error| anyhow!("{error}"))?;
+    let is_multiline = text.trim().contains('\n');
+
     for (line, command) in script.commands() {
-        let checked = system.check_command(command);
-        if text.trim().contains('\n') {
-            checked.with_context(|| format!("line {line}"))?
+        let supported = system.check_command(command);
+        if is_multiline {
+            supported.with_context(|| format!("line {line}"))?
         } else {
-            checked?
+            supported?
         }
-        let words = text.lines().nth(line - 1).unwrap_or_default();
-        let words = words.split('#').next().unwrap_or_default();
-        if matches!(command, Command::Cluster(..)) && words.contains("seed") {
+
+        if matches!(command, Command::Cluster(..)) && mentions_seed(text, *line) {
             bail!("line {line}: a real cluster has no seed because its runs aren't reproducible");
         }
     }
     Ok(script)
 }
 
+/// Whether a line of the script says `seed` outside of a comment. Lines are numbered from 1.
+fn mentions_seed(script: &str, line_number: usize) -> bool {
+    let line = script.lines().nth(line_number - 1).unwrap_or_default();
+    let before_comment = line.split('#').next().unwrap_or_default();
+    before_comment.contains("seed")
+}
+
 impl LiveScriptRunner {
     pub fn new(cluster: Arc<dyn Live>, print: OutputSink) -> Self {
-        Self { cluster, answers: Arc::default(), late_refusal: Arc::default(), print }
+        Self { cluster, answers: Arc::default(), background_error: Arc::default(), print }
     }
 
-    /// Runs console input, up to the first line that fails.
+    /// Runs console input, stopping at the first line that fails. If there are several commands,
+    /// the error includes the line number.
     pub async fn run(&self, text: &str) -> Result<()> {
         let mut script = read_script(text, self.cluster.journal().system())?;
-        let has_lines = script.commands().len() > 1;
+        let has_several_commands = script.commands().len() > 1;
+
         loop {
-            let done = match self.next_step(&mut script) {
+            let result = match self.next_step(&mut script) {
                 Ok(None) => return Ok(()),
                 Ok(Some(Step::NewCluster(..))) => {
                     bail!("a new real cluster can only be started in the terminal")
@@ -69,28 +80,34 @@ impl LiveScriptRunner {
                 Ok(Some(step)) => self.perform(step).await,
                 Err(error) => Err(error),
             };
-            if has_lines { done.with_context(|| format!("line {}", script.line()))? } else { done? }
+
+            if has_several_commands {
+                result.with_context(|| format!("line {}", script.line()))?
+            } else {
+                result?
+            }
         }
     }
 
-    /// The script's next step. Fails if an alias matches no node, or makes a command that the
-    /// system does not support.
+    /// Returns the script's next step, resolving aliases such as `leader` against the cluster's
+    /// current state. Fails if an alias matches no node or if the resolved command is unsupported.
     fn next_step(&self, script: &mut Interpreter) -> Result<Option<Step>> {
         let journal = self.cluster.journal();
         script.next_step(|unresolved| {
             let (leader, servers) =
                 journal.look(|cluster| (cluster.leader(), cluster.servers().collect()));
             let command =
-                unresolved.resolve_for(leader, servers).map_err(|nobody| anyhow!("{nobody}"))?;
+                unresolved.resolve_for(leader, servers).map_err(|error| anyhow!("{error}"))?;
             journal.system().check_command(&command)?;
             Ok(command)
         })
     }
 
+    /// Performs one step. It also fails if a background action has been rejected in the meantime.
     async fn perform(&self, step: Step) -> Result<()> {
         match step {
             Step::Act { action, background: true } => self.act_in_background(action)?,
-            Step::Act { action, .. } => self.act(&action).await?,
+            Step::Act { action, .. } => self.act_and_print(&action).await?,
             Step::ActAll(actions) => {
                 for action in &actions {
                     self.cluster.act(action).await?;
@@ -104,56 +121,67 @@ impl LiveScriptRunner {
                     }
                 }
             }
-            Step::Listed(answer) => (self.print)(answer.body),
-            Step::BadCurl(answer) => bail!("{}", answer.body),
-            Step::Wait(Wait::For(span)) => {
-                tokio::time::sleep(Duration::from_micros(span.as_micros())).await;
+            Step::Listed(response) => (self.print)(response.body),
+            Step::BadCurl(response) => bail!("{}", response.body),
+            Step::Wait(Wait::For(duration)) => {
+                tokio::time::sleep(Duration::from_micros(duration.as_micros())).await;
             }
             Step::Wait(Wait::Until { condition, at_most }) => {
-                let limit = at_most.unwrap_or(Wait::LIMIT);
-                let limit = Duration::from_micros(limit.as_micros());
-                self.wait(&condition, limit).await.with_context(|| {
+                let limit = Duration::from_micros(at_most.unwrap_or(Wait::LIMIT).as_micros());
+                self.wait_until(&condition, limit).await.with_context(|| {
                     format!("timed out after waiting {} s for {condition}", limit.as_secs())
                 })?;
             }
-            Step::Check(expect) => {
-                let is_decided =
-                    matches!(expect, Expect::Answer(_) | Expect::Holds | Expect::Linearizable);
-                let limit = if is_decided { Duration::ZERO } else { EXPECT_TIMEOUT };
-                self.wait(&Condition::Met(expect), limit).await.context("not as expected")?;
-            }
-            // The caller prints lines and starts clusters, and `read_script` has refused `at` and
-            // `why`.
+            Step::Check(expect) => self.check_expectation(expect).await?,
+            // The caller prints lines and starts clusters, and `read_script` has already rejected
+            // `at` and `why`.
             Step::Line(_)
             | Step::NewCluster(..)
             | Step::PassTo { .. }
             | Step::Why(_)
             | Step::Help => return Ok(()),
         }
-        lock(&self.late_refusal).take().map_or(Ok(()), |refusal| Err(anyhow!(refusal)))
+
+        let background_error = lock(&self.background_error).take();
+        match background_error {
+            Some(message) => Err(anyhow!(message)),
+            None => Ok(()),
+        }
     }
 
-    /// Starts an action, and does not wait for its end. An immediate refusal fails this line, as in
-    /// a simulated cluster. A later one is printed, and fails the line that runs by then.
+    /// Checks an `expect` command, giving Kvorum's observations time to catch up if necessary.
+    async fn check_expectation(&self, expect: Expect) -> Result<()> {
+        // These expectations are about what has already happened, so they don't wait.
+        let is_final = matches!(expect, Expect::Answer(_) | Expect::Holds | Expect::Linearizable);
+        let limit = if is_final { Duration::ZERO } else { EXPECT_TIMEOUT };
+        self.wait_until(&Condition::Met(expect), limit).await.context("not as expected")
+    }
+
+    /// Starts an action without waiting for it to finish. If it's rejected right away, this line
+    /// fails, as in a simulated cluster. A later rejection fails whichever line is running by then.
     fn act_in_background(&self, action: Action) -> Result<()> {
-        let (script, label) = (self.clone(), action.label());
-        let mut acting = Box::pin(async move { script.act(&action).await });
-        if let Some(result) = acting.as_mut().now_or_never() {
+        let label = action.label();
+        let runner = self.clone();
+        let mut pending_action = Box::pin(async move { runner.act_and_print(&action).await });
+        if let Some(result) = pending_action.as_mut().now_or_never() {
             return result;
         }
-        let script = self.clone();
+
+        let runner = self.clone();
         tokio::spawn(async move {
-            if let Err(error) = acting.await {
-                let refusal = format!("`{label} &` was rejected: {error:#}");
-                (script.print)(refusal.clone());
-                lock(&script.late_refusal).get_or_insert(refusal);
+            if let Err(error) = pending_action.await {
+                let message = format!("`{label} &` was rejected: {error:#}");
+                (runner.print)(message.clone());
+                lock(&runner.background_error).get_or_insert(message);
             }
         });
         Ok(())
     }
 
-    async fn act(&self, action: &Action) -> Result<()> {
+    /// Performs an action and prints its result. A client's response is kept for `expect answer`.
+    async fn act_and_print(&self, action: &Action) -> Result<()> {
         lock(&self.answers).did(action);
+
         match (self.cluster.act(action).await?, action) {
             (Some(answer), Action::Request { client, .. }) => {
                 let answer = Answer::from(&answer);
@@ -165,19 +193,22 @@ impl LiveScriptRunner {
         Ok(())
     }
 
-    /// Waits until `condition` holds. The error describes the state that was observed when the wait
-    /// timed out.
-    async fn wait(&self, condition: &Condition, limit: Duration) -> Result<()> {
-        let until = Instant::now() + limit;
-        let mut news = self.cluster.journal().listen();
+    /// Waits until `condition` holds, checking it again whenever the journal has new events. On a
+    /// timeout, the error describes the last state that was observed.
+    async fn wait_until(&self, condition: &Condition, limit: Duration) -> Result<()> {
+        let deadline = Instant::now() + limit;
+        let journal = self.cluster.journal();
+        let mut new_events = journal.listen();
+
         loop {
-            news.borrow_and_update();
-            let answer = lock(&self.answers).of_last_asker().cloned();
-            let met =
-                self.cluster.journal().look(|cluster| cluster.check(condition, answer.as_ref()));
-            let Err(unmet) = met else { return Ok(()) };
-            if timeout_at(until, news.changed()).await.is_err() {
-                bail!("{unmet}");
+            // Mark events as seen before checking, so that any later event wakes us up.
+            new_events.borrow_and_update();
+            let last_response = lock(&self.answers).of_last_asker().cloned();
+            let result = journal.look(|cluster| cluster.check(condition, last_response.as_ref()));
+            let Err(reason) = result else { return Ok(()) };
+
+            if timeout_at(deadline, new_events.changed()).await.is_err() {
+                bail!("{reason}");
             }
         }
     }
@@ -185,14 +216,17 @@ impl LiveScriptRunner {
 
 /// Prints events as sentences, as `kvorum run` does for a simulated cluster.
 struct EventPrinter {
+    /// The cluster's state as of the last event that was printed.
     cluster: kvorum_trace::Cluster,
-    offset: usize,
+    journal_offset: usize,
     print: fn(&str),
 }
 
 impl EventPrinter {
-    fn print_new(&mut self, journal: &Journal) {
-        for event in format::read(&journal.read_from(&mut self.offset)).unwrap_or_default() {
+    /// Prints what has happened since the previous call, leaving out minor details.
+    fn print_new_events(&mut self, journal: &Journal) {
+        let new_lines = journal.read_from(&mut self.journal_offset);
+        for event in format::read(&new_lines).unwrap_or_default() {
             self.cluster.apply(&event);
             for fact in self.cluster.facts().iter().filter(|fact| !fact.what.is_detail()) {
                 (self.print)(&format!("{} {}", fact.at, fact.what));
@@ -204,22 +238,24 @@ impl EventPrinter {
 /// Runs a whole script on a fresh cluster, and passes each line of output to `print`.
 ///
 /// Fails at the first line that is invalid, can't be performed, or has an unmet expectation. Also
-/// fails if a property is broken, unless the script expects a violation.
+/// fails if a property is violated, unless the script expects a violation.
 pub async fn run_script(cluster: Arc<impl Live>, text: &str, print: fn(&str)) -> Result<()> {
     let mut script = read_script(text, cluster.journal().system())?;
-    let mut printer = EventPrinter { cluster: kvorum_trace::Cluster::default(), offset: 0, print };
+    let mut printer =
+        EventPrinter { cluster: kvorum_trace::Cluster::default(), journal_offset: 0, print };
     let runner = LiveScriptRunner::new(cluster, Arc::new(move |line| print(&line)));
     let expects_violation = script
         .commands()
         .iter()
         .any(|(_, command)| matches!(command, Command::Expect(Expect::Violates(_))));
     let first_line = script.commands().front().map(|(line, _)| *line);
+
     let result = async {
         while let Some(step) = runner.next_step(&mut script)? {
             if let Step::Line(line) = &step {
-                // The events of a line are printed once it has ended.
+                // Print the previous line's events before echoing this line.
                 if Some(script.line()) != first_line {
-                    printer.print_new(runner.cluster.journal());
+                    printer.print_new_events(runner.cluster.journal());
                 }
                 print(&format!("> {line}"));
             }
@@ -228,14 +264,17 @@ pub async fn run_script(cluster: Arc<impl Live>, text: &str, print: fn(&str)) ->
         anyhow::Ok(())
     }
     .await;
+
+    // Print the last line's events even if it failed.
     if first_line.is_some() {
-        printer.print_new(runner.cluster.journal());
+        printer.print_new_events(runner.cluster.journal());
     }
     result.with_context(|| format!("line {}", script.line()))?;
+
     if expects_violation {
         return Ok(());
     }
-    runner.wait(&Condition::Met(Expect::Holds), Duration::ZERO).await
+    runner.wait_until(&Condition::Met(Expect::Holds), Duration::ZERO).await
 }
 
 #[cfg(test)]
