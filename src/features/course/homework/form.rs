@@ -1,20 +1,23 @@
-//! The common parts of the homework dialogs.
+//! The form controls and file names that the homework dialogs share.
 
 use yew::{Callback, Html, html};
 
 use crate::ui::widgets::events::{field_value, selected_index};
 
-/// The size limit for the file of a lesson or a challenge.
+/// The size limit for a lesson or challenge file.
 pub(super) const MAX_FILE_BYTES: usize = 65_536;
 
-/// A field of one line.
+/// How many characters of a title can end up in a file name.
+const MAX_FILE_TITLE_CHARS: usize = 60;
+
+/// A labeled, single-line text field.
 pub(super) fn field(
     label: &str,
     value: &str,
-    hint: &'static str,
-    on_typed: Callback<String>,
+    placeholder: &'static str,
+    on_input: Callback<String>,
 ) -> Html {
-    let oninput = on_typed.reform(field_value);
+    let oninput = on_input.reform(field_value);
     html! {
         <label class="field">
             <span>{ label.to_string() }</span>
@@ -22,7 +25,7 @@ pub(super) fn field(
                 type="text"
                 maxlength="300"
                 value={value.to_string()}
-                placeholder={hint}
+                {placeholder}
                 {oninput}
                 autocomplete="off"
                 spellcheck="false"
@@ -31,12 +34,14 @@ pub(super) fn field(
     }
 }
 
-/// Builds a file name from a title: `Week 1` becomes `week-1`.
-pub(super) fn file_name(kind: &str, words: &str, ending: &str) -> String {
-    let plain = |letter: char| if letter.is_alphanumeric() { letter } else { ' ' };
-    let words: String = words.to_lowercase().chars().take(60).map(plain).collect();
-    let parts = std::iter::once(kind).chain(words.split_whitespace());
-    format!("{}.{ending}", parts.collect::<Vec<_>>().join("-"))
+/// Builds a file name such as `assignment-week-1.txt` from a prefix and a title such as `Week 1`.
+pub(super) fn file_name(prefix: &str, title: &str, extension: &str) -> String {
+    let symbol_to_space = |c: char| if c.is_alphanumeric() { c } else { ' ' };
+    let title: String =
+        title.to_lowercase().chars().take(MAX_FILE_TITLE_CHARS).map(symbol_to_space).collect();
+
+    let words: Vec<&str> = std::iter::once(prefix).chain(title.split_whitespace()).collect();
+    format!("{}.{extension}", words.join("-"))
 }
 
 /// A section of a dialog, with a title that also names it for screen readers.
@@ -44,21 +49,22 @@ pub(super) fn group(title: &'static str, contents: Html) -> Html {
     html! { <div class="group" role="group" aria-label={title}><h3>{ title }</h3>{ contents }</div> }
 }
 
-/// A labelled `<select>` that reports the index of the chosen option.
+/// A labeled `<select>` that reports the index of the selected option.
 pub(super) fn choice(
     label: &str,
-    words: &[&str],
-    chosen: usize,
-    on_chosen: Callback<usize>,
+    options: &[&str],
+    selected: usize,
+    on_select: Callback<usize>,
 ) -> Html {
-    let onchange = on_chosen.reform(selected_index);
-    let option = |(place, words): (usize, &&str)| {
-        html! { <option key={place} selected={place == chosen}>{ words.to_string() }</option> }
+    let onchange = on_select.reform(selected_index);
+    let option = |(index, text): (usize, &&str)| {
+        html! { <option key={index} selected={index == selected}>{ text.to_string() }</option> }
     };
+
     html! {
         <label class="field">
             <span>{ label.to_string() }</span>
-            <select {onchange}>{ for words.iter().enumerate().map(option) }</select>
+            <select {onchange}>{ for options.iter().enumerate().map(option) }</select>
         </label>
     }
 }

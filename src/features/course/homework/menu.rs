@@ -1,4 +1,4 @@
-//! The buttons that lead to the dialogs of homework: those for students, and those for teachers.
+//! The menus that open the homework dialogs. Students and teachers each have their own.
 
 use yew::{Html, Properties, component, html};
 
@@ -11,43 +11,44 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     #[prop_or_default]
     pub(crate) is_for_teachers: bool,
-    /// Further tools, shown below the list.
+    /// Extra content to show below the menu items.
     #[prop_or_default]
     pub(crate) children: Html,
 }
 
+/// Lists the homework dialogs for either students or teachers.
 #[component]
 pub(crate) fn HomeworkMenu(props: &Props) -> Html {
-    let item = |(homework, words, about): (HomeworkDialog, &'static str, &'static str)| {
-        let onclick = props.session.on_click(Shortcut::Homework(homework));
+    let title = if props.is_for_teachers { "Assignments and classes" } else { "Homework" };
+    let items = HomeworkDialog::MENU
+        .into_iter()
+        .filter(|(dialog, ..)| is_teacher_dialog(*dialog) == props.is_for_teachers);
+
+    let button = |(dialog, label, hint): (HomeworkDialog, &'static str, &'static str)| {
+        let onclick = props.session.on_click(Shortcut::Homework(dialog));
         html! {
-            <button key={words} type="button" class="menu-item" aria-description={about} {onclick}>
-                { words }
-                <small aria-hidden="true">{ about }</small>
+            <button key={label} type="button" class="menu-item" aria-description={hint} {onclick}>
+                { label }
+                <small aria-hidden="true">{ hint }</small>
             </button>
         }
-    };
-    let (teaching, own): (Vec<_>, Vec<_>) =
-        HomeworkDialog::MENU.into_iter().partition(|(homework, ..)| {
-            matches!(
-                homework,
-                HomeworkDialog::Give
-                    | HomeworkDialog::Build
-                    | HomeworkDialog::Grade
-                    | HomeworkDialog::Sheets
-            )
-        });
-    let (title, items) = if props.is_for_teachers {
-        ("Assignments and classes", teaching)
-    } else {
-        ("Homework", own)
     };
 
     html! {
         <section class="homework-menu" aria-label={title}>
             <h3>{ title }</h3>
-            <div class="homework-items">{ for items.into_iter().map(item) }</div>
+            <div class="homework-items">{ for items.map(button) }</div>
             { props.children.clone() }
         </section>
     }
+}
+
+fn is_teacher_dialog(dialog: HomeworkDialog) -> bool {
+    matches!(
+        dialog,
+        HomeworkDialog::Give
+            | HomeworkDialog::Build
+            | HomeworkDialog::Grade
+            | HomeworkDialog::Sheets
+    )
 }

@@ -1,7 +1,6 @@
-//! Homework: giving out assignments, handing in and grading answers, and building challenges.
+//! The dialogs for making, handing in, and grading homework, and for building challenges.
 //!
-//! Each has a dialog. Assignments and answers are links, which open like any other link in the
-//! address.
+//! Assignments and submissions are links, so they open like any other Kvorum URL.
 
 mod form;
 mod grading;
@@ -16,11 +15,12 @@ mod tests;
 
 use std::cell::RefCell;
 
-use kvorum_course::{Assignment, Slug};
+use kvorum_course::Slug;
 
-use self::student::stored::assignment_links;
+use self::student::stored::{assignment_links, first_valid_assignment};
 
 pub(crate) use self::grading::dialog::GradingDialog;
+pub(crate) use self::menu::HomeworkMenu;
 pub(crate) use self::student::assignment::AssignmentDialog;
 pub(crate) use self::student::hand_in::HandInDialog;
 pub(crate) use self::student::progress_file::ProgressFile;
@@ -28,9 +28,7 @@ pub(crate) use self::teacher::challenge_builder::ChallengeBuilder;
 pub(crate) use self::teacher::new_assignment::NewAssignmentDialog;
 pub(crate) use self::teacher::worksheets::WorksheetDialog;
 
-pub(crate) use crate::features::course::homework::menu::HomeworkMenu;
-
-/// The terms that the student's assignment sets for a task.
+/// What the student's assignment says about one task.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Terms {
     pub(crate) is_assigned: bool,
@@ -38,24 +36,33 @@ pub(crate) struct Terms {
     pub(crate) locks_solution: bool,
 }
 
+/// The result of the last call to [`terms_of`], along with the inputs that it depends on.
+struct CachedTerms {
+    links: Vec<String>,
+    task: Slug,
+    terms: Terms,
+}
+
+/// Looks up whether a task is in the student's assignment, and whether its solution is locked.
 pub(crate) fn terms_of(task: &Slug) -> Terms {
+    // Components call this on every render, and parsing an assignment parses all of its parts.
     thread_local! {
-        /// Caches the last result: the bar asks on every render, and parsing an assignment parses
-        /// all its parts.
-        static CACHE: RefCell<Option<(Vec<String>, Slug, Terms)>> = const { RefCell::new(None) };
+        static CACHE: RefCell<Option<CachedTerms>> = const { RefCell::new(None) };
     }
+
     let links = assignment_links();
-    let known = CACHE.take().filter(|known| (&known.0, &known.1) == (&links, task));
-    let read = || {
-        let assignment =
-            links.iter().find_map(|link| Assignment::parse(link).ok()).unwrap_or_default();
-        Terms {
-            is_assigned: assignment.place_of(task).is_some(),
-            locks_solution: assignment.locks(task),
+    let terms = match CACHE.take() {
+        Some(cached) if cached.links == links && cached.task == *task => cached.terms,
+        _ => {
+            let assignment = first_valid_assignment(&links).unwrap_or_default();
+            Terms {
+                is_assigned: assignment.place_of(task).is_some(),
+                locks_solution: assignment.locks(task),
+            }
         }
     };
-    let terms = known.map_or_else(read, |known| known.2);
-    CACHE.set(Some((links, task.clone(), terms)));
+
+    CACHE.set(Some(CachedTerms { links, task: task.clone(), terms }));
     terms
 }
 

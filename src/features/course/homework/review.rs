@@ -1,4 +1,4 @@
-//! Opens the answers to a practice set on the Practice screen.
+//! Lets a student or a teacher review the responses to a practice set.
 
 use kvorum_course::PracticeSubmission;
 
@@ -7,7 +7,8 @@ use crate::features::practice::state::review::{Review, Reviewer};
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::close_now;
 
-/// The review starts with the problem at `position`, counting from 0.
+/// Closes the dialog and shows a submission on the Practice screen, starting with the problem at
+/// `position`, which counts from 0.
 pub(super) fn open_review(
     session: &Session,
     submission: PracticeSubmission,

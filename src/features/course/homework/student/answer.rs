@@ -7,31 +7,33 @@ use crate::browser::storage;
 use crate::features::course::homework::student::work::{SetAttempt, practice_in};
 
 /// The local storage key for the digest of the last program that passed this exercise.
-fn pass_storage_key(trial: &ExerciseProgram) -> String {
-    format!("kvorum-passed-{}", trial.stage.id)
+fn pass_storage_key(program: &ExerciseProgram) -> String {
+    format!("kvorum-passed-{}", program.stage.id)
 }
 
 /// Records that a program has passed, so that the dialog can warn before another version is handed
 /// in.
-pub(crate) fn note_pass(trial: &ExerciseProgram) {
-    // If storage fails, the dialog does not say whether this version has passed.
-    storage::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());
+pub(crate) fn note_pass(program: &ExerciseProgram) {
+    // A failure is harmless, because the record only affects that warning.
+    storage::local_set(&pass_storage_key(program), &program.source.digest().to_string());
 }
 
-pub(crate) fn answer_status(answer: &Answer) -> String {
-    if let Some(submission) = practice_in(answer) {
-        return practice_status(&SetAttempt::grade(submission));
+/// Tells the student what a submission contains and whether it passes.
+pub(crate) fn answer_status(submission: &Answer) -> String {
+    if let Some(practice) = practice_in(submission) {
+        return practice_status(&SetAttempt::grade(practice));
     }
-    if let Some(program) = answer.trial() {
+    if let Some(program) = submission.trial() {
         return program_status(&program);
     }
 
-    let title = task_title(answer);
-    let is_solved = answer.run.digest.is_some();
-    if is_solved && answer.hints == 0 {
+    let title = task_title(submission);
+    let is_solved = submission.run.digest.is_some();
+    if is_solved && submission.hints == 0 {
         format!("You solved “{title}” without hints.")
     } else if is_solved {
-        format!("You solved “{title}” with {}.", counted(answer.hints as u64, "hint", "hints"))
+        let hints = counted(submission.hints as u64, "hint", "hints");
+        format!("You solved “{title}” with {hints}.")
     } else {
         format!("You haven't solved “{title}” yet. Your teacher will see what you tried.")
     }
@@ -48,6 +50,7 @@ fn practice_status(attempt: &SetAttempt) -> String {
     format!("{subject} is included ({}). {}{advice}", attempt.summary(), attempt.score().verdict())
 }
 
+/// Says whether this exact version of a program has passed its exercise's tests.
 fn program_status(program: &ExerciseProgram) -> String {
     let passed_digest = storage::local_get(&pass_storage_key(program));
     let result = if passed_digest == Some(program.source.digest().to_string()) {
@@ -61,15 +64,16 @@ fn program_status(program: &ExerciseProgram) -> String {
     format!("Your program for “{}” is included.{result}", program.stage.heading())
 }
 
-pub(crate) fn task_title(answer: &Answer) -> String {
-    if let Some(exercise) = answer.stage() {
+/// The title of the task that a submission is for, or its ID if the task can't be loaded.
+pub(crate) fn task_title(submission: &Answer) -> String {
+    if let Some(exercise) = submission.stage() {
         return exercise.heading();
     }
-    if let Some(submission) = practice_in(answer) {
-        return submission.set.title();
+    if let Some(practice) = practice_in(submission) {
+        return practice.set.title();
     }
-    match answer.challenge() {
+    match submission.challenge() {
         Ok(challenge) => challenge.heading.title.clone(),
-        Err(_) => answer.challenge.to_string(),
+        Err(_) => submission.challenge.to_string(),
     }
 }

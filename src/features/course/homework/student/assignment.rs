@@ -1,4 +1,4 @@
-//! A student's assignment: its parts, which of them are done, and a link to each.
+//! The dialog that shows students their assignment, and the button that leads to its next part.
 
 use kvorum_course::{AssignedSet, Assignment, PracticeSubmission, Slug};
 use kvorum_determinism::text::counts::counted;
@@ -11,7 +11,9 @@ use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::homework::student::name::{focus_name_field, use_name_field};
 use crate::features::course::homework::student::part_row::{PartAction, PartKind, PartRow};
-use crate::features::course::homework::student::stored::assignment_links;
+use crate::features::course::homework::student::stored::{
+    assignment_links, first_valid_assignment,
+};
 use crate::features::course::homework::student::work::StudentWork;
 use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
 use crate::features::practice::state::PracticeEvent;
@@ -27,17 +29,22 @@ use crate::ui::widgets::text::marked_text::problem_alert;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) student: StudentProps,
-    /// The link of the assignment; empty where none was opened.
+    /// The link to the assignment, or an empty string if the student hasn't opened one.
     pub(crate) link: String,
 }
 
+/// Shows the student's assignment, or explains how to open one.
 #[component]
 pub(crate) fn AssignmentDialog(props: &Props) -> Html {
-    let assignment = Assignment::parse(&props.link).ok();
-    let title = assignment.as_ref().map(|assignment| assignment.title.clone());
-    let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
     let can_store = *use_memo((), |()| storage::is_local_writable());
+
     let session = &props.student.session;
+    let assignment = Assignment::parse(&props.link).ok();
+    let title = match &assignment {
+        Some(assignment) if !assignment.title.is_empty() => assignment.title.clone(),
+        _ => "My assignment".to_string(),
+    };
+
     html! {
         <Dialog class="dialog homework" id="given-title" {title} on_close={closer(session)}>
             if let Some(assignment) = assignment {
@@ -71,23 +78,26 @@ struct PartListProps {
     can_store: bool,
 }
 
+/// Lists an assignment's parts with the student's progress, above the button for handing in.
 #[component]
 fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) -> Html {
     let name_field = use_name_field(student);
-    let was_name_required = use_state_eq(|| false);
+    let tried_without_name = use_state_eq(|| false);
 
     let work = name_field.work();
     let rows = part_rows(assignment, &work);
+    // Lessons aren't handed in, so they don't need the student's name.
     let has_tasks = rows.iter().any(|row| row.kind != PartKind::Lesson);
-    let is_ready = has_tasks && rows.iter().all(PartRow::is_done);
-    let next_part = rows.iter().position(|row| !row.is_done());
-    let lacks_name = *was_name_required && work.name().is_empty();
+    let is_ready_to_hand_in = has_tasks && rows.iter().all(PartRow::is_done);
+    let next_index = rows.iter().position(|row| !row.is_done());
+    let lacks_name = *tried_without_name && work.name().is_empty();
+    let name_error = lacks_name.then_some("Enter your name before you start the practice set.");
 
     let name = work.name().to_string();
     let on_action = callback(student.clone(), move |student, action| match action {
         PartAction::Guide(request) => close_then(&student.session).emit(request),
         PartAction::StartAttempt(_) if name.is_empty() => {
-            was_name_required.set(true);
+            tried_without_name.set(true);
             focus_name_field();
         }
         PartAction::StartAttempt(set) => start_attempt(student, set, &name),
@@ -99,10 +109,10 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
         <>
             { introduction(assignment, &rows) }
             if has_tasks { { name_field.view(&work) } }
-            { problem_alert(lacks_name.then_some("Enter your name before you start the practice set.")) }
+            { problem_alert(name_error) }
             <ol role="list" class="lined-list homework-parts">
                 for (index, row) in rows.iter().enumerate() {
-                    { row.view(next_part == Some(index), &on_action) }
+                    { row.view(next_index == Some(index), &on_action) }
                 }
             </ol>
             <small>
@@ -113,7 +123,7 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
             <div class="dialog-foot">
                 <button
                     type="button"
-                    class={if is_ready { "button primary" } else { "button" }}
+                    class={if is_ready_to_hand_in { "button primary" } else { "button" }}
                     onclick={student.session.on_click(GuideRequest::SubmitHomework)}
                 >
                     { "Hand in a solution" }
@@ -127,6 +137,8 @@ fn part_rows(assignment: &Assignment, work: &StudentWork) -> Vec<PartRow> {
     assignment.parts.iter().filter_map(|part| PartRow::of(part, work)).collect()
 }
 
+/// Saves a new attempt at a practice set and opens it. The name and the attempt number select its
+/// problems.
 fn start_attempt(student: &StudentProps, set: AssignedSet, name: &str) {
     // If attempts were numbered in order, a private window would get the same problems again.
     let attempt_number = random::number() as u32;
@@ -136,6 +148,7 @@ fn start_attempt(student: &StudentProps, set: AssignedSet, name: &str) {
     open_attempt(student, attempt);
 }
 
+/// Closes the dialog and shows an attempt on the Practice screen.
 fn open_attempt(student: &StudentProps, attempt: PracticeSubmission) {
     // Another tab may have saved more responses since the dialog was rendered.
     let attempt = student.work().with_responses(attempt);
@@ -144,6 +157,7 @@ fn open_attempt(student: &StudentProps, attempt: PracticeSubmission) {
     student.session.send(PracticeEvent::OpenHomework(attempt.variant(), attempt.responses));
 }
 
+/// The teacher's note, the student's overall progress, and whether the solutions are locked.
 fn introduction(assignment: &Assignment, rows: &[PartRow]) -> Html {
     html! {
         <>
@@ -159,7 +173,7 @@ fn introduction(assignment: &Assignment, rows: &[PartRow]) -> Html {
     }
 }
 
-/// For example, `1 of 3 parts done, about 20 minutes to go`.
+/// Summarizes the progress, as in `1 of 3 parts done, about 20 minutes to go`.
 fn progress_summary(rows: &[PartRow]) -> String {
     let done = rows.iter().filter(|row| row.is_done()).count();
     let mut summary = format!("{done} of {} done", counted(rows.len() as u64, "part", "parts"));
@@ -178,17 +192,17 @@ fn progress_summary(rows: &[PartRow]) -> String {
 }
 
 #[derive(Properties, PartialEq)]
-pub(crate) struct NextProps {
+pub(crate) struct NextPartProps {
     /// The part that has just been finished.
     pub(crate) after: Slug,
     pub(crate) session: Session,
     pub(crate) on_ask: Callback<GuideRequest>,
 }
 
-/// The button that leads to the next part that is not done. After the last one, it leads to handing
-/// in, if there is a task to hand in.
+/// A button that opens the assignment's next unfinished part. Once all parts are done, it offers to
+/// hand them in.
 #[component]
-pub(crate) fn NextPart(props: &NextProps) -> Html {
+pub(crate) fn NextPart(props: &NextPartProps) -> Html {
     let next = use_memo(props.after.clone(), |after| next_step(after, &props.session));
     let Some(NextStep { caption, title, action }) = Option::clone(&next) else {
         return html! { <span hidden=true /> };
@@ -206,6 +220,7 @@ pub(crate) fn NextPart(props: &NextProps) -> Html {
     }
 }
 
+/// The label and the action of the [`NextPart`] button.
 #[derive(Clone)]
 struct NextStep {
     caption: &'static str,
@@ -213,8 +228,10 @@ struct NextStep {
     action: PartAction,
 }
 
+/// Decides what the student should do after the `finished` part. Returns `None` if that part isn't
+/// assigned, or if nothing is left to do or to hand in.
 fn next_step(finished: &Slug, session: &Session) -> Option<NextStep> {
-    let assignment = assignment_links().iter().find_map(|link| Assignment::parse(link).ok())?;
+    let assignment = first_valid_assignment(&assignment_links())?;
     let work = StudentWork {
         progress: StoredProgress::new(&PROGRESS, session.clone()).get(),
         solutions: StoredSolutions::new(&SOLUTIONS, session.clone()).get(),
@@ -233,6 +250,7 @@ fn next_step(finished: &Slug, session: &Session) -> Option<NextStep> {
         });
     }
 
+    // Lessons aren't handed in.
     if rows.iter().all(|row| row.kind == PartKind::Lesson) {
         return None;
     }

@@ -24,9 +24,10 @@ use crate::ui::widgets::link::{Audience, Link, copy, select_all};
 /// Submissions that can be handed in together.
 struct Bundle {
     label: String,
-    answers: Vec<Answer>,
+    submissions: Vec<Answer>,
 }
 
+/// Lets students choose which work to hand in, and gives them its links.
 #[component]
 pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
     let session = &props.session;
@@ -37,11 +38,14 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
     let selected = use_state_eq(|| 0);
 
     let work = name_field.work();
-    let answers = signed_answers(&work, Option::as_ref(&unsolved));
-    let bundles = bundles(&answers, Option::as_ref(&assignment), open_task(&session.state()));
+    let submissions = signed_submissions(&work, Option::as_ref(&unsolved));
+    let bundles =
+        bundle_options(&submissions, Option::as_ref(&assignment), open_task_id(&session.state()));
     let labels: Vec<&str> = bundles.iter().map(|bundle| bundle.label.as_str()).collect();
     // Changing the name can shorten the list.
     let index = if *selected < bundles.len() { *selected } else { 0 };
+
+    let on_show_assignment = session.on_click(Shortcut::Homework(HomeworkDialog::Assignment));
 
     html! {
         <Dialog
@@ -55,10 +59,10 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
                 { choice("What to hand in", &labels, index, set_state(&selected)) }
             }
             if let Some(assignment) = &*assignment {
-                { missing_tasks(assignment, &answers, &work) }
+                { missing_tasks_warning(assignment, &submissions, &work) }
             }
             if let Some(bundle) = bundles.get(index) {
-                { bundle_view(&bundle.answers, work.name()) }
+                { bundle_view(&bundle.submissions, work.name()) }
             } else {
                 <p>
                     { "You have nothing to hand in yet. Once you solve a challenge or an exercise, \
@@ -68,11 +72,7 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
             }
             if assignment.is_some() {
                 <div class="dialog-foot">
-                    <button
-                        type="button"
-                        class="button"
-                        onclick={session.on_click(Shortcut::Homework(HomeworkDialog::Assignment))}
-                    >
+                    <button type="button" class="button" onclick={on_show_assignment}>
                         { "Show my assignment" }
                     </button>
                 </div>
@@ -87,12 +87,12 @@ fn unsolved_attempt(student: &StudentProps) -> Option<Answer> {
     let state = student.session.state();
     let Activity::Challenge(challenge) = &state.activity else { return None };
 
-    let answer = challenge.attempt.unsolved_answer(&state.playground)?;
-    Some(Answer { minutes: Some(progress.minutes(&answer.challenge)), ..answer })
+    let submission = challenge.attempt.unsolved_answer(&state.playground)?;
+    Some(Answer { minutes: Some(progress.minutes(&submission.challenge)), ..submission })
 }
 
-/// The challenge or exercise behind the dialog.
-fn open_task(state: &AppState) -> Option<Slug> {
+/// The ID of the challenge or exercise that's open behind the dialog.
+fn open_task_id(state: &AppState) -> Option<Slug> {
     if let Activity::Challenge(challenge) = &state.activity {
         return Some(challenge.view.challenge.id().clone());
     }
@@ -103,65 +103,78 @@ fn open_task(state: &AppState) -> Option<Slug> {
 }
 
 /// Everything that the student can hand in, oldest first and with their name on it.
-fn signed_answers(work: &StudentWork, unsolved: Option<&Answer>) -> Vec<Answer> {
-    let mut answers = work.submissions();
-    answers.reverse();
+fn signed_submissions(work: &StudentWork, unsolved: Option<&Answer>) -> Vec<Answer> {
+    let mut submissions = work.submissions();
+    submissions.reverse();
+
+    // A saved solution takes precedence over an unsolved attempt at the same challenge.
     if let Some(unsolved) = unsolved
-        && answers.iter().all(|solved| solved.challenge != unsolved.challenge)
+        && submissions.iter().all(|solved| solved.challenge != unsolved.challenge)
     {
-        answers.push(unsolved.clone());
+        submissions.push(unsolved.clone());
     }
 
-    for answer in &mut answers {
+    for submission in &mut submissions {
         // A practice submission is valid only under the name that selected its problems.
-        if practice_in(answer).is_none() {
-            answer.name = work.name().to_string();
+        if practice_in(submission).is_none() {
+            submission.name = work.name().to_string();
         }
     }
-    answers
+    submissions
 }
 
-/// The choices of what to hand in. The first is the default, and never omits an assigned task.
-fn bundles(
-    answers: &[Answer],
+/// Lists the options for what to hand in. The first is the default, and it always includes every
+/// submission for an assigned task.
+fn bundle_options(
+    submissions: &[Answer],
     assignment: Option<&Assignment>,
     open_task: Option<Slug>,
 ) -> Vec<Bundle> {
-    let (assigned, unassigned): (Vec<_>, Vec<_>) = answers.iter().cloned().partition(|answer| {
-        assignment.is_some_and(|assignment| assignment.place_of(&answer.challenge).is_some())
-    });
+    let is_assigned = |submission: &Answer| {
+        assignment.is_some_and(|assignment| assignment.place_of(&submission.challenge).is_some())
+    };
+    let (assigned, unassigned): (Vec<_>, Vec<_>) =
+        submissions.iter().cloned().partition(is_assigned);
 
     let mut bundles = Vec::new();
     if !assigned.is_empty() {
-        bundles.push(Bundle { label: "The whole assignment".to_string(), answers: assigned });
+        bundles.push(Bundle { label: "The whole assignment".to_string(), submissions: assigned });
     }
     if !unassigned.is_empty() {
-        let everything = Bundle { label: "All my work".to_string(), answers: answers.to_vec() };
-        // A student who comes from an unassigned task expects to find it included.
-        if open_task.is_some_and(|task| unassigned.iter().any(|answer| answer.challenge == task)) {
+        let everything =
+            Bundle { label: "All my work".to_string(), submissions: submissions.to_vec() };
+        let comes_from_unassigned_task = open_task
+            .is_some_and(|task| unassigned.iter().any(|submission| submission.challenge == task));
+
+        // Students expect the default to include the task that they were just working on.
+        if comes_from_unassigned_task {
             bundles.insert(0, everything);
         } else {
             bundles.push(everything);
         }
     }
 
-    if answers.len() > 1 {
-        bundles.extend(answers.iter().map(|answer| Bundle {
-            label: format!("Only “{}”", task_title(answer)),
-            answers: vec![answer.clone()],
+    if submissions.len() > 1 {
+        bundles.extend(submissions.iter().map(|submission| Bundle {
+            label: format!("Only “{}”", task_title(submission)),
+            submissions: vec![submission.clone()],
         }));
     }
     bundles
 }
 
 /// Warns about the assigned tasks that the student would get no points for.
-fn missing_tasks(assignment: &Assignment, answers: &[Answer], work: &StudentWork) -> Html {
+fn missing_tasks_warning(
+    assignment: &Assignment,
+    submissions: &[Answer],
+    work: &StudentWork,
+) -> Html {
     let titles: Vec<String> = assignment
         .parts
         .iter()
         .filter_map(|part| PartRow::of(part, work))
         .filter(|row| row.kind != PartKind::Lesson)
-        .filter(|row| answers.iter().all(|answer| answer.challenge != row.id))
+        .filter(|row| submissions.iter().all(|submission| submission.challenge != row.id))
         .map(|row| format!("“{}”", row.title))
         .collect();
 
@@ -175,14 +188,14 @@ fn missing_tasks(assignment: &Assignment, answers: &[Answer], work: &StudentWork
     }
 }
 
-fn bundle_view(answers: &[Answer], name: &str) -> Html {
-    let target = |answer: &Answer| format!("#{}", answer.to_fragment());
-    let link_line = |answer| public_address::link(&target(answer)) + "\n";
+/// Describes each submission in a bundle, and offers the links to copy or save.
+fn bundle_view(submissions: &[Answer], name: &str) -> Html {
+    let status_item = |submission: &Answer| html! { <li>{ answer_status(submission) }</li> };
 
     html! {
         <>
             <ul role="list" class="lined-list" aria-label="Included work">
-                { for answers.iter().map(|answer| html! { <li>{ answer_status(answer) }</li> }) }
+                { for submissions.iter().map(status_item) }
             </ul>
             if is_sandboxed() {
                 <p class="message-box" data-tone="warning">
@@ -190,26 +203,8 @@ fn bundle_view(answers: &[Answer], name: &str) -> Html {
                        hand them in as text or in a text file." }
                 </p>
             }
-            <p
-                class="problem"
-                role="status"
-            >
-                { name_mismatch_warning(answers, name) }
-            </p>
-            if let [answer] = answers {
-                <Link
-                    id="answer-link"
-                    label="Link to your submission"
-                    target={target(answer)}
-                    audience={Audience::Teacher}
-                    file={file_name("answer", &format!("{} {name}", answer.challenge), "txt")}
-                />
-            } else {
-                <LinkList
-                    links={answers.iter().map(link_line).collect::<String>()}
-                    file={file_name("answers", name, "txt")}
-                />
-            }
+            <p class="problem" role="status">{ name_mismatch_warning(submissions, name) }</p>
+            { submission_links(submissions, name) }
             <small>
                 { "Your submission contains your name and your work. For a challenge or an \
                    exercise, it also says how many minutes you spent. Kvorum doesn't send it \
@@ -219,9 +214,32 @@ fn bundle_view(answers: &[Answer], name: &str) -> Html {
     }
 }
 
-fn name_mismatch_warning(answers: &[Answer], name: &str) -> Option<String> {
+fn submission_links(submissions: &[Answer], name: &str) -> Html {
+    let fragment = |submission: &Answer| format!("#{}", submission.to_fragment());
+
+    if let [submission] = submissions {
+        return html! {
+            <Link
+                id="answer-link"
+                label="Link to your submission"
+                target={fragment(submission)}
+                audience={Audience::Teacher}
+                file={file_name("answer", &format!("{} {name}", submission.challenge), "txt")}
+            />
+        };
+    }
+
+    let links: String = submissions
+        .iter()
+        .map(|submission| public_address::link(&fragment(submission)) + "\n")
+        .collect();
+    html! { <LinkList {links} file={file_name("answers", name, "txt")} /> }
+}
+
+/// Warns if a practice set was started under a different name, which its submission has to keep.
+fn name_mismatch_warning(submissions: &[Answer], name: &str) -> Option<String> {
     let practice =
-        answers.iter().filter_map(practice_in).find(|set| !same_name(&set.name, name))?;
+        submissions.iter().filter_map(practice_in).find(|set| !same_name(&set.name, name))?;
     Some(format!(
         "Your practice answers will be handed in as “{}” because the problems were chosen for that \
          name. Let your teacher know that both names are yours.",
@@ -236,11 +254,14 @@ struct LinkListProps {
     file: String,
 }
 
-/// Several links at once. Saving comes first because online forms may cut off a long text.
+/// Offers several links to save or copy. Saving is the primary action because online forms may cut
+/// off a long text.
 #[component]
 fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
-    let field = use_node_ref();
+    let textarea = use_node_ref();
     let status = use_state_eq(String::new);
+
+    // A message about saving or copying no longer applies once the links change.
     let set_status = status.setter();
     use_effect_with(links.clone(), move |_| set_status.set(String::new()));
 
@@ -249,10 +270,12 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
             download(file, links);
             status.set(saved_status(format!("Saved as {file}. Give this file to your teacher.")));
         });
-    let on_copy =
-        callback((links.clone(), field.clone(), status.setter()), |(links, field, status), _| {
-            copy("list of links", links.clone(), field.clone(), status.clone());
-        });
+    let on_copy = callback(
+        (links.clone(), textarea.clone(), status.setter()),
+        |(links, textarea, status), _| {
+            copy("list of links", links.clone(), textarea.clone(), status.clone());
+        },
+    );
 
     html! {
         <div class="stack">
@@ -266,7 +289,7 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
                 <span>{ "Links to your submissions" }</span>
                 <textarea
                     class="copyable"
-                    ref={field}
+                    ref={textarea}
                     id="answer-link"
                     rows="2"
                     readonly=true

@@ -26,6 +26,7 @@ pub(crate) struct StudentProps {
 }
 
 impl StudentProps {
+    /// Reads the student's current work from storage.
     fn work(&self) -> StudentWork {
         StudentWork {
             progress: self.progress.get(),

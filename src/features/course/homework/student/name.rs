@@ -17,12 +17,13 @@ use crate::ui::widgets::events::callback;
 pub(crate) struct NameField {
     student: StudentProps,
     /// A copy of the saved name, so that typing still works when the storage is full.
-    typed: UseStateHandle<String>,
+    name: UseStateHandle<String>,
 }
 
+/// Creates the field's state from the saved name, which also claims any work that has no name yet.
 #[hook]
 pub(crate) fn use_name_field(student: &StudentProps) -> NameField {
-    let typed = use_state(|| {
+    let name = use_state(|| {
         let name = saved_name(&student.solutions.get());
         student.solutions.change(|solutions| {
             solutions.set_student(&name);
@@ -30,7 +31,7 @@ pub(crate) fn use_name_field(student: &StudentProps) -> NameField {
         });
         name
     });
-    NameField { student: student.clone(), typed }
+    NameField { student: student.clone(), name }
 }
 
 fn saved_name(solutions: &Solutions) -> String {
@@ -53,12 +54,13 @@ impl NameField {
     /// The work that belongs to the name in the field.
     pub(crate) fn work(&self) -> StudentWork {
         let mut work = self.student.work();
-        work.solutions.set_student(&self.typed);
+        work.solutions.set_student(&self.name);
         work
     }
 
+    /// Renders the field, with a notice if this browser also has work under another name.
     pub(crate) fn view(&self, work: &StudentWork) -> Html {
-        let on_typed = callback(self.clone(), Self::set_name);
+        let on_input = callback(self.clone(), Self::set_name);
         // Claiming on every keystroke would give the work to the first letter of the name.
         let onchange = callback(self.student.solutions.clone(), |solutions, _| {
             solutions.change(Solutions::claim_unnamed);
@@ -66,7 +68,7 @@ impl NameField {
 
         html! {
             <div class="homework-name" {onchange}>
-                { field("Your name", &self.typed, "As it appears on the class list", on_typed) }
+                { field("Your name", &self.name, "As it appears on the class list", on_input) }
                 <div role="status">
                     { work.other_student().map(|other| self.other_student_notice(&other)) }
                 </div>
@@ -74,12 +76,13 @@ impl NameField {
         }
     }
 
+    /// Saves a new name, and closes the open challenge if it was solved under another one.
     fn set_name(&self, name: String) {
         self.student.solutions.change(|solutions| solutions.set_student(&name));
         self.student.session.send(Event::Store(StorageKey::Name, name.clone()));
-        self.typed.set(name);
+        self.name.set(name);
 
-        // If it stayed open, a reload would save that solution again under the new name.
+        // If the challenge stayed open, a reload would save its solution again under the new name.
         if self.shows_solution_of_other_student() {
             self.student.session.send(GuideRequest::Leave);
         }
@@ -89,16 +92,19 @@ impl NameField {
         let solutions = self.student.solutions.get();
         let state = self.student.session.state();
         let Activity::Challenge(active) = &state.activity else { return false };
+
         active.view.solved.is_some() && solutions.belongs_to_others(active.view.challenge.id())
     }
 
-    /// Only the student knows whether the other name is a classmate's or a typo.
+    /// Offers to switch to the `other` name or to claim its work. Only the student knows whether
+    /// that name is a classmate's or a typo.
     fn other_student_notice(&self, other: &str) -> Html {
-        let on_switch = self.on_choice(other, |field, other| field.set_name(other.to_string()));
-        let on_claim = self.on_choice(other, |field, other| {
+        let on_switch =
+            self.notice_button_handler(other, |field, other| field.set_name(other.to_string()));
+        let on_claim = self.notice_button_handler(other, |field, other| {
             field.student.solutions.change(|solutions| solutions.claim_from(other));
             // The storage isn't part of the component's state, so this triggers the render.
-            field.typed.set(field.typed.to_string());
+            field.name.set(field.name.to_string());
         });
 
         html! {
@@ -111,7 +117,7 @@ impl NameField {
                     <button type="button" class="button" onclick={on_switch}>
                         { "Switch to that name" }
                     </button>
-                    if !self.typed.trim().is_empty() {
+                    if !self.name.trim().is_empty() {
                         <button type="button" class="button" onclick={on_claim}>
                             { "That work is mine" }
                         </button>
@@ -121,12 +127,18 @@ impl NameField {
         }
     }
 
-    /// Either choice removes the notice, so the focus has to move out of it.
-    fn on_choice(&self, other: &str, choose: fn(&Self, &str)) -> Callback<yew::MouseEvent> {
+    /// Makes the click handler for one of the notice's buttons, which calls `apply` with the other
+    /// student's name.
+    fn notice_button_handler(
+        &self,
+        other: &str,
+        apply: fn(&Self, &str),
+    ) -> Callback<yew::MouseEvent> {
         let other = other.to_string();
         callback(self.clone(), move |field, _| {
+            // Either button removes the notice, so the focus has to move out of it.
             focus_name_field();
-            choose(field, &other);
+            apply(field, &other);
         })
     }
 }

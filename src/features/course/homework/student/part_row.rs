@@ -15,17 +15,20 @@ use crate::model::guide::request::GuideRequest;
 /// What a button in a part's row does.
 #[derive(Clone)]
 pub(crate) enum PartAction {
+    /// Opens a lesson, a challenge, an exercise, or the dialog for handing in.
     Guide(GuideRequest),
     StartAttempt(AssignedSet),
     ContinueAttempt(PracticeSubmission),
     Review(PracticeSubmission),
 }
 
+/// A part of an assignment, combined with the student's progress on it.
 pub(crate) struct PartRow {
     pub(crate) id: Slug,
     pub(crate) title: String,
     pub(crate) effort: Effort,
     pub(crate) status: Status,
+    /// What the main button does.
     pub(crate) action: PartAction,
     pub(crate) kind: PartKind,
     description: String,
@@ -52,7 +55,7 @@ impl PartKind {
     }
 }
 
-/// How far the student has come, with a description for them.
+/// The student's progress on a part. Each string is the text that the row shows.
 pub(crate) enum Status {
     NotStarted,
     Started(String),
@@ -60,23 +63,26 @@ pub(crate) enum Status {
 }
 
 impl PartRow {
+    /// Builds the row for a part, or returns `None` if the part can't be loaded.
     pub(crate) fn of(part: &Part, work: &StudentWork) -> Option<Self> {
         let effort = part.effort()?;
         if let Some(set) = AssignedSet::of(part) {
-            return Some(Self::of_set(&set, effort, work));
+            return Some(Self::for_practice_set(&set, effort, work));
         }
         if let Some(exercise) = part.stage() {
-            return Some(Self::of_exercise(exercise, effort, work));
+            return Some(Self::for_exercise(exercise, effort, work));
         }
-        Some(Self::of_file(part.file().ok()?, effort, work))
+        Some(Self::for_course_file(part.file().ok()?, effort, work))
     }
 
-    fn of_file(file: CourseFile, effort: Effort, work: &StudentWork) -> Self {
+    fn for_course_file(file: CourseFile, effort: Effort, work: &StudentWork) -> Self {
         let heading = file.heading().clone();
         let (kind, status) = match &file {
             CourseFile::Lesson(lesson) => (PartKind::Lesson, lesson_status(lesson, work)),
             CourseFile::Challenge(_) => (PartKind::Challenge, challenge_status(&heading.id, work)),
         };
+
+        // An unfinished lesson resumes where the student stopped.
         let first_step = match work.progress.lessons.get(&heading.id) {
             Some(progress) if !progress.done => progress.step.max(1),
             _ => 1,
@@ -94,7 +100,7 @@ impl PartRow {
         }
     }
 
-    fn of_exercise(exercise: &Exercise, effort: Effort, work: &StudentWork) -> Self {
+    fn for_exercise(exercise: &Exercise, effort: Effort, work: &StudentWork) -> Self {
         Self {
             id: exercise.slug(),
             kind: PartKind::Exercise,
@@ -107,7 +113,9 @@ impl PartRow {
         }
     }
 
-    fn of_set(set: &AssignedSet, effort: Effort, work: &StudentWork) -> Self {
+    /// Builds the row for a practice set. Its button continues an unfinished attempt. Otherwise, it
+    /// starts a new one, or opens a review if the set allows only one attempt.
+    fn for_practice_set(set: &AssignedSet, effort: Effort, work: &StudentWork) -> Self {
         let attempts = work.attempts(set);
         let action = match attempts.last() {
             Some(last) if !last.is_finished() => {
@@ -123,8 +131,8 @@ impl PartRow {
             id: set.id().clone(),
             kind: PartKind::Practice,
             title: set.title(),
-            description: set_description(set),
-            status: set_status(&attempts),
+            description: practice_set_description(set),
+            status: practice_set_status(&attempts),
             action,
             attempts,
             effort,
@@ -148,15 +156,15 @@ impl PartRow {
         self.is_done() && !self.has_passed()
     }
 
-    fn mark(&self) -> Html {
-        let (sign, passed) = if self.has_passed() {
+    fn result_mark(&self) -> Html {
+        let (symbol, passed) = if self.has_passed() {
             ("✓", Some("true"))
         } else if self.has_failed() {
             ("✕", Some("false"))
         } else {
             ("○", None)
         };
-        html! { <span class="homework-mark" data-passed={passed} aria-hidden="true">{ sign }</span> }
+        html! { <span class="homework-mark" data-passed={passed} aria-hidden="true">{ symbol }</span> }
     }
 
     fn button_label(&self) -> &'static str {
@@ -169,7 +177,8 @@ impl PartRow {
         }
     }
 
-    /// `is_next` marks the first part that's left to do, which gets the primary button.
+    /// Renders the row. `is_next` marks the first part that's left to do, which gets the primary
+    /// button.
     pub(crate) fn view(&self, is_next: bool, on_action: &Callback<PartAction>) -> Html {
         let Self { kind, title, effort, description, .. } = self;
         let status = match &self.status {
@@ -177,10 +186,11 @@ impl PartRow {
             Status::Started(text) | Status::Done(text) => text,
         };
         let action = self.action.clone();
+        let onclick = on_action.reform(move |_| action.clone());
 
         html! {
             <li>
-                { self.mark() }
+                { self.result_mark() }
                 <div>
                     <b>{ title }</b>
                     <small>{ format!("{}, {effort}. {description}", kind.label()) }</small>
@@ -190,7 +200,7 @@ impl PartRow {
                     type="button"
                     class={if is_next { "button primary" } else { "button" }}
                     aria-label={format!("{}: {title}", self.button_label())}
-                    onclick={on_action.reform(move |_| action.clone())}
+                    {onclick}
                 >
                     { self.button_label() }
                 </button>
@@ -212,6 +222,8 @@ impl PartRow {
 
 fn attempt_row(attempt: &SetAttempt, number: usize, on_action: &Callback<PartAction>) -> Html {
     let review = PartAction::Review(attempt.submission.clone());
+    let onclick = on_action.reform(move |_| review.clone());
+
     html! {
         <div class="item-row">
             <small>{ format!("Attempt {number}: {}", attempt.summary()) }</small>
@@ -219,7 +231,7 @@ fn attempt_row(attempt: &SetAttempt, number: usize, on_action: &Callback<PartAct
                 type="button"
                 class="button text compact underlined"
                 aria-label={format!("Review attempt {number}")}
-                onclick={on_action.reform(move |_| review.clone())}
+                {onclick}
             >
                 { "Review" }
             </button>
@@ -250,6 +262,7 @@ fn challenge_status(id: &Slug, work: &StudentWork) -> Status {
 }
 
 fn exercise_status(id: &Slug, work: &StudentWork) -> Status {
+    // Passed exercises are recorded among the solved challenges.
     if work.solutions.belongs_to_others(id) {
         Status::NotStarted
     } else if work.progress.challenges.get(id).is_some() {
@@ -261,9 +274,11 @@ fn exercise_status(id: &Slug, work: &StudentWork) -> Status {
     }
 }
 
-fn set_status(attempts: &[SetAttempt]) -> Status {
+/// A practice set is done once any attempt is finished, but its result comes from the best attempt.
+fn practice_set_status(attempts: &[SetAttempt]) -> Status {
     let Some(best) = best_attempt(attempts) else { return Status::NotStarted };
     let has_passed = best.score().has_passed();
+
     if !attempts.iter().any(SetAttempt::is_finished) {
         let text = if has_passed { "Passed, but not finished yet" } else { "Not finished yet" };
         return Status::Started(text.to_string());
@@ -274,7 +289,7 @@ fn set_status(attempts: &[SetAttempt]) -> Status {
     Status::Done(format!("{verdict}. {prefix}{}", best.summary()))
 }
 
-fn set_description(set: &AssignedSet) -> String {
+fn practice_set_description(set: &AssignedSet) -> String {
     let kinds = match set.problems().kinds() {
         Kinds::MIXED => "The set mixes all kinds of problem.".to_string(),
         kinds => kinds.iter().map(Kind::description).collect::<Vec<_>>().join(" "),

@@ -1,4 +1,4 @@
-//! The dialog that saves, loads and resets the visitor's progress.
+//! The dialog that saves, loads, and resets the student's progress.
 
 use kvorum_course::{Progress, Solutions};
 use kvorum_determinism::text::counts::counted;
@@ -20,29 +20,33 @@ const FILE_NAME: &str = "kvorum-progress.json";
 
 const MAX_FILE_BYTES: usize = 300_000;
 
+/// Lets students save their progress as a file, merge such a file into it, or start over.
 #[component]
 pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
     let status = use_state(String::new);
     let is_confirming = use_state_eq(|| false);
 
-    let save = callback((props.progress.clone(), status.setter()), move |(progress, status), _| {
+    let on_save = callback((props.progress.clone(), status.setter()), |(progress, status), _| {
         download(FILE_NAME, progress.get().to_text());
         status.set(saved_status(format!("Saved as {FILE_NAME}.")));
     });
-    let on_text = {
-        let (progress, status) = (props.progress.clone(), status.setter());
-        Callback::from(move |text: Result<String, String>| {
-            status.set(text.map_or_else(|why| why, |text| merge_file(&progress, &text)));
-        })
-    };
-    let handles = (props.clone(), is_confirming.setter(), status.setter());
-    let forget = callback(handles, |(student, is_confirming, status), _| {
-        delete_progress(student);
-        is_confirming.set(false);
-        status.set("Your progress has been reset.".to_string());
-    });
+    let on_file = callback(
+        (props.progress.clone(), status.setter()),
+        |(progress, status), contents: Result<String, String>| match contents {
+            Ok(text) => status.set(merge_file(progress, &text)),
+            Err(message) => status.set(message),
+        },
+    );
+    let on_delete = callback(
+        (props.clone(), is_confirming.setter(), status.setter()),
+        |(student, is_confirming, status), _| {
+            delete_progress(student);
+            is_confirming.set(false);
+            status.set("Your progress has been reset.".to_string());
+        },
+    );
 
-    let done = progress_summary(&props.progress.get());
+    let summary = progress_summary(&props.progress.get());
     html! {
         <Dialog
             class="dialog small homework"
@@ -50,7 +54,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             title="Your progress"
             on_close={closer(&props.session)}
         >
-            <p>{ format!("{done} Your progress is saved only in this browser.") }</p>
+            <p>{ format!("{summary} Your progress is saved only in this browser.") }</p>
             <div class="row">
                 <button
                     type="button"
@@ -61,11 +65,11 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
                     { "Start over…" }
                 </button>
             </div>
-            if *is_confirming { { confirmation(forget, toggle(&is_confirming)) } }
+            if *is_confirming { { delete_confirmation(on_delete, toggle(&is_confirming)) } }
             { status_line(&status) }
             <div class="dialog-foot">
-                { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
-                <button type="button" class="button primary" onclick={save}>
+                { open_file("Load from a file…", MAX_FILE_BYTES, on_file) }
+                <button type="button" class="button primary" onclick={on_save}>
                     { "Save progress as a file" }
                 </button>
             </div>
@@ -73,7 +77,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
     }
 }
 
-fn confirmation(on_delete: Callback<MouseEvent>, on_keep: Callback<MouseEvent>) -> Html {
+fn delete_confirmation(on_delete: Callback<MouseEvent>, on_keep: Callback<MouseEvent>) -> Html {
     html! {
         <div class="message-box stack" data-tone="fault" role="group" aria-label="Start over?">
             <p>{ "Delete all your course progress and practice results? This can't be undone." }</p>
@@ -96,24 +100,26 @@ fn delete_progress(student: &StudentProps) {
     student.session.send(PracticeEvent::DeleteProgress(practice_results));
 }
 
-/// Merges a file's progress into the current one. Returns a message for the user.
+/// Merges the progress from a file into the stored progress, and returns a status message.
 fn merge_file(progress: &StoredProgress, text: &str) -> String {
-    let Some(other) = Progress::parse(text.trim()) else {
+    let Some(imported) = Progress::parse(text.trim()) else {
         return "This file isn't a progress file, is damaged, or comes from another version of \
             Kvorum. Your progress hasn't changed."
             .to_string();
     };
-    progress.change(|progress| progress.merge(&other));
+
+    progress.change(|progress| progress.merge(&imported));
     format!("Progress loaded. {}", progress_summary(&progress.get()))
 }
 
 fn progress_summary(progress: &Progress) -> String {
-    let lessons = finished_lessons(progress);
-    let lessons = counted(lessons as u64, "lesson", "lessons");
-    let (solved, built) = progress.solved_and_built();
-    let mut challenges = counted(solved as u64, "challenge", "challenges");
-    if built > 0 {
-        challenges += &format!(" and {}", counted(built as u64, "exercise", "exercises"));
+    let lessons = counted(finished_lessons(progress) as u64, "lesson", "lessons");
+
+    let (challenges, exercises) = progress.solved_and_built();
+    let mut solved = counted(challenges as u64, "challenge", "challenges");
+    if exercises > 0 {
+        solved += &format!(" and {}", counted(exercises as u64, "exercise", "exercises"));
     }
-    format!("You've finished {lessons} and solved {challenges}.")
+
+    format!("You've finished {lessons} and solved {solved}.")
 }

@@ -8,7 +8,7 @@ use kvorum_course::{Answer, AssignedSet, PracticeSubmission, Progress, Score, So
 
 use crate::ui::practice_responses::PracticeResponses;
 
-/// A snapshot of the browser's storage.
+/// A snapshot of the progress, solutions, and practice responses in the browser's storage.
 pub(crate) struct StudentWork {
     pub(crate) progress: Progress,
     pub(crate) solutions: Solutions,
@@ -16,26 +16,29 @@ pub(crate) struct StudentWork {
 }
 
 impl StudentWork {
+    /// The student's name, or an empty string if they haven't entered one.
     pub(crate) fn name(&self) -> &str {
         self.solutions.student().unwrap_or_default().trim()
     }
 
-    /// The student's attempts at a set, oldest first.
+    /// Grades the student's attempts at a practice set, and returns them oldest first.
     pub(crate) fn attempts(&self, set: &AssignedSet) -> Vec<SetAttempt> {
         let started = self.solutions.attempts(set.id());
         started
             .iter()
             .filter_map(practice_in)
-            .map(|empty| SetAttempt::grade(self.with_responses(empty)))
+            .map(|attempt| SetAttempt::grade(self.with_responses(attempt)))
             .collect()
     }
 
-    pub(crate) fn with_responses(&self, empty: PracticeSubmission) -> PracticeSubmission {
-        let responses = self.responses.of(&empty.variant()).to_vec();
-        PracticeSubmission { responses, ..empty }
+    /// Fills in an attempt's responses, which the Practice screen saves separately.
+    pub(crate) fn with_responses(&self, attempt: PracticeSubmission) -> PracticeSubmission {
+        let responses = self.responses.of(&attempt.variant()).to_vec();
+        PracticeSubmission { responses, ..attempt }
     }
 
-    /// One submission for each task that the student has worked on, most recent first.
+    /// One submission for each task that the student has worked on, most recent first. For a
+    /// practice set, this is the best attempt.
     pub(crate) fn submissions(&self) -> Vec<Answer> {
         let to_submission = |saved: Answer| {
             let Some(practice) = practice_in(&saved) else { return Some(saved) };
@@ -45,12 +48,15 @@ impl StudentWork {
         self.solutions.answers().into_iter().filter_map(to_submission).collect()
     }
 
-    /// The most recent other name that has work on a task that this student hasn't started.
+    /// Returns the name of another student who has work in this browser on a task that this student
+    /// hasn't started. If there are several, the most recent one wins.
     pub(crate) fn other_student(&self) -> Option<String> {
-        let own = self.solutions.answers();
-        let is_new_task = |other: &Answer| own.iter().all(|own| own.challenge != other.challenge);
-        let has_content = |other: &Answer| {
-            practice_in(other).is_none_or(|empty| self.with_responses(empty).answered() > 0)
+        let own_submissions = self.solutions.answers();
+        let is_new_task =
+            |other: &Answer| own_submissions.iter().all(|own| own.challenge != other.challenge);
+        let has_content = |other: &Answer| match practice_in(other) {
+            Some(attempt) => self.with_responses(attempt).answered() > 0,
+            None => true,
         };
 
         let mut others = self.solutions.answers_of_others();
@@ -58,8 +64,9 @@ impl StudentWork {
     }
 }
 
-pub(crate) fn practice_in(answer: &Answer) -> Option<PracticeSubmission> {
-    PracticeSubmission::of(answer)?.ok()
+/// Reads a submission as a practice set. Returns `None` if it isn't one or is damaged.
+pub(crate) fn practice_in(submission: &Answer) -> Option<PracticeSubmission> {
+    PracticeSubmission::of(submission)?.ok()
 }
 
 /// One attempt at a practice set, with its score so far.
@@ -83,12 +90,12 @@ impl SetAttempt {
         self.submission.answered() == self.submission.variant().count() as usize
     }
 
-    /// The score that the teacher would see, for whom unanswered problems count as wrong.
+    /// The score that the teacher would see. Unanswered problems count as wrong.
     pub(crate) fn score(&self) -> Score {
         Score { correct: self.correct, problems: self.submission.variant().count() }
     }
 
-    /// For example, `3 of 8 answered, 2 correct`.
+    /// Describes the progress so far, as in `3 of 8 answered, 2 correct`.
     pub(crate) fn summary(&self) -> String {
         let answered = self.submission.answered();
         let total = self.submission.variant().count();

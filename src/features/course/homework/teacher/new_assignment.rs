@@ -1,7 +1,7 @@
-//! A teacher picks lessons and challenges, and gives out one link or one file.
+//! The dialog in which a teacher puts together an assignment and shares it as a link or a file.
 
 use kvorum_course::{
-    AssignedSet, Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, LESSONS,
+    AssignedSet, Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, Exercise, LESSONS,
     MAX_ASSIGNMENT_PARTS, Part, Slug, Talk,
 };
 use kvorum_determinism::text::counts::counted;
@@ -13,7 +13,7 @@ use yew::{
 use crate::features::course::homework::form::{MAX_FILE_BYTES, field, file_name, group};
 use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
 use crate::features::course::homework::teacher::practice_offer::{
-    PracticeOffer, existing_sets, practice_choices,
+    PracticeSetForm, existing_sets_section, new_set_section,
 };
 use crate::features::course::walkthrough::stored;
 use crate::ui::widgets::choices::checkbox;
@@ -23,27 +23,23 @@ use crate::ui::widgets::fields::open_file;
 use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
-const ABOUT_LOCK: &str = "Students can see a solution only after they've solved the task, but they \
+const LOCK_HELP: &str = "Students can see a solution only after they've solved the task, but they \
     can still use hints. A student could get around the lock by using another browser.";
 
+/// Shows the form for an assignment next to its link, which updates with every change.
 #[component]
 pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
     let form = Form {
         title: use_state_eq(String::new),
         note: use_state_eq(String::new),
         parts: use_state(Vec::new),
-        practice: use_state_eq(PracticeOffer::default),
+        practice: use_state_eq(PracticeSetForm::default),
         locks_solutions: use_state_eq(|| false),
     };
-    let own_talks = use_memo(props.opening, |opening| {
-        let all = if opening.is_some() { stored::all(&props.session) } else { Vec::new() };
-        all.into_iter().filter_map(talk_offer).collect::<Vec<Offer>>()
+    let walkthroughs = use_memo(props.opening, |opening| {
+        let saved = if opening.is_some() { stored::all(&props.session) } else { Vec::new() };
+        saved.into_iter().filter_map(PartOption::for_walkthrough).collect::<Vec<PartOption>>()
     });
-
-    let Form { title, note, parts, practice, .. } = &form;
-    let exercises = EXERCISES
-        .iter()
-        .map(|exercise| (exercise.heading(), exercise.effort(), Part::Known(exercise.slug())));
 
     html! {
         <Dialog
@@ -55,41 +51,62 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
         >
             <div class="assignment-form">
                 <div>
-                    <div class="group">
-                        <div class="field-grid">
-                            { field("Assignment title", title, "Week 3: elections", set_state(title)) }
-                            { field("Note", note, "Due Friday. Email me your links.", set_state(note)) }
-                        </div>
-                        <EditExisting on_existing={callback(form.clone(), Form::load)} />
-                    </div>
-                    if !own_talks.is_empty() {
-                        { choices("Your walkthroughs (no notes)", own_talks.iter().cloned(), parts) }
-                    }
-                    { choices("Lessons", LESSONS.iter().filter_map(offer), parts) }
-                    { choices("Challenges", CHALLENGES.iter().filter_map(offer), parts) }
-                    { choices("Build it", exercises, parts) }
-                    { existing_sets(parts).unwrap_or_else(|| practice_choices(practice, title.trim())) }
-                    <OwnFiles
-                        parts={(**parts).clone()}
-                        on_parts={set_state(parts)}
-                    />
+                    { title_section(&form) }
+                    { part_sections(&form, &walkthroughs) }
                 </div>
                 <div class="panel group assignment-sharing">
                     <h3>{ "Share with your students" }</h3>
-                    { sharing(&form) }
+                    { share_panel(&form) }
                 </div>
             </div>
         </Dialog>
     }
 }
 
+fn title_section(form: &Form) -> Html {
+    let Form { title, note, .. } = form;
+    html! {
+        <div class="group">
+            <div class="field-grid">
+                { field("Assignment title", title, "Week 3: elections", set_state(title)) }
+                { field("Note", note, "Due Friday. Email me your links.", set_state(note)) }
+            </div>
+            <EditExisting on_load={callback(form.clone(), Form::load)} />
+        </div>
+    }
+}
+
+/// A section for each kind of part that the teacher can add to the assignment.
+fn part_sections(form: &Form, walkthroughs: &[PartOption]) -> Html {
+    let Form { title, parts, practice, .. } = form;
+    let lessons = LESSONS.iter().filter_map(PartOption::for_entry);
+    let challenges = CHALLENGES.iter().filter_map(PartOption::for_entry);
+    let exercises = EXERCISES.iter().map(PartOption::for_exercise);
+    let practice_section =
+        existing_sets_section(parts).unwrap_or_else(|| new_set_section(practice, title.trim()));
+
+    html! {
+        <>
+            if !walkthroughs.is_empty() {
+                { checklist("Your walkthroughs (no notes)", walkthroughs.iter().cloned(), parts) }
+            }
+            { checklist("Lessons", lessons, parts) }
+            { checklist("Challenges", challenges, parts) }
+            { checklist("Build it", exercises, parts) }
+            { practice_section }
+            <OwnFiles parts={parts.to_vec()} on_change={set_state(parts)} />
+        </>
+    }
+}
+
+/// The assignment that the teacher is editing.
 #[derive(Clone)]
 struct Form {
     title: UseStateHandle<String>,
     note: UseStateHandle<String>,
     parts: UseStateHandle<Vec<Part>>,
     /// A new practice set, which comes after the other parts.
-    practice: UseStateHandle<PracticeOffer>,
+    practice: UseStateHandle<PracticeSetForm>,
     locks_solutions: UseStateHandle<bool>,
 }
 
@@ -102,10 +119,10 @@ impl Form {
         // Its practice set stays among the parts. Making the set again could change its generator
         // or its seed, and the students' answers would no longer count.
         self.parts.set(existing.parts);
-        self.practice.set(PracticeOffer::default());
+        self.practice.set(PracticeSetForm::default());
     }
 
-    /// Returns `None` while the practice set has an invalid field.
+    /// Builds the assignment, or returns `None` while the practice set has an invalid field.
     fn to_assignment(&self) -> Option<Assignment> {
         let title = self.title.trim();
         let set = self.practice.to_set(title).ok()?;
@@ -122,7 +139,7 @@ impl Form {
 }
 
 /// The assignment's link, or what the teacher has to do to get one.
-fn sharing(form: &Form) -> Html {
+fn share_panel(form: &Form) -> Html {
     let Some(assignment) = form.to_assignment() else {
         return html! { <p class="quiet">{ "Fix the practice set to get a link." }</p> };
     };
@@ -132,38 +149,38 @@ fn sharing(form: &Form) -> Html {
         return html! { <p class="quiet">{ hint }</p> };
     }
     if assignment.parts.len() > MAX_ASSIGNMENT_PARTS {
-        let problem = format!("An assignment can have at most {MAX_ASSIGNMENT_PARTS} parts.");
-        return html! { <p class="problem">{ problem }</p> };
+        let error = format!("An assignment can have at most {MAX_ASSIGNMENT_PARTS} parts.");
+        return html! { <p class="problem">{ error }</p> };
     }
 
     let on_lock = set_state(&form.locks_solutions);
     html! {
         <>
-            { summary(&assignment) }
+            { size_summary(&assignment) }
             <div>
                 { checkbox("Lock the solutions".into(), assignment.locks_solutions, &on_lock) }
-                <small>{ ABOUT_LOCK }</small>
+                <small>{ LOCK_HELP }</small>
             </div>
-            { link(&assignment) }
+            { assignment_link(&assignment) }
         </>
     }
 }
 
 #[derive(Properties, PartialEq)]
 struct EditExistingProps {
-    on_existing: Callback<Assignment>,
+    on_load: Callback<Assignment>,
 }
 
 /// Loads an assignment that was already given out into the form.
 #[component]
-fn EditExisting(EditExistingProps { on_existing }: &EditExistingProps) -> Html {
+fn EditExisting(EditExistingProps { on_load }: &EditExistingProps) -> Html {
     let is_open = use_state_eq(|| false);
     let link = use_state_eq(String::new);
 
     let set_link = link.setter();
-    let on_link = callback(on_existing.clone(), move |on_existing, link: String| {
+    let on_link = callback(on_load.clone(), move |on_load, link: String| {
         if let Ok(assignment) = Assignment::parse(&link) {
-            on_existing.emit(assignment);
+            on_load.emit(assignment);
         }
         set_link.set(link);
     });
@@ -187,7 +204,7 @@ fn EditExisting(EditExistingProps { on_existing }: &EditExistingProps) -> Html {
     }
 }
 
-fn link(assignment: &Assignment) -> Html {
+fn assignment_link(assignment: &Assignment) -> Html {
     html! {
         <Link
             id="assignment-link"
@@ -199,78 +216,92 @@ fn link(assignment: &Assignment) -> Html {
     }
 }
 
-fn summary(assignment: &Assignment) -> Html {
+fn size_summary(assignment: &Assignment) -> Html {
     let parts = counted(assignment.parts.len() as u64, "part", "parts");
     let minutes = counted(assignment.minutes() as u64, "minute", "minutes");
     html! { <p role="status">{ format!("{parts} selected (about {minutes})") }</p> }
 }
 
-/// Parses a teacher's own file as a part of the assignment.
-fn parse_own_file(text: String) -> Result<Part, String> {
-    match CourseFile::parse(&text) {
-        Ok(_) => Ok(Part::Own(text).without_notes()),
-        Err(why) => Err(format!(
-            "This file isn't a valid lesson or challenge. {}",
-            sentence(&why.to_string())
-        )),
+/// A part that the teacher can add to the assignment by checking a box.
+#[derive(Clone)]
+struct PartOption {
+    title: String,
+    effort: Effort,
+    part: Part,
+}
+
+impl PartOption {
+    fn for_entry(entry: &Entry) -> Option<Self> {
+        let part = Part::Known(Slug::new(entry.id)?);
+        Some(Self { title: entry.title().to_string(), effort: entry.effort(), part })
+    }
+
+    fn for_exercise(exercise: &Exercise) -> Self {
+        let part = Part::Known(exercise.slug());
+        Self { title: exercise.heading(), effort: exercise.effort(), part }
+    }
+
+    /// The option for one of the teacher's walkthroughs, whose private notes are left out.
+    fn for_walkthrough(walkthrough: Talk) -> Option<Self> {
+        let part = Part::Own(walkthrough.clone().without_notes().to_string());
+        Some(Self { title: walkthrough.title, effort: part.effort()?, part })
     }
 }
 
-/// The title and the effort of something that can be assigned.
-type Offer = (String, Effort, Part);
-
-fn offer(entry: &Entry) -> Option<Offer> {
-    Some((entry.title().to_string(), entry.effort(), Part::Known(Slug::new(entry.id)?)))
-}
-
-fn talk_offer(talk: Talk) -> Option<Offer> {
-    let part = Part::Own(talk.clone().without_notes().to_string());
-    Some((talk.title, part.effort()?, part))
-}
-
-fn choices(
+fn checklist(
     title: &'static str,
-    offers: impl Iterator<Item = Offer>,
+    options: impl Iterator<Item = PartOption>,
     parts: &UseStateHandle<Vec<Part>>,
 ) -> Html {
-    let choice = |(index, (title, effort, part)): (usize, Offer)| {
-        let is_chosen = parts.contains(&part);
-        let on_change = callback(parts.clone(), move |parts, is_on: bool| {
-            let others = parts.iter().filter(|other| **other != part).cloned();
-            parts.set(others.chain(is_on.then(|| part.clone())).collect());
-        });
-        html! {
-            <div key={index} class="homework-offer">
-                { checkbox(title.into(), is_chosen, &on_change) }
-                <small>{ effort.to_string() }</small>
-            </div>
+    let checkboxes = options.enumerate().map(|(index, option)| part_checkbox(index, option, parts));
+    group(title, html! { <div class="checkbox-grid">{ for checkboxes }</div> })
+}
+
+/// A checkbox that appends its part to the assignment's `parts`, or removes it.
+fn part_checkbox(index: usize, option: PartOption, parts: &UseStateHandle<Vec<Part>>) -> Html {
+    let PartOption { title, effort, part } = option;
+    let is_included = parts.contains(&part);
+
+    let on_change = callback(parts.clone(), move |parts, is_checked: bool| {
+        let mut new_parts: Vec<Part> =
+            parts.iter().filter(|other| **other != part).cloned().collect();
+        if is_checked {
+            new_parts.push(part.clone());
         }
-    };
-    group(title, html! { <div class="checkbox-grid">{ for offers.enumerate().map(choice) }</div> })
+        parts.set(new_parts);
+    });
+
+    html! {
+        <div key={index} class="homework-offer">
+            { checkbox(title.into(), is_included, &on_change) }
+            <small>{ effort.to_string() }</small>
+        </div>
+    }
 }
 
 #[derive(Properties, PartialEq)]
 struct OwnFilesProps {
     /// All of the assignment's parts, including those from the course.
     parts: Vec<Part>,
-    on_parts: Callback<Vec<Part>>,
+    on_change: Callback<Vec<Part>>,
 }
 
 /// Lists the parts that came from files, and lets the teacher add another.
 #[component]
 fn OwnFiles(props: &OwnFilesProps) -> Html {
-    let problem = use_state(|| None::<String>);
+    let error = use_state(|| None::<String>);
 
-    let handles = (props.parts.clone(), props.on_parts.clone(), problem.setter());
-    let on_file = callback(handles, |(parts, on_parts, problem), text: Result<String, String>| {
-        match text.and_then(parse_own_file) {
+    let on_file = callback(
+        (props.parts.clone(), props.on_change.clone(), error.setter()),
+        |(parts, on_change, error), contents| match part_in_file(contents) {
             Ok(part) => {
-                problem.set(None);
-                on_parts.emit(parts.iter().cloned().chain([part]).collect());
+                error.set(None);
+                on_change.emit(parts.iter().cloned().chain([part]).collect());
             }
-            Err(message) => problem.set(Some(message)),
-        }
-    });
+            Err(message) => error.set(Some(message)),
+        },
+    );
+
     let rows: Vec<Html> =
         (0..props.parts.len()).filter_map(|index| own_file_row(props, index)).collect();
 
@@ -280,17 +311,24 @@ fn OwnFiles(props: &OwnFilesProps) -> Html {
             if !rows.is_empty() {
                 <ul role="list" class="lined-list" aria-label="Your own files">{ for rows }</ul>
             }
-            <div
-                class="row"
-            >
-                { open_file("Add your own file…", MAX_FILE_BYTES, on_file) }
-            </div>
-            { problem_alert(problem.as_deref()) }
+            <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
+            { problem_alert(error.as_deref()) }
         </div>
     }
 }
 
-/// Returns `None` if the part at `index` didn't come from a file.
+/// Parses a file that the teacher opened, or passes on the error from reading it.
+fn part_in_file(contents: Result<String, String>) -> Result<Part, String> {
+    let text = contents?;
+    if let Err(error) = CourseFile::parse(&text) {
+        let reason = sentence(&error.to_string());
+        return Err(format!("This file isn't a valid lesson or challenge. {reason}"));
+    }
+    Ok(Part::Own(text).without_notes())
+}
+
+/// Renders the part at `index` with a button that removes it, or returns `None` if the part didn't
+/// come from a file.
 fn own_file_row(props: &OwnFilesProps, index: usize) -> Option<Html> {
     let part = &props.parts[index];
     let Part::Own(text) = part else { return None };
@@ -298,7 +336,7 @@ fn own_file_row(props: &OwnFilesProps, index: usize) -> Option<Html> {
 
     let mut other_parts = props.parts.clone();
     other_parts.remove(index);
-    let onclick = props.on_parts.reform(move |_| other_parts.clone());
+    let onclick = props.on_change.reform(move |_| other_parts.clone());
 
     Some(html! {
         <li key={index} class="item-row">

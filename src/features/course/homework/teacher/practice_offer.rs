@@ -13,57 +13,66 @@ use crate::ui::widgets::text::marked_text::problem_alert;
 
 /// What the teacher has entered. The kinds and the count survive while the set is switched off.
 #[derive(Clone, PartialEq)]
-pub(crate) struct PracticeOffer {
+pub(crate) struct PracticeSetForm {
     is_included: bool,
     kinds: Vec<Kind>,
+    /// The number of problems as it was typed, which may be invalid.
     count: String,
     /// Random text that distinguishes this set from last year's, which may have the same title.
     salt: String,
-    worksheet_problem: Option<String>,
+    /// Why the last attempt to save a worksheet failed.
+    worksheet_error: Option<String>,
 }
 
-impl Default for PracticeOffer {
+impl Default for PracticeSetForm {
     fn default() -> Self {
         Self {
             is_included: false,
             kinds: Kind::ALL.to_vec(),
             count: DEFAULT_COUNT.to_string(),
             salt: random::id(),
-            worksheet_problem: None,
+            worksheet_error: None,
         }
     }
 }
 
-impl PracticeOffer {
+impl PracticeSetForm {
     /// The set to assign, if the teacher wants one. The error tells the teacher what to fix.
     pub(crate) fn to_set(&self, assignment_title: &str) -> Result<Option<AssignedSet>, String> {
         if !self.is_included {
             return Ok(None);
         }
+
         let kinds = Kinds::new(self.kinds.iter().copied())
             .ok_or("Select at least one kind of practice problem.")?;
-        let count = self.count.trim().parse().ok();
 
         // The title matters too, because a teacher may reuse the form for several weeks' homework.
         let seed_text = format!("{assignment_title}{}", self.salt);
-        let set = count.and_then(|count| AssignedSet::new(kinds, count, &seed_text).ok());
-        set.map(Some).ok_or_else(|| {
-            format!("Enter a number of practice problems between 1 and {MAX_HOMEWORK_COUNT}.")
-        })
+
+        if let Ok(count) = self.count.trim().parse()
+            && let Ok(set) = AssignedSet::new(kinds, count, &seed_text)
+        {
+            return Ok(Some(set));
+        }
+        Err(format!("Enter a number of practice problems between 1 and {MAX_HOMEWORK_COUNT}."))
     }
 }
 
 /// Shows the sets that came with an assignment that is being edited, if there are any.
-pub(crate) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
+pub(crate) fn existing_sets_section(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
     let sets: Vec<AssignedSet> = parts.iter().filter_map(AssignedSet::of).collect();
     if sets.is_empty() {
         return None;
     }
 
     let on_remove = callback(parts.clone(), |parts, _| {
-        parts.set(parts.iter().filter(|part| AssignedSet::of(part).is_none()).cloned().collect());
+        let other_parts = parts.iter().filter(|part| AssignedSet::of(part).is_none());
+        parts.set(other_parts.cloned().collect());
+
+        // The button disappears, so move the focus to the checkbox that replaces it.
         focus::set_when_rendered("#add-practice-set input");
     });
+
     let contents = html! {
         <>
             <div class="item-row">
@@ -81,48 +90,49 @@ pub(crate) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
     Some(group("Practice", contents))
 }
 
-pub(crate) fn practice_choices(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
-    let on_included = callback(offer.clone(), |offer, is_included| {
-        offer.set(PracticeOffer { is_included, ..PracticeOffer::clone(offer) });
+/// The checkbox that adds a practice set, followed by the set's settings while it's checked.
+pub(crate) fn new_set_section(
+    form: &UseStateHandle<PracticeSetForm>,
+    assignment_title: &str,
+) -> Html {
+    let on_included = callback(form.clone(), |form, is_included| {
+        form.set(PracticeSetForm { is_included, ..PracticeSetForm::clone(form) });
     });
+
     let contents = html! {
         <>
             <div id="add-practice-set">
-                { checkbox("Add a practice set".into(), offer.is_included, &on_included) }
+                { checkbox("Add a practice set".into(), form.is_included, &on_included) }
             </div>
-            if offer.is_included { { details(offer, title) } }
+            if form.is_included { { set_settings(form, assignment_title) } }
         </>
     };
     group("Practice", contents)
 }
 
-fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
-    let kind_choice = |kind: Kind| {
-        let on_change = callback(offer.clone(), move |offer, is_on: bool| {
-            let others = offer.kinds.iter().copied().filter(|other| *other != kind);
-            let kinds = others.chain(is_on.then_some(kind)).collect();
-            offer.set(PracticeOffer { kinds, ..PracticeOffer::clone(offer) });
-        });
-        checkbox(kind.title().into(), offer.kinds.contains(&kind), &on_change)
+/// The controls for a new set's kinds and number of problems, and for saving it as a worksheet.
+fn set_settings(form: &UseStateHandle<PracticeSetForm>, assignment_title: &str) -> Html {
+    let (set, error) = match form.to_set(assignment_title) {
+        Ok(set) => (set, form.worksheet_error.clone()),
+        Err(message) => (None, Some(message)),
     };
-    let on_count = callback(offer.clone(), |offer, count| {
-        offer.set(PracticeOffer { count, ..PracticeOffer::clone(offer) });
-    });
-    let set = offer.to_set(title);
-    let problem = set.as_ref().err().or(offer.worksheet_problem.as_ref()).cloned();
-    let set = set.ok().flatten();
     let disabled = set.is_none();
-    let file = file_name("practice", title, "md");
-    let on_save = callback(offer.clone(), move |offer, _| {
-        let Some(set) = &set else { return };
-        let saved = set.problems().worksheet().map(|text| download(&file, text));
-        let worksheet_problem = saved.err().map(|error| error.to_string());
-        offer.set(PracticeOffer { worksheet_problem, ..PracticeOffer::clone(offer) });
+    let file = file_name("practice", assignment_title, "md");
+
+    let on_count = callback(form.clone(), |form, count| {
+        form.set(PracticeSetForm { count, ..PracticeSetForm::clone(form) });
     });
+    let on_save = callback(form.clone(), move |form, _| {
+        let Some(set) = &set else { return };
+        let result = set.problems().worksheet().map(|text| download(&file, text));
+        let worksheet_error = result.err().map(|error| error.to_string());
+        form.set(PracticeSetForm { worksheet_error, ..PracticeSetForm::clone(form) });
+    });
+
     html! {
         <>
             <div class="checkbox-grid" role="group" aria-label="Kinds of problem">
-                { for Kind::ALL.into_iter().map(kind_choice) }
+                { for Kind::ALL.into_iter().map(|kind| kind_checkbox(form, kind)) }
             </div>
             <div class="row field-row">
                 <label class="field">
@@ -131,7 +141,7 @@ fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
                         type="text"
                         inputmode="numeric"
                         autocomplete="off"
-                        value={offer.count.clone()}
+                        value={form.count.clone()}
                         oninput={on_count.reform(field_value)}
                     />
                 </label>
@@ -139,7 +149,7 @@ fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
                     { "Save a worksheet with answers" }
                 </button>
             </div>
-            { problem_alert(problem.as_deref()) }
+            { problem_alert(error.as_deref()) }
             <small>
                 { format!("Students get new problems in each attempt, and their best attempt \
                     counts. Every correct answer earns partial credit, and \
@@ -153,4 +163,17 @@ fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
             </small>
         </>
     }
+}
+
+/// A checkbox that includes one kind of problem in the set.
+fn kind_checkbox(form: &UseStateHandle<PracticeSetForm>, kind: Kind) -> Html {
+    let on_change = callback(form.clone(), move |form, is_checked: bool| {
+        let mut kinds: Vec<Kind> =
+            form.kinds.iter().copied().filter(|other| *other != kind).collect();
+        if is_checked {
+            kinds.push(kind);
+        }
+        form.set(PracticeSetForm { kinds, ..PracticeSetForm::clone(form) });
+    });
+    checkbox(kind.title().into(), form.kinds.contains(&kind), &on_change)
 }

@@ -4,65 +4,64 @@ use kvorum_course::{CourseError, Entry, Feedback, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::lesson::sheet::{Reader, sheet_with_feedback};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
-use yew::{Callback, Html, component, html, use_memo, use_state_eq};
+use yew::{Callback, Html, UseStateSetter, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::{download, saved_status};
 use crate::features::course::homework::form::{MAX_FILE_BYTES, choice, file_name};
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::program_loader::await_engine;
-use crate::ui::session::SessionProps;
+use crate::ui::session::{Session, SessionProps};
 use crate::ui::widgets::dialog::{Dialog, closer, status_line};
-use crate::ui::widgets::events::set_state;
+use crate::ui::widgets::events::{callback, set_state};
 use crate::ui::widgets::fields::open_file;
 
+/// A lesson and its feedback, which are parsed from the same file.
+#[derive(Clone, PartialEq)]
+struct ParsedLesson {
+    lesson: Lesson,
+    feedback: Feedback,
+}
+
+impl ParsedLesson {
+    fn parse(text: &str) -> Result<Self, CourseError> {
+        Ok(Self { lesson: Lesson::parse(text)?, feedback: Feedback::of(text) })
+    }
+}
+
+/// Lets a teacher pick a lesson and save its worksheet, with or without the answer key.
 #[component]
 pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
-    let (chosen, opened) = (use_state_eq(|| 0), use_state_eq(|| None::<(Lesson, Feedback)>));
-    // The lessons after those of the course: the one from a file, and the talks.
-    let own = use_memo((*opened).clone(), |opened| {
-        let talks = stored::all(&props.session);
-        let talks = talks.iter().filter_map(|talk| parse(&talk.to_string()).ok());
-        opened.iter().cloned().chain(talks).collect::<Vec<_>>()
-    });
+    let selected = use_state_eq(|| 0);
+    let opened = use_state_eq(|| None::<ParsedLesson>);
+    let own = use_memo((*opened).clone(), |opened| own_lessons(&props.session, opened.as_ref()));
     let status = use_state_eq(String::new);
-    let on_file = {
-        let (chosen, own, status) = (chosen.setter(), opened.setter(), status.setter());
-        Callback::from(move |text: Result<String, String>| {
-            match text.and_then(|text| {
-                parse(&text).map_err(|why| format!("This file isn't a valid lesson: {why}"))
-            }) {
-                Ok(lesson) => {
-                    own.set(Some(lesson));
-                    chosen.set(LESSONS.len());
-                    status.set(String::new());
-                }
-                Err(why) => status.set(sentence(&why)),
+
+    let on_file = callback(
+        (selected.setter(), opened.setter(), status.setter()),
+        |(selected, opened, status), contents| match lesson_in_file(contents) {
+            Ok(lesson) => {
+                opened.set(Some(lesson));
+                // The opened file is listed right after the built-in lessons.
+                selected.set(LESSONS.len());
+                status.set(String::new());
             }
-        })
-    };
+            Err(message) => status.set(sentence(&message)),
+        },
+    );
     let on_save = |reader: Reader| {
-        let (chosen, own, status) = (*chosen, own.clone(), status.setter());
+        let index = *selected;
+        let own = own.clone();
         let session = props.session.clone();
+        let status = status.setter();
         Callback::from(move |_| {
-            let lesson = match LESSONS.get(chosen) {
-                Some(entry) => parse(entry.text).ok(),
-                None => own.get(chosen - LESSONS.len()).cloned(),
-            };
-            let Some((lesson, feedback)) = lesson else { return };
-            let (session, status) = (session.clone(), status.clone());
-            spawn_local(async move {
-                if lesson.has_program() {
-                    status.set("Loading the JavaScript engine…".to_string());
-                    if let Err(why) = await_engine(&session).await {
-                        return status.set(why.to_string());
-                    }
-                }
-                status.set(save(&lesson, &feedback, reader));
-            });
+            let Some(lesson) = lesson_at(index, &own) else { return };
+            spawn_local(save_when_ready(session.clone(), lesson, reader, status.clone()));
         })
     };
+
     let mut titles: Vec<&str> = LESSONS.iter().map(Entry::title).collect();
-    titles.extend(own.iter().map(|(lesson, _)| lesson.heading.title.as_str()));
+    titles.extend(own.iter().map(|parsed| parsed.lesson.heading.title.as_str()));
+
     html! {
         <Dialog
             class="dialog homework"
@@ -75,7 +74,7 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
                    The answer key starts on a separate page." }
             </p>
             <div class="row field-row">
-                { choice("Lesson", &titles, *chosen, set_state(&chosen)) }
+                { choice("Lesson", &titles, *selected, set_state(&selected)) }
                 { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
             <small>
@@ -95,20 +94,58 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
     }
 }
 
-fn parse(text: &str) -> Result<(Lesson, Feedback), CourseError> {
-    Ok((Lesson::parse(text)?, Feedback::of(text)))
+/// The teacher's own lessons: the file that they opened, if any, followed by their walkthroughs.
+fn own_lessons(session: &Session, opened: Option<&ParsedLesson>) -> Vec<ParsedLesson> {
+    let walkthroughs = stored::all(session);
+    let walkthrough_lessons = walkthroughs
+        .iter()
+        .filter_map(|walkthrough| ParsedLesson::parse(&walkthrough.to_string()).ok());
+    opened.into_iter().cloned().chain(walkthrough_lessons).collect()
 }
 
-/// Downloads the worksheet. Returns a message for the user.
-fn save(lesson: &Lesson, feedback: &Feedback, reader: Reader) -> String {
-    let kind = if reader == Reader::Teacher { "sheet-with-key" } else { "sheet" };
-    let file = file_name(kind, lesson.heading.id.as_str(), "html");
-    match Worksheet::of(lesson) {
-        Ok(made) if made.questions.is_empty() => "This lesson has no questions.".to_string(),
-        Ok(made) => {
-            download(&file, sheet_with_feedback(&made, feedback, reader));
-            saved_status(format!("Saved as {file}. Open the file in a browser to print it."))
-        }
-        Err(why) => sentence(&why),
+/// Parses a file that the teacher opened, or passes on the error from reading it.
+fn lesson_in_file(contents: Result<String, String>) -> Result<ParsedLesson, String> {
+    ParsedLesson::parse(&contents?)
+        .map_err(|error| format!("This file isn't a valid lesson: {error}"))
+}
+
+/// Looks up an option in the dialog's list, where the built-in lessons precede the teacher's own.
+fn lesson_at(index: usize, own_lessons: &[ParsedLesson]) -> Option<ParsedLesson> {
+    match LESSONS.get(index) {
+        Some(entry) => ParsedLesson::parse(entry.text).ok(),
+        None => own_lessons.get(index - LESSONS.len()).cloned(),
     }
+}
+
+/// Saves a worksheet, first waiting for the JavaScript engine if the lesson runs a program.
+async fn save_when_ready(
+    session: Session,
+    parsed: ParsedLesson,
+    reader: Reader,
+    status: UseStateSetter<String>,
+) {
+    if parsed.lesson.has_program() {
+        status.set("Loading the JavaScript engine…".to_string());
+        if let Err(message) = await_engine(&session).await {
+            status.set(message.to_string());
+            return;
+        }
+    }
+    status.set(save_worksheet(&parsed.lesson, &parsed.feedback, reader));
+}
+
+/// Downloads a lesson's worksheet and returns a status message.
+fn save_worksheet(lesson: &Lesson, feedback: &Feedback, reader: Reader) -> String {
+    let worksheet = match Worksheet::of(lesson) {
+        Ok(worksheet) => worksheet,
+        Err(message) => return sentence(&message),
+    };
+    if worksheet.questions.is_empty() {
+        return "This lesson has no questions.".to_string();
+    }
+
+    let prefix = if reader == Reader::Teacher { "sheet-with-key" } else { "sheet" };
+    let file = file_name(prefix, lesson.heading.id.as_str(), "html");
+    download(&file, sheet_with_feedback(&worksheet, feedback, reader));
+    saved_status(format!("Saved as {file}. Open the file in a browser to print it."))
 }

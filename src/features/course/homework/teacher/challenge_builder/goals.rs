@@ -1,4 +1,5 @@
-//! The goal in the challenge builder: its parts are ticked or typed, each with its own description.
+//! The controls for a challenge's goal, which consists of one or more conditions. The teacher can
+//! pick conditions from the facts that Kvorum suggests, or type them.
 
 use kvorum_course::{DraftGoal, Fact, GoalTiming};
 use kvorum_render::format::sentences::sentence;
@@ -6,79 +7,68 @@ use web_sys::KeyboardEvent;
 use yew::{Html, html};
 
 use crate::features::course::homework::form::{choice, field};
-use crate::features::course::homework::teacher::challenge_builder::{Change, Form, edit};
+use crate::features::course::homework::teacher::challenge_builder::{Form, FormUpdater, edit};
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 
-/// When a part must hold, in words.
-const WHEN: [(GoalTiming, &str); 3] = [
+/// Turns a condition into a console line, so that the console can check and complete it.
+const EXPECT_PREFIX: &str = "expect ";
+
+/// The options for when a condition must hold, with their labels.
+const TIMINGS: [(GoalTiming, &str); 3] = [
     (GoalTiming::Now, "At the end"),
     (GoalTiming::Once, "At least once since the start"),
     (GoalTiming::Never, "Never since the start"),
 ];
 
-/// A checkbox for each fact that holds at the chosen instant.
-pub(crate) fn offered(form: &Form, change: &Change) -> Html {
+/// Lists the facts that hold at the moment that the teacher chose as the goal.
+pub(super) fn suggested_conditions(form: &Form, updater: &FormUpdater) -> Html {
     if form.facts.is_empty() {
         return Html::default();
     }
-    let row = |fact: &Fact| {
-        let claim = fact.claim.to_string();
-        let is_chosen = form.draft.goals.iter().any(|goal| goal.claim == claim);
-        let goal = DraftGoal { told: fact.told.clone(), when: fact.when, claim: claim.clone() };
-        let on_change = edit(change, move |form, is_on| {
-            form.draft.goals.retain(|other| other.claim != goal.claim);
-            if is_on {
-                form.draft.goals.push(goal.clone());
-            }
-        });
 
-        let note = if fact.is_new { " (new since the start)" } else { "" };
-        let label = format!("{}{note}", fact.told);
-        html! { <div key={claim}>{ checkbox(label.into(), is_chosen, &on_change) }</div> }
-    };
+    let checkboxes = form.facts.iter().map(|fact| fact_checkbox(fact, form, updater));
     html! {
         <fieldset class="choices">
             <legend>{ "Current facts and past events" }</legend>
-            <div class="checkbox-grid builder-facts">{ for form.facts.iter().map(row) }</div>
+            <div class="checkbox-grid builder-facts">{ for checkboxes }</div>
         </fieldset>
     }
 }
 
-/// A field for an expectation, with the console's completion.
-pub(crate) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Html {
-    const EXPECT: &str = "expect ";
-    let line = format!("{EXPECT}{}", form.claim);
-    let head = form.claim.rfind(char::is_whitespace).map_or("", |at| &form.claim[..=at]);
-    let words = session.playground().completions(&line);
-    let longer = words.into_iter().map(|word| format!("{head}{word}"));
-    let add = {
-        let session = session.clone();
-        edit(change, move |form, ()| {
-            let claim = form.claim.trim().to_string();
-            let mistake = session.playground().mistake_in(&format!("{EXPECT}{claim}"));
-            form.problem = mistake.map(|mistake| sentence(&mistake.to_string()));
-            if form.problem.is_none() {
-                form.claim.clear();
-                form.draft.goals.push(DraftGoal {
-                    told: String::new(),
-                    when: GoalTiming::Now,
-                    claim,
-                });
-            }
-        })
-    };
-    let oninput = edit(change, |form, event| form.claim = field_value(event));
-    let onkeydown = callback(add.clone(), move |add, event: KeyboardEvent| {
-        if event.key() == "Enter" {
-            event.prevent_default();
-            add.emit(());
+/// A checkbox that adds a fact to the goal as a condition, or removes it.
+fn fact_checkbox(fact: &Fact, form: &Form, updater: &FormUpdater) -> Html {
+    let claim = fact.claim.to_string();
+    let is_in_goal = form.draft.goals.iter().any(|goal| goal.claim == claim);
+    let note = if fact.is_new { " (new since the start)" } else { "" };
+    let label = format!("{}{note}", fact.told);
+
+    let goal = DraftGoal { told: fact.told.clone(), when: fact.when, claim: claim.clone() };
+    let on_change = edit(updater, move |form, is_checked| {
+        form.draft.goals.retain(|other| other.claim != goal.claim);
+        if is_checked {
+            form.draft.goals.push(goal.clone());
         }
     });
-    let options = longer.map(|words| {
-        html! { <option key={words.clone()} value={words.clone()} /> }
+
+    html! { <div key={claim}>{ checkbox(label.into(), is_in_goal, &on_change) }</div> }
+}
+
+/// A field for typing a condition, with the same completions as the console.
+pub(super) fn condition_field(session: &Session, form: &Form, updater: &FormUpdater) -> Html {
+    let options = completion_options(session, &form.typed_condition);
+
+    let session = session.clone();
+    let on_add = edit(updater, move |form, ()| add_typed_condition(&session, form));
+    let oninput = edit(updater, |form, event| form.typed_condition = field_value(event));
+    let onkeydown = callback(on_add.clone(), |on_add, event: KeyboardEvent| {
+        if event.key() == "Enter" {
+            event.prevent_default();
+            on_add.emit(());
+        }
     });
+
     html! {
         <div class="row field-row">
             <label class="field">
@@ -88,7 +78,7 @@ pub(crate) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
                 <input
                     type="text"
                     list="claim-words"
-                    value={form.claim.clone()}
+                    value={form.typed_condition.clone()}
                     {oninput}
                     {onkeydown}
                     placeholder="violates election-safety"
@@ -97,53 +87,84 @@ pub(crate) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
                     spellcheck="false"
                 />
             </label>
-            <datalist id="claim-words">{ for options }</datalist>
-            <button type="button" class="button" onclick={add.reform(|_| ())}>
+            <datalist id="claim-words">{ options }</datalist>
+            <button type="button" class="button" onclick={on_add.reform(|_| ())}>
                 { "Add to the goal" }
             </button>
         </div>
     }
 }
 
-/// The parts of the goal, each with its description and when it must hold.
-pub(crate) fn goals(form: &Form, change: &Change) -> Html {
-    let row = |(place, goal): (usize, &DraftGoal)| {
-        let number = place + 1;
-        let when = WHEN.iter().position(|(when, _)| *when == goal.when).unwrap_or_default();
-        let on_when =
-            edit(change, move |form, when: usize| form.draft.goals[place].when = WHEN[when].0);
-        let on_text = edit(change, move |form, text| form.draft.goals[place].told = text);
-        let onclick = edit(change, move |form, _| {
-            form.draft.goals.remove(place);
-        });
-        let text_label = format!("Description of condition {number}");
-        let when_label = format!("When condition {number} must hold");
-        html! {
-            <li key={place} class="message-box stack">
-                <div class="item-row">
-                    <code translate="no">{ &goal.claim }</code>
-                    <button
-                        type="button"
-                        class="button text compact"
-                        aria-label={format!("Remove condition {number}")}
-                        {onclick}
-                    >
-                        { "Remove" }
-                    </button>
-                </div>
-                <div class="field-grid">
-                    { field(&text_label, &goal.told, "What the student will see", on_text) }
-                    { choice(&when_label, &WHEN.map(|(_, words)| words), when, on_when) }
-                </div>
-            </li>
-        }
+/// Renders an `<option>` for each way to complete the last word of `typed`.
+fn completion_options(session: &Session, typed: &str) -> Html {
+    let last_words = session.playground().completions(&format!("{EXPECT_PREFIX}{typed}"));
+
+    // Picking an option replaces the field's whole text, so it has to repeat the earlier words.
+    let earlier_words = typed.rfind(char::is_whitespace).map_or("", |space| &typed[..=space]);
+    let option = |last_word: String| {
+        let text = format!("{earlier_words}{last_word}");
+        html! { <option key={text.clone()} value={text.clone()} /> }
     };
-    if form.draft.goals.is_empty() {
+    last_words.into_iter().map(option).collect()
+}
+
+/// Moves the typed condition into the goal, or shows an error if it's invalid.
+fn add_typed_condition(session: &Session, form: &mut Form) {
+    let claim = form.typed_condition.trim().to_string();
+    let mistake = session.playground().mistake_in(&format!("{EXPECT_PREFIX}{claim}"));
+    form.error = mistake.map(|mistake| sentence(&mistake.to_string()));
+    if form.error.is_some() {
+        return;
+    }
+
+    form.typed_condition.clear();
+    form.draft.goals.push(DraftGoal { told: String::new(), when: GoalTiming::Now, claim });
+}
+
+pub(super) fn condition_list(form: &Form, updater: &FormUpdater) -> Html {
+    let goals = &form.draft.goals;
+    if goals.is_empty() {
         return html! { <p class="quiet">{ "You haven't added any conditions yet." }</p> };
     }
+
+    let rows = goals.iter().enumerate().map(|(index, goal)| condition_row(index, goal, updater));
+    html! { <ol role="list" class="stack" aria-label="The goal">{ for rows }</ol> }
+}
+
+/// Lets the teacher describe a condition, choose when it must hold, or remove it.
+fn condition_row(index: usize, goal: &DraftGoal, updater: &FormUpdater) -> Html {
+    let number = index + 1;
+    let text_label = format!("Description of condition {number}");
+    let timing_label = format!("When condition {number} must hold");
+    let timing_options = TIMINGS.map(|(_, label)| label);
+    let timing_index = TIMINGS.iter().position(|(when, _)| *when == goal.when).unwrap_or_default();
+
+    let on_timing = edit(updater, move |form, selected: usize| {
+        let (timing, _) = TIMINGS[selected];
+        form.draft.goals[index].when = timing;
+    });
+    let on_text = edit(updater, move |form, text| form.draft.goals[index].told = text);
+    let on_remove = edit(updater, move |form, _| {
+        form.draft.goals.remove(index);
+    });
+
     html! {
-        <ol role="list" class="stack" aria-label="The goal">
-            { for form.draft.goals.iter().enumerate().map(row) }
-        </ol>
+        <li key={index} class="message-box stack">
+            <div class="item-row">
+                <code translate="no">{ &goal.claim }</code>
+                <button
+                    type="button"
+                    class="button text compact"
+                    aria-label={format!("Remove condition {number}")}
+                    onclick={on_remove}
+                >
+                    { "Remove" }
+                </button>
+            </div>
+            <div class="field-grid">
+                { field(&text_label, &goal.told, "What the student will see", on_text) }
+                { choice(&timing_label, &timing_options, timing_index, on_timing) }
+            </div>
+        </li>
     }
 }

@@ -1,7 +1,8 @@
-//! The dialog in which a teacher makes a challenge from the shown cluster: its start, its goal and
-//! its solution.
+//! The dialog in which a teacher turns the current cluster into a challenge, by choosing a starting
+//! point, a goal, and a solution.
 //!
-//! The teacher closes the dialog to play the solution. The draft survives that, and a reload.
+//! The teacher has to close the dialog to perform the solution, so the draft is kept while the
+//! dialog is closed, and across reloads.
 
 mod goals;
 
@@ -19,7 +20,7 @@ use yew::{
     Callback, Html, component, hook, html, use_effect_with, use_force_update, use_memo, use_mut_ref,
 };
 
-use self::goals::{goals, offered, typed_goal};
+use self::goals::{condition_field, condition_list, suggested_conditions};
 use crate::browser::dom;
 use crate::browser::download::download;
 use crate::features::course::homework::form::{choice, field, file_name, group};
@@ -33,115 +34,148 @@ use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::other_versions::{VersionChoice, other_versions};
 use crate::ui::widgets::text::marked_text::{problem_alert, problem_text};
 
-/// The contents of the dialog.
+/// A check blocks the page, so it waits this long for the browser to paint “Checking…” first.
+const CHECK_DELAY_MS: u32 = 30;
+
+/// The options for which commands a student may use. The constants below are their indexes.
+const COMMAND_POLICIES: [&str; 3] = ["Allow all", "Allow only these", "Allow all except these"];
+const ALLOW_ALL: usize = 0;
+const ALLOW_ONLY: usize = 1;
+const ALLOW_ALL_EXCEPT: usize = 2;
+
+/// The contents of the dialog. Only the draft survives a reload.
 #[derive(Default)]
-pub(crate) struct Form {
-    pub(crate) draft: Draft,
-    /// The facts that held at the instant that was chosen as the goal.
-    pub(crate) facts: Vec<Fact>,
-    /// An expectation that is being typed.
-    pub(crate) claim: String,
-    pub(crate) problem: Option<String>,
-    /// The previous draft, so that “Begin another one” can be undone.
-    emptied: Option<Draft>,
-    outcome: CheckResult,
+struct Form {
+    draft: Draft,
+    /// The facts that held at the moment that the teacher chose as the goal.
+    facts: Vec<Fact>,
+    /// A condition that hasn't been added to the goal yet.
+    typed_condition: String,
+    /// Why the last attempt to set the starting point or the goal failed.
+    error: Option<String>,
+    /// The previous draft, so that “Clear draft” can be undone.
+    cleared_draft: Option<Draft>,
+    check: CheckStatus,
 }
 
-/// The result of the last check. Every change resets it.
+/// The status of the last “Check and finish”. Every change to the form resets it.
 #[derive(Default)]
-enum CheckResult {
+enum CheckStatus {
     #[default]
-    None,
-    UnderWay,
-    Refused(String),
-    Finished(Rc<Challenge>),
+    NotChecked,
+    Running,
+    Failed(String),
+    Passed(Rc<Challenge>),
 }
 
-/// Applies a change to the form, and renders it.
-pub(crate) type Change = Callback<Box<dyn FnOnce(&mut Form)>>;
+/// Applies a change to the form, saves the draft if it changed, and renders the dialog again.
+type FormUpdater = Callback<Box<dyn FnOnce(&mut Form)>>;
 
-/// Makes a callback that changes the form according to its input.
-pub(crate) fn edit<T: 'static>(
-    change: &Change,
+/// Makes an event handler that updates the form by calling `apply` with the handler's input.
+fn edit<T: 'static>(
+    updater: &FormUpdater,
     apply: impl Fn(&mut Form, T) + Clone + 'static,
 ) -> Callback<T> {
-    change.reform(move |input| -> Box<dyn FnOnce(&mut Form)> {
+    updater.reform(move |input| -> Box<dyn FnOnce(&mut Form)> {
         let apply = apply.clone();
         Box::new(move |form| apply(form, input))
     })
 }
 
-/// Makes a callback that writes a field's text into one part of the draft.
-fn into(change: &Change, part: fn(&mut Draft) -> &mut String) -> Callback<String> {
-    edit(change, move |form, text| *part(&mut form.draft) = text)
+/// Makes an input handler that writes its text to the draft's field that `field_of` selects.
+fn edit_text(updater: &FormUpdater, field_of: fn(&mut Draft) -> &mut String) -> Callback<String> {
+    edit(updater, move |form, text| *field_of(&mut form.draft) = text)
 }
 
-/// Returns the form, whose draft is saved in the browser, the callback that changes it, and the
-/// offer of any draft from another tab.
+struct FormHandle {
+    form: Rc<RefCell<Form>>,
+    updater: FormUpdater,
+    /// Offers to switch to a draft from another tab, if there is one.
+    versions_notice: Html,
+}
+
+/// Creates the form, and keeps its draft in sync with the browser's storage.
 #[hook]
-fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change, Html) {
-    let (form, render) = (use_mut_ref(Form::default), use_force_update());
+fn use_form(session: &Session, is_open: bool) -> FormHandle {
+    let form = use_mut_ref(Form::default);
+    let render = use_force_update();
     let stored = use_memo((), |()| StoredDraft::new(&DRAFT, session.clone()));
-    let change: Change = {
-        let (form, stored) = (Rc::clone(&form), Rc::clone(&stored));
+
+    let updater: FormUpdater = {
+        let form = Rc::clone(&form);
+        let stored = Rc::clone(&stored);
         Callback::from(move |change: Box<dyn FnOnce(&mut Form)>| {
-            let mut form = form.borrow_mut();
-            let before = form.draft.clone();
-            (form.problem, form.outcome) = (None, CheckResult::None);
-            change(&mut form);
-            let changed = (form.draft != before).then(|| form.draft.clone());
-            drop(form);
-            if let Some(draft) = changed {
-                stored.save(draft);
-            }
+            apply_and_save(&form, &stored, change);
             render.force_update();
         })
     };
+
+    // Reload the draft whenever the dialog opens, because another tab may have changed it.
     {
-        let (form, change, stored) = (Rc::clone(&form), change.clone(), Rc::clone(&stored));
+        let form = Rc::clone(&form);
+        let stored = Rc::clone(&stored);
+        let updater = updater.clone();
         use_effect_with(is_open, move |is_open| {
-            // Another tab may have changed it.
-            let draft = is_open.then(|| stored.open());
-            if let Some(draft) = draft.filter(|draft| *draft != form.borrow().draft) {
-                change.emit(Box::new(|form| form.draft = draft));
+            if !*is_open {
+                return;
+            }
+            let draft = stored.open();
+            if draft != form.borrow().draft {
+                updater.emit(Box::new(|form| form.draft = draft));
             }
         });
     }
-    let document = Rc::clone(&stored);
-    let on_version = edit(&change, move |form, choice| match choice {
-        VersionChoice::Switch => {
-            if let Some(draft) = document.switch(&form.draft) {
-                *form = Form { draft, ..Form::default() };
-            }
-        }
-        VersionChoice::Discard => document.versions.discard_others(),
-    });
-    (form, change, other_versions(&stored.versions, &on_version))
+
+    let versions_notice = other_versions_notice(&stored, &updater);
+    FormHandle { form, updater, versions_notice }
 }
 
+/// Applies a change to the form, and saves the draft if the change affected it.
+fn apply_and_save(form: &RefCell<Form>, stored: &StoredDraft, change: Box<dyn FnOnce(&mut Form)>) {
+    let mut form = form.borrow_mut();
+    let old_draft = form.draft.clone();
+
+    // The last error and check describe the form as it was before this change.
+    form.error = None;
+    form.check = CheckStatus::NotChecked;
+    change(&mut form);
+
+    if form.draft != old_draft {
+        let new_draft = form.draft.clone();
+        drop(form);
+        stored.save(new_draft);
+    }
+}
+
+/// Lets the teacher switch to the drafts that other tabs saved, or discard them.
+fn other_versions_notice(stored: &Rc<StoredDraft>, updater: &FormUpdater) -> Html {
+    let on_choice = {
+        let stored = Rc::clone(stored);
+        edit(updater, move |form, choice| match choice {
+            VersionChoice::Switch => {
+                if let Some(draft) = stored.switch(&form.draft) {
+                    *form = Form { draft, ..Form::default() };
+                }
+            }
+            VersionChoice::Discard => stored.versions.discard_others(),
+        })
+    };
+    other_versions(&stored.versions, &on_choice)
+}
+
+/// Guides a teacher through drafting a challenge, checking it, and sharing it.
 #[component]
 pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
-    let (form, change, versions) = use_form(&props.session, props.opening.is_some());
-    let check = callback((Rc::clone(&form), change.clone()), move |(form, change), _| {
-        change.emit(Box::new(|form| form.outcome = CheckResult::UnderWay));
-        let (form, change) = (Rc::clone(form), change.clone());
-        // Deferred, so that the browser paints “Checking…” first.
-        let work = move || {
-            let finished = form.borrow().draft.finish();
-            let outcome = finished.map_or_else(
-                |why| CheckResult::Refused(sentence(&why.to_string())),
-                CheckResult::Finished,
-            );
-            change.emit(Box::new(|form| form.outcome = outcome));
-            // The button is always visible, but the result is at the end of a long form.
-            dom::scroll_to_after_render("#builder-result");
-        };
-        Timeout::new(30, work).forget();
+    let session = &props.session;
+    let FormHandle { form, updater, versions_notice } = use_form(session, props.opening.is_some());
+
+    let on_check = callback((Rc::clone(&form), updater.clone()), |(form, updater), _| {
+        start_check(Rc::clone(form), updater.clone());
     });
 
     let form = form.borrow();
-    // Once the challenge works, the next step is to copy its link.
-    let is_finished = matches!(form.outcome, CheckResult::Finished(_));
+    // Once the challenge works, copying its link becomes the primary action.
+    let has_passed = matches!(form.check, CheckStatus::Passed(_));
 
     html! {
         <Dialog
@@ -149,26 +183,26 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
             id="build-title"
             title="Build a challenge"
             opening={props.opening}
-            on_close={closer(&props.session)}
+            on_close={closer(session)}
         >
             <p class="quiet">
                 { "Set the starting point, close this dialog, and get the cluster into the goal \
                    state. Then come back here. Your draft is saved in this browser." }
             </p>
-            { versions }
-            { start(props, &form, &change) }
-            { goal(props, &form, &change) }
-            { words(&form.draft, &change) }
-            { limits(&form.draft, &change) }
+            { versions_notice }
+            { start_section(session, &form, &updater) }
+            { goal_section(session, &form, &updater) }
+            { text_section(&form.draft, &updater) }
+            { limits_section(&form.draft, &updater) }
             <div id="builder-result" class="stack" role="status">
-                { outcome(props, &form.outcome) }
+                { check_result(session, &form.check) }
             </div>
             <div class="dialog-foot">
-                { begin_anew(&form, &change) }
+                { clear_or_restore_button(&form, &updater) }
                 <button
                     type="button"
-                    class={if is_finished { "button" } else { "button primary" }}
-                    onclick={check}
+                    class={if has_passed { "button" } else { "button primary" }}
+                    onclick={on_check}
                 >
                     { "Check and finish" }
                 </button>
@@ -177,44 +211,52 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
     }
 }
 
-/// The button that empties the form, or undoes that.
-fn begin_anew(form: &Form, change: &Change) -> Html {
-    let is_empty = form.draft == Draft::default();
-    let before = form.emptied.clone().filter(|_| is_empty);
-    let words = if before.is_some() { "Restore draft" } else { "Clear draft" };
-    let onclick = edit(change, move |form, _| {
-        form.emptied = Some(std::mem::replace(&mut form.draft, before.clone().unwrap_or_default()));
-        form.facts.clear();
-    });
-    let disabled = is_empty && form.emptied.is_none();
-    html! { <button type="button" class="button" {disabled} {onclick}>{ words }</button> }
+/// Schedules a check of whether the draft is a working challenge, and then scrolls to the result.
+fn start_check(form: Rc<RefCell<Form>>, updater: FormUpdater) {
+    updater.emit(Box::new(|form| form.check = CheckStatus::Running));
+
+    let run_check = move || {
+        let result = form.borrow().draft.finish();
+        let status = match result {
+            Ok(challenge) => CheckStatus::Passed(challenge),
+            Err(error) => CheckStatus::Failed(sentence(&error.to_string())),
+        };
+        updater.emit(Box::new(|form| form.check = status));
+
+        // The button is always visible, but the result is at the end of a long form.
+        dom::scroll_to_after_render("#builder-result");
+    };
+    Timeout::new(CHECK_DELAY_MS, run_check).forget();
 }
 
-fn start(props: &StayingProps, form: &Form, change: &Change) -> Html {
-    let session = props.session.clone();
-    let onclick = edit(change, move |form, _| {
-        let playground = session.playground();
-        if is_early_enough(playground.instant()) {
-            form.draft.start = Some(DraftStart::here(&playground));
-        } else {
-            form.problem = Some(
-                "This run is so long that a challenge starting here would load too slowly. Choose \
-            an earlier moment."
-                    .to_string(),
-            );
-        }
+/// The button that clears the draft. While the draft stays empty, it restores the old one instead.
+fn clear_or_restore_button(form: &Form, updater: &FormUpdater) -> Html {
+    let is_empty = form.draft == Draft::default();
+    let draft_to_restore = if is_empty { form.cleared_draft.clone() } else { None };
+    let label = if draft_to_restore.is_some() { "Restore draft" } else { "Clear draft" };
+    let disabled = is_empty && form.cleared_draft.is_none();
+
+    let onclick = edit(updater, move |form, _| {
+        let new_draft = draft_to_restore.clone().unwrap_or_default();
+        form.cleared_draft = Some(std::mem::replace(&mut form.draft, new_draft));
+        form.facts.clear();
     });
-    let summary = form.draft.start.as_ref().map_or(
-        "You haven't set a starting point yet.".to_string(),
-        |beginning| {
-            let start = &beginning.start;
-            format!(
-                "Starts with {} nodes at {}.",
-                start.recording.cluster_config.nodes,
-                clock_text(start.position.instant.at)
-            )
-        },
-    );
+
+    html! { <button type="button" class="button" {disabled} {onclick}>{ label }</button> }
+}
+
+fn start_section(session: &Session, form: &Form, updater: &FormUpdater) -> Html {
+    let summary = match &form.draft.start {
+        Some(DraftStart { start, .. }) => format!(
+            "Starts with {} nodes at {}.",
+            start.recording.cluster_config.nodes,
+            clock_text(start.position.instant.at)
+        ),
+        None => "You haven't set a starting point yet.".to_string(),
+    };
+
+    let session = session.clone();
+    let onclick = edit(updater, move |form, _| set_start_to_now(&session, form));
 
     let contents = html! {
         <div class="row">
@@ -227,9 +269,25 @@ fn start(props: &StayingProps, form: &Form, change: &Change) -> Html {
     group("1. Starting point", contents)
 }
 
-fn goal(props: &StayingProps, form: &Form, change: &Change) -> Html {
-    let session = props.session.clone();
-    let onclick = edit(change, move |form, _| take_goal(&session, form));
+/// Makes the current moment the starting point, unless replaying up to it would take too long.
+fn set_start_to_now(session: &Session, form: &mut Form) {
+    let playground = session.playground();
+    if !is_early_enough(playground.instant()) {
+        let message = "This run is so long that a challenge starting here would load too slowly. \
+            Choose an earlier moment.";
+        form.error = Some(message.to_string());
+        return;
+    }
+
+    form.draft.start = Some(DraftStart::here(&playground));
+}
+
+/// The section in which the teacher picks or types the conditions that make up the goal.
+fn goal_section(session: &Session, form: &Form, updater: &FormUpdater) -> Html {
+    let onclick = {
+        let session = session.clone();
+        edit(updater, move |form, _| set_goal_to_now(&session, form))
+    };
 
     let contents = html! {
         <>
@@ -242,40 +300,41 @@ fn goal(props: &StayingProps, form: &Form, change: &Change) -> Html {
                        since the start as the solution." }
                 </small>
             </div>
-            { problem_alert(form.problem.as_deref()) }
-            { offered(form, change) }
-            { typed_goal(&props.session, form, change) }
-            { goals(form, change) }
+            { problem_alert(form.error.as_deref()) }
+            { suggested_conditions(form, updater) }
+            { condition_field(session, form, updater) }
+            { condition_list(form, updater) }
         </>
     };
     group("2. Goal", contents)
 }
 
-/// Takes the current facts as candidate goals, and the actions since the start as the solution.
-fn take_goal(session: &Session, form: &mut Form) {
+/// Suggests the current facts as conditions, and records the actions since the starting point as
+/// the solution.
+fn set_goal_to_now(session: &Session, form: &mut Form) {
     let playground = session.playground();
-    let lines = form.draft.start.as_ref().and_then(|start| start.lines_to(&playground));
-    match (lines, facts(&playground, form.draft.start.as_ref())) {
-        (Some(lines), Some(facts)) => {
-            form.draft.solution = lines;
-            form.facts = facts;
-        }
-        (None, _) => {
-            form.problem = Some(
-                "The goal must come after the starting point. Set the starting point first, then \
-            continue the run from there."
-                    .to_string(),
-            );
-        }
-        (_, None) => form.problem = Some("This run is too long to search.".to_string()),
-    }
+    let start = form.draft.start.as_ref();
+
+    let Some(solution) = start.and_then(|start| start.lines_to(&playground)) else {
+        let message = "The goal must come after the starting point. Set the starting point first, \
+            then continue the run from there.";
+        form.error = Some(message.to_string());
+        return;
+    };
+    let Some(current_facts) = facts(&playground, start) else {
+        form.error = Some("This run is too long to search.".to_string());
+        return;
+    };
+
+    form.draft.solution = solution;
+    form.facts = current_facts;
 }
 
-fn words(draft: &Draft, change: &Change) -> Html {
-    let on_title = into(change, |draft| &mut draft.title);
-    let on_task = into(change, |draft| &mut draft.task);
-    let on_hints = into(change, |draft| &mut draft.hints);
-    let on_after = into(change, |draft| &mut draft.after);
+fn text_section(draft: &Draft, updater: &FormUpdater) -> Html {
+    let on_title = edit_text(updater, |draft| &mut draft.title);
+    let on_task = edit_text(updater, |draft| &mut draft.task);
+    let on_hints = edit_text(updater, |draft| &mut draft.hints);
+    let on_takeaway = edit_text(updater, |draft| &mut draft.after);
     let example_task = "Make two nodes both think they're the leader.";
 
     let contents = html! {
@@ -283,41 +342,24 @@ fn words(draft: &Draft, change: &Change) -> Html {
             { field("Title", &draft.title, "Two leaders", on_title) }
             { field("Task", &draft.task, example_task, on_task) }
             { area("Hints (one per line, gentlest first)", &draft.hints, 2, on_hints) }
-            { field("Takeaway (shown once it's solved)", &draft.after, "", on_after) }
+            { field("Takeaway (shown once it's solved)", &draft.after, "", on_takeaway) }
         </>
     };
     group("3. Text", contents)
 }
 
-fn limits(draft: &Draft, change: &Change) -> Html {
-    let (which, words) = match &draft.commands {
-        Commands::All => (0, ""),
-        Commands::Only(words) => (1, &**words),
-        Commands::AllBut(words) => (2, &**words),
-    };
-    let make = |which, words: &str| match which {
-        1 => Commands::Only(words.to_string()),
-        2 => Commands::AllBut(words.to_string()),
-        _ => Commands::All,
-    };
-    let on_which = {
-        let words = words.to_string();
-        edit(change, move |form, which| form.draft.commands = make(which, &words))
-    };
-    let on_words =
-        edit(change, move |form, words: String| form.draft.commands = make(which, &words));
-    let on_limit = into(change, |draft| &mut draft.limit);
-    let on_within = into(change, |draft| &mut draft.within);
-    let on_solution = into(change, |draft| &mut draft.solution);
-    let policies = ["Allow all", "Allow only these", "Allow all except these"];
+/// The fields that limit what the student may do, followed by the teacher's solution.
+fn limits_section(draft: &Draft, updater: &FormUpdater) -> Html {
+    let on_max_actions = edit_text(updater, |draft| &mut draft.limit);
+    let on_max_time = edit_text(updater, |draft| &mut draft.within);
+    let on_solution = edit_text(updater, |draft| &mut draft.solution);
 
     let contents = html! {
         <>
-            { choice("Commands", &policies, which, on_which) }
-            if which > 0 { { field("Which commands", words, "kill restart partition", on_words) } }
+            { command_fields(&draft.commands, updater) }
             <div class="field-grid">
-                { field("Maximum number of actions", &draft.limit, "no limit", on_limit) }
-                { field("Maximum cluster time", &draft.within, "10s", on_within) }
+                { field("Maximum number of actions", &draft.limit, "no limit", on_max_actions) }
+                { field("Maximum cluster time", &draft.within, "10s", on_max_time) }
             </div>
             { area("Solution", &draft.solution, 4, on_solution) }
         </>
@@ -325,50 +367,86 @@ fn limits(draft: &Draft, change: &Change) -> Html {
     group("4. Limits and solution", contents)
 }
 
-fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
-    let challenge = match outcome {
-        CheckResult::None => return Html::default(),
-        CheckResult::UnderWay => {
-            return html! {
-                <p class="message-box">
-                    { "Checking that your solution works and that the challenge can't be solved by \
-                       doing nothing…" }
-                </p>
-            };
-        }
-        CheckResult::Refused(why) => {
-            return html! {
-                <p class="message-box" data-tone="fault">
-                    { problem_text(Some(&format!("Not ready yet. {why}"))) }
-                </p>
-            };
-        }
-        CheckResult::Finished(challenge) => challenge,
+/// Lets the teacher choose a command policy and, if it needs them, type the commands' names.
+fn command_fields(commands: &Commands, updater: &FormUpdater) -> Html {
+    let (policy, names) = match commands {
+        Commands::All => (ALLOW_ALL, ""),
+        Commands::Only(names) => (ALLOW_ONLY, names.as_str()),
+        Commands::AllBut(names) => (ALLOW_ALL_EXCEPT, names.as_str()),
     };
+
+    let on_policy = {
+        let names = names.to_string();
+        edit(updater, move |form, policy| form.draft.commands = allowed_commands(policy, &names))
+    };
+    let on_names = edit(updater, move |form, names: String| {
+        form.draft.commands = allowed_commands(policy, &names);
+    });
+
+    html! {
+        <>
+            { choice("Commands", &COMMAND_POLICIES, policy, on_policy) }
+            if policy != ALLOW_ALL {
+                { field("Which commands", names, "kill restart partition", on_names) }
+            }
+        </>
+    }
+}
+
+/// Combines an index into [`COMMAND_POLICIES`] with the command names that the teacher typed.
+fn allowed_commands(policy: usize, names: &str) -> Commands {
+    match policy {
+        ALLOW_ONLY => Commands::Only(names.to_string()),
+        ALLOW_ALL_EXCEPT => Commands::AllBut(names.to_string()),
+        _ => Commands::All,
+    }
+}
+
+fn check_result(session: &Session, status: &CheckStatus) -> Html {
+    match status {
+        CheckStatus::NotChecked => Html::default(),
+        CheckStatus::Running => html! {
+            <p class="message-box">
+                { "Checking that your solution works and that the challenge can't be solved by \
+                   doing nothing…" }
+            </p>
+        },
+        CheckStatus::Failed(reason) => html! {
+            <p class="message-box" data-tone="fault">
+                { problem_text(Some(&format!("Not ready yet. {reason}"))) }
+            </p>
+        },
+        CheckStatus::Passed(challenge) => finished_challenge(session, challenge),
+    }
+}
+
+/// Offers to save a working challenge, to try it, or to share it as an assignment with one part.
+fn finished_challenge(session: &Session, challenge: &Rc<Challenge>) -> Html {
     let title = &challenge.heading.title;
+    let actions = counted(challenge.par as u64, "action", "actions");
+
     let parts = vec![Part::Own(challenge.text.clone())];
     let assignment = Assignment { title: title.clone(), parts, ..Assignment::default() };
     let target = format!("#{}", assignment.to_fragment());
     let audience = Audience::Anybody { title: title.clone() };
-    let save = {
-        let (name, text) = (file_name("challenge", title, "kvorum"), challenge.text.clone());
-        Callback::from(move |_| download(&name, &text))
-    };
-    let attempt = {
-        let request = GuideRequest::BeginChallenge(Rc::clone(challenge));
-        close_then(&props.session).reform(move |_| request.clone())
-    };
-    let actions = counted(challenge.par as u64, "action", "actions");
+
+    let file = file_name("challenge", title, "kvorum");
+    let text = challenge.text.clone();
+    let on_save = Callback::from(move |_| download(&file, &text));
+
+    let request = GuideRequest::BeginChallenge(Rc::clone(challenge));
+    let on_try = close_then(session).reform(move |_| request.clone());
+
     html! {
         <>
             <p class="message-box" data-tone="good">
                 { format!("The challenge works, and your solution takes {actions}.") }
             </p>
             <div class="row">
-                <button type="button" class="button" onclick={save}>
+                <button type="button" class="button" onclick={on_save}>
                     { "Save the challenge as a file" }
                 </button>
-                <button type="button" class="button" onclick={attempt}>{ "Try it" }</button>
+                <button type="button" class="button" onclick={on_try}>{ "Try it" }</button>
             </div>
             <Link
                 id="challenge-link"
