@@ -1,4 +1,4 @@
-//! The content of the guide's bar, and its links.
+//! What the guide's panel shows, and which lesson or challenge it suggests next.
 
 use kvorum_course::{
     BestResult, CHALLENGES, Caption, ChallengeView, Entry, LESSONS, Progress, RecordingStatus,
@@ -9,9 +9,11 @@ use kvorum_playground::view::Subject;
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum GuideContent {
     Tour(Tour),
+    /// A step of a lesson, and the parts of the cluster that it's about.
     Lesson(Caption, Subject),
-    /// A finished lesson, with its takeaways and links onward.
+    /// A finished lesson, with its takeaways and suggestions for what to do next.
     AfterLesson(Caption, NextLinks),
+    /// A challenge, with the student's best result so far.
     Challenge(ChallengeView, Option<BestResult>, NextLinks),
     Recording(RecordingStatus),
 }
@@ -21,16 +23,16 @@ pub(crate) enum GuideContent {
 pub(crate) struct NextLinks {
     pub(crate) lesson: Option<&'static Entry>,
     pub(crate) challenge: Option<&'static Entry>,
-    /// The comparison of the protocols follows the last lesson.
-    pub(crate) compares: bool,
+    /// Whether to offer the comparison of protocols, which follows the last lesson.
+    pub(crate) offers_comparison: bool,
 }
 
-/// A lesson or a challenge of the course, as an address names it.
+/// A lesson or a challenge of the course, as it appears in a URL.
 pub(crate) struct CourseAddress {
     /// The name of the query parameter.
     pub(crate) kind: &'static str,
     pub(crate) id: Slug,
-    /// The present step of a lesson.
+    /// The current step of a lesson.
     pub(crate) step: Option<usize>,
 }
 
@@ -46,53 +48,62 @@ impl GuideContent {
         }
     }
 
-    /// The active lesson or challenge, if it is part of the course so that an address can name it.
+    /// Identifies the active lesson or challenge for a URL. Returns `None` if it isn't built in,
+    /// because a URL can't refer to it by ID then.
     pub(crate) fn guided(&self) -> Option<CourseAddress> {
-        let guided = match self {
+        let address = match self {
             Self::Tour(_) | Self::Recording(_) => return None,
-            Self::Lesson(at, _) | Self::AfterLesson(at, _) => {
-                CourseAddress { kind: "lesson", id: at.id.clone(), step: Some(at.number) }
+            Self::Lesson(caption, _) | Self::AfterLesson(caption, _) => {
+                CourseAddress { kind: "lesson", id: caption.id.clone(), step: Some(caption.number) }
             }
             Self::Challenge(view, ..) => {
                 CourseAddress { kind: "challenge", id: view.challenge.id().clone(), step: None }
             }
         };
-        Entry::named(guided.id.as_str()).is_some().then_some(guided)
+
+        let is_built_in = Entry::named(address.id.as_str()).is_some();
+        if is_built_in { Some(address) } else { None }
     }
 }
 
-/// The next lesson and an unsolved challenge of the same chapter. After a challenge, any unsolved
-/// challenge is the fallback.
-pub(super) fn onward_from(id: &Slug, progress: &Progress) -> NextLinks {
-    let here = Entry::named(id.as_str());
-    let place = LESSONS.iter().position(|lesson| lesson.id == id.as_str());
-    let is_open = |challenge: &&Entry| {
+/// Suggests what to do after the lesson or challenge `id`: the next lesson, and an unsolved
+/// challenge from the same chapter. After a challenge, one from another chapter will do as well.
+pub(super) fn links_after(id: &Slug, progress: &Progress) -> NextLinks {
+    let chapter = Entry::named(id.as_str()).map(Entry::chapter);
+    let lesson_index = LESSONS.iter().position(|lesson| lesson.id == id.as_str());
+
+    let is_candidate = |challenge: &&Entry| {
         let is_solved = progress.challenges.keys().any(|solved| solved.as_str() == challenge.id);
         !is_solved && challenge.id != id.as_str()
     };
-    let chapter = here.map(Entry::chapter);
-    let of_chapter = |challenge: &&Entry| Some(challenge.chapter()) == chapter;
-    let same = CHALLENGES.iter().filter(is_open).find(of_chapter);
-    let is_lesson = place.is_some();
-    let other = || CHALLENGES.iter().find(is_open).filter(|_| !is_lesson);
+    let is_in_chapter = |challenge: &&Entry| Some(challenge.chapter()) == chapter;
+
+    let mut challenge = CHALLENGES.iter().filter(is_candidate).find(is_in_chapter);
+    if challenge.is_none() && lesson_index.is_none() {
+        challenge = CHALLENGES.iter().find(is_candidate);
+    }
+
     NextLinks {
-        lesson: place.and_then(|place| LESSONS.get(place + 1)),
-        challenge: same.or_else(other),
-        compares: place == Some(LESSONS.len() - 1),
+        lesson: lesson_index.and_then(|index| LESSONS.get(index + 1)),
+        challenge,
+        offers_comparison: lesson_index == Some(LESSONS.len() - 1),
     }
 }
 
-/// The number of the tour's step, which the CSS matches to highlight a part of the page.
-pub(crate) fn act(shown: Option<&GuideContent>) -> Option<String> {
-    match shown {
-        // Once the user has chosen something there is nothing to point at.
-        Some(GuideContent::Tour(tour)) if tour.is_asking() => Some(tour.act().1.to_string()),
+/// The number of the tour's current step, which the CSS matches to highlight a part of the app.
+/// Once the user has done what the step asks, there's nothing left to highlight.
+pub(crate) fn act(content: Option<&GuideContent>) -> Option<String> {
+    match content {
+        Some(GuideContent::Tour(tour)) if tour.is_asking() => {
+            let (_, number) = tour.act();
+            Some(number.to_string())
+        }
         _ => None,
     }
 }
 
 /// The subject of a lesson's current step. Outside of a lesson, it's empty.
-pub(crate) fn subject(shown: Option<&GuideContent>) -> Subject {
-    let Some(GuideContent::Lesson(_, subject)) = shown else { return Subject::default() };
+pub(crate) fn subject(content: Option<&GuideContent>) -> Subject {
+    let Some(GuideContent::Lesson(_, subject)) = content else { return Subject::default() };
     subject.clone()
 }

@@ -1,7 +1,5 @@
-//! Follows the user's lesson, challenge or tour: derives the content of its bar, and records the
-//! progress.
-//!
-//! The tour only highlights parts of the page, through an attribute that the CSS matches.
+//! The guide follows the active lesson, challenge, tour, or recording. It works out what the panel
+//! should show, saves the student's progress, and maps keys to requests.
 
 mod content;
 mod progress_tracking;
@@ -28,12 +26,13 @@ pub(crate) use crate::features::course::guide::content::{
 };
 pub(crate) use crate::features::course::guide::subjects::TableNeeds;
 
+/// The panel's content, along with the state that's needed to keep it up to date.
 pub(crate) struct Guide {
     session: Session,
     pub(crate) progress: StoredProgress,
     /// The solutions that can be handed in.
     pub(crate) solutions: StoredSolutions,
-    shown: Option<GuideContent>,
+    content: Option<GuideContent>,
     subjects: RefCell<LessonSubjects>,
     /// Measures the time spent on the active challenge.
     stopwatch: Cell<Stopwatch>,
@@ -43,30 +42,34 @@ pub(crate) struct Guide {
 
 impl Guide {
     pub(crate) fn new(session: Session) -> Self {
-        let progress = StoredProgress::new(&PROGRESS, session.clone());
-        let solutions = StoredSolutions::new(&SOLUTIONS, session.clone());
-        let (subjects, stopwatch) = Default::default();
-        let history_run = Cell::new(None);
-        Self { session, progress, solutions, shown: None, subjects, stopwatch, history_run }
+        Self {
+            progress: StoredProgress::new(&PROGRESS, session.clone()),
+            solutions: StoredSolutions::new(&SOLUTIONS, session.clone()),
+            session,
+            content: None,
+            subjects: RefCell::default(),
+            stopwatch: Cell::default(),
+            history_run: Cell::new(None),
+        }
     }
 
+    /// Brings the panel's content up to date with the app's state, and saves any new progress.
     pub(crate) fn refresh(&mut self) {
-        let (before, state) = (self.shown.take(), self.session.state());
-        self.shown = match &state.activity {
+        let previous = self.content.take();
+        let state = self.session.state();
+        self.content = match &state.activity {
             Activity::Free { .. } => None,
             Activity::Tour(tour) => Some(GuideContent::Tour(*tour)),
-            Activity::Lesson(lesson) => {
-                state.caption().map(|at| self.lesson(at, lesson.shows_summary, before.as_ref()))
-            }
-            Activity::Challenge(challenge) => Some(self.challenge(challenge, before.as_ref())),
+            Activity::Lesson(lesson) => state
+                .caption()
+                .map(|caption| self.lesson(caption, lesson.shows_summary, previous.as_ref())),
+            Activity::Challenge(challenge) => Some(self.challenge(challenge, previous.as_ref())),
             Activity::Recording(_) => state.recording().map(GuideContent::Recording),
         };
+
         // A question replaces the “Next” button, so move the focus to the answers.
-        let asks = |shown: Option<&GuideContent>| match shown {
-            Some(GuideContent::Lesson(lesson, _)) => lesson.asks(),
-            _ => false,
-        };
-        if asks(self.shown.as_ref()) && !asks(before.as_ref()) && dom::exists(".guide :focus") {
+        let is_new_question = is_asking(self.content.as_ref()) && !is_asking(previous.as_ref());
+        if is_new_question && dom::exists(".guide :focus") {
             focus::set_when_rendered(".answers");
         }
 
@@ -75,7 +78,7 @@ impl Guide {
 
     /// Whether the current lesson step is about the clients' history.
     pub(crate) fn shows_history(&self) -> bool {
-        matches!(&self.shown, Some(GuideContent::Lesson(_, subject)) if subject.history)
+        matches!(&self.content, Some(GuideContent::Lesson(_, subject)) if subject.history)
     }
 
     /// Opens the Clients view when a lesson turns to the history, and closes it afterward. In
@@ -94,9 +97,9 @@ impl Guide {
         }
     }
 
-    /// The demands of the current guide on the log table.
+    /// What the active guide needs from the log table.
     pub(crate) fn table_needs(&self) -> TableNeeds {
-        match self.shown {
+        match self.content {
             Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)) => {
                 self.subjects.borrow().needs
             }
@@ -107,27 +110,32 @@ impl Guide {
 
     /// The explanation of the student's wrong answer to the current question.
     pub(crate) fn feedback(&self) -> Option<String> {
-        let Some(GuideContent::Lesson(caption, _)) = &self.shown else { return None };
+        let Some(GuideContent::Lesson(caption, _)) = &self.content else { return None };
         self.subjects.borrow().feedback.for_answer(caption).map(String::from)
     }
 
-    /// The bar's content, if any.
+    /// The panel's content, if any.
     pub(crate) fn shown(&self) -> Option<&GuideContent> {
-        self.shown.as_ref()
+        self.content.as_ref()
     }
 }
 
-/// Takes any other talk out of the address, and tells the page if the lesson is a part of the
-/// student's assignment.
+/// Whether the panel shows a lesson's question that hasn't been answered yet.
+fn is_asking(content: Option<&GuideContent>) -> bool {
+    matches!(content, Some(GuideContent::Lesson(caption, _)) if caption.asks())
+}
+
+/// Removes any walkthrough other than the starting `lesson` from the URL, and tells the app if the
+/// lesson is part of the student's assignment.
 #[inline(never)]
 pub(crate) fn note_beginning(session: &Session, lesson: Option<&Lesson>) {
-    stored::unlink_other(lesson);
+    stored::remove_other_from_url(lesson);
     if lesson.is_some_and(|lesson| terms_of(&lesson.heading.id).is_assigned) {
         session.send(GuideRequest::IsAssigned);
     }
 }
 
-/// Maps a key to a request to the lesson or the tour, even if the focus is outside the bar.
+/// Maps a key to a request for the lesson or the tour. These keys also work outside the panel.
 pub(crate) fn key(key: &str, focus: Focus) -> Option<GuideRequest> {
     match (key, focus) {
         (_, Focus::Text) => None,
@@ -137,7 +145,7 @@ pub(crate) fn key(key: &str, focus: Focus) -> Option<GuideRequest> {
     }
 }
 
-/// Maps the two keys of a presenter's remote.
+/// Maps the two keys that a presenter's remote sends to requests.
 pub(crate) fn remote_key(key: &str) -> Option<GuideRequest> {
     match key {
         "PageDown" => Some(GuideRequest::Next),
@@ -148,6 +156,12 @@ pub(crate) fn remote_key(key: &str) -> Option<GuideRequest> {
 
 /// Maps the keys 1 to 9 to the answers of a question.
 pub(crate) fn answer_key(key: &str, focus: Focus) -> Option<GuideRequest> {
-    let number = key.parse::<usize>().ok().filter(|number| (1..=9).contains(number))?;
-    (focus != Focus::Text).then_some(GuideRequest::Answer(Some(number - 1)))
+    if focus == Focus::Text {
+        return None;
+    }
+
+    match key.parse::<usize>() {
+        Ok(number @ 1..=9) => Some(GuideRequest::Answer(Some(number - 1))),
+        _ => None,
+    }
 }

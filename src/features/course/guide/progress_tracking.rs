@@ -1,101 +1,139 @@
-//! Records the visitor's progress in the active lesson or challenge.
+//! Builds the panel's content for the active lesson or challenge, and saves the student's progress.
+//!
+//! The guide is refreshed often, so it compares with its previous content to find out what's new.
 
-use kvorum_course::{Answer, Caption, Entry, Stopwatch, is_story};
+use kvorum_course::{Answer, Caption, Entry, Slug, SolutionPoint, Stopwatch, is_story};
+use kvorum_playground::view::Subject;
 
 use crate::browser::clock;
 use crate::features::course::guide::Guide;
-use crate::features::course::guide::content::{GuideContent, NextLinks, onward_from};
+use crate::features::course::guide::content::{GuideContent, NextLinks, links_after};
 use crate::model::guide::activity::ActiveChallenge;
 use crate::model::guide::is_lesson_finished;
 use crate::model::guide::request::GuideRequest;
 
 impl Guide {
-    /// Records the lesson's step if it has changed.
+    /// Returns the content for a lesson's step or summary. If the student has moved to another step
+    /// or finished the lesson, this also saves their progress.
     #[inline(never)]
     pub(super) fn lesson(
         &self,
         caption: Caption,
         shows_summary: bool,
-        before: Option<&GuideContent>,
+        previous: Option<&GuideContent>,
     ) -> GuideContent {
-        let place =
-            |caption: &Caption| (caption.id.clone(), caption.number, is_lesson_finished(caption));
-        let here = place(&caption);
-        let (known, known_onward) = match before {
-            Some(GuideContent::Lesson(known, _)) => (Some(place(known)), None),
-            Some(GuideContent::AfterLesson(known, onward)) => (Some(place(known)), Some(*onward)),
-            _ => (None, None),
+        let is_finished = is_lesson_finished(&caption);
+        let is_unchanged = match previous {
+            Some(GuideContent::Lesson(old, _) | GuideContent::AfterLesson(old, _)) => {
+                old.id == caption.id
+                    && old.number == caption.number
+                    && is_lesson_finished(old) == is_finished
+            }
+            _ => false,
         };
-        let is_known = known.as_ref() == Some(&here);
-        let (id, number, is_done) = here;
-        if !is_known {
+        if !is_unchanged {
             self.progress.change(|progress| {
-                progress.at_step(&id, number, is_done);
+                progress.at_step(&caption.id, caption.number, is_finished);
             });
         }
-        if !shows_summary || !is_done {
-            let mut subject = self.subjects.borrow_mut().of_step(&self.session, number);
-            // Once a question is answered, the message that it was about has arrived. Spelling out
-            // a later message of the same kind would contradict the explanation.
-            if caption.question.is_some() && !caption.asks() && !caption.is_waiting {
-                subject.message = None;
-            }
+
+        if !shows_summary || !is_finished {
+            let subject = self.step_subject(&caption);
             return GuideContent::Lesson(caption, subject);
         }
-        // A talk leads nowhere in the course.
-        let is_talk = Entry::named(id.as_str()).is_none() || is_story(&id);
-        let of_talk = is_talk.then(NextLinks::default);
-        let onward = of_talk.or(known_onward.filter(|_| is_known));
-        GuideContent::AfterLesson(
-            caption,
-            onward.unwrap_or_else(|| onward_from(&id, &self.progress.get())),
-        )
+
+        // Walkthroughs and stories aren't part of the course, so no lesson follows them.
+        let is_in_course = Entry::named(caption.id.as_str()).is_some() && !is_story(&caption.id);
+        let links = match previous {
+            _ if !is_in_course => NextLinks::default(),
+            Some(GuideContent::AfterLesson(_, links)) if is_unchanged => *links,
+            _ => links_after(&caption.id, &self.progress.get()),
+        };
+        GuideContent::AfterLesson(caption, links)
     }
 
-    /// Records the time spent on the challenge, and its solution when it becomes solved.
+    /// Returns the parts of the cluster that a lesson's current step is about.
+    fn step_subject(&self, caption: &Caption) -> Subject {
+        let mut subject = self.subjects.borrow_mut().of_step(&self.session, caption.number);
+
+        // Once a question is answered, the message that it was about has arrived. Spelling out a
+        // later message of the same kind would contradict the explanation.
+        let is_answered = caption.question.is_some() && !caption.asks() && !caption.is_waiting;
+        if is_answered {
+            subject.message = None;
+        }
+        subject
+    }
+
+    /// Returns the content for a challenge. This also saves the time that the student has spent,
+    /// whether they've watched the solution, and their own solution once they have one.
     #[inline(never)]
     pub(super) fn challenge(
         &self,
         active: &ActiveChallenge,
-        before: Option<&GuideContent>,
+        previous: Option<&GuideContent>,
     ) -> GuideContent {
         let view = active.view.clone();
         let id = view.challenge.id();
-        let was_at_work = matches!(
-            before,
-            Some(GuideContent::Challenge(known, ..))
-                if known.challenge.id() == id && known.solved.is_none()
-        );
-        let mut stopwatch = if was_at_work { self.stopwatch.get() } else { Stopwatch::default() };
-        if let Some(seconds) = stopwatch.look(clock::now_ms()) {
-            self.progress.change(|progress| progress.work(id, seconds));
-        }
-        self.stopwatch.set(stopwatch);
-        if let Some(GuideContent::Challenge(known, best, onward)) = before
-            && known.challenge.id() == id
-            && (known.solved, known.has_watched) == (view.solved, view.has_watched)
+        self.save_time_spent(id, previous);
+
+        // Nothing else needs saving until the student solves the challenge or watches the solution.
+        if let Some(GuideContent::Challenge(old, best, links)) = previous
+            && old.challenge.id() == id
+            && old.solved == view.solved
+            && old.has_watched == view.has_watched
         {
-            return GuideContent::Challenge(view, *best, *onward);
+            return GuideContent::Challenge(view, *best, *links);
         }
+
+        // Watching the solution also counts against later attempts.
         if view.has_watched {
             self.progress.change(|progress| progress.watch(id));
         } else if self.progress.get().watched.contains(id) {
             self.session.send(GuideRequest::HasWatched);
         }
+
         if let Some(solved) = view.solved {
-            let help = view.hints + usize::from(view.has_watched);
-            self.progress.change(|progress| progress.solved(id, solved, help));
-            let answer = active.attempt.answer();
-            let minutes = Some(self.progress.get().minutes(id));
-            let answer = answer.map(|answer| Answer { minutes, ..answer });
-            self.solutions.change(|solutions| {
-                if let Some(answer) = &answer {
-                    solutions.add(answer, solved);
-                }
-            });
+            self.save_solution(active, solved);
         }
+
         let progress = self.progress.get();
-        let (best, onward) = (progress.challenges.get(id).copied(), onward_from(id, &progress));
-        GuideContent::Challenge(view, best, onward)
+        let best = progress.challenges.get(id).copied();
+        let links = links_after(id, &progress);
+        GuideContent::Challenge(view, best, links)
+    }
+
+    /// Adds to the time spent on the challenge `id`. The stopwatch starts over unless the student
+    /// was already working on this challenge at the previous refresh.
+    fn save_time_spent(&self, id: &Slug, previous: Option<&GuideContent>) {
+        let was_working = matches!(
+            previous,
+            Some(GuideContent::Challenge(old, ..))
+                if old.challenge.id() == id && old.solved.is_none()
+        );
+        let mut stopwatch = if was_working { self.stopwatch.get() } else { Stopwatch::default() };
+
+        if let Some(seconds) = stopwatch.look(clock::now_ms()) {
+            self.progress.change(|progress| progress.work(id, seconds));
+        }
+        self.stopwatch.set(stopwatch);
+    }
+
+    /// Marks the challenge as solved, and keeps the solution so that the student can hand it in.
+    fn save_solution(&self, active: &ActiveChallenge, solved: SolutionPoint) {
+        let view = &active.view;
+        let id = view.challenge.id();
+
+        // Watching the solution counts as a hint.
+        let hints = if view.has_watched { view.hints + 1 } else { view.hints };
+        self.progress.change(|progress| progress.solved(id, solved, hints));
+
+        let minutes = Some(self.progress.get().minutes(id));
+        let submission = active.attempt.answer().map(|answer| Answer { minutes, ..answer });
+        self.solutions.change(|solutions| {
+            if let Some(submission) = &submission {
+                solutions.add(submission, solved);
+            }
+        });
     }
 }

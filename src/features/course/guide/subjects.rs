@@ -3,7 +3,7 @@
 //! A `Lesson` doesn't carry its `#show` and `#feedback` directives, so they're read from its source
 //! text.
 
-use kvorum_course::{Feedback, step_subjects};
+use kvorum_course::{Feedback, Lesson, step_subjects};
 use kvorum_playground::RunId;
 use kvorum_playground::view::Subject;
 
@@ -21,7 +21,8 @@ pub(super) struct LessonSubjects {
     pub(super) feedback: Feedback,
 }
 
-/// A whole lesson's demands on the log table, so that the table doesn't move between steps.
+/// What a guide needs from the log table. This covers a whole lesson, so that the table doesn't
+/// move between steps.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct TableNeeds {
     /// Whether at least half of the steps discuss log entries.
@@ -32,8 +33,27 @@ pub(crate) struct TableNeeds {
     pub(crate) is_hands_on: bool,
 }
 
+impl TableNeeds {
+    /// Derives a lesson's needs from the `subjects` of all its steps.
+    fn for_lesson(lesson: &Lesson, subjects: &[Subject]) -> Self {
+        let is_about_logs = |subject: &&Subject| subject.progress || !subject.entries.is_empty();
+        let steps_about_logs = subjects.iter().filter(is_about_logs).count();
+
+        // A step may mention a node that joins after the lesson has started.
+        let node_numbers = subjects.iter().flat_map(|subject| &subject.nodes).map(|node| node.0);
+        let max_nodes = node_numbers.fold(lesson.cluster_config.nodes, u32::max);
+
+        Self {
+            is_essential: 2 * steps_about_logs >= subjects.len(),
+            rows: max_nodes as usize,
+            is_hands_on: false,
+        }
+    }
+}
+
 impl LessonSubjects {
-    /// The subject of the active lesson's step with this number, counted from 1.
+    /// Returns the subject of the active lesson's step `number`, which counts from 1. If a new
+    /// lesson has started, this refills the cache first.
     pub(super) fn of_step(&mut self, session: &Session, number: usize) -> Subject {
         let state = session.state();
         let run = Some(state.playground.run_id());
@@ -44,13 +64,10 @@ impl LessonSubjects {
             let source = stored::source_of(lesson, session);
             let subjects = step_subjects(lesson, source.as_deref());
             let feedback = source.as_deref().map(Feedback::of).unwrap_or_default();
-            let about_logs = subjects.iter().filter(|it| it.progress || !it.entries.is_empty());
-            let is_essential = 2 * about_logs.count() >= subjects.len();
-            let named = subjects.iter().flat_map(|it| &it.nodes).map(|node| node.0);
-            let rows = named.fold(lesson.cluster_config.nodes, u32::max) as usize;
-            let needs = TableNeeds { is_essential, rows, is_hands_on: false };
+            let needs = TableNeeds::for_lesson(lesson, &subjects);
             *self = Self { run, subjects, needs, feedback };
         }
+
         self.subjects.get(number - 1).cloned().unwrap_or_default()
     }
 }
