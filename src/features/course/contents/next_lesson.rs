@@ -13,8 +13,9 @@ struct NextLesson {
     step: usize,
 }
 
-/// Returns `None` once every lesson is finished.
-pub(super) fn banner(progress: &Progress, on_ask: &Callback<GuideRequest>) -> Option<Html> {
+/// Renders the suggested lesson with a button that opens it, or returns `None` once every lesson
+/// is finished.
+pub(super) fn banner(progress: &Progress, on_request: &Callback<GuideRequest>) -> Option<Html> {
     let NextLesson { index, step } = next_lesson(progress)?;
     let lesson = &LESSONS[index];
     let number = index + 1;
@@ -24,7 +25,7 @@ pub(super) fn banner(progress: &Progress, on_ask: &Callback<GuideRequest>) -> Op
     } else {
         (format!("Start lesson {number}"), GuideRequest::Begin(lesson.id))
     };
-    let onclick = on_ask.reform(move |_| request.clone());
+    let onclick = on_request.reform(move |_| request.clone());
 
     Some(html! {
         <div class="next-lesson message-box">
@@ -40,11 +41,11 @@ pub(super) fn banner(progress: &Progress, on_ask: &Callback<GuideRequest>) -> Op
     })
 }
 
-/// Carries on from the furthest lesson that the student has worked on, since a class may skip some.
-/// After the last lesson, it returns to the skipped ones.
+/// Finds the first unfinished lesson, starting at the furthest one that the student has worked on,
+/// because a class may skip some. After the last lesson, it wraps around to the skipped ones.
 fn next_lesson(progress: &Progress) -> Option<NextLesson> {
     let is_started =
-        |lesson| progress_in(lesson, progress).is_some_and(|it| it.done || it.step > 1);
+        |lesson| progress_in(lesson, progress).is_some_and(|saved| saved.done || saved.step > 1);
     let furthest = LESSONS.iter().rposition(is_started).unwrap_or(0);
 
     for index in (furthest..LESSONS.len()).chain(0..furthest) {
@@ -57,6 +58,7 @@ fn next_lesson(progress: &Progress) -> Option<NextLesson> {
     None
 }
 
+/// Returns the student's saved progress in `lesson`, if they've ever opened it.
 pub(super) fn progress_in(lesson: &Entry, progress: &Progress) -> Option<LessonProgress> {
     let (_, found) = progress.lessons.iter().find(|(id, _)| id.as_str() == lesson.id)?;
     Some(*found)

@@ -1,9 +1,9 @@
-//! The dialog in which a teacher writes the captions, notes and questions of a talk, and arranges
-//! its steps. Each change is stored.
+//! The dialog in which a teacher arranges a walkthrough's steps and writes their captions, notes,
+//! and questions. Every change is saved right away.
 
 use std::rc::Rc;
 
-use kvorum_course::{CourseFile, Rehearsal, Slug, Talk, TalkStep};
+use kvorum_course::{CourseFile, Lesson, Rehearsal, Slug, Talk, TalkStep};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_render::format::sentences::sentence;
 use web_sys::MouseEvent;
@@ -23,14 +23,14 @@ use crate::ui::widgets::confirm::ConfirmButton;
 use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
-/// How many changes of the steps can be undone.
+/// How many edits can be undone.
 const MAX_UNDO: usize = 50;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) opening: Option<u32>,
     pub(crate) session: Session,
-    /// A talk with a program can only be played with the JavaScript engine.
+    /// Whether the JavaScript engine is loaded, which is needed to preview a program.
     pub(crate) has_engine: bool,
 }
 
@@ -39,103 +39,147 @@ pub(super) enum Edit {
     Undo,
 }
 
+/// The state of the editor, which persists while the dialog is closed.
 #[derive(Default)]
 struct Editor {
-    talk: Option<Rc<Talk>>,
-    /// The talk before each change that was more than typing.
-    earlier: Vec<Rc<Talk>>,
-    /// Why the last change was refused.
-    refusal: Option<String>,
-    /// The version that was played last, and what its steps showed.
-    rehearsal: Option<(Rc<Talk>, Vec<StepPreview>)>,
+    walkthrough: Option<Rc<Talk>>,
+    /// The version before each edit that affected the run, with the most recent one last.
+    undo_stack: Vec<Rc<Talk>>,
+    /// Why the last edit was rejected.
+    rejection: Option<String>,
+    preview: Option<Preview>,
+}
+
+/// The result of running one version of the walkthrough.
+struct Preview {
+    version: Rc<Talk>,
+    steps: Vec<StepPreview>,
 }
 
 impl Editor {
-    /// Shows the stored talk. If it is a new version of the one that was shown, as after a
-    /// recording, that can be undone.
-    fn load(&mut self, stored: Option<Talk>) {
-        self.refusal = None;
-        if self.talk.as_ref().map(ToString::to_string) == stored.as_ref().map(ToString::to_string) {
+    /// Switches to the `saved` walkthrough. If it's a new version of the current one, as it is
+    /// after a recording, the switch can be undone.
+    fn load(&mut self, saved: Option<Talk>) {
+        self.rejection = None;
+
+        let current_text = self.walkthrough.as_ref().map(ToString::to_string);
+        let saved_text = saved.as_ref().map(ToString::to_string);
+        if current_text == saved_text {
             return;
         }
-        match self.talk.take() {
-            Some(shown) if stored.as_ref().is_some_and(|talk| talk.id == shown.id) => {
-                self.earlier.push(shown)
-            }
-            _ => self.earlier.clear(),
+
+        if let Some(current) = self.walkthrough.take()
+            && saved.as_ref().is_some_and(|saved| saved.id == current.id)
+        {
+            self.undo_stack.push(current);
+        } else {
+            self.undo_stack.clear();
         }
-        self.talk = stored.map(Rc::new);
+        self.walkthrough = saved.map(Rc::new);
     }
 
+    /// Applies an edit and returns the new version. Returns `None` if there's nothing to undo, or
+    /// if the result wouldn't be a valid lesson.
     fn apply(&mut self, edit: Edit) -> Option<&Talk> {
-        let before = self.talk.clone()?;
+        let before = self.walkthrough.clone()?;
         let after = match edit {
-            Edit::Undo => self.earlier.pop()?,
+            Edit::Undo => self.undo_stack.pop()?,
             Edit::Change(change) => {
                 let mut after = Talk::clone(&before);
                 change(&mut after);
-                if let Err(why) = after.to_lesson() {
-                    self.refusal = Some(format!("Couldn't apply this change: {why}."));
+                if let Err(error) = after.to_lesson() {
+                    self.rejection = Some(format!("Couldn't apply this change: {error}."));
                     return None;
                 }
+
+                // Changes to the wording alone don't get an undo step.
                 if !after.plays_like(&before) {
-                    self.earlier.drain(..self.earlier.len().saturating_sub(MAX_UNDO - 1));
-                    self.earlier.push(before);
+                    self.push_undo(before);
                 }
                 Rc::new(after)
             }
         };
-        self.refusal = None;
-        Some(self.talk.insert(after))
+
+        self.rejection = None;
+        Some(self.walkthrough.insert(after))
     }
 
-    /// A problem that the teacher should know of before presenting.
+    /// Adds a version to the undo stack, dropping the oldest ones to stay within [`MAX_UNDO`].
+    fn push_undo(&mut self, version: Rc<Talk>) {
+        let excess = (self.undo_stack.len() + 1).saturating_sub(MAX_UNDO);
+        self.undo_stack.drain(..excess);
+        self.undo_stack.push(version);
+    }
+
+    fn step_previews(&self) -> &[StepPreview] {
+        match &self.preview {
+            Some(preview) => &preview.steps,
+            None => &[],
+        }
+    }
+
+    /// Returns the first problem that the teacher should know about before presenting.
     fn problem(&self) -> Option<String> {
-        let is_stuck = |preview: &StepPreview| matches!(preview, StepPreview::Stuck(_));
-        let stuck = || {
-            let place = self.rehearsal.as_ref()?.1.iter().position(is_stuck)?;
-            Some(format!("Step {} can't be played.", place + 1))
-        };
-        let blank = || {
-            let place = self.talk.as_ref()?.steps.iter().position(TalkStep::has_blank_answer)?;
-            Some(format!("Step {} has a blank answer.", place + 1))
-        };
-        self.refusal.clone().or_else(stuck).or_else(blank)
+        if let Some(rejection) = &self.rejection {
+            return Some(rejection.clone());
+        }
+
+        let has_failed = |preview: &StepPreview| matches!(preview, StepPreview::Failed(_));
+        if let Some(index) = self.step_previews().iter().position(has_failed) {
+            return Some(format!("Step {} can't be played.", index + 1));
+        }
+
+        let index = self.walkthrough.as_ref()?.steps.iter().position(TalkStep::has_blank_answer)?;
+        Some(format!("Step {} has a blank answer.", index + 1))
     }
 
-    /// Plays the talk again if more than its texts have changed.
-    fn rehearse(&mut self, session: &Session) {
-        let Some(talk) = &self.talk else { return };
-        if self.rehearsal.as_ref().is_some_and(|(played, _)| played.plays_like(talk)) {
+    /// Runs the walkthrough to preview its steps, unless only its wording has changed since the
+    /// last run.
+    fn update_preview(&mut self, session: &Session) {
+        let Some(walkthrough) = &self.walkthrough else { return };
+        if self.preview.as_ref().is_some_and(|preview| preview.version.plays_like(walkthrough)) {
             return;
         }
-        self.rehearsal = None;
-        let Ok(lesson) = talk.to_lesson() else { return };
+
+        self.preview = None;
+        let Ok(lesson) = walkthrough.to_lesson() else { return };
+
+        // A program can't run until the JavaScript engine has loaded.
         if lesson.has_program() && session.state().programs.engine() != LoadState::Loaded {
             if session.state().programs.engine() != LoadState::Failed {
                 session.send(ProgramEvent::LoadEngine);
             }
             return;
         }
-        let Rehearsal { steps, problem } = Rehearsal::of(&lesson);
-        let played = steps.into_iter().map(|step| {
-            if step.lacks_an_answer() {
-                StepPreview::Stuck("None of the answers match what happens.".into())
-            } else {
-                StepPreview::Played {
-                    picture: AttrValue::from(thumbnail(&[step.view])),
-                    summary: step.summary.into(),
-                }
-            }
-        });
-        let stuck = problem.map(|why| StepPreview::Stuck(sentence(&why).into()));
-        self.rehearsal = Some((Rc::clone(talk), played.chain(stuck).collect()));
+
+        let steps = preview_steps(&lesson);
+        self.preview = Some(Preview { version: Rc::clone(walkthrough), steps });
     }
 }
 
+/// Runs a lesson and returns a preview of each step, up to and including any that can't run.
+fn preview_steps(lesson: &Lesson) -> Vec<StepPreview> {
+    let Rehearsal { steps, problem } = Rehearsal::of(lesson);
+    let previews = steps.into_iter().map(|step| {
+        if step.lacks_an_answer() {
+            StepPreview::Failed("None of the answers match what happens.".into())
+        } else {
+            StepPreview::Succeeded {
+                picture: AttrValue::from(thumbnail(&[step.view])),
+                summary: step.summary.into(),
+            }
+        }
+    });
+
+    let failure = problem.map(|problem| StepPreview::Failed(sentence(&problem).into()));
+    previews.chain(failure).collect()
+}
+
+/// The dialog that edits the most recently saved walkthrough.
 #[component]
 pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
-    let (editor, render) = (use_mut_ref(Editor::default), use_force_update());
+    let editor = use_mut_ref(Editor::default);
+    let render = use_force_update();
     use_effect_with(props.opening, {
         let (editor, render, session) = (Rc::clone(&editor), render.clone(), props.session.clone());
         move |opening| {
@@ -145,31 +189,35 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
             }
         }
     });
+
     let on_edit = use_callback((), {
         let (editor, session) = (Rc::clone(&editor), props.session.clone());
         move |edit, ()| {
-            let changed = editor.borrow_mut().apply(edit).cloned();
-            if let Some(talk) = changed {
-                stored::keep(&session, &talk);
+            let edited = editor.borrow_mut().apply(edit).cloned();
+            if let Some(walkthrough) = edited {
+                stored::keep(&session, &walkthrough);
             }
             render.force_update();
         }
     });
-    let on_ask = Callback::clone(&use_memo((), |()| close_then::<GuideRequest>(&props.session)));
-    let on_record = use_callback(on_ask.clone(), {
+    let on_request =
+        Callback::clone(&use_memo((), |()| close_then::<GuideRequest>(&props.session)));
+    let on_record = use_callback(on_request.clone(), {
         let editor = Rc::clone(&editor);
-        move |kept: usize, on_ask| {
-            let talk = editor.borrow().talk.clone();
-            if let Some(talk) = talk {
-                on_ask.emit(GuideRequest::Walkthrough(WalkthroughRequest::RecordAfter(talk, kept)))
-            }
+        move |kept_steps: usize, on_request| {
+            let Some(walkthrough) = editor.borrow().walkthrough.clone() else { return };
+            let request = WalkthroughRequest::RecordAfter(walkthrough, kept_steps);
+            on_request.emit(GuideRequest::Walkthrough(request));
         }
     });
-    if props.opening.is_some() {
-        editor.borrow_mut().rehearse(&props.session);
+
+    let is_open = props.opening.is_some();
+    if is_open {
+        editor.borrow_mut().update_preview(&props.session);
     }
     let editor = editor.borrow();
-    let talk = editor.talk.as_ref().filter(|_| props.opening.is_some());
+    let walkthrough = if is_open { editor.walkthrough.as_ref() } else { None };
+
     html! {
         <Dialog
             class="dialog wide talk"
@@ -178,68 +226,67 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
             opening={props.opening}
             on_close={closer(&props.session)}
         >
-            if let Some(talk) = talk {
-                { form(&editor, talk, &on_edit, &on_record) }
+            if let Some(walkthrough) = walkthrough {
+                { form(walkthrough, editor.step_previews(), &on_edit, &on_record) }
                 <div class="dialog-foot">
                     { problem_alert(editor.problem().as_deref()) }
-                    { delete_button(props.session.clone(), talk.id.clone()) }
-                    <button
-                        type="button"
-                        class="button"
-                        disabled={editor.earlier.is_empty()}
-                        onclick={on_edit.reform(|_| Edit::Undo)}
-                    >
-                        { "Undo" }
-                    </button>
-                    { play_buttons(talk, &on_ask) }
+                    { delete_button(props.session.clone(), walkthrough.id.clone()) }
+                    { undo_button(&editor, &on_edit) }
+                    { share_and_present_buttons(walkthrough, &on_request) }
                 </div>
             }
         </Dialog>
     }
 }
 
+/// Renders the fields for the title, each step, and the points to remember.
 fn form(
-    editor: &Editor,
-    talk: &Talk,
+    walkthrough: &Talk,
+    previews: &[StepPreview],
     on_edit: &Callback<Edit>,
     on_record: &Callback<usize>,
 ) -> Html {
-    let into = |field: fn(&mut Talk) -> &mut String| {
-        on_edit.reform(move |text| Edit::Change(Box::new(move |talk| *field(talk) = text)))
+    let edit_field = |field: fn(&mut Talk) -> &mut String| {
+        on_edit.reform(move |text| Edit::Change(Box::new(move |edited| *field(edited) = text)))
     };
-    let count = talk.steps.len();
-    let previews = editor.rehearsal.as_ref().map_or(&[][..], |(_, previews)| previews);
-    let is_whole = matches!(previews.get(count - 1), Some(StepPreview::Played { .. }));
-    let steps = talk.steps.iter().enumerate().map(|(place, step)| {
+    let on_title = edit_field(|edited| &mut edited.title);
+    let on_takeaways = edit_field(|edited| &mut edited.after);
+
+    // A new recording continues where the last step ends, so that step has to work.
+    let step_count = walkthrough.steps.len();
+    let can_record_more =
+        matches!(previews.get(step_count - 1), Some(StepPreview::Succeeded { .. }));
+
+    let steps = walkthrough.steps.iter().enumerate().map(|(index, step)| {
         html! {
             <StepEditor
-                key={place}
-                {place}
-                is_last={place + 1 == count}
+                key={index}
+                {index}
+                is_last={index + 1 == step_count}
                 step={step.clone()}
-                preview={previews.get(place).cloned()}
+                preview={previews.get(index).cloned()}
                 on_edit={on_edit.clone()}
                 on_record={on_record.clone()}
             />
         }
     });
-    let on_title = into(|talk| &mut talk.title);
-    let on_after = into(|talk| &mut talk.after);
+    let takeaways_label = "What to remember (one point per line)";
+
     html! {
         <div class="stack">
-            { text_area("Walkthrough title".into(), &talk.title, on_title) }
+            { text_area("Walkthrough title".into(), &walkthrough.title, on_title) }
             <ol role="list" class="talk-steps lined-list">{ for steps }</ol>
             <div class="row">
                 <button
                     type="button"
                     class="button"
-                    disabled={!is_whole}
-                    onclick={on_record.reform(move |_| count)}
+                    disabled={!can_record_more}
+                    onclick={on_record.reform(move |_| step_count)}
                 >
                     { "Record more steps" }
                 </button>
             </div>
-            { text_area("What to remember (one point per line)".into(), &talk.after, on_after) }
+            { text_area(takeaways_label.into(), &walkthrough.after, on_takeaways) }
             <p class="quiet">
                 { "This walkthrough is saved in your browser and listed under Lessons. To keep a \
                    backup, click “Share…” and save it as a file." }
@@ -248,19 +295,35 @@ fn form(
     }
 }
 
-fn play_buttons(talk: &Rc<Talk>, on_ask: &Callback<GuideRequest>) -> Html {
-    let with_lesson = |ask: fn(kvorum_course::Lesson) -> GuideRequest| {
-        let (talk, on_ask) = (Rc::clone(talk), on_ask.clone());
+fn undo_button(editor: &Editor, on_edit: &Callback<Edit>) -> Html {
+    html! {
+        <button
+            type="button"
+            class="button"
+            disabled={editor.undo_stack.is_empty()}
+            onclick={on_edit.reform(|_| Edit::Undo)}
+        >
+            { "Undo" }
+        </button>
+    }
+}
+
+fn share_and_present_buttons(walkthrough: &Rc<Talk>, on_request: &Callback<GuideRequest>) -> Html {
+    // Both requests take a lesson, which isn't built until the button is clicked.
+    let send_lesson = |to_request: fn(Lesson) -> GuideRequest| {
+        let walkthrough = Rc::clone(walkthrough);
+        let on_request = on_request.clone();
         Callback::from(move |_: MouseEvent| {
-            if let Ok(lesson) = talk.to_lesson() {
-                on_ask.emit(ask(lesson));
+            if let Ok(lesson) = walkthrough.to_lesson() {
+                on_request.emit(to_request(lesson));
             }
         })
     };
     let on_share =
-        with_lesson(|lesson| GuideRequest::Walkthrough(WalkthroughRequest::Share(Rc::new(lesson))));
+        send_lesson(|lesson| GuideRequest::Walkthrough(WalkthroughRequest::Share(Rc::new(lesson))));
     let on_present =
-        with_lesson(|lesson| GuideRequest::BeginFile(Rc::new(CourseFile::Lesson(lesson)), 1));
+        send_lesson(|lesson| GuideRequest::BeginFile(Rc::new(CourseFile::Lesson(lesson)), 1));
+
     html! {
         <>
             <button type="button" class="button" onclick={on_share}>{ "Share…" }</button>
@@ -269,12 +332,14 @@ fn play_buttons(talk: &Rc<Talk>, on_ask: &Callback<GuideRequest>) -> Html {
     }
 }
 
+/// Renders the button that deletes the walkthrough `id` after a confirmation and closes the editor.
 fn delete_button(session: Session, id: Slug) -> Html {
     let on_confirm = move |()| {
-        stored::stored(&session).change(|talks| talks.delete(&id));
+        stored::storage(&session).change(|saved| saved.delete(&id));
         close_now(&session);
         focus::set_when_rendered("#lessons");
     };
+
     let labels = ["Delete", "Yes, delete it"];
     html! { <ConfirmButton class="talk-delete" {labels} {on_confirm} /> }
 }

@@ -1,4 +1,4 @@
-//! Talks in the list of lessons: the stored ones, and the ways to begin one.
+//! The two sections of the *Lessons* dialog that list the saved walkthroughs and create new ones.
 
 use std::rc::Rc;
 
@@ -8,122 +8,161 @@ use kvorum_render::drawing::thumbnail::thumbnail;
 use web_sys::{HtmlSelectElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
-use crate::features::course::contents::item;
+use crate::features::course::buttons::on_click;
+use crate::features::course::contents::ItemButton;
 use crate::features::course::walkthrough::stored;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::ui::session::Session;
 
+/// A thumbnail shows an early step, because running a long walkthrough would hold up the list.
+const MAX_THUMBNAIL_STEPS: usize = 3;
+
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<GuideRequest>,
+    pub(crate) on_request: Callback<GuideRequest>,
 }
 
-/// The chapter with the talks of this browser.
+/// The chapter that lists the walkthroughs saved in this browser. It's hidden if there are none.
 #[component]
-pub(crate) fn TalkChapter(props: &Props) -> Html {
-    let rows = use_memo((), |()| {
-        stored::all(&props.session).into_iter().map(with_picture).collect::<Vec<_>>()
+pub(crate) fn WalkthroughChapter(props: &Props) -> Html {
+    let walkthroughs = use_memo((), |()| {
+        let with_thumbnail = |walkthrough: Talk| {
+            let picture = walkthrough_thumbnail(&walkthrough);
+            (Rc::new(walkthrough), picture)
+        };
+        stored::all(&props.session).into_iter().map(with_thumbnail).collect::<Vec<_>>()
     });
-    let row = |(talk, picture): &(Rc<Talk>, Html)| {
-        let file = Rc::new(CourseFile::Lesson(talk.to_lesson().ok()?));
-        let on_begin =
-            props.on_ask.reform(move |_: MouseEvent| GuideRequest::BeginFile(Rc::clone(&file), 1));
-        let edit = GuideRequest::Walkthrough(WalkthroughRequest::Edit(Rc::clone(talk)));
-        let on_edit = props.on_ask.reform(move |_: MouseEvent| edit.clone());
-        let steps = counted(talk.steps.len() as u64, "step", "steps");
-        Some(html! {
-            <li key={talk.id.as_str()}>
-                { item(("", picture.clone()), &talk.title, ("", ""), &steps, on_begin) }
-                <button
-                    type="button"
-                    class="button compact"
-                    aria-label={format!("Edit “{}”", talk.title)}
-                    onclick={on_edit}
-                >
-                    { "Edit" }
-                </button>
-            </li>
-        })
-    };
+
+    let items = walkthroughs.iter().filter_map(|(walkthrough, picture)| {
+        walkthrough_item(walkthrough, picture, &props.on_request)
+    });
+
     html! {
-        <section class="chapter" aria-label="Your walkthroughs" hidden={rows.is_empty()}>
+        <section class="chapter" aria-label="Your walkthroughs" hidden={walkthroughs.is_empty()}>
             <h3>{ "Your walkthroughs" }</h3>
-            <ul role="list">{ for rows.iter().filter_map(row) }</ul>
+            <ul role="list">{ for items }</ul>
         </section>
     }
 }
 
-/// The picture shows one of the first steps, so that a long talk does not hold up the list.
-fn with_picture(talk: Talk) -> (Rc<Talk>, Html) {
-    const MAX_STEPS: usize = 3;
-    let lesson = talk.to_lesson().ok().filter(|lesson| !lesson.has_program());
-    let svg = lesson.and_then(|mut lesson| {
-        lesson.steps.truncate(MAX_STEPS);
-        Some(thumbnail(&[Rehearsal::of(&lesson).steps.pop()?.view]))
-    });
-    let svg = svg.map(|svg| Html::from_html_unchecked(svg.into()));
-    (
-        Rc::new(talk),
-        html! { <span class="thumbnail" aria-hidden="true" translate="no">{ svg }</span> },
-    )
+/// Renders the buttons that start and edit a walkthrough, unless it isn't a valid lesson.
+fn walkthrough_item(
+    walkthrough: &Rc<Talk>,
+    picture: &Html,
+    on_request: &Callback<GuideRequest>,
+) -> Option<Html> {
+    let file = Rc::new(CourseFile::Lesson(walkthrough.to_lesson().ok()?));
+    let on_start = on_click(on_request, GuideRequest::BeginFile(file, 1));
+    let edit = WalkthroughRequest::Edit(Rc::clone(walkthrough));
+    let on_edit = on_click(on_request, GuideRequest::Walkthrough(edit));
+
+    let step_count = counted(walkthrough.steps.len() as u64, "step", "steps");
+    let start_button = ItemButton {
+        marker: "",
+        thumbnail: picture.clone(),
+        title: &walkthrough.title,
+        description_prefix: "",
+        description: "",
+        status: &step_count,
+        onclick: on_start,
+    };
+
+    Some(html! {
+        <li key={walkthrough.id.as_str()}>
+            { start_button.render() }
+            <button
+                type="button"
+                class="button compact"
+                aria-label={format!("Edit “{}”", walkthrough.title)}
+                onclick={on_edit}
+            >
+                { "Edit" }
+            </button>
+        </li>
+    })
 }
 
-#[component]
-pub(crate) fn TalkTools(props: &Props) -> Html {
-    let select = use_node_ref();
-    let originals = use_memo((), |()| {
-        let linked = stored::linked().and_then(|text| Some((Talk::parse(&text).ok()?.title, text)));
-        let built_in =
-            LESSONS.iter().map(|lesson| (lesson.title().to_string(), lesson.text.to_string()));
-        linked.into_iter().chain(built_in).collect::<Vec<_>>()
+/// Draws the cluster after a walkthrough's first few steps. The thumbnail stays blank if the
+/// walkthrough has a program or can't be run.
+fn walkthrough_thumbnail(walkthrough: &Talk) -> Html {
+    let lesson = walkthrough.to_lesson().ok().filter(|lesson| !lesson.has_program());
+    let picture = lesson.and_then(|mut lesson| {
+        lesson.steps.truncate(MAX_THUMBNAIL_STEPS);
+        let last_step = Rehearsal::of(&lesson).steps.pop()?;
+        Some(Html::from_html_unchecked(thumbnail(&[last_step.view]).into()))
     });
-    let record = |words: &'static str, about: &'static str, ask: WalkthroughRequest| {
-        let onclick =
-            props.on_ask.reform(move |_: MouseEvent| GuideRequest::Walkthrough(ask.clone()));
-        html! {
-            <button type="button" class="menu-item" aria-description={about} {onclick}>
-                { words }
-                <small aria-hidden="true">{ about }</small>
-            </button>
-        }
-    };
+
+    html! { <span class="thumbnail" aria-hidden="true" translate="no">{ picture }</span> }
+}
+
+/// The section in which a teacher records a new walkthrough or copies an existing lesson.
+#[component]
+pub(crate) fn WalkthroughTools(props: &Props) -> Html {
+    let select = use_node_ref();
+    let originals = use_memo((), |()| copyable_lessons());
+
     let on_copy = {
-        let (select, originals, on_ask) =
-            (select.clone(), Rc::clone(&originals), props.on_ask.clone());
+        let select = select.clone();
+        let originals = Rc::clone(&originals);
+        let on_request = props.on_request.clone();
         Callback::from(move |_: MouseEvent| {
-            let place = select.cast::<HtmlSelectElement>().map(|select| select.selected_index());
-            let original = place.and_then(|place| originals.get(usize::try_from(place).ok()?));
-            if let Some(Ok(talk)) = original.map(|(_, text)| Talk::parse(text)) {
-                on_ask.emit(GuideRequest::Walkthrough(WalkthroughRequest::Edit(Rc::new(
-                    talk.copy(stored::new_id()),
-                ))));
+            if let Some(select) = select.cast::<HtmlSelectElement>()
+                && let Ok(index) = usize::try_from(select.selected_index())
+                && let Some((_, text)) = originals.get(index)
+                && let Ok(original) = Talk::parse(text)
+            {
+                let copy = Rc::new(original.copy(stored::new_id()));
+                on_request.emit(GuideRequest::Walkthrough(WalkthroughRequest::Edit(copy)));
             }
         })
     };
-    let option = |(place, (title, _)): (usize, &(String, String))| {
-        html! { <option key={place} selected={place == 0}>{ title }</option> }
-    };
-    let record_new = record(
+
+    let options = originals.iter().enumerate().map(|(index, (title, _))| {
+        html! { <option key={index} selected={index == 0}>{ title }</option> }
+    });
+    let record_new = menu_item(
         "Record a walkthrough",
         "Record your actions on a new cluster, then add captions.",
-        WalkthroughRequest::RecordNew,
+        on_click(&props.on_request, GuideRequest::Walkthrough(WalkthroughRequest::RecordNew)),
     );
-    let record_run = record(
+    let record_run = menu_item(
         "Turn this run into a walkthrough",
         "Start with everything you've done so far.",
-        WalkthroughRequest::RecordRun,
+        on_click(&props.on_request, GuideRequest::Walkthrough(WalkthroughRequest::RecordRun)),
     );
+
     html! {
         <section class="homework-menu" aria-labelledby="talks-title">
             <h3 id="talks-title">{ "Create a walkthrough" }</h3>
             <div class="homework-items">{ record_new }{ record_run }</div>
             <div class="talk-copy">
-                <select ref={select} aria-label="Lesson to copy">
-                    { for originals.iter().enumerate().map(option) }
-                </select>
+                <select ref={select} aria-label="Lesson to copy">{ for options }</select>
                 <button type="button" class="button" onclick={on_copy}>{ "Edit a copy" }</button>
             </div>
         </section>
+    }
+}
+
+/// Returns the title and source text of each lesson that a teacher can copy: the walkthrough in the
+/// URL, if there is one, followed by the course's lessons.
+fn copyable_lessons() -> Vec<(String, String)> {
+    let linked =
+        stored::text_in_url().and_then(|text| Some((Talk::parse(&text).ok()?.title, text)));
+    let built_in =
+        LESSONS.iter().map(|lesson| (lesson.title().to_string(), lesson.text.to_string()));
+    linked.into_iter().chain(built_in).collect()
+}
+
+fn menu_item(
+    label: &'static str,
+    description: &'static str,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <button type="button" class="menu-item" aria-description={description} {onclick}>
+            { label }
+            <small aria-hidden="true">{ description }</small>
+        </button>
     }
 }

@@ -1,4 +1,5 @@
-//! A teacher's own lessons: their list, the bar while one is recorded, and their editor.
+//! Walkthroughs, which are lessons that a teacher records. These modules record, edit, store, and
+//! list them.
 
 pub(crate) mod editor;
 pub(crate) mod list;

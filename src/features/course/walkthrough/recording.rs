@@ -8,35 +8,21 @@ use crate::features::course::buttons::{button, on_click};
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::ui::widgets::bar::{Parts, bar};
 
-/// The panel handles no keys, so that a stray one can't end the recording.
+/// Renders the panel for a recording. It handles no keys, so that a stray key press can't end the
+/// recording.
 #[inline(never)]
-pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideRequest>) -> Html {
-    let on_finish = on_ask
-        .reform(|_: web_sys::MouseEvent| GuideRequest::Walkthrough(WalkthroughRequest::Finish));
-    let actions = counted(status.actions as u64, "action", "actions");
-    let text = match &status.last {
-        None => html! {
-            <span key="none">
-                { "Do something to the cluster. Each action and its effects become one step." }
-                { if status.kept == 0 { " The election is the first step." } else { "" } }
-            </span>
-        },
-        Some(last) => html! {
-            <span key="some">
-                <span>{ format!("{actions} recorded, most recently ") }</span>
-                <code translate="no">{ last }</code>
-                <span>{ ". Let it play out before you continue." }</span>
-            </span>
-        },
-    };
+pub(crate) fn recording_bar(status: &RecordingStatus, on_request: &Callback<GuideRequest>) -> Html {
+    let on_finish = on_click(on_request, GuideRequest::Walkthrough(WalkthroughRequest::Finish));
+    let on_cancel = on_click(on_request, GuideRequest::Leave);
     let cancel_title = "Discard this recording and keep the cluster";
+
     let parts = Parts {
         title: "Recording".to_string(),
         beside_title: html! { <span class="guide-step">{ &status.title }</span> },
-        text,
+        text: instructions(status),
         buttons: html! {
             <div class="guide-buttons">
-                { button("button", "Cancel", cancel_title, on_click(on_ask, GuideRequest::Leave)) }
+                { button("button", "Cancel", cancel_title, on_cancel) }
                 <button type="button" class="button primary end" onclick={on_finish}>
                     { "Done: write captions" }
                 </button>
@@ -45,4 +31,25 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideReq
         ..Parts::default()
     };
     bar("Recording", (Some("recording"), "ready"), parts, Callback::noop())
+}
+
+/// Tells the teacher how to begin, or which action was recorded last.
+fn instructions(status: &RecordingStatus) -> Html {
+    let Some(last_action) = &status.last else {
+        return html! {
+            <span key="none">
+                { "Do something to the cluster. Each action and its effects become one step." }
+                { if status.kept == 0 { " The election is the first step." } else { "" } }
+            </span>
+        };
+    };
+
+    let actions = counted(status.actions as u64, "action", "actions");
+    html! {
+        <span key="some">
+            <span>{ format!("{actions} recorded, most recently ") }</span>
+            <code translate="no">{ last_action }</code>
+            <span>{ ". Let it play out before you continue." }</span>
+        </span>
+    }
 }

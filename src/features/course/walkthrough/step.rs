@@ -1,4 +1,4 @@
-//! One step in the editor of a talk.
+//! The fields and buttons for one step in the walkthrough editor.
 
 use kvorum_course::{MAX_TEXT_CHARS, Talk, TalkChoice, TalkQuestion, TalkStep};
 use kvorum_hub_protocol::LIMITS;
@@ -10,159 +10,207 @@ use crate::features::course::walkthrough::editor::Edit;
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
-/// The result of a step at its current place in the talk.
+/// The fewest choices that a question can have.
+const MIN_CHOICES: usize = 2;
+
+/// What happens when a step runs at its current position in the walkthrough.
 #[derive(Clone, PartialEq)]
 pub(super) enum StepPreview {
-    Played { picture: AttrValue, summary: AttrValue },
-    Stuck(AttrValue),
+    Succeeded {
+        picture: AttrValue,
+        summary: AttrValue,
+    },
+    /// The step can't run, or none of its answers come true. Holds the reason.
+    Failed(AttrValue),
 }
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    /// From 0.
-    pub(super) place: usize,
+    pub(super) index: usize,
     pub(super) is_last: bool,
     pub(super) step: TalkStep,
-    /// `None` if the talk could not be played up to this step.
+    /// `None` if the walkthrough couldn't be run up to this step.
     pub(super) preview: Option<StepPreview>,
     pub(super) on_edit: Callback<Edit>,
-    /// Records again, after this many steps.
+    /// Starts a new recording that keeps this many steps.
     pub(super) on_record: Callback<usize>,
 }
 
 impl Props {
-    fn on_talk<T: 'static>(&self, change: impl Fn(&mut Talk, T) + Copy + 'static) -> Callback<T> {
-        self.on_edit.reform(move |input| Edit::Change(Box::new(move |talk| change(talk, input))))
+    /// Returns a callback that applies `change` to the walkthrough, passing along its input.
+    fn edit_walkthrough<T: 'static>(
+        &self,
+        change: impl Fn(&mut Talk, T) + Copy + 'static,
+    ) -> Callback<T> {
+        self.on_edit.reform(move |input| {
+            Edit::Change(Box::new(move |walkthrough| change(walkthrough, input)))
+        })
     }
 
-    fn on_step<T: 'static>(
+    /// Returns a callback that applies `change` to this step.
+    fn edit_step<T: 'static>(
         &self,
         change: impl Fn(&mut TalkStep, T) + Copy + 'static,
     ) -> Callback<T> {
-        let place = self.place;
-        self.on_talk(move |talk, input| {
-            if let Some(step) = talk.steps.get_mut(place) {
+        let index = self.index;
+        self.edit_walkthrough(move |walkthrough, input| {
+            if let Some(step) = walkthrough.steps.get_mut(index) {
                 change(step, input);
             }
         })
     }
 
-    fn on_question<T: 'static>(
+    /// Returns a callback that applies `change` to this step's question, if it has one.
+    fn edit_question<T: 'static>(
         &self,
         change: impl Fn(&mut TalkQuestion, T) + Copy + 'static,
     ) -> Callback<T> {
-        self.on_step(move |step, input| {
+        self.edit_step(move |step, input| {
             if let Some(question) = &mut step.question {
                 change(question, input);
             }
         })
     }
 
-    /// An accessible name that tells the fields of different steps apart.
-    fn name(&self, what: &str) -> String {
-        format!("{what} for step {}", self.place + 1)
+    /// Adds the step's number to a field's name, so that screen readers can tell the steps apart.
+    fn field_label(&self, name: &str) -> String {
+        format!("{name} for step {}", self.index + 1)
     }
 }
 
+/// Shows a step's thumbnail next to its editable texts.
 #[component]
 pub(super) fn StepEditor(props: &Props) -> Html {
-    let Props { step, preview, place, .. } = props;
-    let (picture, outcome) = match preview {
-        Some(StepPreview::Played { picture, summary }) => (
-            Some(Html::from_html_unchecked(picture.clone())),
-            html! {
-                <p class="quiet" hidden={*summary == step.caption.as_str()}>
-                    { text_with_marks(summary) }
-                </p>
-            },
-        ),
-        Some(StepPreview::Stuck(why)) => (
-            None,
-            html! {
-                <p class="problem">
-                    { text_with_marks(&format!("This step can't be played here. {why}")) }
-                </p>
-            },
-        ),
-        None => (None, html! { <p hidden=true /> }),
+    let Props { step, preview, index, .. } = props;
+
+    let on_caption = props.edit_step(|step, text| step.caption = text);
+    let on_notes = props.edit_step(|step, text| step.notes = text);
+
+    let caption_name = if step.question.is_some() { "Question" } else { "Caption" };
+    let question = step.question.as_ref().map(|question| question_fields(props, question));
+    let picture = match preview {
+        Some(StepPreview::Succeeded { picture, .. }) => {
+            Some(Html::from_html_unchecked(picture.clone()))
+        }
+        _ => None,
     };
-    let kind = if step.question.is_some() { "Question" } else { "Caption" };
-    let on_caption = props.on_step(|step, text| step.caption = text);
-    let on_notes = props.on_step(|step, text| step.notes = text);
+
     html! {
-        <li id={format!("talk-step-{place}")}>
+        <li id={format!("talk-step-{index}")}>
             <span class="thumbnail" aria-hidden="true" translate="no">{ picture }</span>
             <div class="talk-texts stack">
-                { text_area(props.name(kind), &step.caption, on_caption) }
-                <div>{ step.question.as_ref().map(|asked| question(props, asked)) }</div>
-                <div>{ outcome }</div>
-                { text_area(props.name("Private notes"), &step.notes, on_notes) }
-                { buttons(props) }
+                { text_area(props.field_label(caption_name), &step.caption, on_caption) }
+                <div>{ question }</div>
+                <div>{ preview_text(props) }</div>
+                { text_area(props.field_label("Private notes"), &step.notes, on_notes) }
+                { step_buttons(props) }
             </div>
         </li>
     }
 }
 
-fn buttons(props: &Props) -> Html {
-    let place = props.place;
-    let button = |words: &'static str,
-                  class: &'static str,
-                  disabled: bool,
-                  onclick: Callback<MouseEvent>| {
-        let label = format!("{words}: step {}", place + 1);
-        html! {
-            <button
-                type="button"
-                class={format!("button compact {class}")}
-                aria-label={label}
-                {disabled}
-                {onclick}
-            >
-                { words }
-            </button>
-        }
+/// Says what happens in the step or why it fails. A summary that repeats the caption is hidden.
+fn preview_text(props: &Props) -> Html {
+    match &props.preview {
+        Some(StepPreview::Succeeded { summary, .. }) => html! {
+            <p class="quiet" hidden={*summary == props.step.caption.as_str()}>
+                { text_with_marks(summary) }
+            </p>
+        },
+        Some(StepPreview::Failed(reason)) => html! {
+            <p class="problem">
+                { text_with_marks(&format!("This step can't be played here. {reason}")) }
+            </p>
+        },
+        None => html! { <p hidden=true /> },
+    }
+}
+
+/// Renders the buttons that toggle the step's question, move or remove the step, and rerecord it.
+fn step_buttons(props: &Props) -> Html {
+    let index = props.index;
+    let is_first = index == 0;
+    let is_only_step = is_first && props.is_last;
+
+    let (question_label, on_toggle_question) = if props.step.question.is_none() {
+        let focus_question =
+            move |_| focus::set_when_rendered(format!("#talk-step-{index} textarea"));
+        ("Ask a question", props.edit_step(|step, ()| step.ask()).reform(focus_question))
+    } else {
+        ("No question", props.edit_step(|step, _| step.drop_question()))
     };
-    // The focus moves with the step.
-    let moves = |to: usize, class: &'static str| {
-        let on_swap = props.on_talk(move |talk, ()| talk.steps.swap(place, to));
-        Callback::from(move |_| {
-            on_swap.emit(());
-            focus::set_when_rendered(format!(
-                "#talk-step-{to} .{class}:enabled, #talk-step-{to}:has(.{class}:disabled) .asks"
-            ));
-        })
-    };
-    let (words, on_question) = match props.step.question {
-        None => {
-            let focus = move |_| focus::set_when_rendered(format!("#talk-step-{place} textarea"));
-            ("Ask a question", props.on_step(|step, ()| step.ask()).reform(focus))
-        }
-        Some(_) => ("No question", props.on_step(|step, _| step.drop_question())),
-    };
-    let on_remove = props.on_talk(move |talk, _| {
-        talk.steps.remove(place);
+    let on_move_up = move_step(props, index.saturating_sub(1), "up");
+    let on_move_down = move_step(props, index + 1, "down");
+    let on_remove = props.edit_walkthrough(move |walkthrough, _| {
+        walkthrough.steps.remove(index);
     });
-    let on_record = props.on_record.reform(move |_| place);
+    let on_record = props.on_record.reform(move |_| index);
+
     html! {
         <div class="row">
-            { button(words, "asks", false, on_question) }
-            { button("Move up", "up", place == 0, moves(place.saturating_sub(1), "up")) }
-            { button("Move down", "down", props.is_last, moves(place + 1, "down")) }
-            { button("Remove", "", place == 0 && props.is_last, on_remove) }
-            { button("Record from here", "", props.preview.is_none(), on_record) }
+            { step_button(index, question_label, "asks", false, on_toggle_question) }
+            { step_button(index, "Move up", "up", is_first, on_move_up) }
+            { step_button(index, "Move down", "down", props.is_last, on_move_down) }
+            { step_button(index, "Remove", "", is_only_step, on_remove) }
+            { step_button(index, "Record from here", "", props.preview.is_none(), on_record) }
         </div>
     }
 }
 
-fn question(props: &Props, question: &TalkQuestion) -> Html {
-    let count = question.choices.len();
-    let choice = |(place, choice)| choice_row(props, choice, (place, count));
+/// Renders a button whose accessible name says which step it belongs to.
+fn step_button(
+    step_index: usize,
+    label: &'static str,
+    class: &'static str,
+    disabled: bool,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <button
+            type="button"
+            class={format!("button compact {class}")}
+            aria-label={format!("{label}: step {}", step_index + 1)}
+            {disabled}
+            {onclick}
+        >
+            { label }
+        </button>
+    }
+}
+
+/// Returns a click handler that swaps this step with the one at `new_index`. `class` identifies the
+/// button that the handler is for.
+fn move_step(props: &Props, new_index: usize, class: &'static str) -> Callback<MouseEvent> {
+    let index = props.index;
+    let on_swap =
+        props.edit_walkthrough(move |walkthrough, ()| walkthrough.steps.swap(index, new_index));
+
+    Callback::from(move |_| {
+        on_swap.emit(());
+
+        // The focus follows the step. At either end of the list, the same button is disabled, so
+        // the question button takes the focus instead.
+        let step = format!("#talk-step-{new_index}");
+        focus::set_when_rendered(format!(
+            "{step} .{class}:enabled, {step}:has(.{class}:disabled) .asks"
+        ));
+    })
+}
+
+/// Renders the fields for a question's choices and its explanation.
+fn question_fields(props: &Props, question: &TalkQuestion) -> Html {
+    let choice_count = question.choices.len();
+    let choices = question.choices.iter().enumerate();
+    let rows = choices.map(|(index, choice)| choice_row(props, choice, index, choice_count));
     let legend = if props.step.lets_the_run_decide() {
         "Answers (the run determines the correct one unless you mark it)"
     } else {
         "Answers (mark the correct one)"
     };
-    let on_explanation = props.on_question(|question, text| question.because = text);
+
+    let on_add_choice = props.edit_question(|question, _: MouseEvent| question.add_choice());
+    let on_explanation = props.edit_question(|question, text| question.because = text);
+
     html! {
         <fieldset class="talk-question message-box stack">
             <legend>{ legend }</legend>
@@ -170,43 +218,44 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
                 { "Feedback is optional. Students who pick a wrong answer see its feedback instead \
                    of the explanation." }
             </p>
-            <ol role="list" class="stack">
-                { for question.choices.iter().enumerate().map(choice) }
-            </ol>
+            <ol role="list" class="stack">{ for rows }</ol>
             <button
                 type="button"
                 class="button"
-                disabled={count >= LIMITS.choices}
-                onclick={props.on_question(|question, _| question.add_choice())}
+                disabled={choice_count >= LIMITS.choices}
+                onclick={on_add_choice}
             >
                 { "Add an answer" }
             </button>
-            { text_area(props.name("Explanation"), &question.because, on_explanation) }
+            { text_area(props.field_label("Explanation"), &question.because, on_explanation) }
         </fieldset>
     }
 }
 
-/// One of a question's `count` choices. Its feedback is hidden while it's marked as correct.
-fn choice_row(props: &Props, choice: &TalkChoice, (place, count): (usize, usize)) -> Html {
-    let name = props.name(&format!("Answer {}", place + 1));
-    let on_label = props.on_question(move |question, label| question.choices[place].label = label);
-    let oninput = on_label.reform(field_value);
-    let on_right = props.on_question(move |question, _: yew::Event| question.mark_right(place));
-    let on_remove = props.on_question(move |question, _: MouseEvent| {
-        question.choices.remove(place);
-    });
-    let is_right = choice.claim.fixed_truth() == Some(true);
-    let feedback_label = props.name(&format!("Feedback on answer {}", place + 1));
+/// Renders one of a question's choices. Its feedback is hidden while it's marked as correct.
+fn choice_row(props: &Props, choice: &TalkChoice, index: usize, choice_count: usize) -> Html {
+    let name = props.field_label(&format!("Answer {}", index + 1));
+    let feedback_label = props.field_label(&format!("Feedback on answer {}", index + 1));
+    let is_correct = choice.claim.fixed_truth() == Some(true);
+
+    let on_label = props.edit_question(move |question, text| question.choices[index].label = text);
     let on_feedback =
-        props.on_question(move |question, text| question.choices[place].feedback = text);
+        props.edit_question(move |question, text| question.choices[index].feedback = text);
+    let on_mark_correct =
+        props.edit_question(move |question, _: yew::Event| question.mark_right(index));
+    let on_remove = props.edit_question(move |question, _: MouseEvent| {
+        question.choices.remove(index);
+    });
+    let oninput = on_label.reform(field_value);
+
     html! {
-        <li key={place}>
+        <li key={index}>
             <input
                 type="radio"
-                name={props.name("right")}
+                name={props.field_label("right")}
                 aria-label={format!("{name} is correct")}
-                checked={is_right}
-                onchange={on_right}
+                checked={is_correct}
+                onchange={on_mark_correct}
             />
             <input
                 type="text"
@@ -220,23 +269,25 @@ fn choice_row(props: &Props, choice: &TalkChoice, (place, count): (usize, usize)
                 type="button"
                 class="button text square"
                 aria-label={format!("Remove: {name}")}
-                disabled={count <= 2 || is_right}
+                disabled={choice_count <= MIN_CHOICES || is_correct}
                 onclick={on_remove}
             >
                 { "✕" }
             </button>
-            <div class="talk-feedback" hidden={is_right}>
+            <div class="talk-feedback" hidden={is_correct}>
                 { text_area(feedback_label, &choice.feedback, on_feedback) }
             </div>
         </li>
     }
 }
 
-/// A field for a text of a lesson, which grows with it.
-pub(super) fn text_area(label: String, value: &str, on_typed: Callback<String>) -> Html {
-    let oninput = on_typed.reform(field_value);
-    // A lesson that was written by hand may have a longer text, of several lines.
+/// Renders a labeled field for one of the walkthrough's texts.
+pub(super) fn text_area(label: String, value: &str, on_input: Callback<String>) -> Html {
+    let oninput = on_input.reform(field_value);
+
+    // A handwritten lesson can have a longer text that spans several lines, so allow for each line.
     let max_chars = MAX_TEXT_CHARS * value.lines().count().max(1);
+
     html! {
         <label class="field">
             <span>{ label }</span>

@@ -1,5 +1,5 @@
-//! The lessons that are not part of the course: the talks in this browser, the one in the address,
-//! and those of an assignment.
+//! Saves and finds the lessons that aren't built in. They come from this browser's storage, a file,
+//! the URL, or an assignment.
 
 use std::cell::{OnceCell, RefCell};
 
@@ -17,7 +17,7 @@ use crate::model::notice::{Notice, Offer};
 use crate::ui::session::Session;
 use crate::ui::stored_value::{StorageSpec, StoredValue};
 
-const TALKS: StorageSpec<Talks> = StorageSpec {
+const WALKTHROUGHS: StorageSpec<Talks> = StorageSpec {
     storage_key: "kvorum-talks",
     to_text: Talks::to_text,
     parse: Talks::parse,
@@ -26,114 +26,134 @@ const TALKS: StorageSpec<Talks> = StorageSpec {
         Share to save your walkthrough as a file.",
 };
 
-/// All parts of the page share one handle, because it has the only copy in a browser without
-/// storage.
-pub(crate) fn stored(session: &Session) -> StoredValue<Talks> {
-    thread_local! {
-        static STORED: OnceCell<StoredValue<Talks>> = const { OnceCell::new() };
-    }
-    STORED.with(|cell| cell.get_or_init(|| StoredValue::new(&TALKS, session.clone())).clone())
-}
-
-/// The stored talks, the one that was changed last first.
-pub(crate) fn all(session: &Session) -> Vec<Talk> {
-    stored(session).get().texts().filter_map(|text| Talk::parse(text).ok()).collect()
-}
-
 thread_local! {
-    /// The stored version of the walkthrough that this tab is editing or recording.
-    static EDITED: RefCell<Option<Talk>> = const { RefCell::new(None) };
+    /// The version of the walkthrough that this tab last saved or resumed. If the stored version
+    /// differs, another tab has changed it.
+    static LAST_SEEN: RefCell<Option<Talk>> = const { RefCell::new(None) };
 }
 
-fn stored_version(session: &Session, id: &Slug) -> Option<Talk> {
-    all(session).into_iter().find(|talk| talk.id == *id)
+/// Returns the handle to the saved walkthroughs. The whole app shares one handle, because it holds
+/// the only copy if the browser has no storage.
+pub(super) fn storage(session: &Session) -> StoredValue<Talks> {
+    thread_local! {
+        static HANDLE: OnceCell<StoredValue<Talks>> = const { OnceCell::new() };
+    }
+    HANDLE
+        .with(|cell| cell.get_or_init(|| StoredValue::new(&WALKTHROUGHS, session.clone())).clone())
 }
 
-/// Stores the walkthrough that this tab is editing. If another tab has changed it in the meantime,
+/// Returns the saved walkthroughs, starting with the most recently changed one.
+pub(crate) fn all(session: &Session) -> Vec<Talk> {
+    storage(session).get().texts().filter_map(|text| Talk::parse(text).ok()).collect()
+}
+
+fn saved_version(session: &Session, id: &Slug) -> Option<Talk> {
+    all(session).into_iter().find(|walkthrough| walkthrough.id == *id)
+}
+
+/// Saves the walkthrough that this tab is editing. If another tab has changed it in the meantime,
 /// that version becomes a separate walkthrough.
-pub(crate) fn keep(session: &Session, talk: &Talk) {
-    let edited = EDITED.take();
-    let other = stored_version(session, &talk.id)
-        .filter(|stored| stored != talk && Some(stored) != edited.as_ref())
-        .map(|mut other| {
-            other.id = new_id();
-            other.title += " (other tab)";
-            other
-        });
-    stored(session).change(|talks| {
-        for talk in other.iter().chain([talk]) {
-            talks.keep(&talk.id, talk.to_string());
+pub(crate) fn keep(session: &Session, walkthrough: &Talk) {
+    let last_seen = LAST_SEEN.take();
+    let mut conflicting = saved_version(session, &walkthrough.id)
+        .filter(|saved| saved != walkthrough && Some(saved) != last_seen.as_ref());
+    if let Some(conflicting) = &mut conflicting {
+        conflicting.id = new_id();
+        conflicting.title += " (other tab)";
+    }
+
+    storage(session).change(|saved| {
+        for version in conflicting.iter().chain([walkthrough]) {
+            saved.keep(&version.id, version.to_string());
         }
     });
-    EDITED.set(stored_version(session, &talk.id));
-    if let Some(other) = other {
+    LAST_SEEN.set(saved_version(session, &walkthrough.id));
+
+    if let Some(conflicting) = conflicting {
         session.send(Notice::info(format!(
             "You also edited this walkthrough in another tab. You can find that version under \
              Lessons as “{}”.",
-            other.title
+            conflicting.title
         )));
     }
 }
 
+/// Returns a random ID for a new walkthrough.
 pub(crate) fn new_id() -> Slug {
     Slug::new(&format!("talk-{}", random::id())).expect("hexadecimal digits fit a name")
 }
 
-/// Stores and begins a lesson that was opened as a file. It also opens with a step that can't be
-/// played, so that the editor can mend it.
+/// Saves and starts a lesson that was parsed from a file's `text`. A step that can't run is
+/// reported, but the lesson still opens so that the teacher can fix it in the editor.
 pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
-    // The engine for a program may not be there yet.
-    let problem = (!lesson.has_program()).then(|| Rehearsal::of(&lesson).whole().err()).flatten();
-    begin(session, keep_file(session, text, lesson));
-    if let Some(why) = problem {
-        session.show_error(&why);
+    // Checking a lesson with a program takes the JavaScript engine, which may not be loaded yet.
+    let problem = if lesson.has_program() { None } else { Rehearsal::of(&lesson).whole().err() };
+
+    start_lesson(session, save_file(session, text, lesson));
+    if let Some(problem) = problem {
+        session.show_error(&problem);
     }
 }
 
-/// Stores a lesson that was opened as a file, and returns it as it was stored. It replaces an
-/// earlier version of that file, but neither a lesson of the course nor a talk that was edited
-/// here.
-fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
-    let Ok(talk) = Talk::parse(text) else { return lesson };
-    if let Some(entry) = Entry::named(talk.id.as_str()) {
-        if Lesson::parse(entry.text).is_ok_and(|built_in| built_in == lesson)
-            && Feedback::of(entry.text) == Feedback::of(text)
-        {
+/// Saves a lesson that was parsed from a file's `text`, and returns it as it was saved. It replaces
+/// an earlier version of the file, but never a built-in lesson or the teacher's edits.
+fn save_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
+    let Ok(walkthrough) = Talk::parse(text) else { return lesson };
+
+    if let Some(entry) = Entry::named(walkthrough.id.as_str()) {
+        let is_unmodified = Lesson::parse(entry.text).is_ok_and(|built_in| built_in == lesson)
+            && Feedback::of(entry.text) == Feedback::of(text);
+        if is_unmodified {
             return lesson;
         }
-        let copy = talk.copy(new_id());
+
+        // A modified version of a built-in lesson needs an ID of its own.
+        let copy = walkthrough.copy(new_id());
         keep(session, &copy);
         return copy.to_lesson().unwrap_or(lesson);
     }
-    let earlier = all(session).into_iter().find(|other| other.id == talk.id && *other != talk);
-    let is_edited =
-        |talk: &Talk| stored(session).get().texts().any(|text| text == talk.to_string());
-    if let Some(copy) = earlier.filter(is_edited).map(|earlier| earlier.copy(new_id())) {
-        keep(session, &copy);
-        session.send(Notice::info(format!(
-            "You can still find the previous version under Lessons as “{}”.",
-            copy.title
-        )));
-    }
-    stored(session).change(|talks| talks.keep(&talk.id, text.to_string()));
+
+    back_up_edited_version(session, &walkthrough);
+    storage(session).change(|saved| saved.keep(&walkthrough.id, text.to_string()));
     lesson
 }
 
-/// Puts a talk into the address.
+/// Saves a copy of the walkthrough that `replacement` is about to overwrite, if it was edited here.
+fn back_up_edited_version(session: &Session, replacement: &Talk) {
+    let is_overwritten = |saved: &Talk| saved.id == replacement.id && saved != replacement;
+    let Some(previous) = all(session).into_iter().find(is_overwritten) else { return };
+
+    // A file is saved verbatim, whereas the editor saves a walkthrough in its canonical form.
+    let was_edited = storage(session).get().texts().any(|text| text == previous.to_string());
+    if !was_edited {
+        return;
+    }
+
+    let copy = previous.copy(new_id());
+    keep(session, &copy);
+    session.send(Notice::info(format!(
+        "You can still find the previous version under Lessons as “{}”.",
+        copy.title
+    )));
+}
+
+/// Puts a walkthrough's source text into the URL's fragment.
 #[inline(never)]
 pub(crate) fn link(text: &str) {
     url::replace_query_and_fragment(&format!("{}#{}", url::query(), talk_fragment(text)));
 }
 
-/// The text of the talk in the address, if it can be read.
-pub(crate) fn linked() -> Option<String> {
+/// Returns the source text of the walkthrough in the URL, if there is one and it can be decoded.
+pub(super) fn text_in_url() -> Option<String> {
     talk_in(&opened_link::walkthrough()?)?.ok()
 }
 
-/// The talk in the address, or else a notice about it. One with a program needs the user's consent.
-fn linked_lesson(session: &Session, has_consent: bool) -> Option<Lesson> {
+/// Returns the walkthrough in the URL if it's ready to start. If it's invalid, or if its program
+/// still needs the user's consent, this shows a notice instead.
+fn lesson_in_url(session: &Session, has_consent: bool) -> Option<Lesson> {
     let text = talk_in(&opened_link::walkthrough()?)?.map_err(String::from);
-    let parse = |text: String| Lesson::parse(&text).map_err(|why| sentence(&why.to_string()));
+    let parse = |text: String| Lesson::parse(&text).map_err(|error| sentence(&error.to_string()));
+
     let notice = match text.and_then(parse) {
         Ok(lesson) if has_consent || !lesson.has_program() => return Some(lesson),
         Ok(lesson) => Notice::info(
@@ -142,63 +162,81 @@ fn linked_lesson(session: &Session, has_consent: bool) -> Option<Lesson> {
         )
         .with_title(lesson.heading.title)
         .with_offer(Offer::StartWalkthrough),
-        Err(why) => Notice::problem(why),
+        Err(problem) => Notice::problem(problem),
     };
     session.send(notice);
     None
 }
 
-fn begin(session: &Session, lesson: Lesson) {
-    session.send(GuideRequest::BeginFile(CourseFile::Lesson(lesson).into(), 1));
+fn start_lesson(session: &Session, lesson: Lesson) {
+    let first_step = 1;
+    session.send(GuideRequest::BeginFile(CourseFile::Lesson(lesson).into(), first_step));
 }
 
+/// Starts the walkthrough in the URL. If it has a program, the user must have consented to that.
 pub(crate) fn begin_linked(session: &Session, has_consent: bool) {
-    if let Some(lesson) = linked_lesson(session, has_consent) {
-        begin(session, lesson);
+    if let Some(lesson) = lesson_in_url(session, has_consent) {
+        start_lesson(session, lesson);
     }
 }
 
-/// Resumes the talk or the recording that this tab was in before the reload, or else begins the
-/// talk in the address.
+/// Resumes the walkthrough or recording that this tab was in before a reload. If there was none,
+/// this starts the walkthrough in the URL.
 #[inline(never)]
 pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
     let GuidePosition { id, number } = position.unwrap_or_default();
     if let Some(id) = id.strip_prefix(GuidePosition::RECORDING).and_then(Slug::new) {
-        let stored = stored_version(session, &id);
-        EDITED.set(stored.clone());
-        let stored = stored.map(Into::into);
-        return session
-            .send(GuideRequest::Walkthrough(WalkthroughRequest::RecordAgain(id, stored, number)));
+        resume_recording(session, id, number);
+        return;
     }
-    let own = (!id.is_empty())
-        .then(|| find(session, |lesson| lesson.heading.id.as_str() == id))
-        .flatten();
+
+    let has_id = |lesson: &Lesson| lesson.heading.id.as_str() == id;
+    let previous = if id.is_empty() { None } else { find(session, has_id) };
     let step = url::parameter("step").and_then(|step| step.parse().ok()).unwrap_or(1);
-    if let Some(lesson) = own.map(|(lesson, _)| lesson).or_else(|| linked_lesson(session, false)) {
+
+    let lesson = previous.map(|(lesson, _)| lesson).or_else(|| lesson_in_url(session, false));
+    if let Some(lesson) = lesson {
         session.send(GuideRequest::BeginAtStartup(CourseFile::Lesson(lesson).into(), step));
     }
 }
 
-/// Removes the talk from the address unless it is this lesson, so that a reload does not bring it
+/// Continues recording the walkthrough `id` after the first `kept_steps` of its saved version.
+fn resume_recording(session: &Session, id: Slug, kept_steps: usize) {
+    let saved = saved_version(session, &id);
+    LAST_SEEN.set(saved.clone());
+
+    let request = WalkthroughRequest::RecordAgain(id, saved.map(Into::into), kept_steps);
+    session.send(GuideRequest::Walkthrough(request));
+}
+
+/// Removes the walkthrough from the URL unless it's `lesson`. Otherwise, a reload would bring it
 /// back.
-pub(crate) fn unlink_other(lesson: Option<&Lesson>) {
-    if linked().is_some_and(|text| Lesson::parse(&text).ok().as_ref() != lesson) {
+pub(crate) fn remove_other_from_url(lesson: Option<&Lesson>) {
+    if text_in_url().is_some_and(|text| Lesson::parse(&text).ok().as_ref() != lesson) {
         url::take_fragment(TALK_MARK);
     }
 }
 
-/// The first of these lessons that fits, with its text.
-pub(crate) fn find(session: &Session, fits: impl Fn(&Lesson) -> bool) -> Option<(Lesson, String)> {
-    let stored: Vec<String> = stored(session).get().texts().map(String::from).collect();
+/// Returns the first lesson that satisfies `is_match`, along with its source text. It searches the
+/// URL, then the saved walkthroughs, and then the student's assignment.
+pub(crate) fn find(
+    session: &Session,
+    is_match: impl Fn(&Lesson) -> bool,
+) -> Option<(Lesson, String)> {
+    let saved: Vec<String> = storage(session).get().texts().map(String::from).collect();
+
     let assignment = assignment_links().iter().find_map(|link| Assignment::parse(link).ok());
-    let assigned = assignment.into_iter().flat_map(|assignment| assignment.parts).filter_map(
-        |part| match part {
-            Part::Own(text) => Some(text),
-            Part::Known(_) => None,
-        },
-    );
-    let mut texts = linked().into_iter().chain(stored).chain(assigned);
-    texts.find_map(|text| Some((Lesson::parse(&text).ok().filter(&fits)?, text)))
+    let parts = assignment.into_iter().flat_map(|assignment| assignment.parts);
+    let assigned = parts.filter_map(|part| match part {
+        Part::Own(text) => Some(text),
+        Part::Known(_) => None,
+    });
+
+    let mut texts = text_in_url().into_iter().chain(saved).chain(assigned);
+    texts.find_map(|text| {
+        let lesson = Lesson::parse(&text).ok()?;
+        if is_match(&lesson) { Some((lesson, text)) } else { None }
+    })
 }
 
 /// The text that a lesson was parsed from, if this browser has it.
