@@ -1,4 +1,4 @@
-//! Collects a class's homework answers from files that the user opens or drops.
+//! Collects a class's homework submissions from files that the user opens or drops.
 
 use kvorum_course::{Assignment, Handouts, MAX_SUBMISSION_BYTES, Submissions};
 use kvorum_handout::is_handout;
@@ -10,46 +10,63 @@ use crate::browser::files::read_bytes;
 use crate::features::course::homework::state::HomeworkEvent;
 use crate::ui::session::Session;
 
-/// Reads files, finds the answers and the assignment in them, and passes these on to be graded.
+/// Reads `files` in the background, and sends the submissions and the assignment that they contain
+/// to the gradebook.
 pub(crate) fn collect(session: Session, files: Vec<File>) {
-    let length: f64 = files.iter().map(|file| file.size()).sum();
-    if length > MAX_SUBMISSION_BYTES as f64 {
-        return session.show_problem("These files are too large to be a class's submissions.");
+    let total_bytes: f64 = files.iter().map(|file| file.size()).sum();
+    if total_bytes > MAX_SUBMISSION_BYTES as f64 {
+        session.show_problem("These files are too large to be a class's submissions.");
+        return;
     }
+
     spawn_local(async move {
-        let (mut collected, mut handouts) = (Submissions::default(), Handouts::default());
+        let mut submissions = Submissions::default();
+        let mut handouts = Handouts::default();
         for file in files {
             let name = file.name();
             let Some(bytes) = read_bytes(file).await else {
-                collected.skipped.push((name, "the file couldn't be read".to_string()));
+                submissions.skipped.push((name, "the file couldn't be read".to_string()));
                 continue;
             };
-            let text = (!Submissions::is_archive(&bytes)).then(|| decode(&bytes).0);
-            match text.filter(|text| is_handout(text) || Handouts::is_assignment_link(text)) {
-                Some(text) => handouts.add(&name, &text, &mut collected),
-                None => collected.add(&name, &bytes),
+            match handout_text(&bytes) {
+                Some(text) => handouts.add(&name, &text, &mut submissions),
+                None => submissions.add(&name, &bytes),
             }
         }
-        let assignment = handouts.choose(&mut collected);
-        grade(&session, collected, assignment.as_ref());
+
+        let assignment = handouts.choose(&mut submissions);
+        grade(&session, submissions, assignment.as_ref());
     });
 }
 
-/// Passes answers on to be graded, or says why there are none.
+/// Returns a file's text if it's a handout or a link to an assignment.
+fn handout_text(bytes: &[u8]) -> Option<String> {
+    if Submissions::is_archive(bytes) {
+        return None;
+    }
+    let text = decode(bytes).0;
+    if is_handout(&text) || Handouts::is_assignment_link(&text) { Some(text.into()) } else { None }
+}
+
+/// Sends submissions to the gradebook, or tells the user why there are none. An assignment without
+/// submissions is accepted only if the gradebook already has some.
 pub(crate) fn grade(
     session: &Session,
-    mut collected: Submissions,
+    mut submissions: Submissions,
     assignment: Option<&Assignment>,
 ) {
-    collected.complete();
-    let has_desk = session.state().homework.class_submissions.is_some();
-    if !collected.answers.is_empty() || (has_desk && assignment.is_some()) {
+    submissions.complete();
+
+    let has_gradebook = session.state().homework.class_submissions.is_some();
+    if !submissions.answers.is_empty() || (has_gradebook && assignment.is_some()) {
         let assignment_link = assignment.map(Assignment::to_fragment);
-        return session
-            .send(HomeworkEvent::AddSubmissions { submissions: collected, assignment_link });
+        session.send(HomeworkEvent::AddSubmissions { submissions, assignment_link });
+        return;
     }
-    let passed_over = collected.skipped.first().map(|(file, why)| format!("{file}: {why}."));
-    let why =
-        passed_over.unwrap_or_else(|| "No submissions were found in these files.".to_string());
-    session.show_problem(why);
+
+    let problem = match submissions.skipped.first() {
+        Some((file_name, reason)) => format!("{file_name}: {reason}."),
+        None => "No submissions were found in these files.".to_string(),
+    };
+    session.show_problem(problem);
 }

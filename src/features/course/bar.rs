@@ -1,6 +1,6 @@
 //! Fills the guide's panel with the current lesson, challenge, recording, or step of the tour.
 
-use kvorum_course::{ACTS, QuizScore, Tour};
+use kvorum_course::{ACTS, Caption, QuizScore, Tour};
 use kvorum_hub_protocol::ClassQuestion;
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
@@ -34,6 +34,7 @@ pub(crate) struct Props {
     pub(crate) score: Option<QuizScore>,
 }
 
+/// The panel for whichever guide is active. It's hidden if there is none.
 #[component]
 pub(crate) fn GuideBar(props: &Props) -> Html {
     let Props { shown, session, .. } = props;
@@ -42,10 +43,11 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     let mut parts = match shown {
         None => Parts::default(),
         Some(GuideContent::Tour(tour)) => {
-            tour_step(*tour, session.state().has_deferred, on_request)
+            let has_glossary = session.state().has_deferred;
+            tour_panel(*tour, has_glossary, on_request)
         }
         Some(GuideContent::Lesson(caption, _)) => {
-            lesson::step(caption, props.feedback.as_deref(), session)
+            lesson::step_panel(caption, props.feedback.as_deref(), session)
         }
         Some(GuideContent::AfterLesson(caption, links)) => {
             summary::lesson_summary(caption, *links, props.score, session)
@@ -67,7 +69,7 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     // The tally waits for the end of the step, so that the class watches the cluster first.
     let state = panel_state(shown.as_ref());
     let tally = match &props.tally {
-        Some(asked) if state != "waiting" => Some(question::answers(asked, None, None)),
+        Some(tally) if state != "waiting" => Some(question::answers(tally, None, None)),
         _ => None,
     };
     parts.outcome = html! { <>{ parts.outcome }{ tally }</> };
@@ -75,23 +77,32 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     if let Some(GuideContent::Lesson(caption, _)) = shown
         && props.has_second_window
     {
-        parts.aside = lesson::aside(caption);
+        parts.aside = lesson::teacher_aside(caption);
     }
 
-    bar("Guide", (shown.as_ref().map(GuideContent::kind), state), parts, on_keydown(on_request))
+    let kind = shown.as_ref().map(GuideContent::kind);
+    bar("Guide", (kind, state), parts, on_keydown(on_request))
 }
 
-/// The value of the panel's `data-state` attribute.
+/// The value of the panel's `data-state` attribute, which the stylesheet matches.
 fn panel_state(shown: Option<&GuideContent>) -> &'static str {
     match shown {
-        Some(GuideContent::Lesson(step, _)) if step.is_waiting && step.trouble.is_none() => {
-            "waiting"
-        }
-        Some(GuideContent::Lesson(step, _)) if step.asks() && is_lesson_disturbed(step) => "ready",
-        Some(GuideContent::Lesson(step, _)) if step.asks() => "asking",
-        Some(GuideContent::Lesson(step, _)) if step.question.is_some() => "answered",
+        Some(GuideContent::Lesson(caption, _)) => lesson_state(caption),
         Some(GuideContent::Tour(tour)) if !tour.is_done() => "waiting",
         _ => "ready",
+    }
+}
+
+fn lesson_state(caption: &Caption) -> &'static str {
+    if caption.is_waiting && caption.trouble.is_none() {
+        "waiting"
+    } else if caption.asks() {
+        // Once the user has changed the run, the panel no longer offers the answers.
+        if is_lesson_disturbed(caption) { "ready" } else { "asking" }
+    } else if caption.question.is_some() {
+        "answered"
+    } else {
+        "ready"
     }
 }
 
@@ -115,7 +126,8 @@ fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
     })
 }
 
-fn tour_step(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> Parts {
+/// The panel's content for the tour's current step.
+fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> Parts {
     let (act, number) = tour.act();
     let next_label = if tour.is_last() {
         "First lesson"

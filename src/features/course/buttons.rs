@@ -11,8 +11,12 @@ use crate::ui::widgets::text::marked_text::text_with_marks;
 
 const NOTES_ID: &str = "teachers-notes";
 
-/// The classes of a button in the panel's head.
-pub(super) const SMALL: &str = "button text compact";
+/// The classes of a button in the panel's header.
+pub(super) const SMALL_CLASS: &str = "button text compact";
+
+// The classes of the buttons that follow a finished lesson or challenge.
+pub(super) const PRIMARY_CLASS: &str = "button onward primary";
+pub(super) const SECONDARY_CLASS: &str = "button onward";
 
 /// Returns a click handler that emits `request`.
 pub(super) fn on_click(
@@ -54,18 +58,19 @@ pub(super) fn back_button(on_request: &Callback<GuideRequest>, class: &'static s
 }
 
 pub(super) fn exit_button(on_request: &Callback<GuideRequest>, title: &'static str) -> Html {
-    button(SMALL, "Exit", title, on_click(on_request, GuideRequest::Leave))
+    button(SMALL_CLASS, "Exit", title, on_click(on_request, GuideRequest::Leave))
 }
 
 pub(super) fn glossary_button() -> Html {
-    popover_button(SMALL, "Glossary", GLOSSARY_ID)
+    popover_button(SMALL_CLASS, "Glossary", GLOSSARY_ID)
 }
 
+/// Renders a button that toggles the popover with this `id`.
 pub(super) fn popover_button(class: &'static str, label: &'static str, id: &'static str) -> Html {
     html! { <button key={label} type="button" {class} popovertarget={id}>{ label }</button> }
 }
 
-/// Renders the *Teacher's notes* button with its popover, unless there are no notes.
+/// Renders the *Teacher's notes* button with its popover. It's hidden if there are no notes.
 pub(super) fn notes_button(notes: &[String]) -> Html {
     const TITLE: &str = "Teacher's notes";
 
@@ -80,18 +85,19 @@ pub(super) fn notes_button(notes: &[String]) -> Html {
                 aria-label={TITLE}
             >
                 { popover_head(TITLE, NOTES_ID) }
-                { paragraphs(notes) }
+                { note_paragraphs(notes) }
             </div>
         </div>
     }
 }
 
-pub(super) fn paragraphs(texts: &[String]) -> Html {
-    let texts = texts.iter().map(|text| with_section_signs(text));
+/// Renders each of the teacher's notes as a paragraph.
+pub(super) fn note_paragraphs(notes: &[String]) -> Html {
+    let texts = notes.iter().map(|text| with_section_signs(text));
     texts.map(|text| html! { <p dir="auto">{ text_with_marks(&text) }</p> }).collect()
 }
 
-/// Renders a button that leads on from a finished lesson or challenge.
+/// Renders a button that suggests what to do after a finished lesson or challenge.
 pub(super) fn onward_button(
     class: &'static str,
     label: &str,

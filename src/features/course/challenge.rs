@@ -11,11 +11,12 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with, use_stat
 
 use crate::browser::{dom, focus};
 use crate::features::course::buttons::{
-    button, exit_button, glossary_button, notes_button, onward_button, popover_button,
+    SECONDARY_CLASS, button, exit_button, glossary_button, notes_button, onward_button,
+    popover_button,
 };
 use crate::features::course::guide::NextLinks;
 use crate::features::course::homework::{is_locked, terms_of};
-use crate::features::course::summary::{SECONDARY, onward_buttons, takeaways};
+use crate::features::course::summary::{onward_buttons, takeaways};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::popup::popover_head;
@@ -34,6 +35,7 @@ pub(crate) struct Props {
     pub(crate) session: Session,
 }
 
+/// The panel for a challenge. It shows the task until the student solves it, and then the result.
 #[component]
 pub(crate) fn ChallengeBar(props: &Props) -> Html {
     let Props { view, session, .. } = props;
@@ -44,7 +46,7 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
         let is_confirming = is_confirming.setter();
         move |_| is_confirming.set(false)
     });
-    let on_confirming = {
+    let set_confirming = {
         let is_confirming = is_confirming.setter();
         Callback::from(move |is_open| {
             is_confirming.set(is_open);
@@ -77,31 +79,32 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
             </div>
             <div class="guide-said">
                 if let Some(solved) = view.solved {
-                    { result(view, solved, props.best) }
+                    { solved_summary(view, solved, props.best) }
                 } else {
-                    { task(view) }
+                    { task_and_hints(view) }
                 }
             </div>
-            { more_buttons(props, can_show_solution, &on_confirming) }
+            { secondary_buttons(props, can_show_solution, &set_confirming) }
             if is_confirming {
-                { confirmation(session, &on_confirming) }
+                { solution_confirmation(session, &set_confirming) }
             } else if view.solved.is_some() {
                 { buttons_when_solved(props) }
             } else {
-                { standing(props) }
+                { buttons_while_unsolved(props) }
             }
         </section>
     }
 }
 
-/// Renders the task with its goals, and the hints that the student has taken. All but the latest
-/// are folded, so that it stays in view with the goals.
-fn task(view: &ChallengeView) -> Html {
-    let ChallengeView { challenge, grade, hints, .. } = view;
+/// Renders the task with its goals, and the hints that the student has taken. Earlier hints are
+/// collapsed, so that the latest one stays in view along with the goals.
+fn task_and_hints(view: &ChallengeView) -> Html {
+    let ChallengeView { challenge, grade, hints: hints_taken, .. } = view;
     let goals = challenge.goals.iter().zip(&grade.goals);
-    let earlier_hints = &challenge.hints[..hints.saturating_sub(1)];
-    let latest_hint = challenge.hints[..*hints].last();
-    let hint = |hint: &String| {
+    let earlier_hints = &challenge.hints[..hints_taken.saturating_sub(1)];
+    let latest_hint = challenge.hints[..*hints_taken].last();
+
+    let hint_box = |hint: &String| {
         html! {
             <p key={hint.clone()} class="message-box">
                 <b>{ "Hint: " }</b>
@@ -116,20 +119,21 @@ fn task(view: &ChallengeView) -> Html {
                 { text_with_words(&challenge.task) }
             </div>
             <ul class="goals" role="list" aria-label="Goals">
-                { for goals.map(|(wanted, is_met)| goal(wanted, *is_met)) }
+                { for goals.map(|(goal, is_met)| goal_item(goal, *is_met)) }
             </ul>
             <details class="earlier-hints" hidden={earlier_hints.is_empty()}>
                 <summary>{ "Earlier hints" }</summary>
-                { for earlier_hints.iter().map(hint) }
+                { for earlier_hints.iter().map(hint_box) }
             </details>
-            <div class="hints" role="status">{ latest_hint.map(hint) }</div>
+            <div class="hints" role="status">{ latest_hint.map(hint_box) }</div>
             <p class="guide-trouble problem" role="alert">{ limit_warning(view) }</p>
             if view.was_shown { { takeaways(&challenge.heading.after, &[]) } }
         </>
     }
 }
 
-fn goal(goal: &Goal, is_met: bool) -> Html {
+/// Renders a goal with its status, whose wording depends on when the goal has to hold.
+fn goal_item(goal: &Goal, is_met: bool) -> Html {
     let (sign, status) = match (is_met, goal.when) {
         (true, GoalTiming::Never) => ("✓", "so far"),
         (false, GoalTiming::Never) => ("✕", "failed: retry or undo"),
@@ -139,6 +143,7 @@ fn goal(goal: &Goal, is_met: bool) -> Html {
         (false, GoalTiming::Now) => ("○", "not yet"),
     };
     let state = if is_met { "met" } else { "open" };
+
     html! {
         <li key={goal.told.clone()} data-is={state}>
             <b aria-hidden="true">{ sign }</b>
@@ -162,7 +167,11 @@ fn limit_warning(view: &ChallengeView) -> Option<&'static str> {
 }
 
 /// Renders the buttons that a student rarely needs.
-fn more_buttons(props: &Props, can_show_solution: bool, on_confirming: &Callback<bool>) -> Html {
+fn secondary_buttons(
+    props: &Props,
+    can_show_solution: bool,
+    set_confirming: &Callback<bool>,
+) -> Html {
     let Props { view, session, .. } = props;
     let is_solved = view.solved.is_some();
     let locked_title = "Your assignment locks the solution until you've solved the challenge";
@@ -180,7 +189,7 @@ fn more_buttons(props: &Props, can_show_solution: bool, on_confirming: &Callback
                 class="button text"
                 disabled={view.was_shown || !can_show_solution}
                 title={(!can_show_solution).then_some(locked_title)}
-                onclick={on_confirming.reform(|_| true)}
+                onclick={set_confirming.reform(|_| true)}
             >
                 { if can_show_solution { "Show the solution" } else { "Solution locked" } }
             </button>
@@ -206,13 +215,13 @@ fn retry_button(class: &'static str, session: &Session) -> Html {
 
 /// Renders a button whose popover explains the allowed or forbidden commands.
 fn allowed_actions(challenge: &Challenge) -> Option<Html> {
-    let (title, names) = match challenge.permission.as_ref()? {
+    let (title, commands) = match challenge.permission.as_ref()? {
         Permission::Only(names) => ("Allowed actions", names),
         Permission::AllBut(names) | Permission::Impossible { words: names, .. } => {
             ("Forbidden actions", names)
         }
     };
-    let row = |name: &String| {
+    let command_item = |name: &String| {
         let help = GRAMMAR.iter().find(|form| form.name() == name).map_or("", |form| form.help);
         html! { <li key={name.clone()}><code translate="no">{ name }</code>{ " " }{ help }</li> }
     };
@@ -232,14 +241,14 @@ fn allowed_actions(challenge: &Challenge) -> Option<Html> {
                     { "Select a card, a link, or “You” to choose an action, then press Play. To \
                        type a command instead, press “:”." }
                 </p>
-                <ul role="list" class="lined-list">{ for names.iter().map(row) }</ul>
+                <ul role="list" class="lined-list">{ for commands.iter().map(command_item) }</ul>
             </div>
         </div>
     })
 }
 
 /// Asks whether to give up and watch the solution.
-fn confirmation(session: &Session, on_confirming: &Callback<bool>) -> Html {
+fn solution_confirmation(session: &Session, set_confirming: &Callback<bool>) -> Html {
     html! {
         <div key="confirmation" class="guide-buttons" role="group" aria-label="Show the solution?">
             <p>{ "Start over and play the solution?" }</p>
@@ -247,7 +256,7 @@ fn confirmation(session: &Session, on_confirming: &Callback<bool>) -> Html {
                 type="button"
                 id="keep-trying"
                 class="button"
-                onclick={on_confirming.reform(|_| false)}
+                onclick={set_confirming.reform(|_| false)}
             >
                 { "No, keep trying" }
             </button>
@@ -263,17 +272,17 @@ fn confirmation(session: &Session, on_confirming: &Callback<bool>) -> Html {
 }
 
 /// Renders the actions and time used so far, and the buttons for a student who is stuck.
-fn standing(Props { view, is_paused, session, .. }: &Props) -> Html {
-    let ChallengeView { challenge, grade, hints, .. } = view;
+fn buttons_while_unsolved(Props { view, is_paused, session, .. }: &Props) -> Html {
+    let ChallengeView { challenge, grade, hints: hints_taken, .. } = view;
     let actions = match challenge.limit {
         Some(max) => format!("{} of {max} actions", grade.actions),
         None => counted(grade.actions as u64, "action", "actions"),
     };
     let time = challenge.within.map(|max| format!("{} of {}", span(grade.time), span(max)));
-    let clock =
+    let clock_status =
         if *is_paused { "Paused. Make a move, then press Play." } else { "The clock is running." };
 
-    let hints_left = challenge.hints.len() - hints;
+    let hints_left = challenge.hints.len() - hints_taken;
     let hint_label = match hints_left {
         0 => "No more hints".to_string(),
         _ => format!("Hint ({hints_left} left)"),
@@ -281,7 +290,7 @@ fn standing(Props { view, is_paused, session, .. }: &Props) -> Html {
 
     html! {
         <div key="standing" class="guide-buttons standing">
-            <p class="challenge-clock" role="status">{ clock }</p>
+            <p class="challenge-clock" role="status">{ clock_status }</p>
             <p class="limits" aria-label="Used so far">
                 <b>{ actions }</b>
                 if let Some(time) = time { <b>{ time }</b> }
@@ -301,7 +310,7 @@ fn standing(Props { view, is_paused, session, .. }: &Props) -> Html {
 }
 
 /// Renders the result of a solved challenge and its takeaways.
-fn result(view: &ChallengeView, solved: SolutionPoint, best: Option<BestResult>) -> Html {
+fn solved_summary(view: &ChallengeView, solved: SolutionPoint, best: Option<BestResult>) -> Html {
     let actions = counted(solved.actions as u64, "action", "actions");
     let par = view.challenge.par;
     let comparison = match solved.actions.cmp(&par) {
@@ -312,26 +321,27 @@ fn result(view: &ChallengeView, solved: SolutionPoint, best: Option<BestResult>)
     };
 
     // The student's best result is usually this one, which needn't be repeated.
-    let earlier_best = best.filter(|best| best.actions < solved.actions);
-    let earlier_best = earlier_best.map(|best| format!(" Your best is {}.", best.actions));
-    let help = if view.hints == 0 && !view.has_watched { ", without hints" } else { "" };
+    let better_result = best.filter(|best| best.actions < solved.actions);
+    let best_note = better_result.map(|best| format!(" Your best is {}.", best.actions));
+    let hint_note = if view.hints == 0 && !view.has_watched { ", without hints" } else { "" };
 
     html! {
         <>
             <div class="guide-text" role="status" tabindex="-1">
                 <b class="solved">
                     <span class="solved-sign" aria-hidden="true">{ "✓ " }</span>
-                    { format!("Solved in {actions}{help}. ") }
+                    { format!("Solved in {actions}{hint_note}. ") }
                 </b>
-                <p class="guide-best">{ comparison }{ earlier_best }</p>
+                <p class="guide-best">{ comparison }{ best_note }</p>
             </div>
             { takeaways(&view.challenge.heading.after, &[]) }
         </>
     }
 }
 
+/// Renders the *Hand in…* button, followed by the suggestions for what to do next.
 fn buttons_when_solved(Props { view, links, session, .. }: &Props) -> Html {
     let onclick = session.on_click(GuideRequest::SubmitHomework);
-    let hand_in = onward_button(SECONDARY, "Hand in…", onclick);
+    let hand_in = onward_button(SECONDARY_CLASS, "Hand in…", onclick);
     onward_buttons(Some(hand_in), view.challenge.id(), *links, session)
 }

@@ -6,10 +6,10 @@ use kvorum_render::format::sentences::sentence;
 use yew::{Callback, Html, html};
 
 use crate::features::course::buttons::{
-    back_button, button, exit_button, glossary_button, next_button, notes_button, on_click,
-    paragraphs,
+    back_button, button, exit_button, glossary_button, next_button, note_paragraphs, notes_button,
+    on_click,
 };
-use crate::features::course::outcome::{events_popover, outcome};
+use crate::features::course::outcome::{events_popover, question_outcome};
 use crate::model::guide::request::GuideRequest;
 use crate::model::guide::{is_lesson_disturbed, is_lesson_finished};
 use crate::ui::session::Session;
@@ -23,27 +23,29 @@ pub(super) const EXIT_TITLE: &str =
 
 /// The panel's content for one step. `feedback` explains the student's wrong answer.
 #[inline(never)]
-pub(super) fn step(caption: &Caption, feedback: Option<&str>, session: &Session) -> Parts {
+pub(super) fn step_panel(caption: &Caption, feedback: Option<&str>, session: &Session) -> Parts {
     let on_request = &session.sender();
     let retry_position = session.state().retry_position(caption.number);
     let is_retry = retry_position.is_some();
 
     let outcome = caption.question.as_ref().and_then(|question| {
         let prediction = question.prediction.as_ref()?;
-        Some(outcome(question, prediction, feedback, session))
+        Some(question_outcome(question, prediction, feedback, session))
     });
-    let can_answer = caption.asks() && !is_lesson_disturbed(caption);
-    let answers = caption.question.as_ref().filter(|_| can_answer).map(|question| {
-        let on_answer = on_request.reform(|index| GuideRequest::Answer(Some(index)));
-        answer_buttons(&question.choices, &|_| None, &on_answer)
-    });
+    let answers = match &caption.question {
+        Some(question) if can_answer(caption) => {
+            let on_answer = on_request.reform(|index| GuideRequest::Answer(Some(index)));
+            Some(answer_buttons(&question.choices, &|_| None, &on_answer))
+        }
+        _ => None,
+    };
     let is_finished = is_lesson_finished(caption) && !is_retry;
 
     Parts {
         title: caption.title.clone(),
         beside_title: html! {
             <>
-                <span class="guide-step">{ position(caption, retry_position) }</span>
+                <span class="guide-step">{ step_counter(caption, retry_position) }</span>
                 <div class="guide-small">
                     { glossary_button() }
                     { exit_button(on_request, EXIT_TITLE) }
@@ -69,16 +71,21 @@ pub(super) fn step(caption: &Caption, feedback: Option<&str>, session: &Session)
     }
 }
 
+/// Whether the step is waiting for an answer, and the user hasn't changed the run.
+fn can_answer(caption: &Caption) -> bool {
+    caption.asks() && !is_lesson_disturbed(caption)
+}
+
 /// The terms that the glossary must not explain. In other protocols, words such as "leader" and
 /// "commit" mean something else.
 pub(super) fn unexplained_terms(session: &Session) -> Vec<&'static str> {
     if session.playground().program().is_some() { RAFT_ONLY.to_vec() } else { Vec::new() }
 }
 
-/// Says which step this is, and why time isn't passing or the step isn't over. During a retry, it
-/// counts only the retried questions.
-fn position(caption: &Caption, retry_position: Option<(usize, usize)>) -> String {
-    let state = if caption.asks() && !is_lesson_disturbed(caption) {
+/// Returns a label such as "Step 3 of 9: time is paused". While the student is retrying missed
+/// questions, it counts only those.
+fn step_counter(caption: &Caption, retry_position: Option<(usize, usize)>) -> String {
+    let status = if can_answer(caption) {
         ": time is paused"
     } else if matches!(caption.trouble, Some(StepProblem::Broken(_))) {
         ": property violated"
@@ -89,23 +96,15 @@ fn position(caption: &Caption, retry_position: Option<(usize, usize)>) -> String
     };
 
     match retry_position {
-        Some((number, total)) => format!("Question {number} of {total}{state}"),
-        None => format!("Step {} of {}{state}", caption.number, caption.of),
+        Some((number, total)) => format!("Question {number} of {total}{status}"),
+        None => format!("Step {} of {}{status}", caption.number, caption.of),
     }
 }
 
-/// Renders the buttons at the bottom of the panel, with the one that leads on at the right.
+/// Renders the buttons at the bottom of the panel. The rightmost one continues the lesson.
 fn button_row(caption: &Caption, is_retry: bool, on_request: &Callback<GuideRequest>) -> Html {
     if is_lesson_disturbed(caption) {
-        let on_leave = on_click(on_request, GuideRequest::Leave);
-        let on_resume = on_click(on_request, GuideRequest::Resume);
-        let resume_title = "Return to the start of this step";
-        return html! {
-            <div class="guide-buttons">
-                { button("button", "Keep exploring", EXIT_TITLE, on_leave) }
-                { button("button primary end", "Resume lesson", resume_title, on_resume) }
-            </div>
-        };
+        return resume_buttons(on_request);
     }
 
     let forward_button = if caption.asks() {
@@ -116,7 +115,7 @@ fn button_row(caption: &Caption, is_retry: bool, on_request: &Callback<GuideRequ
         next_button(on_request, "Next")
     };
 
-    // Autoplay stops at a question anyway, and it would leave the questions of a retry.
+    // Autoplay stops at a question anyway, and in a retry it would move past the missed ones.
     let is_autoplay_on = caption.goes_on_by_itself;
     html! {
         <div class="guide-buttons">
@@ -138,12 +137,26 @@ fn button_row(caption: &Caption, is_retry: bool, on_request: &Callback<GuideRequ
     }
 }
 
+/// Lets a user who has changed the run choose between exploring further and resuming the lesson.
+fn resume_buttons(on_request: &Callback<GuideRequest>) -> Html {
+    let on_leave = on_click(on_request, GuideRequest::Leave);
+    let on_resume = on_click(on_request, GuideRequest::Resume);
+    let resume_title = "Return to the start of this step";
+
+    html! {
+        <div class="guide-buttons">
+            { button("button", "Keep exploring", EXIT_TITLE, on_leave) }
+            { button("button primary end", "Resume lesson", resume_title, on_resume) }
+        </div>
+    }
+}
+
 /// Renders the teacher's notes and a preview of the next step.
 #[inline(never)]
-pub(super) fn aside(caption: &Caption) -> Html {
+pub(super) fn teacher_aside(caption: &Caption) -> Html {
     html! {
         <aside class="guide-aside message-box" aria-label="For the teacher">
-            { paragraphs(&caption.notes) }
+            { note_paragraphs(&caption.notes) }
             if let Some(next) = &caption.next {
                 <p class="quiet"><b>{ "Next: " }</b>{ text_with_marks(next) }</p>
             }

@@ -1,4 +1,4 @@
-//! The course: lessons, challenges, the tour, talks, homework, and the visitor's progress.
+//! The course: lessons, challenges, the tour, walkthroughs, homework, and the student's progress.
 
 pub(crate) mod answer_files;
 pub(crate) mod bar;

@@ -16,18 +16,23 @@ const EVENTS_ID: &str = "since-the-question";
 
 /// Shows the chosen answer and, once the step has played, the verdict. The `feedback` for a wrong
 /// answer replaces the question's explanation, which then moves into the [`events_popover`].
-pub(super) fn outcome(
+pub(super) fn question_outcome(
     question: &Question,
     prediction: &Prediction,
     feedback: Option<&str>,
     session: &Session,
 ) -> Html {
-    let verdict = match &prediction.outcome {
+    let result = match &prediction.outcome {
         None => html! { { "Watch what happens, or click “Next” to skip to the result." } },
         Some(outcome) => {
             let has_moved_explanation = feedback.is_some() && question.because.is_some();
             let has_popover = has_moved_explanation || !outcome.events.is_empty();
-            let reason = outcome.right.and(feedback.or(question.because.as_deref()));
+
+            // The lesson's reasons don't apply if none of its answers came true.
+            let has_right_answer = outcome.right.is_some();
+            let reason =
+                if has_right_answer { feedback.or(question.because.as_deref()) } else { None };
+
             html! {
                 <>
                     <b>{ verdict(question, prediction.chosen, outcome.right) }</b>
@@ -44,7 +49,8 @@ pub(super) fn outcome(
             }
         }
     };
-    html! { <>{ chosen_answer(question, prediction) }<p>{ verdict }</p></> }
+
+    html! { <>{ chosen_answer(question, prediction) }<p>{ result }</p></> }
 }
 
 /// Renders the answer that the student chose. Its number turns into a mark when the result is in.
@@ -65,6 +71,7 @@ fn chosen_answer(question: &Question, prediction: &Prediction) -> Option<Html> {
     })
 }
 
+/// Tells the student whether they were right. `chosen` and `right` are indexes into the choices.
 fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> String {
     let Some(right) = right else {
         return "The run was changed, so none of the answers apply.".to_string();
@@ -97,13 +104,14 @@ fn explanation(reason: Option<&str>, outcome: &Outcome, session: &Session) -> Ht
     }
 }
 
-/// Lists the events since the question, each with a button that seeks to its time.
+/// Lists the events since the question, each with a button that seeks to its time. If feedback
+/// has replaced the question's explanation in the panel, the explanation appears here instead.
 pub(super) fn events_popover(caption: &Caption, has_feedback: bool, session: &Session) -> Html {
     let question = caption.question.as_ref();
     let outcome = question.and_then(|question| question.prediction.as_ref()?.outcome.as_ref());
     let events = outcome.map_or(&[][..], |outcome| &outcome.events);
     let explanation =
-        if has_feedback { question.and_then(|it| it.because.as_deref()) } else { None };
+        if has_feedback { question.and_then(|question| question.because.as_deref()) } else { None };
 
     let event_row = |event: &Sentence| {
         html! {

@@ -17,12 +17,14 @@ pub(crate) struct Props {
     pub(crate) plan: usize,
 }
 
+/// Names the challenges that a lecture plan assigns, and shows a link to them.
 #[component]
 pub(crate) fn PlanHomeworkDialog(props: &Props) -> Html {
     let Some(plan) = LECTURE_PLANS.get(props.plan) else { return Html::default() };
     let assignment = plan.assignment();
     let entries = plan.homework.iter().filter_map(|id| Entry::named(id));
     let titles: Vec<String> = entries.map(|entry| format!("“{}”", entry.title())).collect();
+
     let on_close = closer(&props.session);
     // A teacher who has only a presenter's remote must be able to close the dialog.
     let onkeydown = callback(on_close.clone(), |on_close, event: KeyboardEvent| {
@@ -31,6 +33,7 @@ pub(crate) fn PlanHomeworkDialog(props: &Props) -> Html {
             on_close.emit(());
         }
     });
+
     html! {
         <div {onkeydown}>
             <Dialog

@@ -3,42 +3,54 @@
 use kvorum_course::{LECTURE_PLANS, LecturePlan};
 use yew::{Callback, Html, html};
 
-use crate::features::course::buttons::onward_button;
-use crate::features::course::summary::PRIMARY;
+use crate::features::course::buttons::{PRIMARY_CLASS, onward_button};
 use crate::model::guide::lecture::PlanPosition;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 
-pub(super) fn plans(on_ask: &Callback<GuideRequest>) -> Html {
-    let list = |(plan, LecturePlan { minutes, parts, .. }): (usize, &LecturePlan)| {
-        let items = parts.iter().enumerate().map(|(place, part)| {
-            let at = PlanPosition { plan, part: place };
-            let onclick = on_ask.reform(move |_| GuideRequest::BeginPart(at));
-            html! {
-                <button type="button" class="menu-item" {onclick}>
-                    { part.title() }
-                    <small>{ format!(" at minute {}", part.minute) }</small>
-                </button>
-            }
-        });
-        html! {
-            <details>
-                <summary>{ format!("{minutes}-minute plan") }</summary>
-                <p class="quiet">{ "Choose where to start, then press PgDn to advance." }</p>
-                <div class="homework-items">{ for items }</div>
-            </details>
-        }
-    };
+/// Renders the *Lectures* section, which lists every plan.
+pub(super) fn lecture_plans(on_request: &Callback<GuideRequest>) -> Html {
+    let plans = LECTURE_PLANS.iter().enumerate();
     html! {
         <section class="homework-menu plans" aria-labelledby="plans-title">
             <h3 id="plans-title">{ "Lectures" }</h3>
-            { for LECTURE_PLANS.iter().enumerate().map(list) }
+            { for plans.map(|(index, plan)| plan_details(index, plan, on_request)) }
         </section>
     }
 }
 
+/// Renders a collapsible list of a plan's parts. The teacher can start at any of them.
+fn plan_details(
+    plan_index: usize,
+    plan: &LecturePlan,
+    on_request: &Callback<GuideRequest>,
+) -> Html {
+    let part_buttons = plan.parts.iter().enumerate().map(|(part_index, part)| {
+        let position = PlanPosition { plan: plan_index, part: part_index };
+        let onclick = on_request.reform(move |_| GuideRequest::BeginPart(position));
+        html! {
+            <button type="button" class="menu-item" {onclick}>
+                { part.title() }
+                <small>{ format!(" at minute {}", part.minute) }</small>
+            </button>
+        }
+    });
+
+    html! {
+        <details>
+            <summary>{ format!("{}-minute plan", plan.minutes) }</summary>
+            <p class="quiet">{ "Choose where to start, then press PgDn to advance." }</p>
+            <div class="homework-items">{ for part_buttons }</div>
+        </details>
+    }
+}
+
+/// Renders the button that continues a lecture with the part at `next`.
 pub(super) fn next_part_button(next: PlanPosition, session: &Session) -> Html {
-    let start = next.get().map_or("Lecture".to_string(), |part| format!("Minute {}", part.minute));
-    let label = format!("{start}: {}", next.title());
-    onward_button(PRIMARY, &label, session.on_click(GuideRequest::BeginPart(next)))
+    let prefix = match next.get() {
+        Some(part) => format!("Minute {}", part.minute),
+        None => "Lecture".to_string(),
+    };
+    let label = format!("{prefix}: {}", next.title());
+    onward_button(PRIMARY_CLASS, &label, session.on_click(GuideRequest::BeginPart(next)))
 }

@@ -3,14 +3,13 @@
 use kvorum_practice::{Lesson, Link};
 use yew::{Html, html};
 
-use crate::features::course::buttons::onward_button;
-use crate::features::course::summary::SECONDARY;
+use crate::features::course::buttons::{SECONDARY_CLASS, onward_button};
 use crate::features::practice::state::PracticeEvent;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::close_then;
 
-/// The button in the list of lessons.
+/// Renders the *Practice* button in the *Lessons* dialog.
 pub(super) fn menu_button(session: &Session) -> Html {
     html! {
         <button
@@ -24,9 +23,9 @@ pub(super) fn menu_button(session: &Session) -> Html {
     }
 }
 
-/// The button at the end of a lesson, if the lesson prepares for any kind of problem.
+/// Renders the *Solve problems* button at the end of a lesson, if it has practice problems.
 pub(super) fn lesson_button(lesson_id: &str, session: &Session) -> Option<Html> {
     let lesson = Lesson::from_id(lesson_id)?;
     let onclick = session.on_click(PracticeEvent::Open(Link::Lesson(lesson)));
-    Some(onward_button(SECONDARY, "Solve problems", onclick))
+    Some(onward_button(SECONDARY_CLASS, "Solve problems", onclick))
 }

@@ -1,4 +1,4 @@
-//! The end of a lesson or a challenge: its takeaways, the score, and the buttons that lead on.
+//! The end of a lesson or a challenge: its takeaways, the score, and what to do next.
 
 use kvorum_course::{
     COUNTEREXAMPLES, Caption, Entry, INCIDENTS, Protocol, QuizScore, Slug, is_story, remedy_of,
@@ -7,7 +7,8 @@ use yew::{Html, html};
 
 use crate::features::blackboard::state::BoardEvent;
 use crate::features::course::buttons::{
-    SMALL, back_button, exit_button, glossary_button, onward_button,
+    PRIMARY_CLASS, SECONDARY_CLASS, SMALL_CLASS, back_button, exit_button, glossary_button,
+    onward_button,
 };
 use crate::features::course::guide::NextLinks;
 use crate::features::course::homework::student::assignment::NextPart;
@@ -20,9 +21,6 @@ use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::Parts;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
-
-pub(super) const SECONDARY: &str = "button onward";
-pub(super) const PRIMARY: &str = "button onward primary";
 
 /// The panel's content after a lesson's last step.
 #[inline(never)]
@@ -37,7 +35,7 @@ pub(super) fn lesson_summary(
     let related_button = side_by_side_button(id, session)
         .or_else(|| report_link(id))
         .or_else(|| practice_links::lesson_button(id, session))
-        .or_else(|| failure_button(id, session));
+        .or_else(|| find_failure_button(id, session));
 
     // In a lecture, the plan's discussion prompt replaces the score.
     let outcome = match session.state().plan_prompt() {
@@ -53,7 +51,7 @@ pub(super) fn lesson_summary(
                     { if caption.after.is_empty() { "The end" } else { "What to remember" } }
                 </span>
                 <div class="guide-small">
-                    { back_button(on_request, SMALL) }
+                    { back_button(on_request, SMALL_CLASS) }
                     { glossary_button() }
                     { exit_button(on_request, EXIT_TITLE) }
                 </div>
@@ -66,17 +64,19 @@ pub(super) fn lesson_summary(
     }
 }
 
-pub(super) fn takeaways(points: &[String], unexplained: &[&'static str]) -> Html {
+/// Renders the points to remember, with glossary explanations for all but `unexplained_terms`.
+pub(super) fn takeaways(points: &[String], unexplained_terms: &[&'static str]) -> Html {
     let items = points.iter().map(|point| {
         html! {
             <li key={point.clone()} dir="auto">
-                { text_with_new_words(point, &mut unexplained.to_vec()) }
+                { text_with_new_words(point, &mut unexplained_terms.to_vec()) }
             </li>
         }
     });
     html! { <ul role="list" class="guide-remember">{ for items }</ul> }
 }
 
+/// Renders the quiz score, with a button for retrying any missed questions.
 fn score_line(score: QuizScore, session: &Session) -> Html {
     let missed = score.missed();
     html! {
@@ -94,31 +94,34 @@ fn score_line(score: QuizScore, session: &Session) -> Html {
     }
 }
 
-/// In a counterexample's story, the button that plays its shortest run with and without the rule.
+/// If `id` is a counterexample's story, renders the button that compares its shortest run with and
+/// without the rule.
 fn side_by_side_button(id: &str, session: &Session) -> Option<Html> {
     let index = COUNTEREXAMPLES.iter().position(|run| run.rule.about().name == id)?;
     let onclick = session.on_click(Shortcut::Counterexample(index));
-    Some(onward_button(SECONDARY, "Compare with the rule on", onclick))
+    Some(onward_button(SECONDARY_CLASS, "Compare with the rule on", onclick))
 }
 
-/// In an incident's story, the link to its report.
+/// If `id` is an incident's story, renders the link to the original report.
 fn report_link(id: &str) -> Option<Html> {
     let incident = INCIDENTS.iter().find(|incident| incident.id == id)?;
+    let href = incident.source();
     Some(html! {
-        <a class={SECONDARY} href={incident.source()} target="_blank" rel="noopener noreferrer">
+        <a class={SECONDARY_CLASS} {href} target="_blank" rel="noopener noreferrer">
             { "Read the report\u{a0}↗" }
         </a>
     })
 }
 
-/// In a protocol's lesson, the button that opens its program and searches for its classic failure.
-fn failure_button(id: &str, session: &Session) -> Option<Html> {
+/// If `id` is a protocol's lesson, renders the button that opens the protocol's program and
+/// searches for its classic failure.
+fn find_failure_button(id: &str, session: &Session) -> Option<Html> {
     let weakness = Protocol::named(id)?.weakness.as_ref()?;
     let onclick = session.on_click(GuideRequest::FindCounterexample(weakness));
-    Some(onward_button(SECONDARY, &format!("Find {}", weakness.words), onclick))
+    Some(onward_button(SECONDARY_CLASS, &format!("Find {}", weakness.words), onclick))
 }
 
-/// Renders the buttons that lead on from the lesson or challenge `id`, starting with
+/// Renders the buttons for what to do after the lesson or challenge `id`, starting with
 /// `related_button`. In a lecture, the only button is the one for the plan's next part.
 pub(super) fn onward_buttons(
     related_button: Option<Html>,
@@ -133,7 +136,9 @@ pub(super) fn onward_buttons(
 
     let is_assigned = terms_of(id).is_assigned;
     let primary = primary_button(id, links, session);
-    let challenge_class = if primary.is_some() { SECONDARY } else { PRIMARY };
+    let challenge_class = if primary.is_some() { SECONDARY_CLASS } else { PRIMARY_CLASS };
+    let challenge_button =
+        |entry: &Entry| start_button(challenge_class, "Challenge", entry, session);
     let on_play_freely = session.on_click(GuideRequest::PlayFreely);
 
     html! {
@@ -143,7 +148,7 @@ pub(super) fn onward_buttons(
             if is_assigned {
                 <NextPart after={id.clone()} session={session.clone()} on_ask={session.sender()} />
             } else {
-                { links.challenge.map(|entry| begin_button(challenge_class, "Challenge", entry, session)) }
+                { links.challenge.map(challenge_button) }
                 { primary }
             }
         </div>
@@ -152,7 +157,7 @@ pub(super) fn onward_buttons(
 
 /// Renders the button for what naturally comes next, if anything does.
 fn primary_button(id: &Slug, links: NextLinks, session: &Session) -> Option<Html> {
-    let button = |label, onclick| Some(onward_button(PRIMARY, label, onclick));
+    let button = |label, onclick| Some(onward_button(PRIMARY_CLASS, label, onclick));
 
     if id.as_str() == kvorum_board::TALK_ID {
         button("Open the blackboard", session.on_click(BoardEvent::Open))
@@ -163,14 +168,15 @@ fn primary_button(id: &Slug, links: NextLinks, session: &Session) -> Option<Html
             }
             None => button("Explore another story", session.on_click(Shortcut::Explore)),
         }
-    } else if links.compares {
+    } else if links.offers_comparison {
         button("Compare protocols", session.on_click(GuideRequest::CompareProtocols))
     } else {
-        links.lesson.map(|entry| begin_button(PRIMARY, "Next lesson", entry, session))
+        links.lesson.map(|entry| start_button(PRIMARY_CLASS, "Next lesson", entry, session))
     }
 }
 
-fn begin_button(class: &'static str, kind: &str, entry: &Entry, session: &Session) -> Html {
+/// Renders a button that starts a lesson or challenge. Its label is `kind`, followed by the title.
+fn start_button(class: &'static str, kind: &str, entry: &Entry, session: &Session) -> Html {
     let label = format!("{kind}: {}", entry.title());
     onward_button(class, &label, session.on_click(GuideRequest::Begin(entry.id)))
 }
