@@ -1,8 +1,9 @@
-//! Translates the requests of simulated clients to Maelstrom's protocol, and the answers back.
+//! Translates simulated clients' requests into Maelstrom's protocol, and translates the responses
+//! back.
 //!
-//! Simulated clients retry with the same request id, and the network can duplicate a request. A
-//! Maelstrom program would execute each copy. So a write reaches a process only if all its earlier
-//! copies were definitely refused. Reads always do.
+//! Simulated clients retry with the same request ID, and the network can duplicate a request. A
+//! Maelstrom program would execute every copy, so a write reaches a process only if all of its
+//! earlier copies were definitely rejected. Reads are always delivered.
 
 use std::collections::BTreeSet;
 
@@ -16,36 +17,39 @@ use serde_json::Value as Json;
 
 use crate::maelstrom::protocol::{self, parse_answer};
 
-/// The requests of one run.
+/// The client requests in one run.
 #[derive(Default)]
 pub(super) struct Clients {
-    /// The requests that have reached a process; the first has the `msg_id` 1.
+    /// An attempt's `msg_id` is its position in this list, counting from 1.
     attempts: Vec<Attempt>,
-    /// The writes that may have happened.
-    begun: BTreeSet<u64>,
+    /// The request IDs of the writes that may have been executed.
+    possibly_executed_writes: BTreeSet<u64>,
 }
 
+/// A copy of a request that was delivered to a process.
 struct Attempt {
-    request: u64,
-    to: NodeId,
+    request_id: u64,
+    node: NodeId,
     operation: Operation,
-    is_answered: bool,
+    has_response: bool,
 }
 
-/// The outcome that an answer reports.
-enum AnswerOutcome {
-    /// Executed; holds the key's previous value.
+/// What a response says about its request.
+enum Outcome {
+    /// The request was executed. This holds the key's previous value, if the response implies one.
     Executed(Option<Value>),
-    Refused,
+    /// The request definitely had no effect.
+    Rejected,
     Unknown,
 }
 
 impl Clients {
-    /// The sender and the body of a request, unless it is a copy that the process must not get.
-    pub(super) fn ask(
+    /// Records that a request has arrived at `node`, and returns the client name and message body
+    /// to send to the process. Returns `None` for a write that may already have been executed.
+    pub(super) fn begin_attempt(
         &mut self,
-        to: NodeId,
-        request: u64,
+        node: NodeId,
+        request_id: u64,
         client_op: &ClientOp,
     ) -> Result<Option<(String, Json)>> {
         let operation = match client_op.clone() {
@@ -57,72 +61,94 @@ impl Clients {
                 "can't send `{operation}` because Maelstrom's protocol has no delete operation."
             )
         })?;
-        if matches!(client_op, ClientOp::Write(_)) && !self.begun.insert(request) {
-            return Ok(None);
+
+        if matches!(client_op, ClientOp::Write(_)) {
+            let is_duplicate = !self.possibly_executed_writes.insert(request_id);
+            if is_duplicate {
+                return Ok(None);
+            }
         }
-        self.attempts.push(Attempt { request, to, operation, is_answered: false });
+
+        self.attempts.push(Attempt { request_id, node, operation, has_response: false });
         body["msg_id"] = self.attempts.len().into();
-        Ok(Some((format!("c{request}"), body)))
+        Ok(Some((client_name(request_id), body)))
     }
 
-    /// Handles an answer at the node `at`. If the client asked another node, `relay` makes the
-    /// message to that node. The error completes a sentence that begins with "line 3 of its
-    /// output".
-    pub(super) fn answer(
+    /// Returns the effect, if any, that passes a response from `node` on to `client`. If the
+    /// request was sent to a different node, `relay` builds the message to that node. An error
+    /// completes a sentence that begins with "line 3 of its output".
+    pub(super) fn on_response(
         &mut self,
-        at: NodeId,
-        (client, body): (&str, &Json),
+        node: NodeId,
+        client: &str,
+        body: &Json,
         relay: impl FnOnce(NodeId) -> EffectKind,
     ) -> Result<Option<EffectKind>> {
-        let place = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
-        let attempt = place.and_then(|place| self.attempts.get_mut(usize::try_from(place).ok()?));
-        let attempt = attempt.filter(|attempt| client == format!("c{}", attempt.request));
-        let attempt =
-            attempt.context("has no `in_reply_to` that matches a `msg_id` from this client")?;
+        let attempt = self
+            .find_attempt(client, body)
+            .context("has no `in_reply_to` that matches a `msg_id` from this client")?;
         let outcome = parse_outcome(&attempt.operation, body)?;
-        if attempt.to != at {
-            return Ok(Some(relay(attempt.to)));
+
+        if attempt.node != node {
+            return Ok(Some(relay(attempt.node)));
         }
-        if std::mem::replace(&mut attempt.is_answered, true) {
+        if attempt.has_response {
             return Ok(None);
         }
-        let id = attempt.request;
-        Ok(match outcome {
-            AnswerOutcome::Executed(before) => Some(EffectKind::Reply { id, before }),
-            AnswerOutcome::Refused => {
-                self.begun.remove(&id);
-                Some(EffectKind::Redirect { id, to: None })
+        attempt.has_response = true;
+
+        let id = attempt.request_id;
+        match outcome {
+            Outcome::Executed(before) => Ok(Some(EffectKind::Reply { id, before })),
+            Outcome::Rejected => {
+                // The request had no effect, so it's safe to deliver the client's retry.
+                self.possibly_executed_writes.remove(&id);
+                Ok(Some(EffectKind::Redirect { id, to: None }))
             }
-            AnswerOutcome::Unknown => None,
-        })
+            Outcome::Unknown => Ok(None),
+        }
+    }
+
+    /// Finds the attempt that a response's `in_reply_to` refers to, provided that `client` made it.
+    fn find_attempt(&mut self, client: &str, response: &Json) -> Option<&mut Attempt> {
+        let msg_id = response["in_reply_to"].as_u64()?;
+        let index = usize::try_from(msg_id.checked_sub(1)?).ok()?;
+        self.attempts.get_mut(index).filter(|attempt| client == client_name(attempt.request_id))
     }
 }
 
-fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome> {
-    let executed = |text: String| match Value::new(text) {
-        Ok(value) => Ok(AnswerOutcome::Executed(Some(value))),
-        Err(why) => bail!("has a value that no client has written ({why})"),
+/// Programs see each request as coming from its own client.
+fn client_name(request_id: u64) -> String {
+    format!("c{request_id}")
+}
+
+/// Works out what happened to `operation` from the body of its response. A simulated client learns
+/// whether a CAS succeeded from the key's previous value, so a CAS reports that value either way.
+fn parse_outcome(operation: &Operation, body: &Json) -> Result<Outcome> {
+    let executed_with_previous = |text: String| match Value::new(text) {
+        Ok(value) => Ok(Outcome::Executed(Some(value))),
+        Err(error) => bail!("has a value that no client has written ({error})"),
     };
-    let answer = parse_answer(operation, body)
+    let response = parse_answer(operation, body)
         .map_err(|_| anyhow!("is not a valid response to `{operation}`"))?;
-    match (answer, operation) {
+
+    match (response, operation) {
         (TraceAnswer::Written, Operation::Write(Command::Cas { old, .. })) => {
-            executed(old.to_string())
+            executed_with_previous(old.to_string())
         }
-        (TraceAnswer::Written | TraceAnswer::Value(None) | TraceAnswer::Mismatch(None), _) => {
-            Ok(AnswerOutcome::Executed(None))
-        }
-        (TraceAnswer::Value(Some(text)), _) => executed(text),
-        // Simulated clients infer from the previous value whether the CAS succeeded.
         (TraceAnswer::Differed, Operation::Write(Command::Cas { old, .. })) => {
             let value = &body["value"];
-            let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-            if value.is_null() || text == old.as_str() {
+            let actual = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+            if value.is_null() || actual == old.as_str() {
                 bail!("reports error 22 but doesn't include the key's actual `value`");
             }
-            executed(text)
+            executed_with_previous(actual)
         }
-        (TraceAnswer::Failed(_), _) => Ok(AnswerOutcome::Refused),
-        _ => Ok(AnswerOutcome::Unknown),
+        (TraceAnswer::Value(Some(text)), _) => executed_with_previous(text),
+        (TraceAnswer::Written | TraceAnswer::Value(None) | TraceAnswer::Mismatch(None), _) => {
+            Ok(Outcome::Executed(None))
+        }
+        (TraceAnswer::Failed(_), _) => Ok(Outcome::Rejected),
+        _ => Ok(Outcome::Unknown),
     }
 }

@@ -1,5 +1,5 @@
-//! Detects nondeterminism: a program that gets the same input as in an earlier run, and writes
-//! different output.
+//! Detects a nondeterministic program by noticing when it gets the same input as in an earlier run
+//! but prints different output.
 
 use std::collections::BTreeMap;
 
@@ -8,45 +8,60 @@ use kvorum_determinism::digest::Digest;
 
 use super::excerpt;
 
-/// How much output is remembered, in bytes. A trial writes about one megabyte.
+/// The check starts over once it has stored this much output. A trial prints about one megabyte.
 const MAX_REMEMBERED_BYTES: usize = 8 << 20;
 
-/// The output of each step, by the digest of all of the node's input so far.
+/// An error quotes this many characters before the first difference.
+const CONTEXT_CHARS: usize = 60;
+
+/// A step's lines on stdout, each with its line number.
+type Output = Vec<(u32, String)>;
+
 #[derive(Default)]
 pub(super) struct DeterminismCheck {
-    lines: BTreeMap<Digest, Vec<(u32, String)>>,
-    bytes: usize,
+    /// Each step's output, keyed by a digest of all of the node's input up to that step.
+    outputs: BTreeMap<Digest, Output>,
+    remembered_bytes: usize,
 }
 
 impl DeterminismCheck {
-    /// Compares a step's numbered output lines with those of an earlier step with the same input.
-    pub(super) fn check(&mut self, input: Digest, lines: Vec<(u32, String)>) -> Result<()> {
-        let Some(earlier) = self.lines.get(&input) else {
-            if self.bytes > MAX_REMEMBERED_BYTES {
-                *self = Self::default();
-            }
-            self.bytes += lines.iter().map(|(_, line)| line.len()).sum::<usize>();
-            self.lines.insert(input, lines);
+    /// Fails if an earlier step had the same input but different output.
+    pub(super) fn check(&mut self, input_digest: Digest, output: Output) -> Result<()> {
+        let Some(earlier_output) = self.outputs.get(&input_digest) else {
+            self.remember(input_digest, output);
             return Ok(());
         };
-        // Both end with `done`, so neither is a prefix of the other.
-        let Some(((_, then), (number, now))) =
-            earlier.iter().zip(&lines).find(|(then, now)| then != now)
-        else {
-            return Ok(());
-        };
-        let same = then.chars().zip(now.chars()).take_while(|(one, other)| one == other).count();
-        let near = |line: &str| match line.char_indices().nth(same.saturating_sub(60)) {
-            Some((from, _)) if from > 0 => format!("…{}", excerpt(&line[from..])),
-            _ => excerpt(line),
-        };
+
+        // `zip` can't miss a difference in length, because both outputs end with `done`.
+        let difference = earlier_output.iter().zip(&output).find(|(old, new)| old != new);
+        let Some(((_, old_line), (number, new_line))) = difference else { return Ok(()) };
+
+        let common_chars =
+            old_line.chars().zip(new_line.chars()).take_while(|(old, new)| old == new).count();
+        let skipped_chars = common_chars.saturating_sub(CONTEXT_CHARS);
         bail!(
             "line {number} of its output differs between two runs with the same input, so the \
              program is not deterministic. It must get the time from `now`, derive random \
              numbers from `seed`, iterate over sets and maps in a fixed order, and reset its \
              in-memory state on `init`.\n  before: {}\n  now:    {}",
-            near(then),
-            near(now)
+            excerpt_after(old_line, skipped_chars),
+            excerpt_after(new_line, skipped_chars)
         )
+    }
+
+    fn remember(&mut self, input_digest: Digest, output: Output) {
+        if self.remembered_bytes > MAX_REMEMBERED_BYTES {
+            *self = Self::default();
+        }
+        self.remembered_bytes += output.iter().map(|(_, line)| line.len()).sum::<usize>();
+        self.outputs.insert(input_digest, output);
+    }
+}
+
+/// Shortens a line for an error message, replacing its first `skipped_chars` with an ellipsis.
+fn excerpt_after(line: &str, skipped_chars: usize) -> String {
+    match line.char_indices().nth(skipped_chars) {
+        Some((start, _)) if start > 0 => format!("…{}", excerpt(&line[start..])),
+        _ => excerpt(line),
     }
 }

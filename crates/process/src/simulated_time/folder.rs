@@ -1,5 +1,5 @@
-//! A node's data folder, which is its saved state. The simulated disk gets a copy after each
-//! change, and decides which copy survives a restart.
+//! Keeps a node's data folder in sync with its simulated disk. The disk gets a snapshot of the
+//! folder after each change, and decides which snapshot survives a restart.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -9,96 +9,135 @@ use kvorum_sim::program::ProgramValue;
 
 use crate::system::scratch::Scratch;
 
-/// The size limit of a folder. Each file counts as at least `MIN_FILE_BYTES` bytes.
 const MAX_FOLDER_BYTES: usize = 5_000_000;
+/// Smaller files count as this size, so that the folder's size limit also limits their number.
 const MIN_FILE_BYTES: usize = 5_000;
 
-/// The sorted paths in a folder, each with its content; `None` for a subfolder.
-type Files = Vec<(String, Option<Vec<u8>>)>;
+/// A file or subfolder. Sorting by path puts each subfolder before the files inside it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct FolderEntry {
+    /// The path relative to the data folder.
+    path: String,
+    /// This is `None` for a subfolder.
+    contents: Option<Vec<u8>>,
+}
 
-pub(super) struct Folder {
+pub(super) struct DataFolder {
     path: PathBuf,
-    /// The content as it was last seen.
-    files: Files,
+    /// What the folder contained when we last read or restored it, in sorted order.
+    entries: Vec<FolderEntry>,
     _scratch: Scratch,
 }
 
-impl Folder {
+impl DataFolder {
+    /// Creates an empty folder that's removed on drop.
     pub(super) fn new() -> anyhow::Result<Self> {
         let scratch = Scratch::in_memory()?;
         let path = scratch.path().join("data");
         fs::create_dir(&path)?;
-        Ok(Self { path, files: Files::new(), _scratch: scratch })
+        Ok(Self { path, entries: Vec::new(), _scratch: scratch })
     }
 
     pub(super) fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Replaces the content with the simulated disk's copy.
-    pub(super) fn restore(&mut self, saved: Option<&ProgramValue>) -> io::Result<()> {
+    /// Replaces the folder's contents with a snapshot, or empties the folder if there isn't one.
+    pub(super) fn restore(&mut self, snapshot: Option<&ProgramValue>) -> io::Result<()> {
+        self.remove_contents()?;
+
+        let saved_entries = snapshot.and_then(ProgramValue::as_list).unwrap_or_default();
+        self.entries = saved_entries.iter().filter_map(FolderEntry::decode).collect();
+        for entry in &self.entries {
+            let path = self.path.join(&entry.path);
+            match &entry.contents {
+                Some(bytes) => fs::write(path, bytes)?,
+                None => fs::create_dir(path)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn remove_contents(&self) -> io::Result<()> {
         for entry in fs::read_dir(&self.path)? {
             let entry = entry?;
             if entry.file_type()?.is_dir() {
-                fs::remove_dir_all(entry.path())?
+                fs::remove_dir_all(entry.path())?;
             } else {
-                fs::remove_file(entry.path())?
+                fs::remove_file(entry.path())?;
             }
         }
-        let saved = saved.and_then(ProgramValue::as_list).unwrap_or_default();
-        self.files = saved.iter().filter_map(from_disk).collect();
-        self.files.iter().try_for_each(|(name, bytes)| match bytes {
-            Some(bytes) => fs::write(self.path.join(name), bytes),
-            None => fs::create_dir(self.path.join(name)),
-        })
+        Ok(())
     }
 
-    /// The content, if it has changed. Modification times are too coarse to detect that.
-    pub(super) fn change(&mut self) -> io::Result<Option<ProgramValue>> {
-        let (mut files, mut room) = (Files::new(), MAX_FOLDER_BYTES);
-        read(&self.path, "", &mut files, &mut room)?;
-        files.sort_unstable();
-        if files == self.files {
+    /// Returns a snapshot for the simulated disk if the folder has changed. This reads every file,
+    /// because modification times are too coarse to detect a change.
+    pub(super) fn snapshot_if_changed(&mut self) -> io::Result<Option<ProgramValue>> {
+        let mut entries = Vec::new();
+        let mut bytes_left = MAX_FOLDER_BYTES;
+        read_recursively(&self.path, "", &mut entries, &mut bytes_left)?;
+        entries.sort_unstable();
+        if entries == self.entries {
             return Ok(None);
         }
-        self.files = files;
-        Ok(Some(ProgramValue::List(self.files.iter().map(for_disk).collect())))
+
+        self.entries = entries;
+        Ok(Some(ProgramValue::List(self.entries.iter().map(FolderEntry::encode).collect())))
     }
 }
 
-fn read(folder: &Path, prefix: &str, files: &mut Files, room: &mut usize) -> io::Result<()> {
+/// Adds everything under `folder` to `entries`, with `prefix` in front of each path. Fails if the
+/// total size exceeds `bytes_left`.
+fn read_recursively(
+    folder: &Path,
+    prefix: &str,
+    entries: &mut Vec<FolderEntry>,
+    bytes_left: &mut usize,
+) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
         let metadata = entry.metadata()?;
+
         let size = usize::try_from(metadata.len()).unwrap_or(usize::MAX).max(MIN_FILE_BYTES);
-        *room = room.checked_sub(size).ok_or_else(|| {
-            let (megabytes, count) =
-                (MAX_FOLDER_BYTES / 1_000_000, MAX_FOLDER_BYTES / MIN_FILE_BYTES);
-            io::Error::other(format!(
-                "it contains more than {megabytes} MB or more than {count} files"
-            ))
-        })?;
+        *bytes_left = bytes_left.checked_sub(size).ok_or_else(folder_too_large_error)?;
+
+        let path = format!("{prefix}{}", entry.file_name().to_string_lossy());
         if metadata.is_dir() {
-            read(&entry.path(), &format!("{name}/"), files, room)?;
-            files.push((name, None));
+            read_recursively(&entry.path(), &format!("{path}/"), entries, bytes_left)?;
+            entries.push(FolderEntry { path, contents: None });
         } else if metadata.is_file() {
-            files.push((name, Some(fs::read(entry.path())?)));
+            entries.push(FolderEntry { path, contents: Some(fs::read(entry.path())?) });
         }
     }
     Ok(())
 }
 
-fn for_disk((name, bytes): &(String, Option<Vec<u8>>)) -> ProgramValue {
-    let content = bytes.as_deref().map(|bytes| match str::from_utf8(bytes) {
-        Ok(text) => ("text", ProgramValue::text(text)),
-        Err(_) => ("base64", ProgramValue::text(&Base64::encode_string(bytes))),
-    });
-    ProgramValue::record([("name", ProgramValue::text(name))].into_iter().chain(content))
+fn folder_too_large_error() -> io::Error {
+    let megabytes = MAX_FOLDER_BYTES / 1_000_000;
+    let max_files = MAX_FOLDER_BYTES / MIN_FILE_BYTES;
+    io::Error::other(format!("it contains more than {megabytes} MB or more than {max_files} files"))
 }
 
-fn from_disk(file: &ProgramValue) -> Option<(String, Option<Vec<u8>>)> {
-    let field = |name| file.get(name)?.as_str();
-    let text = field("text").map(|text| text.as_bytes().to_vec());
-    Some((field("name")?.to_owned(), text.or_else(|| Base64::decode_vec(field("base64")?).ok())))
+impl FolderEntry {
+    /// Encodes the entry for the simulated disk, using Base64 for a file that isn't valid UTF-8.
+    fn encode(&self) -> ProgramValue {
+        let name = ("name", ProgramValue::text(&self.path));
+        let Some(bytes) = &self.contents else { return ProgramValue::record([name]) };
+
+        let contents = match str::from_utf8(bytes) {
+            Ok(text) => ("text", ProgramValue::text(text)),
+            Err(_) => ("base64", ProgramValue::text(&Base64::encode_string(bytes))),
+        };
+        ProgramValue::record([name, contents])
+    }
+
+    /// Reverses [`Self::encode`].
+    fn decode(record: &ProgramValue) -> Option<Self> {
+        let field = |name| record.get(name)?.as_str();
+        let contents = match field("text") {
+            Some(text) => Some(text.as_bytes().to_vec()),
+            None => field("base64").and_then(|encoded| Base64::decode_vec(encoded).ok()),
+        };
+        Some(Self { path: field("name")?.to_owned(), contents })
+    }
 }

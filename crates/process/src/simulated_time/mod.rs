@@ -1,22 +1,23 @@
-//! Processes in simulated time. `docs/test-your-system/nodes.md` has the protocol.
+//! Runs real processes in simulated time. The protocol is described in
+//! `docs/test-your-system/nodes.md`.
 //!
-//! The simulated world hosts programs through an [`Engine`]. [`ProcessEngine`] gives each event to
-//! a process and waits for its `done`, so the world's network, disks, faults, judges, search and
-//! shrinking work as they do for JavaScript.
+//! The simulator runs programs through an [`Engine`]. [`ProcessEngine`] sends each event to a
+//! node's process and waits for its `done` message, so the simulated network, disks, faults,
+//! checkers, search, and shrinking all work as they do for JavaScript.
 //!
 //! # Design
 //!
 //! Only the command line can name a program. A run reaches the engine through
-//! [`ProcessEngine::source`], whose text is only a comment, so no script, link or recording can
+//! [`ProcessEngine::source`], whose text is only a comment, so no script, link, or recording can
 //! start a process.
 //!
-//! A node's memory is in its process; the world has only what the node reports. So a run can't be
-//! rewound to a keyframe, and an engine plays one run at a time. That is enough for scripts, search
-//! and shrinking, which play each run from its beginning. An engine reuses its processes for the
-//! next run, if the program allows it.
+//! A node's memory lives in its process, and the simulator knows only what the node reports. As a
+//! result, a run can't be rewound to a keyframe, and an engine supports only one run at a time.
+//! That's enough for scripts, search, and shrinking, which start each run from the beginning. If
+//! the program allows it, the engine reuses its processes for the next run.
 //!
-//! A process that exits is a finding of its run. Any other protocol violation
-//! ([`ProcessEngine::protocol_error`]) aborts the command.
+//! If a process exits, that's reported as a finding of the run. Any other protocol violation aborts
+//! the command (see [`ProcessEngine::protocol_error`]).
 
 mod clients;
 mod determinism;
@@ -35,7 +36,7 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{Behavior, NodeId};
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::program::{
-    Context, EffectKind, Engine, Event, Failure, ProgramValue, Source, StepOutput,
+    Context, Effect, EffectKind, Engine, Event, Failure, ProgramValue, Source, StepOutput,
 };
 use kvorum_trace::simulated::{self, TracedProgram};
 use kvorum_trace::{Dialect, Interpreter};
@@ -49,79 +50,88 @@ use crate::maelstrom::protocol::{explains_better, printable};
 
 pub use self::probe::{TickSupport, probe};
 
-/// How many of a process's last lines on stderr a protocol error quotes.
-const QUOTED_LINES: usize = 20;
+/// A protocol error quotes this many lines from the end of stderr.
+const MAX_QUOTED_LINES: usize = 20;
+const MAX_QUOTED_CHARS_PER_LINE: usize = 200;
 
-/// Runs a program as one process for each node. Dropping it ends the processes.
+/// Runs a program with one process per node. Dropping the engine kills the processes.
 pub struct ProcessEngine {
     program: NodeCommand,
     dialect: Dialect,
     cluster: Mutex<Cluster>,
 }
 
-/// The processes of an engine.
+/// The part of an engine that changes during a run.
 struct Cluster {
     nodes: BTreeMap<NodeId, Node>,
     shared: SharedState,
     protocol_error: Option<String>,
 }
 
-/// Why a step has failed, in a sentence that follows the node's name.
+/// Why a step failed. The text is meant to follow the node's name.
 enum StepError {
-    Ended(String),
-    /// Aborts the command.
+    /// The process exited or closed stdout, which is a finding of the run.
+    Exited(String),
+    /// The program violated the protocol or can't be run, which aborts the command.
     Fatal(String),
 }
 
 impl ProcessEngine {
-    /// An engine without processes. Each one starts at its node's first step.
+    /// Creates an engine. A node's process isn't started until the node takes its first step.
     pub fn new(program: NodeCommand, dialect: Dialect) -> Arc<Self> {
-        let (clients, determinism) = (Clients::default(), DeterminismCheck::default());
-        let shared =
-            SharedState { clients, interpreter: Interpreter::new(dialect.clone()), determinism };
+        let shared = SharedState {
+            clients: Clients::default(),
+            interpreter: Interpreter::new(dialect.clone()),
+            determinism: DeterminismCheck::default(),
+        };
         let cluster = Cluster { nodes: BTreeMap::new(), shared, protocol_error: None };
         Arc::new(Self { program, dialect, cluster: Mutex::new(cluster) })
     }
 
-    /// Another engine for the same program, to play a second run at the same time.
+    /// Creates another engine for the same program, so that two runs can proceed in parallel.
     pub fn fork(&self) -> Arc<Self> {
         Self::new(self.program.clone(), self.dialect.clone())
     }
 
-    /// The source that makes a node run on this engine. Its text is part of a run's digest.
+    /// Returns a source that runs a node on this engine. Its text is part of a run's digest.
     pub fn source(self: &Arc<Self>) -> Source {
         Source::with_engine("// a process", Arc::<Self>::clone(self))
     }
 
-    /// The first protocol error, if there was one. All later steps fail at once.
+    /// Returns the first protocol error. Once there is one, every step fails immediately.
     pub fn protocol_error(&self) -> Option<String> {
         lock(&self.cluster).protocol_error.clone()
     }
 
-    /// Ends the processes. The next run starts new ones.
+    /// Kills the processes. The next run starts new ones.
     pub fn end_processes(&self) {
         lock(&self.cluster).nodes.clear();
     }
 }
 
-/// Plays a run of the engine's program up to `end`, and returns its trace.
+/// Replays a recorded run of the engine's program up to `end`, and returns its trace.
 pub fn trace(
     engine: &ProcessEngine,
     recording: &Recording,
     behavior: Behavior,
     end: Instant,
 ) -> String {
-    let (title, dialect) = (engine.program.title().to_string(), engine.dialect.clone());
-    let program = TracedProgram { title, dialect, body: messages::body, max_bytes: usize::MAX };
+    let program = TracedProgram {
+        title: engine.program.title().to_string(),
+        dialect: engine.dialect.clone(),
+        body: messages::parse_body,
+        max_bytes: usize::MAX,
+    };
     simulated::trace(program, recording, behavior, end)
 }
 
 impl Engine for ProcessEngine {
-    /// A program's mistakes show only when its process runs.
+    /// Always succeeds, because a program's errors don't show up until its process runs.
     fn check(&self, _: &Source) -> Result<(), Failure> {
         Ok(())
     }
 
+    /// Sends an event to a node's process. A failed step has no effect, except for what it logged.
     fn step(
         &self,
         _: &Source,
@@ -133,61 +143,80 @@ impl Engine for ProcessEngine {
         if cluster.protocol_error.is_some() {
             return StepOutput::failed("Kvorum is stopping");
         }
-        // A new run begins.
-        if matches!(event, Event::Start { .. }) && context.now == Time::ZERO {
+
+        let is_new_run = matches!(event, Event::Start { .. }) && context.now == Time::ZERO;
+        if is_new_run {
             cluster.shared.clients = Clients::default();
             cluster.shared.interpreter = Interpreter::new(self.dialect.clone());
         }
-        let before = memory.cloned().unwrap_or_default();
-        let (shared, effects) = (&mut cluster.shared, Vec::new());
-        let mut step =
-            Step { context, shared, memory: before.clone(), effects, input: String::new() };
-        let node = match cluster.nodes.entry(context.id) {
-            Entry::Occupied(node) => Ok(node.into_mut()),
-            Entry::Vacant(place) => Node::new().map(|node| place.insert(node)),
+
+        let old_memory = memory.cloned().unwrap_or_default();
+        let mut step = Step {
+            context,
+            shared: &mut cluster.shared,
+            memory: old_memory.clone(),
+            effects: Vec::new(),
+            input_line: String::new(),
         };
-        let result = node.and_then(|node| node.handle(&self.program, event, &mut step));
-        let Step { memory, mut effects, input, .. } = step;
+        let node = match cluster.nodes.entry(context.id) {
+            Entry::Occupied(entry) => Ok(entry.into_mut()),
+            Entry::Vacant(entry) => Node::new().map(|node| entry.insert(node)),
+        };
+        let result = node.and_then(|node| node.handle_event(&self.program, event, &mut step));
+
+        let Step { memory, mut effects, input_line, .. } = step;
         let Err(error) = result else { return StepOutput { memory, effects, failed: None } };
+
         effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
-        let printed = effects.iter().filter_map(|effect| match &effect.does {
-            EffectKind::Log(words) if !words.trim().is_empty() => Some(excerpt(words)),
-            _ => None,
-        });
-        let why = cluster.explain(error, context.id, &input, &printed.collect::<Vec<_>>());
-        StepOutput { memory: before, effects, ..StepOutput::failed(&why) }
+        let stderr = stderr_excerpts(&effects);
+        let reason = match error {
+            StepError::Exited(reason) => describe_exit(reason, &stderr),
+            StepError::Fatal(reason) => {
+                let details = quote_input_and_stderr(&input_line, &stderr);
+                cluster.protocol_error = Some(format!("{}: {reason}{details}", context.id));
+                reason
+            }
+        };
+        StepOutput { memory: old_memory, effects, ..StepOutput::failed(&reason) }
     }
 }
 
-impl Cluster {
-    /// Describes why a step failed, with the process's stderr. Records a protocol error, which
-    /// aborts the command.
-    fn explain(
-        &mut self,
-        error: StepError,
-        node: NodeId,
-        input: &str,
-        printed: &[String],
-    ) -> String {
-        let last = printed
-            .iter()
-            .reduce(|earlier, line| if explains_better(line, earlier) { line } else { earlier });
-        match (error, last) {
-            (StepError::Ended(why), Some(last)) => format!("{why} after printing `{last}`"),
-            (StepError::Ended(why), None) => why,
-            (StepError::Fatal(why), _) => {
-                let last = &printed[printed.len().saturating_sub(QUOTED_LINES)..];
-                let input = (!input.is_empty()).then(|| format!("\n  input:  {}", excerpt(input)));
-                let last = last.iter().map(|line| format!("\n  stderr: {line}"));
-                let quoted: String = input.into_iter().chain(last).collect();
-                self.protocol_error = Some(format!("{node}: {why}{quoted}"));
-                why
-            }
-        }
+/// Returns the nonblank lines that a step printed to stderr, shortened for an error message.
+fn stderr_excerpts(effects: &[Effect]) -> Vec<String> {
+    let excerpts = effects.iter().filter_map(|effect| match &effect.does {
+        EffectKind::Log(line) if !line.trim().is_empty() => Some(excerpt(line)),
+        _ => None,
+    });
+    excerpts.collect()
+}
+
+/// Extends `reason` with the line of stderr that best explains why the process exited.
+fn describe_exit(reason: String, stderr: &[String]) -> String {
+    let best_line =
+        stderr.iter().reduce(|best, line| if explains_better(line, best) { line } else { best });
+    match best_line {
+        Some(line) => format!("{reason} after printing `{line}`"),
+        None => reason,
     }
+}
+
+/// Formats a failed step's input and the end of its stderr, to be appended to a protocol error.
+fn quote_input_and_stderr(input_line: &str, stderr: &[String]) -> String {
+    let mut quote = String::new();
+    if !input_line.is_empty() {
+        quote.push_str("\n  input:  ");
+        quote.push_str(&excerpt(input_line));
+    }
+
+    let first_quoted = stderr.len().saturating_sub(MAX_QUOTED_LINES);
+    for line in &stderr[first_quoted..] {
+        quote.push_str("\n  stderr: ");
+        quote.push_str(line);
+    }
+    quote
 }
 
 /// Shortens a line for an error message.
 fn excerpt(line: &str) -> String {
-    printable(line, 200)
+    printable(line, MAX_QUOTED_CHARS_PER_LINE)
 }

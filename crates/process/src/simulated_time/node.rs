@@ -1,5 +1,5 @@
-//! One node: an event of the world becomes a line for its process, and the process's lines become
-//! effects.
+//! Connects a simulated node to its process. Each event becomes a line on the process's stdin, and
+//! the lines that the process prints in response become the step's effects.
 
 use anyhow::{Error, Result, anyhow, bail};
 use kvorum_determinism::digest::Digest;
@@ -12,8 +12,8 @@ use serde_json::Value;
 
 use super::clients::Clients;
 use super::determinism::DeterminismCheck;
-use super::folder::Folder;
-use super::messages::{pack, pack_answer, unpack, unpack_answer};
+use super::folder::DataFolder;
+use super::messages::{pack, pack_response, unpack, unpack_response};
 use super::process_io::ProcessIo;
 use super::state::DoneMessage;
 use super::{StepError, excerpt};
@@ -21,15 +21,18 @@ use crate::maelstrom::protocol::{self, Address, Message};
 use crate::maelstrom::{NodeCommand, NodeNames};
 use crate::system::interrupt;
 
-/// The name of a node's one timer.
-const TICK: &str = "tick";
+/// The name of a node's only timer.
+const TICK_TIMER: &str = "tick";
 
-/// The sender of `init` and `tick`, and the receiver of `done`.
-pub(super) const KVORUM: &str = "c0";
+/// The client name under which Kvorum sends `init` and `tick`, and receives `done`.
+pub(super) const KVORUM_CLIENT: &str = "c0";
 
-/// A step keeps only this many of its last lines on stderr. The next limit applies to each line.
+/// A step logs only this many lines from the end of its stderr.
 const MAX_STDERR_LINES: usize = 100;
-const MAX_STDERR_CHARS: usize = 1_000;
+const MAX_STDERR_CHARS_PER_LINE: usize = 1_000;
+
+/// A node gets only this many bits of its seed, so that it fits in an integer in every language.
+const SEED_BITS: u32 = 31;
 
 /// The state that all nodes of a run share.
 pub(super) struct SharedState {
@@ -39,28 +42,27 @@ pub(super) struct SharedState {
 }
 
 pub(super) struct Node {
-    /// Declared first, so that the process is killed before its folder is removed.
+    /// This field comes first so that the process is killed before its folder is removed.
     process: Option<ProcessIo>,
-    folder: Folder,
+    folder: DataFolder,
     /// Whether the process accepts another `init`.
     is_reusable: bool,
-    life: Incarnation,
+    incarnation: Incarnation,
 }
 
 /// A node's state since its last `init`.
 #[derive(Default)]
 struct Incarnation {
-    /// The digest of the folder at the start and of all input.
-    input: Digest,
-    /// The numbers of lines on stdin, stdout and stderr.
-    read: u64,
-    written: u32,
-    printed: u32,
-    /// The time of the next tick, and how far `timeout` actions have advanced the node's clock, in
-    /// milliseconds.
-    due: Option<u64>,
-    ahead: u64,
-    has_asked_for_ticks: bool,
+    /// A digest of the data folder's initial contents and of every input line so far.
+    input_digest: Digest,
+    stdin_lines: u64,
+    stdout_lines: u32,
+    stderr_lines: u32,
+    /// When the node wants its next tick, by its own clock.
+    next_tick_ms: Option<u64>,
+    /// How far `timeout` actions have moved the node's clock ahead of simulated time.
+    clock_offset_ms: u64,
+    has_requested_ticks: bool,
 }
 
 /// A step in progress.
@@ -69,209 +71,252 @@ pub(super) struct Step<'a> {
     pub(super) shared: &'a mut SharedState,
     pub(super) memory: ProgramValue,
     pub(super) effects: Vec<Effect>,
-    /// The line that the process got.
-    pub(super) input: String,
+    /// The line that was sent to the process, which is empty if there wasn't one.
+    pub(super) input_line: String,
 }
 
 impl Step<'_> {
-    fn names(&self) -> NodeNames {
-        NodeNames::from_one(u32::try_from(self.context.peers.len() + 1).unwrap_or(u32::MAX))
+    fn node_names(&self) -> NodeNames {
+        let node_count = self.context.peers.len() + 1;
+        NodeNames::from_one(u32::try_from(node_count).unwrap_or(u32::MAX))
     }
 }
 
 impl Node {
     pub(super) fn new() -> Result<Self, StepError> {
-        let folder = Folder::new().map_err(fatal)?;
-        Ok(Self { process: None, folder, is_reusable: false, life: Incarnation::default() })
+        let folder = DataFolder::new().map_err(fatal_error)?;
+        Ok(Self { process: None, folder, is_reusable: false, incarnation: Incarnation::default() })
     }
 
-    /// Handles an event. On an error, the last effects hold the process's stderr.
-    pub(super) fn handle(
+    /// Handles an event and records the results in `step`. The process's stderr is added to the
+    /// effects even if this fails.
+    pub(super) fn handle_event(
         &mut self,
         program: &NodeCommand,
         event: &Event,
         step: &mut Step<'_>,
     ) -> Result<(), StepError> {
-        let id = step.context.id;
         match event {
             Event::Start { saved } => match self.start(program, saved.as_ref(), step) {
-                // Ctrl-C also ends a process that is so new that it has not left the terminal's
-                // group.
+                // Try again, because Ctrl-C kills a new process that hasn't left the terminal's
+                // process group yet.
                 Err(_) if interrupt::is_requested() => self.start(program, saved.as_ref(), step),
-                started => started,
+                result => result,
             },
-            Event::Timer { .. } => self.tick(step),
-            Event::Request { id: request, wanted } => {
-                match step.shared.clients.ask(id, *request, wanted).map_err(fatal)? {
-                    Some((client, body)) => self.exchange(&client, &body.to_string(), step),
+            Event::Timer { .. } => self.on_timer(step),
+            Event::Request { id, wanted } => {
+                let request = step.shared.clients.begin_attempt(step.context.id, *id, wanted);
+                match request.map_err(fatal_error)? {
+                    Some((client, body)) => self.run_step(&client, &body.to_string(), step),
                     None => Ok(()),
                 }
             }
-            Event::Receive { from, message } => {
-                if let Some((client, body)) = unpack_answer(message) {
-                    let relay = |to| EffectKind::Send { to, message: message.clone() };
-                    let does = step.shared.clients.answer(id, (client, &body), relay);
-                    step.effects.extend(does.map_err(fatal)?.map(|kind| self.effect(kind)));
-                    return Ok(());
-                }
-                let (src, body) = unpack(*from, message);
-                self.exchange(&src, body, step)
-            }
+            Event::Receive { from, message } => self.on_message(*from, message, step),
         }
     }
 
+    /// Restores the data folder from `saved`, starts a process unless the previous one can be
+    /// reused, and sends it `init`.
     fn start(
         &mut self,
         program: &NodeCommand,
         saved: Option<&ProgramValue>,
         step: &mut Step<'_>,
     ) -> Result<(), StepError> {
-        self.process.take_if(|_| !self.is_reusable);
-        self.folder.restore(saved).map_err(io_error("can't write to its data folder"))?;
-        if self.process.is_none() {
-            let process = ProcessIo::start(program, self.folder.path());
-            self.process = Some(process.map_err(fatal)?);
+        if !self.is_reusable {
+            self.process = None;
         }
-        self.life = Incarnation {
-            input: saved.map(ProgramValue::digest).unwrap_or_default(),
+        self.folder.restore(saved).map_err(fatal_io_error("can't write to its data folder"))?;
+        if self.process.is_none() {
+            let process = ProcessIo::start(program, self.folder.path()).map_err(fatal_error)?;
+            self.process = Some(process);
+        }
+        self.incarnation = Incarnation {
+            input_digest: saved.map(ProgramValue::digest).unwrap_or_default(),
             ..Incarnation::default()
         };
-        let mut init = protocol::init(step.context.id.0, step.names());
+
+        let mut init = protocol::init(step.context.id.0, step.node_names());
         init["msg_id"] = 1.into();
-        // 31 bits fit an integer in every language.
-        init["seed"] = (step.context.seed >> 33).into();
-        self.exchange(KVORUM, &init.to_string(), step).map_err(|error| match error {
-            // An exit at a start without saved data is not caused by a fault, so it is no finding.
-            StepError::Ended(why) if saved.is_none() => StepError::Fatal(why),
-            error => error,
-        })
+        init["seed"] = (step.context.seed >> (u64::BITS - SEED_BITS)).into();
+
+        match self.run_step(KVORUM_CLIENT, &init.to_string(), step) {
+            // Without saved data, no fault can be to blame for the exit, so it isn't a finding.
+            Err(StepError::Exited(reason)) if saved.is_none() => Err(StepError::Fatal(reason)),
+            result => result,
+        }
     }
 
-    fn tick(&mut self, step: &mut Step<'_>) -> Result<(), StepError> {
-        let early = self.life.due.unwrap_or_default().saturating_sub(self.now(step.context));
-        if early > 0 {
-            // The action `timeout` fired the timer early. Advance the node's clock and set the
-            // timer again, or the judges would blame the program for timing out too soon.
-            self.life.ahead += early;
-            step.effects.push(self.timer(step.context));
+    /// Sends the process the tick that it asked for.
+    fn on_timer(&mut self, step: &mut Step<'_>) -> Result<(), StepError> {
+        let next_tick_ms = self.incarnation.next_tick_ms.unwrap_or_default();
+        let remaining_ms = next_tick_ms.saturating_sub(self.clock_ms(step.context));
+        if remaining_ms > 0 {
+            // A `timeout` action fired the timer early. Advance the node's clock and set the timer
+            // again, or the checkers would blame the program for timing out too soon.
+            self.incarnation.clock_offset_ms += remaining_ms;
+            step.effects.push(self.timer_effect(step.context));
             return Ok(());
         }
-        self.life.due = None;
-        self.exchange(KVORUM, r#"{"type":"tick"}"#, step)
+
+        self.incarnation.next_tick_ms = None;
+        self.run_step(KVORUM_CLIENT, r#"{"type":"tick"}"#, step)
     }
 
-    fn now(&self, context: &Context) -> u64 {
-        context.now.as_millis().saturating_add(self.life.ahead)
-    }
-
-    fn timer(&self, context: &Context) -> Effect {
-        let name = TICK.into();
-        self.effect(match self.life.due {
-            Some(due) => {
-                let at = due.saturating_sub(self.life.ahead).saturating_mul(1_000);
-                let after = Duration::from_micros(at.saturating_sub(context.now.as_micros()));
-                EffectKind::SetTimer { name, after }
+    /// Delivers another node's message to the process. If the message is a relayed response, it
+    /// goes straight to the client instead.
+    fn on_message(
+        &mut self,
+        from: NodeId,
+        message: &ProgramValue,
+        step: &mut Step<'_>,
+    ) -> Result<(), StepError> {
+        if let Some((client, body)) = unpack_response(message) {
+            let relay = |to| EffectKind::Send { to, message: message.clone() };
+            let result = step.shared.clients.on_response(step.context.id, client, &body, relay);
+            if let Some(kind) = result.map_err(fatal_error)? {
+                step.effects.push(self.effect(kind));
             }
-            None => EffectKind::StopTimer { name },
-        })
-    }
-
-    /// An effect, attributed to the last line of output.
-    fn effect(&self, does: EffectKind) -> Effect {
-        Effect { line: self.life.written, does }
-    }
-
-    /// Gives the process a message, and reads up to its `done`.
-    fn exchange(&mut self, src: &str, body: &str, step: &mut Step<'_>) -> Result<(), StepError> {
-        let (src, id, now) = (Value::from(src), step.context.id, self.now(step.context));
-        self.life.read += 1;
-        let number = self.life.read;
-        step.input =
-            format!(r#"{{"id":{number},"src":{src},"dest":"{id}","now":{now},"body":{body}}}"#);
-        self.life.input = self.life.input.then(step.input.as_bytes());
-        let mut process =
-            self.process.take().ok_or(StepError::Fatal("its process isn't running.".into()))?;
-        process.send_line(&step.input);
-        let result = self.read_step(&mut process, step);
-        let printed = process.take_printed();
-        let skipped = printed.len().saturating_sub(MAX_STDERR_LINES);
-        for (place, words) in printed.into_iter().enumerate() {
-            self.life.printed += 1;
-            let log = Effect {
-                line: self.life.printed,
-                does: EffectKind::Log(protocol::printable(&words, MAX_STDERR_CHARS).into()),
-            };
-            if place >= skipped {
-                step.effects.push(log);
-            }
+            return Ok(());
         }
+
+        let (src, body) = unpack(from, message);
+        self.run_step(&src, body, step)
+    }
+
+    /// The time on the node's own clock.
+    fn clock_ms(&self, context: &Context) -> u64 {
+        context.now.as_millis().saturating_add(self.incarnation.clock_offset_ms)
+    }
+
+    /// Returns an effect that sets the timer for the next tick, or stops it if no tick is wanted.
+    fn timer_effect(&self, context: &Context) -> Effect {
+        let name = TICK_TIMER.into();
+        let Some(next_tick_ms) = self.incarnation.next_tick_ms else {
+            return self.effect(EffectKind::StopTimer { name });
+        };
+
+        let simulated_ms = next_tick_ms.saturating_sub(self.incarnation.clock_offset_ms);
+        let simulated_micros = simulated_ms.saturating_mul(1_000);
+        let after = Duration::from_micros(simulated_micros.saturating_sub(context.now.as_micros()));
+        self.effect(EffectKind::SetTimer { name, after })
+    }
+
+    /// Creates an effect that's attributed to the latest line on stdout.
+    fn effect(&self, kind: EffectKind) -> Effect {
+        Effect { line: self.incarnation.stdout_lines, does: kind }
+    }
+
+    /// Sends the process a message from `src`, and turns its output and any change to its data
+    /// folder into effects. If the process exits or violates the protocol, it's discarded.
+    fn run_step(&mut self, src: &str, body: &str, step: &mut Step<'_>) -> Result<(), StepError> {
+        self.incarnation.stdin_lines += 1;
+        step.input_line = format!(
+            r#"{{"id":{id},"src":{src},"dest":"{dest}","now":{now},"body":{body}}}"#,
+            id = self.incarnation.stdin_lines,
+            src = Value::from(src),
+            dest = step.context.id,
+            now = self.clock_ms(step.context),
+        );
+        self.incarnation.input_digest =
+            self.incarnation.input_digest.then(step.input_line.as_bytes());
+
+        let Some(mut process) = self.process.take() else {
+            return Err(StepError::Fatal("its process isn't running.".into()));
+        };
+        process.begin_step(&step.input_line);
+        let result = self.read_until_done(&mut process, step);
+
+        // Log stderr before returning an error, since it may explain what went wrong.
+        self.log_stderr(&process.take_stderr_lines(), step);
         result?;
         self.process = Some(process);
-        // It is unknown whether the step saved or sent first. The program gets the benefit of the
-        // doubt.
-        let saved = self.folder.change().map_err(io_error("can't copy its data folder"))?;
-        step.effects.splice(..0, saved.map(|files| self.effect(EffectKind::Save(files))));
+
+        // We can't tell whether the program saved its files before it sent its messages, so give it
+        // the benefit of the doubt by putting the save first.
+        let changed_files = self.folder.snapshot_if_changed();
+        if let Some(files) = changed_files.map_err(fatal_io_error("can't copy its data folder"))? {
+            step.effects.insert(0, self.effect(EffectKind::Save(files)));
+        }
         Ok(())
     }
 
-    fn read_step(&mut self, process: &mut ProcessIo, step: &mut Step<'_>) -> Result<(), StepError> {
-        let mut lines = Vec::new();
-        loop {
-            let number = self.life.written + 1;
-            let before = |why| format!("before line {number} of its output, {why}");
-            let line = process.line().map_err(|error| match error {
-                StepError::Ended(why) => StepError::Ended(before(why)),
-                StepError::Fatal(why) => StepError::Fatal(before(why)),
-            })?;
-            self.life.written = number;
-            if line.trim().is_empty() {
-                continue;
-            }
-            let wrong = |why| StepError::Fatal(format!("line {number} of its output {why:#}"));
-            let message = Message::read(&line, step.context.id.0, step.names()).map_err(wrong)?;
-            let quoted = |why| wrong(anyhow!("{why:#}.\n  output: {}", excerpt(&line)));
-            let is_done = self.handle_output(&message, step).map_err(quoted)?;
-            lines.push((number, line));
-            if is_done {
-                let determinism = &mut step.shared.determinism;
-                return determinism.check(self.life.input, lines).map_err(fatal);
+    /// Adds the last of `lines` to the step's log. Skipped lines still count toward line numbers.
+    fn log_stderr(&mut self, lines: &[String], step: &mut Step<'_>) {
+        let first_logged = lines.len().saturating_sub(MAX_STDERR_LINES);
+        for (index, line) in lines.iter().enumerate() {
+            self.incarnation.stderr_lines += 1;
+            if index >= first_logged {
+                let text = protocol::printable(line, MAX_STDERR_CHARS_PER_LINE);
+                let log = EffectKind::Log(text.into());
+                step.effects.push(Effect { line: self.incarnation.stderr_lines, does: log });
             }
         }
     }
 
-    /// Handles an output message, and returns whether it ends the step. The error completes a
-    /// sentence that begins with "line 3 of its output".
+    /// Handles the process's messages up to and including `done`, and then checks that they match
+    /// those of any earlier run with the same input.
+    fn read_until_done(
+        &mut self,
+        process: &mut ProcessIo,
+        step: &mut Step<'_>,
+    ) -> Result<(), StepError> {
+        let mut output = Vec::new();
+        loop {
+            let number = self.incarnation.stdout_lines + 1;
+            let line = process.read_line().map_err(|error| error_before_line(number, error))?;
+            self.incarnation.stdout_lines = number;
+            if line.trim().is_empty() {
+                continue;
+            }
+
+            let message = Message::read(&line, step.context.id.0, step.node_names())
+                .map_err(|error| error_in_line(number, &error))?;
+            let is_done = self.handle_output(&message, step).map_err(|error| {
+                error_in_line(number, &anyhow!("{error:#}.\n  output: {}", excerpt(&line)))
+            })?;
+
+            output.push((number, line));
+            if is_done {
+                let input_digest = self.incarnation.input_digest;
+                return step.shared.determinism.check(input_digest, output).map_err(fatal_error);
+            }
+        }
+    }
+
+    /// Routes a message that the process printed, and returns whether it ends the step. An error
+    /// completes a sentence that begins with "line 3 of its output".
     fn handle_output(&mut self, message: &Message, step: &mut Step<'_>) -> Result<bool> {
         let id = step.context.id;
-        let does = match message.to {
+        match message.to {
             Address::Node(to) => {
                 let raft = step.shared.interpreter.understand(id.0, to, &message.body);
-                let shows_log = step.memory.get("log").is_some();
-                Some(EffectKind::Send {
-                    to: NodeId(to),
-                    message: pack(id, message, &raft, shows_log),
-                })
+                let reports_log = step.memory.get("log").is_some();
+                let message = pack(id, message, &raft, reports_log);
+                step.effects.push(self.effect(EffectKind::Send { to: NodeId(to), message }));
             }
-            Address::Client if message.dest == KVORUM => {
-                return self.handle_own_output(&message.body, step);
+            Address::Client if message.dest == KVORUM_CLIENT => {
+                return self.handle_control_message(&message.body, step);
             }
             Address::Client => {
-                let relay = |to| EffectKind::Send { to, message: pack_answer(message) };
-                step.shared.clients.answer(id, (&message.dest, &message.body), relay)?
+                let relay = |to| EffectKind::Send { to, message: pack_response(message) };
+                let clients = &mut step.shared.clients;
+                if let Some(kind) = clients.on_response(id, &message.dest, &message.body, relay)? {
+                    step.effects.push(self.effect(kind));
+                }
             }
             Address::Service(_) => {
                 bail!("is addressed to a service, but services aren't available in simulated time");
             }
-        };
-        step.effects.extend(does.map(|does| self.effect(does)));
+        }
         Ok(false)
     }
 
-    /// Handles a message to Kvorum, and returns whether it ends the step.
-    fn handle_own_output(&mut self, body: &Value, step: &mut Step<'_>) -> Result<bool> {
+    /// Handles a message that's addressed to Kvorum itself, and returns whether it ends the step.
+    fn handle_control_message(&mut self, body: &Value, step: &mut Step<'_>) -> Result<bool> {
         match body["type"].as_str() {
             Some("init_ok") if body["ticks"] == true => {
-                self.life.has_asked_for_ticks = true;
+                self.incarnation.has_requested_ticks = true;
                 self.is_reusable = body["reuse"] == true;
                 Ok(false)
             }
@@ -281,26 +326,48 @@ impl Node {
                      (see docs/test-your-system/nodes.md#simulated-time for what to add)"
                 )
             }
-            Some("done") if self.life.has_asked_for_ticks => {
-                let done = DoneMessage::deserialize(body)
-                    .map_err(|why| anyhow!("can't be parsed ({why})"))?;
-                if self.life.due != done.next_tick {
-                    self.life.due = done.next_tick;
-                    step.effects.push(self.timer(step.context));
-                }
-                step.memory = done.memory(&step.memory)?;
+            Some("done") if self.incarnation.has_requested_ticks => {
+                self.on_done(body, step)?;
                 Ok(true)
             }
             Some("done") => bail!("ends the first step without an `init_ok`"),
-            _ => bail!("is addressed to {KVORUM} but is neither `init_ok` nor `done`"),
+            _ => bail!("is addressed to {KVORUM_CLIENT} but is neither `init_ok` nor `done`"),
         }
+    }
+
+    /// Schedules the tick that a `done` message asks for, and records the state that it reports.
+    fn on_done(&mut self, body: &Value, step: &mut Step<'_>) -> Result<()> {
+        let done =
+            DoneMessage::deserialize(body).map_err(|error| anyhow!("can't be parsed ({error})"))?;
+
+        if self.incarnation.next_tick_ms != done.next_tick {
+            self.incarnation.next_tick_ms = done.next_tick;
+            step.effects.push(self.timer_effect(step.context));
+        }
+        step.memory = done.updated_memory(&step.memory)?;
+        Ok(())
     }
 }
 
-fn fatal(error: Error) -> StepError {
+/// Notes in `error` that it happened while we were waiting for line `number` of stdout.
+fn error_before_line(number: u32, error: StepError) -> StepError {
+    let add_position = |reason: String| format!("before line {number} of its output, {reason}");
+    match error {
+        StepError::Exited(reason) => StepError::Exited(add_position(reason)),
+        StepError::Fatal(reason) => StepError::Fatal(add_position(reason)),
+    }
+}
+
+/// Reports what's wrong with line `number` of stdout.
+fn error_in_line(number: u32, error: &Error) -> StepError {
+    StepError::Fatal(format!("line {number} of its output {error:#}"))
+}
+
+fn fatal_error(error: Error) -> StepError {
     StepError::Fatal(format!("{error:#}"))
 }
 
-fn io_error(what: &str) -> impl FnOnce(std::io::Error) -> StepError {
-    move |error| StepError::Fatal(format!("{what}: {error}."))
+/// Returns a function for `map_err` that prefixes an I/O error with `context`.
+fn fatal_io_error(context: &str) -> impl FnOnce(std::io::Error) -> StepError {
+    move |error| StepError::Fatal(format!("{context}: {error}."))
 }

@@ -4,13 +4,13 @@ use anyhow::{Result, bail};
 use serde_json::json;
 
 use super::StepError;
-use super::folder::Folder;
-use super::node::KVORUM;
+use super::folder::DataFolder;
+use super::node::KVORUM_CLIENT;
 use super::process_io::ProcessIo;
 use crate::maelstrom::protocol::{self, Message};
 use crate::maelstrom::{NodeCommand, NodeNames};
 
-/// The members in the node's `init` message.
+/// The cluster members that the `init` message lists.
 const NODES: NodeNames = NodeNames::from_one(3);
 
 /// How a program reacted to being started in simulated time.
@@ -22,27 +22,38 @@ pub enum TickSupport {
     Exited,
 }
 
-/// Starts one node as in simulated time, and returns whether it asks for ticks. Fails if the
-/// program can't be started, or stays silent.
+/// Starts one node and sends it `init` to see whether it asks for ticks, which it must do to run in
+/// simulated time. Fails if the program can't be started or doesn't respond.
 pub fn probe(program: &NodeCommand) -> Result<TickSupport> {
-    let folder = Folder::new()?;
+    let folder = DataFolder::new()?;
     let mut process = ProcessIo::start(program, folder.path())?;
-    let mut init = protocol::init(1, NODES);
-    (init["msg_id"], init["seed"]) = (1.into(), 0.into());
-    let line = json!({ "id": 1, "src": KVORUM, "dest": "n1", "now": 0, "body": init });
-    process.send_line(&line.to_string());
+
+    let node = 1;
+    let mut init = protocol::init(node, NODES);
+    init["msg_id"] = 1.into();
+    init["seed"] = 0.into();
+    let input = json!({ "id": 1, "src": KVORUM_CLIENT, "dest": "n1", "now": 0, "body": init });
+    process.begin_step(&input.to_string());
+
     loop {
-        match process.line().map(|line| Message::read(&line, 1, NODES)) {
-            Ok(Ok(message)) if message.dest == KVORUM => {
-                let asks = message.body["ticks"] == true;
-                return Ok(if asks { TickSupport::Requested } else { TickSupport::NotRequested });
-            }
-            Ok(_) => {}
-            Err(StepError::Ended(_)) => return Ok(TickSupport::Exited),
+        let line = match process.read_line() {
+            Ok(line) => line,
+            Err(StepError::Exited(_)) => return Ok(TickSupport::Exited),
             Err(StepError::Fatal(_)) => bail!(
                 "`{program}` didn't respond to `init`. It must print `init_ok` as one line of \
                  JSON and flush stdout."
             ),
+        };
+
+        if let Ok(message) = Message::read(&line, node, NODES)
+            && message.dest == KVORUM_CLIENT
+        {
+            let wants_ticks = message.body["ticks"] == true;
+            return Ok(if wants_ticks {
+                TickSupport::Requested
+            } else {
+                TickSupport::NotRequested
+            });
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The message `done`, which ends a step: the time of the next tick, and the node's state as the
-//! world's judges read it.
+//! Parses the `done` message, which ends a step. It says when the node wants its next tick, and it
+//! reports the node's Raft state for the checkers.
 
 use anyhow::{Context, Result, bail};
 use kvorum_sim::program::ProgramValue;
@@ -16,53 +16,66 @@ pub(super) struct DoneMessage {
     current_term: Option<u64>,
     voted_for: Option<String>,
     commit_index: Option<u64>,
+    /// How many of the previously reported entries come before the ones in `log`.
     #[serde(default)]
     log_kept: usize,
     log: Option<Vec<Value>>,
 }
 
 impl DoneMessage {
-    /// The node's memory after the step, with the paper's field names. The error completes a
-    /// sentence that begins with "line 3 of its output".
-    pub(super) fn memory(self, before: &ProgramValue) -> Result<ProgramValue> {
+    /// Returns the node's memory after the step, using the paper's field names. An error completes
+    /// a sentence that begins with "line 3 of its output".
+    pub(super) fn updated_memory(self, old_memory: &ProgramValue) -> Result<ProgramValue> {
         let roles = ["follower", "candidate", "leader"];
         if self.state.as_deref().is_some_and(|state| !roles.contains(&state)) {
             bail!("has a `state` other than follower, candidate, or leader");
         }
-        let log = self.whole_log(before.get("log"))?;
-        let voted_for = self.voted_for.as_deref().map_or(ProgramValue::Null, ProgramValue::text);
-        let fields = [
-            ("state", self.state.as_deref().map(ProgramValue::text)),
-            ("currentTerm", self.current_term.map(number)),
-            ("votedFor", self.current_term.map(|_| voted_for)),
-            // Without the log, the judges would take it for an index beyond the last entry.
-            ("commitIndex", self.commit_index.filter(|_| log.is_some()).map(number)),
-            ("log", log),
-        ];
-        Ok(ProgramValue::record(
-            fields.into_iter().filter_map(|(name, value)| Some((name, value?))),
-        ))
+
+        let mut fields = Vec::new();
+        if let Some(state) = self.state.as_deref() {
+            fields.push(("state", ProgramValue::text(state)));
+        }
+        if let Some(term) = self.current_term {
+            let vote = self.voted_for.as_deref().map_or(ProgramValue::Null, ProgramValue::text);
+            fields.push(("currentTerm", number(term)));
+            fields.push(("votedFor", vote));
+        }
+        if let Some(log) = self.updated_log(old_memory.get("log"))? {
+            // Without a log, the checkers would think that this index is beyond the last entry.
+            if let Some(commit_index) = self.commit_index {
+                fields.push(("commitIndex", number(commit_index)));
+            }
+            fields.push(("log", log));
+        }
+        Ok(ProgramValue::record(fields))
     }
 
-    fn whole_log(&self, before: Option<&ProgramValue>) -> Result<Option<ProgramValue>> {
-        let Some(entries) = &self.log else { return Ok(before.cloned()) };
-        let known = before.and_then(ProgramValue::as_list).unwrap_or_default();
-        let kept = known.get(..self.log_kept).with_context(|| {
-            let (kept, known) = (self.log_kept, known.len());
-            format!(
-                "sets `log_kept` to {kept}, but the log reported since `init` has {known} entries"
-            )
-        })?;
-        if before.is_some() && entries.is_empty() && kept.len() == known.len() {
-            return Ok(before.cloned());
+    /// Returns the first `log_kept` entries of `old_log`, followed by this message's entries. If
+    /// the message has no `log` field, the log stays as it was.
+    fn updated_log(&self, old_log: Option<&ProgramValue>) -> Result<Option<ProgramValue>> {
+        let Some(new_entries) = &self.log else { return Ok(old_log.cloned()) };
+
+        let old_entries = old_log.and_then(ProgramValue::as_list).unwrap_or_default();
+        let Some(kept_entries) = old_entries.get(..self.log_kept) else {
+            bail!(
+                "sets `log_kept` to {}, but the log reported since `init` has {} entries",
+                self.log_kept,
+                old_entries.len()
+            );
+        };
+
+        let is_unchanged = new_entries.is_empty() && kept_entries.len() == old_entries.len();
+        if old_log.is_some() && is_unchanged {
+            return Ok(old_log.cloned());
         }
-        let log = kept.iter().cloned().map(Ok).chain(entries.iter().map(entry));
+
+        let log = kept_entries.iter().cloned().map(Ok).chain(new_entries.iter().map(parse_entry));
         Ok(Some(ProgramValue::List(log.collect::<Result<_>>()?)))
     }
 }
 
-/// An entry as the judges compare it: its term and its JSON.
-fn entry(entry: &Value) -> Result<ProgramValue> {
+/// Converts a log entry to the form that the checkers compare, which is its term and its JSON text.
+fn parse_entry(entry: &Value) -> Result<ProgramValue> {
     let term = entry["term"].as_u64().context("has an entry without a `term` in its `log`")?;
     Ok(ProgramValue::record([
         ("term", number(term)),
