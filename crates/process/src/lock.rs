@@ -1,8 +1,8 @@
-//! Locking that survives a panic in another thread, so that cleanup can still end every process.
+//! Ignores mutex poisoning, so that cleanup can still kill every process after a thread panics.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Locks a mutex, even if a thread has panicked while it held the lock.
+/// Locks a mutex, even if another thread panicked while holding it.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

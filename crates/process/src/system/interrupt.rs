@@ -1,4 +1,4 @@
-//! Ctrl-C as a request to stop early, for a command that has a result to print.
+//! Turns Ctrl-C into a request to stop early, so that a command can still print its results.
 
 use std::process::{Child, ExitStatus};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,49 +13,52 @@ use signal_hook::flag;
 use crate::system::platform;
 use crate::system::supervisor::EXIT_POLL_INTERVAL;
 
-/// Signals within this time count as one: a terminal sends one to each process, and a parent passes
-/// on its own.
-const ECHO_PERIOD: Duration = Duration::from_secs(1);
+/// Signals within this period count as one. A worker can get the same Ctrl-C twice, because the
+/// terminal sends it to every process and the parent also forwards it.
+const DUPLICATE_SIGNAL_PERIOD: Duration = Duration::from_secs(1);
 
+/// Whether Ctrl-C was pressed. This is uninitialized until [`catch`] is called.
 static IS_REQUESTED: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
-/// From now on, the first Ctrl-C only sets [`is_requested`]. A later one ends the process as usual.
+/// Installs a handler so that the first Ctrl-C only sets [`is_requested`]. A later one kills the
+/// process as usual.
 pub fn catch() -> io::Result<()> {
-    let is_fatal = Arc::new(AtomicBool::new(false));
-    flag::register_conditional_default(SIGINT, Arc::clone(&is_fatal))?;
+    let is_next_signal_fatal = Arc::new(AtomicBool::new(false));
+    flag::register_conditional_default(SIGINT, Arc::clone(&is_next_signal_fatal))?;
     flag::register(SIGINT, Arc::clone(IS_REQUESTED.get_or_init(Arc::default)))?;
-    let arm = move || {
+
+    thread::Builder::new().name("interrupt".to_owned()).spawn(move || {
         while !is_requested() {
             thread::sleep(EXIT_POLL_INTERVAL);
         }
-        thread::sleep(ECHO_PERIOD);
-        is_fatal.store(true, Ordering::SeqCst);
-    };
-    thread::Builder::new().name("interrupt".to_owned()).spawn(arm).map(drop)
+        thread::sleep(DUPLICATE_SIGNAL_PERIOD);
+        is_next_signal_fatal.store(true, Ordering::SeqCst);
+    })?;
+    Ok(())
 }
 
-/// Whether Ctrl-C was pressed since [`catch`].
+/// Whether Ctrl-C has been pressed since [`catch`] was called.
 pub fn is_requested() -> bool {
     IS_REQUESTED.get().is_some_and(|flag| flag.load(Ordering::SeqCst))
 }
 
-/// Completes once [`is_requested`] is true.
+/// Waits until [`is_requested`] is true.
 pub async fn requested() {
     while !is_requested() {
         tokio::time::sleep(EXIT_POLL_INTERVAL).await;
     }
 }
 
-/// Why an interrupted test without a violation does not pass.
+/// Explains why an interrupted test doesn't pass, even though it found no violation.
 pub fn missing_evidence() -> MissingEvidence {
     let reason = "the test was interrupted".to_owned();
     MissingEvidence { reason, advice: "A test must run to completion in order to pass." }
 }
 
-/// Waits for a worker. If this process catches Ctrl-C, the worker gets it too, even if it was sent
-/// to this process alone.
+/// Waits for a worker to exit. If this process catches Ctrl-C in the meantime, it forwards the
+/// signal, which may not have been sent to the worker.
 pub fn wait_for_worker(worker: &mut Child) -> io::Result<ExitStatus> {
-    while IS_REQUESTED.get().is_some() && worker.try_wait()?.is_none() {
+    while is_handler_installed() && worker.try_wait()?.is_none() {
         if is_requested() {
             platform::interrupt(worker.id())?;
             break;
@@ -63,4 +66,8 @@ pub fn wait_for_worker(worker: &mut Child) -> io::Result<ExitStatus> {
         thread::sleep(EXIT_POLL_INTERVAL);
     }
     worker.wait()
+}
+
+fn is_handler_installed() -> bool {
+    IS_REQUESTED.get().is_some()
 }

@@ -1,21 +1,21 @@
-//! Temporary data folders for clusters.
+//! Creates temporary data folders for clusters, and removes any that were left behind.
 
-use std::env;
 use std::fs::{self, File};
 use std::path::Path;
+use std::{env, io};
 
 use anyhow::{Context, Result};
 use tempfile::TempDir;
 
 use crate::system::platform;
 
-/// The prefix of the folders' names.
-const NAME: &str = "kvorum-cluster-";
+const FOLDER_PREFIX: &str = "kvorum-cluster-";
 
-/// The file that is locked while its folder is in use.
-const LOCK: &str = "lock";
+/// This file stays locked for as long as its folder is in use.
+const LOCK_FILE: &str = "lock";
 
-/// A folder that is removed on drop. If the process is interrupted, a later one removes it.
+/// A temporary folder that's removed on drop. If this process is killed first, the folder is
+/// removed when another one is created next to it.
 #[derive(Debug)]
 pub struct Scratch {
     folder: TempDir,
@@ -33,19 +33,22 @@ impl Scratch {
         Self::below(Path::new("/dev/shm")).or_else(|_| Self::new())
     }
 
-    /// Creates a folder in `parent`.
+    /// Creates a folder in `parent`, after removing any abandoned ones there.
     pub fn below(parent: &Path) -> Result<Self> {
-        forget_interrupted(parent);
-        let create = || {
-            let folder = platform::private_folder().prefix(NAME).tempdir_in(parent)?;
-            // Lock, then rename: another process would delete the folder if it found the file
-            // unlocked.
-            let unfinished = folder.path().join("unfinished");
-            let lock = File::create(&unfinished)?;
-            lock.lock()?;
-            fs::rename(unfinished, folder.path().join(LOCK)).map(|()| Self { folder, _lock: lock })
-        };
-        create().with_context(|| format!("Can't write to {}.", parent.display()))
+        remove_abandoned_folders(parent);
+        Self::create_locked(parent).with_context(|| format!("Can't write to {}.", parent.display()))
+    }
+
+    fn create_locked(parent: &Path) -> io::Result<Self> {
+        let folder = platform::private_folder().prefix(FOLDER_PREFIX).tempdir_in(parent)?;
+
+        // Lock the file before giving it its real name. If another process found it unlocked, that
+        // process would remove the folder.
+        let temporary_path = folder.path().join("unfinished");
+        let lock = File::create(&temporary_path)?;
+        lock.lock()?;
+        fs::rename(temporary_path, folder.path().join(LOCK_FILE))?;
+        Ok(Self { folder, _lock: lock })
     }
 
     pub fn path(&self) -> &Path {
@@ -53,13 +56,19 @@ impl Scratch {
     }
 }
 
-/// Removes the folders that interrupted processes have left: with etcd, hundreds of megabytes.
-fn forget_interrupted(parent: &Path) {
-    let entries = fs::read_dir(parent).into_iter().flatten().filter_map(Result::ok);
-    for entry in entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(NAME)) {
-        let lock = File::open(entry.path().join(LOCK));
-        if lock.is_ok_and(|lock| lock.try_lock().is_ok()) {
-            // Fails for another user's folders, which stay.
+/// Removes the scratch folders that no process has locked. With etcd, they can take up hundreds of
+/// megabytes.
+fn remove_abandoned_folders(parent: &Path) {
+    let Ok(entries) = fs::read_dir(parent) else { return };
+    for entry in entries.flatten() {
+        if !entry.file_name().to_string_lossy().starts_with(FOLDER_PREFIX) {
+            continue;
+        }
+
+        let lock_file = File::open(entry.path().join(LOCK_FILE));
+        let is_abandoned = lock_file.is_ok_and(|file| file.try_lock().is_ok());
+        if is_abandoned {
+            // This fails for other users' folders, which we leave alone.
             let _ = fs::remove_dir_all(entry.path());
         }
     }

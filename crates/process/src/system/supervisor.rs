@@ -1,20 +1,20 @@
-//! Child processes: nodes, etcd's members, workers, and the browsers of the tests. None outlives
-//! this process, however it exits.
+//! Starts child processes and makes sure that they don't outlive Kvorum, however it exits. The
+//! children include nodes, etcd members, workers, and the browsers that the tests use.
 //!
 //! # Design
 //!
-//! Each child leads a process group, so that one signal kills or pauses its descendants too. Kvorum
-//! can't clean up when it is killed, so a *guard* does: a shell that reads the group ids from a
-//! pipe. The OS closes that pipe when Kvorum exits, and the guard kills the remaining groups. On
-//! Linux it also finds descendants that have left their group, by an inherited environment
-//! variable.
+//! Each child leads its own process group, so one signal kills or pauses its descendants too.
+//! Kvorum can't clean up after itself if it's killed, so it leaves that to a *guard*, which is a
+//! shell that reads group IDs from a pipe. When Kvorum exits, the OS closes the pipe and the guard
+//! kills the remaining groups. On Linux, the guard also finds descendants that have left their
+//! group, by looking for an environment variable that they inherited.
 //!
-//! The kernel's signal on a parent's death, which `setpriv` and the crate `process-wrap` use, is
-//! weaker: it exists only on Linux, and does not reach a child's children.
+//! The kernel's parent-death signal, which `setpriv` and the `process-wrap` crate use, wouldn't be
+//! enough. It exists only on Linux, and it doesn't reach a child's own children.
 //!
-//! A [worker](crate::worker) starts no children, and notices itself that Kvorum has ended. So it
-//! needs neither a group nor the guard, and runs on Windows too. There, it outlives a Kvorum that
-//! is killed alone, until its job ends.
+//! A [worker](crate::worker) starts no children and notices on its own when Kvorum has exited. It
+//! therefore needs neither a group nor the guard, and it also runs on Windows. There, if only
+//! Kvorum is killed, the worker keeps running until it finishes its job.
 
 use std::io::{self, Write};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
@@ -24,15 +24,16 @@ use std::time::Duration;
 use crate::lock;
 use crate::system::platform::{self, Signal};
 
-/// How often to ask [`Process::ended`]. Closed pipes are no reliable sign of an exit: a descendant
-/// may keep them open.
+/// How often to call [`Process::ended`]. Waiting for a process's pipes to close isn't reliable,
+/// because a descendant may keep them open.
 pub(crate) const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
-/// The variable by which the guard recognizes descendants of this process.
-const MARK: &str = "KVORUM_RUN";
+/// The guard recognizes this process's descendants by this environment variable.
+const RUN_ID_VARIABLE: &str = "KVORUM_RUN";
 
-/// The guard's script; `$0` is the variable with its value.
-const SCRIPT: &str = r#"trap '' HUP INT TERM
+/// Reads `+ ID` and `- ID` lines to track the running groups. When its input ends, it kills those
+/// groups and every process whose environment contains `$0`, which is `KVORUM_RUN=<run ID>`.
+const GUARD_SCRIPT: &str = r#"trap '' HUP INT TERM
 groups=' '
 while read -r sign group; do
   if [ "$sign" = + ]; then groups="$groups$group "; else groups="${groups%% $group *} ${groups#* $group }"; fi
@@ -42,35 +43,49 @@ for file in $(grep -lsF "$0" /proc/[0-9]*/environ); do pid=${file#/proc/}; kill 
 
 static GUARD: Mutex<Option<Guard>> = Mutex::new(None);
 
+/// A shell that kills our remaining child processes when we exit.
 struct Guard {
-    pipe: ChildStdin,
-    mark: String,
+    stdin: ChildStdin,
+    run_id: String,
 }
 
 impl Guard {
     fn start() -> io::Result<Self> {
-        let mark =
-            format!("{:016x}", getrandom::u64().map_err(|why| io::Error::other(why.to_string()))?);
+        let random = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
+        let run_id = format!("{random:016x}");
+
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", SCRIPT, &format!("{MARK}={mark}")]).env("PATH", "/usr/bin:/bin");
-        // If a Kvorum has started this one, its guard must not kill this guard before the work is
-        // done.
-        command.env_remove(MARK);
-        // The guard must not get the terminal's Ctrl-C, nor hold our output pipes open.
+        command.args(["-c", GUARD_SCRIPT, &format!("{RUN_ID_VARIABLE}={run_id}")]);
+        command.env("PATH", "/usr/bin:/bin");
+
+        // If another Kvorum process started us, its guard must not kill ours before it's finished.
+        command.env_remove(RUN_ID_VARIABLE);
+
+        // The guard must not receive the terminal's Ctrl-C or hold our output pipes open.
         platform::lead_new_group(&mut command)?;
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        let failed = |why| io::Error::other(format!("can't start /bin/sh: {why}"));
-        let pipe = command.spawn().map_err(failed)?.stdin.expect("stdin is piped");
-        Ok(Self { pipe, mark })
+
+        let shell = command
+            .spawn()
+            .map_err(|error| io::Error::other(format!("can't start /bin/sh: {error}")))?;
+        Ok(Self { stdin: shell.stdin.expect("stdin is piped"), run_id })
     }
 
-    fn send(&mut self, sign: char, group: u32) {
-        // Even if the guard was killed, dropping a process still kills it.
-        let _ = self.pipe.write_all(format!("{sign} {group}\n").as_bytes());
+    fn add_group(&mut self, group_id: u32) {
+        self.send(&format!("+ {group_id}\n"));
+    }
+
+    fn remove_group(&mut self, group_id: u32) {
+        self.send(&format!("- {group_id}\n"));
+    }
+
+    fn send(&mut self, line: &str) {
+        // If the guard was killed, we can carry on, because dropping a `Process` still kills it.
+        let _ = self.stdin.write_all(line.as_bytes());
     }
 }
 
-/// A running process. Dropping it kills it and its group.
+/// A child process. Dropping this kills the process, along with its group if it leads one.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
@@ -78,21 +93,22 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts a command in a new process group.
+    /// Starts a command in a new process group, which the guard kills if Kvorum exits first. The
+    /// first call also starts the guard.
     pub fn start(command: &mut Command) -> io::Result<Self> {
-        let mut guard = lock(&GUARD);
-        let guard = match &mut *guard {
+        let mut guard_slot = lock(&GUARD);
+        let guard = match &mut *guard_slot {
             Some(guard) => guard,
-            none => none.insert(Guard::start()?),
+            empty_slot => empty_slot.insert(Guard::start()?),
         };
+
         platform::lead_new_group(command)?;
-        let child = command.env(MARK, &guard.mark).spawn()?;
-        guard.send('+', child.id());
+        let child = command.env(RUN_ID_VARIABLE, &guard.run_id).spawn()?;
+        guard.add_group(child.id());
         Ok(Self { child, leads_group: true })
     }
 
-    /// Starts a worker in this process's group, so that it shares the terminal, with its Ctrl-C and
-    /// Ctrl-Z.
+    /// Starts a worker in our own process group, so that the terminal's Ctrl-C and Ctrl-Z reach it.
     pub fn start_worker(command: &mut Command) -> io::Result<Self> {
         Ok(Self { child: command.spawn()?, leads_group: false })
     }
@@ -101,7 +117,7 @@ impl Process {
         self.child.id()
     }
 
-    /// The group's leader, with its pipes.
+    /// Gives access to the underlying child process and its pipes.
     pub fn child(&mut self) -> &mut Child {
         &mut self.child
     }
@@ -112,7 +128,7 @@ impl Process {
         platform::signal_group(self.child.id(), signal)
     }
 
-    /// The exit status, if the process has exited.
+    /// Returns the exit status without waiting, or `None` if the process is still running.
     pub fn ended(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
@@ -120,16 +136,18 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // The group may be gone already, and the process itself may have left it.
+        // The group may already be gone, so ignore errors. The process may also have left its
+        // group, so kill it separately.
         if self.leads_group {
             let _ = platform::signal_group(self.child.id(), Signal::Kill);
         }
         let _ = self.child.kill();
         let _ = self.child.wait();
+
         if self.leads_group
             && let Some(guard) = &mut *lock(&GUARD)
         {
-            guard.send('-', self.child.id());
+            guard.remove_group(self.child.id());
         }
     }
 }

@@ -1,9 +1,10 @@
-//! Everything that differs between Unix and Windows. Both files offer the same functions.
+//! Hides the differences between Unix and Windows. `unix.rs` and `windows.rs` define the same
+//! functions.
 //!
-//! Kvorum pauses and kills nodes with signals, and relies on process groups so that no child
-//! outlives it. Windows has neither. There, [`check_processes`] refuses each command that would
-//! start a node's process, and the functions that control processes return the same error. Workers
-//! need neither.
+//! Kvorum pauses and kills nodes with signals, and it relies on process groups to keep children
+//! from outliving it. Windows has neither, so there [`check_processes`] rejects any command that
+//! would start a node's process, and the functions that control processes return the same error.
+//! Workers don't need signals or groups, so they run on both systems.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
@@ -19,7 +20,7 @@ pub use self::os::{
     wait_for_pipes,
 };
 
-/// A builder for threads that may run JavaScript.
+/// Returns a builder for threads with enough stack to run JavaScript.
 pub fn thread_builder() -> thread::Builder {
     thread::Builder::new().stack_size(STACK_BYTES)
 }

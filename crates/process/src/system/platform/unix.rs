@@ -1,4 +1,4 @@
-//! Linux and macOS.
+//! Implements the platform functions for Linux and macOS.
 
 use std::ffi::OsStr;
 use std::fs::Permissions;
@@ -15,25 +15,28 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::Signal;
 
+const PARENT_POLL_INTERVAL: Duration = Duration::from_millis(300);
+
+/// Runs `main` on the current thread. Only Windows needs a new thread to get a larger stack.
 pub fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
     main()
 }
 
-/// The id of the parent process, on a system where it changes when the parent exits.
+/// Returns the parent process's ID on systems where that ID changes when the parent exits.
 pub fn parent_id() -> Option<u32> {
     Some(std::os::unix::process::parent_id())
 }
 
-/// Sets the name by which the command's process believes it was started.
+/// Sets the program name that the command's process sees in `argv[0]`.
 pub fn set_name(command: &mut Command, name: &OsStr) {
     command.arg0(name);
 }
 
-/// Waits until the parent process has exited, which changes the parent id.
+/// Waits until the parent process has exited, which changes our parent ID.
 pub async fn parent_ended() {
-    let parent = parent_id();
-    while parent_id() == parent {
-        tokio::time::sleep(Duration::from_millis(300)).await;
+    let original_parent = parent_id();
+    while parent_id() == original_parent {
+        tokio::time::sleep(PARENT_POLL_INTERVAL).await;
     }
 }
 
@@ -62,43 +65,45 @@ fn is_hangup_fatal() -> bool {
     status.is_ok_and(|status| status.signal() == Some(SignalKind::hangup().as_raw_value()))
 }
 
-/// A builder of temporary folders that other users can't read.
+/// Returns a builder for temporary folders that other users can't read.
 pub fn private_folder() -> tempfile::Builder<'static, 'static> {
     let mut builder = tempfile::Builder::new();
     builder.permissions(Permissions::from_mode(0o700));
     builder
 }
 
-/// Whether the OS reserves this file stem for a device.
+/// Whether the OS reserves this file stem for a device, which only Windows does.
 pub fn is_device_name(_stem: &str) -> bool {
     false
 }
 
-/// Fails on a system where Kvorum can't control processes.
+/// Checks that Kvorum can control child processes, which is always true on Unix.
 pub fn check_processes() -> io::Result<()> {
     Ok(())
 }
 
-/// Makes the command's process the leader of a new group, which has the same id.
+/// Makes the command's process the leader of a new group, whose ID is the process's ID.
 pub fn lead_new_group(command: &mut Command) -> io::Result<()> {
     command.process_group(0);
     Ok(())
 }
 
-pub fn signal_group(id: u32, signal: Signal) -> io::Result<()> {
-    Ok(kill_process_group(pid(id)?, signal.into())?)
+/// Sends a signal to every process in a group.
+pub fn signal_group(group_id: u32, signal: Signal) -> io::Result<()> {
+    Ok(kill_process_group(pid(group_id)?, signal.into())?)
 }
 
-/// Sends Ctrl-C's signal to one process.
+/// Sends SIGINT to one process, as if Ctrl-C had been pressed.
 pub fn interrupt(id: u32) -> io::Result<()> {
     Ok(process::kill_process(pid(id)?, process::Signal::INT)?)
 }
 
-/// The number of the signal that ended a process.
+/// Returns the number of the signal that killed a process, if one did.
 pub fn ending_signal(status: ExitStatus) -> Option<i32> {
     status.signal()
 }
 
+/// Makes writing to a child's stdin and reading from its stderr return instead of blocking.
 pub fn set_nonblocking(stdin: &ChildStdin, stderr: &ChildStderr) -> io::Result<()> {
     ioctl_fionbio(stdin, true)?;
     Ok(ioctl_fionbio(stderr, true)?)
@@ -115,12 +120,18 @@ pub fn wait_for_pipes(
     let mut pipes = vec![PollFd::new(stdout, PollFlags::IN)];
     pipes.extend(stderr.map(|stderr| PollFd::new(stderr, PollFlags::IN)));
     pipes.extend(stdin.map(|stdin| PollFd::new(stdin, PollFlags::OUT)));
-    match poll(&mut pipes, Timespec::try_from(timeout).ok().as_ref()) {
-        Ok(_) | Err(Errno::INTR) => Ok(!pipes[0].revents().is_empty()),
+
+    let timeout = Timespec::try_from(timeout).ok();
+    match poll(&mut pipes, timeout.as_ref()) {
+        Ok(_) | Err(Errno::INTR) => {
+            let stdout_events = pipes[0].revents();
+            Ok(!stdout_events.is_empty())
+        }
         Err(error) => Err(error.into()),
     }
 }
 
+/// Converts a process ID for `rustix`. An invalid ID is reported as "no such process".
 fn pid(id: u32) -> Result<Pid, Errno> {
     i32::try_from(id).ok().and_then(Pid::from_raw).ok_or(Errno::SRCH)
 }

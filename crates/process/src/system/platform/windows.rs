@@ -1,5 +1,5 @@
-//! Windows. `unix.rs` says what each function is for; `cargo xtask windows` runs this file under
-//! Wine.
+//! Implements the platform functions for Windows. See `unix.rs` for what each function is for. To
+//! run this code under Wine, use `cargo xtask windows`.
 
 use std::ffi::OsStr;
 use std::io::{self, ErrorKind};
@@ -16,22 +16,24 @@ pub fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
     // Creating this stream makes the console interpret color codes, which it would otherwise print
     // as text.
     AutoStream::always_ansi(io::stdout());
+
     thread::scope(|scope| {
-        let main = thread_builder().name("main".to_owned()).spawn_scoped(scope, main);
-        let result = main.expect("a new process can start a thread").join();
+        let main_thread = thread_builder().name("main".to_owned()).spawn_scoped(scope, main);
+        let result = main_thread.expect("a new process can start a thread").join();
         result.unwrap_or_else(|payload| panic::resume_unwind(payload))
     })
 }
 
+/// Returns `None`, because the parent ID doesn't reveal the parent's exit on Windows.
 pub fn parent_id() -> Option<u32> {
     None
 }
 
-/// A process always has the name of its file.
+/// Does nothing, because a Windows process is always named after its executable.
 pub fn set_name(_: &mut Command, _: &OsStr) {}
 
-/// Never returns. Ctrl-C and closing the window reach all processes of a console, so they end
-/// parent and child together.
+/// Never returns. Ctrl-C and closing the window affect every process in a console, so the parent
+/// and child exit together.
 pub async fn parent_ended() {
     future::pending().await
 }
@@ -41,12 +43,14 @@ pub fn termination() -> io::Result<impl Future<Output = ()>> {
     Ok(future::pending())
 }
 
-/// Each user has a temporary folder of their own, and a new folder inherits its permissions.
+/// The default permissions are already private, because a new folder inherits them from the user's
+/// own temporary folder.
 pub fn private_folder() -> tempfile::Builder<'static, 'static> {
     tempfile::Builder::new()
 }
 
-/// Before Windows 11, `nul.txt` names a device in every folder.
+/// Whether Windows reserves this file stem for a device. Before Windows 11, even a name with an
+/// extension, such as `nul.txt`, refers to the device in every folder.
 pub fn is_device_name(stem: &str) -> bool {
     matches!(
         stem.to_ascii_lowercase().as_bytes(),
@@ -60,28 +64,29 @@ pub fn is_device_name(stem: &str) -> bool {
 }
 
 pub fn check_processes() -> io::Result<()> {
-    Err(needs_wsl())
+    Err(wsl_required_error())
 }
 
 pub fn lead_new_group(_: &mut Command) -> io::Result<()> {
-    Err(needs_wsl())
+    Err(wsl_required_error())
 }
 
 pub fn signal_group(_: u32, _: Signal) -> io::Result<()> {
-    Err(needs_wsl())
+    Err(wsl_required_error())
 }
 
-/// Ctrl-C always reaches all processes of a console.
+/// Does nothing, because Ctrl-C already reaches every process in the console.
 pub fn interrupt(_: u32) -> io::Result<()> {
     Ok(())
 }
 
+/// Returns `None`, because Windows has no signals.
 pub fn ending_signal(_: ExitStatus) -> Option<i32> {
     None
 }
 
 pub fn set_nonblocking(_: &ChildStdin, _: &ChildStderr) -> io::Result<()> {
-    Err(needs_wsl())
+    Err(wsl_required_error())
 }
 
 pub fn wait_for_pipes(
@@ -90,10 +95,10 @@ pub fn wait_for_pipes(
     _: Option<&ChildStdin>,
     _: Duration,
 ) -> io::Result<bool> {
-    Err(needs_wsl())
+    Err(wsl_required_error())
 }
 
-fn needs_wsl() -> io::Error {
+fn wsl_required_error() -> io::Error {
     io::Error::new(
         ErrorKind::Unsupported,
         "This command starts processes that Kvorum can't control on Windows. Run it in WSL \
