@@ -1,5 +1,5 @@
-//! The state that survives a crash: an append-only file in `$KVORUM_DATA`, with one line for each
-//! change.
+//! Stores the state that must survive a crash. Each change is appended as one line to a file in
+//! `$KVORUM_DATA`.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -9,8 +9,8 @@ use maelstrom::Result;
 
 use crate::messages::Entry;
 
-/// A line of the file: the term, the vote, an index, and the entries from that index on.
-type Line = (u64, Option<String>, usize, Vec<Entry>);
+/// A line of the file. It holds the term, the vote, an index, and the entries from that index on.
+type Record = (u64, Option<String>, usize, Vec<Entry>);
 
 pub(crate) struct Disk {
     pub(crate) term: u64,
@@ -21,34 +21,45 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
+    /// Recovers the state by replaying the file. If `KVORUM_DATA` isn't set, nothing is persisted.
     pub(crate) fn load() -> Result<Self> {
         let mut disk = Self { term: 0, voted_for: None, log: vec![Entry::default()], file: None };
         let Some(folder) = std::env::var_os("KVORUM_DATA") else { return Ok(disk) };
+
         let path = Path::new(&folder).join("raft.jsonl");
         let mut file = File::options().read(true).append(true).create(true).open(path)?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
-        // A crash may have torn the last line.
-        let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-        file.set_len(whole as u64)?;
-        for line in serde_json::Deserializer::from_slice(&bytes[..whole]).into_iter::<Line>() {
-            let (term, voted_for, from, entries) = line?;
-            (disk.term, disk.voted_for) = (term, voted_for);
-            disk.log.splice(from.., entries);
+
+        // Discard the last line if a crash left it incomplete.
+        let last_newline = bytes.iter().rposition(|byte| *byte == b'\n');
+        bytes.truncate(last_newline.map_or(0, |index| index + 1));
+        file.set_len(bytes.len() as u64)?;
+
+        for record in serde_json::Deserializer::from_slice(&bytes).into_iter::<Record>() {
+            let (term, voted_for, first_index, entries) = record?;
+            disk.term = term;
+            disk.voted_for = voted_for;
+            disk.log.splice(first_index.., entries);
         }
         Ok(Self { file: Some(file), ..disk })
     }
 
-    pub(crate) fn set_vote(&mut self, term: u64, voted_for: Option<&str>) -> Result<()> {
-        (self.term, self.voted_for) = (term, voted_for.map(str::to_string));
-        self.replace_from(self.log.len(), &[])
+    pub(crate) fn save_term_and_vote(&mut self, term: u64, voted_for: Option<&str>) -> Result<()> {
+        self.term = term;
+        self.voted_for = voted_for.map(str::to_string);
+
+        // Every record includes the term and vote, so write one that leaves the log unchanged.
+        self.save_entries(self.log.len(), &[])
     }
 
-    /// Replaces the entries from an index on.
-    pub(crate) fn replace_from(&mut self, from: usize, entries: &[Entry]) -> Result<()> {
-        self.log.splice(from.., entries.iter().cloned());
+    /// Replaces the log from `first_index` on with `entries`, and waits until that's on disk.
+    pub(crate) fn save_entries(&mut self, first_index: usize, entries: &[Entry]) -> Result<()> {
+        self.log.splice(first_index.., entries.iter().cloned());
+
         let Some(file) = &mut self.file else { return Ok(()) };
-        let line = serde_json::to_string(&(self.term, &self.voted_for, from, entries))? + "\n";
+        let record = (self.term, &self.voted_for, first_index, entries);
+        let line = serde_json::to_string(&record)? + "\n";
         file.write_all(line.as_bytes())?;
         Ok(file.sync_data()?)
     }
@@ -57,9 +68,11 @@ impl Disk {
         self.log.get(index).map(|entry| entry.term)
     }
 
-    /// The term and the index of the last entry.
-    pub(crate) fn last(&self) -> (u64, usize) {
-        let index = self.log.len() - 1;
-        (self.log[index].term, index)
+    pub(crate) fn last_index(&self) -> usize {
+        self.log.len() - 1
+    }
+
+    pub(crate) fn last_term(&self) -> u64 {
+        self.log[self.last_index()].term
     }
 }

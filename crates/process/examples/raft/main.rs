@@ -27,14 +27,15 @@ use self::messages::{Body, Requester};
 use self::raft::Raft;
 
 /// How often the timers are checked.
-const TICK: Duration = Duration::from_millis(25);
+const TICK_INTERVAL: Duration = Duration::from_millis(25);
 
-/// The node, once it has received `init`.
+/// Connects the Raft node to Maelstrom. The node is `None` until `init` arrives.
 #[derive(Clone, Default)]
 struct Handler(Arc<Mutex<Option<Raft>>>);
 
 impl Handler {
-    /// Lets the node take a step, and sends its messages in their order.
+    /// Calls `step` on the node, and then sends the messages that it queued, in order. Does nothing
+    /// before `init`.
     async fn step(
         &self,
         runtime: &Runtime,
@@ -42,6 +43,7 @@ impl Handler {
     ) -> Result<()> {
         let mut raft = self.0.lock().await;
         let Some(raft) = raft.as_mut() else { return Ok(()) };
+
         step(raft)?;
         for (to, body) in std::mem::take(&mut raft.outbox) {
             runtime.send(to, body).await?;
@@ -49,9 +51,9 @@ impl Handler {
         Ok(())
     }
 
-    async fn keep_time(&self, runtime: &Runtime) -> Result<()> {
+    async fn tick_forever(&self, runtime: &Runtime) -> Result<()> {
         loop {
-            tokio::time::sleep(TICK).await;
+            tokio::time::sleep(TICK_INTERVAL).await;
             self.step(runtime, Raft::tick).await?;
         }
     }
@@ -59,6 +61,7 @@ impl Handler {
 
 #[async_trait]
 impl Node for Handler {
+    /// Handles `init`, a request from a client, or a message from another node.
     async fn process(&self, runtime: Runtime, message: Message) -> Result<()> {
         if message.get_type() == "init" {
             let peers = runtime.neighbours().cloned().collect();
@@ -66,10 +69,10 @@ impl Node for Handler {
             Ok(())
         } else if let Ok(command) = message.body.as_obj() {
             let via = runtime.node_id().to_string();
-            let asker = Requester { client: message.src, id: message.body.msg_id, via };
-            self.step(&runtime, |raft| raft.request(asker, command)).await
+            let requester = Requester { client: message.src, id: message.body.msg_id, via };
+            self.step(&runtime, |raft| raft.on_client_request(requester, command)).await
         } else if let Ok(body) = message.body.as_obj::<Body>() {
-            self.step(&runtime, |raft| raft.receive(&message.src, body)).await
+            self.step(&runtime, |raft| raft.on_peer_message(&message.src, body)).await
         } else {
             done(runtime, message)
         }
@@ -81,7 +84,7 @@ async fn main() -> Result<()> {
     let handler = Handler::default();
     let runtime = Runtime::new().with_handler(Arc::new(handler.clone()));
     tokio::select! {
-        ended = runtime.run() => ended,
-        failed = handler.keep_time(&runtime) => failed,
+        result = runtime.run() => result,
+        result = handler.tick_forever(&runtime) => result,
     }
 }

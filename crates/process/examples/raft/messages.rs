@@ -1,4 +1,4 @@
-//! The bodies of messages.
+//! Defines the messages that nodes receive from clients and send to each other.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -12,19 +12,20 @@ pub(crate) enum Command {
     Cas { key: Value, from: Value, to: Value },
 }
 
-/// An entry of the log. A no-op entry has no command.
+/// A log entry. A no-op entry has no command.
 #[derive(Clone, Default, Deserialize, Serialize)]
 pub(crate) struct Entry {
     pub(crate) term: u64,
     pub(crate) command: Option<Command>,
 }
 
-/// The client that waits for an answer, the `msg_id` of its request, and the node that it has
-/// asked.
+/// Identifies the client request that a response belongs to.
 #[derive(Deserialize, Serialize)]
 pub(crate) struct Requester {
     pub(crate) client: String,
+    /// The request's `msg_id`.
     pub(crate) id: u64,
+    /// The node that the client sent the request to.
     pub(crate) via: String,
 }
 
@@ -41,14 +42,14 @@ pub(crate) enum Body {
         term: u64,
         vote_granted: bool,
     },
-    AppendEntries(Append),
-    AppendEntriesRes(Appended),
-    /// A follower passes a request on to the leader.
+    AppendEntries(AppendRequest),
+    AppendEntriesRes(AppendResponse),
+    /// A client's request that a follower is forwarding to the leader.
     Forward {
         asker: Requester,
         command: Command,
     },
-    /// The leader's answer to a forwarded request.
+    /// The leader's response to a forwarded request.
     Relay {
         asker: Requester,
         result: Value,
@@ -56,7 +57,7 @@ pub(crate) enum Body {
 }
 
 #[derive(Deserialize, Serialize)]
-pub(crate) struct Append {
+pub(crate) struct AppendRequest {
     pub(crate) term: u64,
     pub(crate) prev_log_index: usize,
     pub(crate) prev_log_term: u64,
@@ -65,23 +66,23 @@ pub(crate) struct Append {
 }
 
 #[derive(Default, Deserialize, Serialize)]
-pub(crate) struct Appended {
+pub(crate) struct AppendResponse {
     pub(crate) term: u64,
     pub(crate) success: bool,
-    /// After a success, the last entry that both nodes have.
+    /// After a success, the index of the last entry that both nodes are known to have.
     pub(crate) match_index: usize,
-    /// After a conflict, the entry from which the leader should try again.
+    /// After a conflict, the index from which the leader should try again.
     pub(crate) conflict_index: Option<usize>,
 }
 
 impl Body {
-    /// The sender's term.
+    /// Returns the sender's term, which only Raft's own RPCs include.
     pub(crate) fn term(&self) -> Option<u64> {
         match self {
             Self::RequestVote { term, .. }
             | Self::RequestVoteRes { term, .. }
-            | Self::AppendEntries(Append { term, .. })
-            | Self::AppendEntriesRes(Appended { term, .. }) => Some(*term),
+            | Self::AppendEntries(AppendRequest { term, .. })
+            | Self::AppendEntriesRes(AppendResponse { term, .. }) => Some(*term),
             Self::Forward { .. } | Self::Relay { .. } => None,
         }
     }
