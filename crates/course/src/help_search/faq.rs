@@ -1,20 +1,21 @@
-//! The questions that learners often ask, from `content/questions.txt`.
+//! Reads the questions that learners often ask from `content/questions.txt`.
 
-const FILE: &str = include_str!("../../../../content/questions.txt");
+const QUESTIONS: &str = include_str!("../../../../content/questions.txt");
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommonQuestion {
     pub question: &'static str,
     pub answer: &'static str,
-    /// The id of the lesson or story that shows the answer, and its step, from 1, if one does.
+    /// The ID of a lesson or story that demonstrates the answer, and a step number starting at 1.
     pub step: Option<(&'static str, usize)>,
-    /// Other ways to ask, which only the search reads.
+    /// Other ways to ask the question. They're used for searching but never shown.
     pub(super) wordings: Vec<&'static str>,
 }
 
 impl CommonQuestion {
+    /// Parses the built-in questions, which are separated by blank lines and section headings.
     pub fn all() -> Vec<Self> {
-        let lines: Vec<&str> = FILE.lines().collect();
+        let lines: Vec<&str> = QUESTIONS.lines().collect();
         lines
             .split(|line| line.is_empty())
             .filter(|paragraph| !matches!(paragraph, [heading] if heading.starts_with("# ")))
@@ -22,17 +23,21 @@ impl CommonQuestion {
             .collect()
     }
 
+    /// Parses a question, its `Answer:` line, and any `Show:` and `Also:` lines that follow.
     fn parse(lines: &[&'static str]) -> Option<Self> {
         let [question, answer, rest @ ..] = lines else { return None };
-        let (mut step, mut wordings) = (None, Vec::new());
+        let answer = answer.strip_prefix("Answer: ")?;
+
+        let mut step = None;
+        let mut wordings = Vec::new();
         for line in rest {
-            if let Some(show) = line.strip_prefix("Show: ") {
-                let (id, number) = show.split_once(' ')?;
+            if let Some(id_and_number) = line.strip_prefix("Show: ") {
+                let (id, number) = id_and_number.split_once(' ')?;
                 step = Some((id, number.parse().ok()?));
             } else {
                 wordings.extend(line.strip_prefix("Also: ")?.split("; "));
             }
         }
-        Some(Self { question, answer: answer.strip_prefix("Answer: ")?, step, wordings })
+        Some(Self { question, answer, step, wordings })
     }
 }

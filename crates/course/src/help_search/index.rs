@@ -1,61 +1,66 @@
-//! Ranks documents for a query.
+//! Ranks documents by how well they match a query, and decides whether they're relevant at all.
 //!
-//! A score has two parts. BM25 over the whole document lets rare tokens, and pairs of neighbors,
-//! count most. But questions about Raft are made of the same few words, so the one heading that is
-//! closest to the query counts too.
+//! A document consists of a body and any number of headings. For example, a common question's
+//! headings are the ways of asking it, and its body is the answer.
 //!
-//! A score only ranks documents, and even a question about baking has a best match. Whether a
-//! document fits at all depends on how much of the query it covers.
+//! A document's score has two parts. The first is BM25 over the whole document, which favors rare
+//! tokens and also counts pairs of adjacent tokens. That isn't enough, because questions about Raft
+//! all use the same few words, so the second part rewards the heading that's closest to the query.
+//!
+//! Scores are only good for ranking, since even a question about baking has a best match. A
+//! document's relevance depends instead on how much of the query it covers. The thresholds for that
+//! were tuned on the questions in `tests/help_search/`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::iter;
 
 use super::words::{Query, Token, Tokenizer};
 
-/// BM25's `k1`: how slowly the repetitions of a token stop counting.
-const SATURATION: f32 = 3.0;
+/// The higher this is, the longer repetitions of a token keep raising the score.
+const BM25_K1: f32 = 3.0;
 
-/// In a document with more headings, each occurrence counts less, or a question with many wordings
-/// would outrank a closer one by repeating common words.
-const USUAL_HEADINGS: f32 = 8.0;
+/// Occurrences count for less in a document with more headings than this. Otherwise, a question
+/// with many wordings would outrank a closer match just by repeating common words.
+const TYPICAL_HEADING_COUNT: f32 = 8.0;
 
-/// How much an occurrence counts in the first heading and in the body; elsewhere it counts 1.
-const TITLE_COUNT: f32 = 2.0;
-const BODY_COUNT: f32 = 0.5;
+// How much one occurrence counts in the first heading, in any other heading, and in the body.
+const TITLE_OCCURRENCE: f32 = 2.0;
+const HEADING_OCCURRENCE: f32 = 1.0;
+const BODY_OCCURRENCE: f32 = 0.5;
 
-/// The weight of two neighboring tokens, beside their own.
+/// The weight of a pair of adjacent tokens, relative to a single token.
 const PAIR_WEIGHT: f32 = 0.3;
 
-/// The weight of the closest heading, beside BM25.
+/// The weight of the closest heading, relative to the BM25 score.
 const HEADING_WEIGHT: f32 = 1.5;
 
-/// Added to a heading's whole weight, so that two common words are no perfect match.
+/// This is added to a heading's total rarity, so that two common words can't be a perfect match.
 const HEADING_PADDING: f32 = 3.0;
 
-/// The weight of a heading with just the query's tokens, so that "what is X" finds X's definition.
-const EXACT_WEIGHT: f32 = 3.0;
+/// Boosts a heading whose tokens equal the query's, so that "what is X" finds the definition of X.
+const EXACT_HEADING_BOOST: f32 = 3.0;
 
-/// How much of a query's weight is left uncovered by a word that the course never uses, and by one
-/// that had to be corrected. For comparison, the rarest known word weighs about 6.
+// How much uncovered weight a query gains from a word that the course never uses, and from one that
+// had to be corrected. For comparison, the rarest known word weighs about 6.
 const UNKNOWN_WORD_WEIGHT: f32 = 5.0;
 const CORRECTED_WORD_WEIGHT: f32 = 3.0;
 
-/// A query with at most this many tokens, all of them known, is a search for keywords.
+/// A query with at most this many tokens, all of them known, is treated as a keyword search.
 const MAX_KEYWORDS: usize = 3;
 
-/// A document fits if it covers this share of the query's weight.
+/// A document is relevant if it covers this fraction of the query's weight.
 const MIN_COVERAGE: f32 = 0.65;
 
-/// A long question rarely shares many words with a document by accident, so the document also fits
-/// if its coverage times the number of shared words reaches this value.
+/// A long question rarely shares many words with a document by accident, so a document is also
+/// relevant if its coverage times the number of shared words reaches this value.
 const MIN_EVIDENCE: f32 = 1.2;
 
-/// A token, or two neighbors in either order.
+/// Either a single token, or two adjacent tokens with the smaller one first.
 type Feature = (Token, Option<Token>);
 
+/// An inverted index. Documents are numbered in the order in which they were added.
 pub(super) struct Index {
     tokenizer: Tokenizer,
-    /// For each feature, the documents that have it, and how often.
+    /// For each feature, the documents that contain it and its weighted count in each one.
     postings: BTreeMap<Feature, Vec<(usize, f32)>>,
     /// For each document, the tokens of each heading.
     headings: Vec<Vec<Vec<Token>>>,
@@ -66,107 +71,155 @@ impl Index {
         Self { tokenizer: Tokenizer::new(), postings: BTreeMap::new(), headings: Vec::new() }
     }
 
-    pub(super) fn add(&mut self, headings: &[&str], body: &str) {
-        self.record(body, BODY_COUNT);
-        let counts = iter::once(TITLE_COUNT).chain(iter::repeat(1.0));
-        let headings = headings.iter().zip(counts).map(|(text, count)| self.record(text, count));
-        let headings = headings.collect();
-        self.headings.push(headings);
+    /// Adds a document. Its first heading is its title, which counts more than the others.
+    pub(super) fn add_document(&mut self, headings: &[&str], body: &str) {
+        let document = self.document_count();
+        self.index_text(document, body, BODY_OCCURRENCE);
+
+        let mut heading_tokens = Vec::with_capacity(headings.len());
+        for (position, heading) in headings.iter().enumerate() {
+            let weight = if position == 0 { TITLE_OCCURRENCE } else { HEADING_OCCURRENCE };
+            heading_tokens.push(self.index_text(document, heading, weight));
+        }
+        self.headings.push(heading_tokens);
     }
 
-    /// Counts a text toward the document that is being added, and returns its tokens.
-    fn record(&mut self, text: &str, count: f32) -> Vec<Token> {
+    /// Adds `weight` to the newest document's count for each feature in `text`, and returns the
+    /// text's tokens.
+    fn index_text(&mut self, document: usize, text: &str, weight: f32) -> Vec<Token> {
         let tokens = self.tokenizer.learn(text);
         for feature in features(&tokens) {
             let postings = self.postings.entry(feature).or_default();
             match postings.last_mut() {
-                Some((document, sum)) if *document == self.headings.len() => *sum += count,
-                _ => postings.push((self.headings.len(), count)),
+                Some((last_document, count)) if *last_document == document => *count += weight,
+                _ => postings.push((document, weight)),
             }
         }
         tokens
     }
 
-    pub(super) fn query(&self, text: &str) -> Query {
-        self.tokenizer.query(text)
+    pub(super) fn parse_query(&self, text: &str) -> Query {
+        self.tokenizer.parse_query(text)
     }
 
-    /// Whether a document shares enough with the query to be about the same subject.
-    pub(super) fn fits(&self, document: usize, query: &Query) -> bool {
-        let Query { tokens, corrected_words, unknown_words, mentions_raft } = query;
-        let is_spelled_correctly = *corrected_words == 0 || tokens.len() == 1;
-        if *unknown_words == 0 && is_spelled_correctly && tokens.len() <= MAX_KEYWORDS {
+    /// Whether a document covers enough of the query to be about the same subject. Rare words count
+    /// the most, and unknown or misspelled words count against every document.
+    pub(super) fn is_relevant(&self, document: usize, query: &Query) -> bool {
+        if is_keyword_search(query) {
             return true;
         }
-        let mut whole = UNKNOWN_WORD_WEIGHT * *unknown_words as f32
-            + CORRECTED_WORD_WEIGHT * *corrected_words as f32;
-        // Every document is about Raft.
-        let (mut covered, mut shared_words) = (0.0, f32::from(*mentions_raft));
-        for token in tokens.iter().collect::<BTreeSet<_>>() {
-            let feature = (*token, None);
-            whole += self.rarity(feature);
-            if self.postings(feature).iter().any(|(other, _)| *other == document) {
-                covered += self.rarity(feature);
+
+        let mut total_weight = UNKNOWN_WORD_WEIGHT * query.unknown_words as f32
+            + CORRECTED_WORD_WEIGHT * query.corrected_words as f32;
+        let mut covered_weight = 0.0;
+        // Every document is about Raft, so that word is always shared.
+        let mut shared_words: f32 = if query.mentions_raft { 1.0 } else { 0.0 };
+
+        let distinct_tokens: BTreeSet<_> = query.tokens.iter().collect();
+        for &token in distinct_tokens {
+            let feature = (token, None);
+            let rarity = self.rarity(feature);
+            total_weight += rarity;
+
+            let is_in_document = self.postings(feature).iter().any(|(id, _)| *id == document);
+            if is_in_document {
+                covered_weight += rarity;
                 shared_words += 1.0;
             }
         }
-        let coverage = covered / whole;
+
+        let coverage = covered_weight / total_weight;
         coverage >= MIN_COVERAGE || coverage * shared_words >= MIN_EVIDENCE
     }
 
-    /// The score of each document, in the order in which they were added; 0 without a match.
+    /// Scores every document by adding a bonus for its closest heading to its BM25 score. A
+    /// document that shares no tokens with the query gets 0.
     pub(super) fn scores(&self, query: &Query) -> Vec<f32> {
-        let mut scores = self.bm25(&query.tokens);
+        let mut scores = self.bm25_scores(&query.tokens);
         for (score, headings) in scores.iter_mut().zip(&self.headings) {
-            let closeness = headings.iter().map(|it| self.closeness(it, &query.tokens));
-            *score += HEADING_WEIGHT * closeness.fold(0.0, f32::max);
+            let best_similarity = headings
+                .iter()
+                .map(|heading| self.heading_similarity(heading, &query.tokens))
+                .fold(0.0, f32::max);
+            *score += HEADING_WEIGHT * best_similarity;
         }
         scores
     }
 
-    fn bm25(&self, query: &[Token]) -> Vec<f32> {
+    /// Computes every document's BM25 score. Each feature that it shares with the query adds to the
+    /// score according to the feature's rarity, with diminishing returns for repetitions.
+    fn bm25_scores(&self, query: &[Token]) -> Vec<f32> {
         let mut features: Vec<_> = features(query).collect();
         features.sort_unstable();
         features.dedup();
-        let mut scores = vec![0.0; self.headings.len()];
+
+        let mut scores = vec![0.0; self.document_count()];
         for feature in features {
-            let weight = self.rarity(feature) * if feature.1.is_some() { PAIR_WEIGHT } else { 1.0 };
-            for &(document, count) in self.postings(feature) {
-                let length = self.headings[document].len() as f32 / USUAL_HEADINGS;
-                let count = count / length.max(1.0).sqrt();
-                scores[document] += weight * count * (SATURATION + 1.0) / (count + SATURATION);
+            let is_pair = matches!(feature, (_, Some(_)));
+            let weight = self.rarity(feature) * if is_pair { PAIR_WEIGHT } else { 1.0 };
+
+            for &(document, raw_count) in self.postings(feature) {
+                // Don't let a document win just because it has many headings.
+                let relative_length = self.headings[document].len() as f32 / TYPICAL_HEADING_COUNT;
+                let count = raw_count / relative_length.max(1.0).sqrt();
+                scores[document] += weight * count * (BM25_K1 + 1.0) / (count + BM25_K1);
             }
         }
         scores
     }
 
-    /// The weight of the heading's tokens that the query has, times their share of the heading.
-    fn closeness(&self, heading: &[Token], query: &[Token]) -> f32 {
+    /// Measures how close a heading is to the query. The result is high if the two share rare
+    /// tokens and the heading contains little else.
+    fn heading_similarity(&self, heading: &[Token], query: &[Token]) -> f32 {
         if !heading.iter().any(|token| query.contains(token)) {
             return 0.0;
         }
-        let (mut shared, mut whole) = (0.0, HEADING_PADDING);
-        for (place, token) in heading.iter().enumerate() {
-            if !heading[..place].contains(token) {
-                let rarity = self.rarity((*token, None));
-                whole += rarity;
-                shared += if query.contains(token) { rarity } else { 0.0 };
+
+        let mut shared_rarity = 0.0;
+        let mut total_rarity = HEADING_PADDING;
+        for (position, token) in heading.iter().enumerate() {
+            let is_repeat = heading[..position].contains(token);
+            if is_repeat {
+                continue;
+            }
+
+            let rarity = self.rarity((*token, None));
+            total_rarity += rarity;
+            if query.contains(token) {
+                shared_rarity += rarity;
             }
         }
-        shared * shared / whole * if heading == query { EXACT_WEIGHT } else { 1.0 }
+
+        // Scale the shared rarity by the fraction of the heading that it makes up.
+        let similarity = shared_rarity * shared_rarity / total_rarity;
+        if heading == query { similarity * EXACT_HEADING_BOOST } else { similarity }
     }
 
+    fn document_count(&self) -> usize {
+        self.headings.len()
+    }
+
+    /// Returns each document that contains a feature, along with the feature's weighted count.
     fn postings(&self, feature: Feature) -> &[(usize, f32)] {
         self.postings.get(&feature).map_or(&[], Vec::as_slice)
     }
 
-    /// The inverse document frequency.
+    /// Returns a feature's inverse document frequency, which is higher if fewer documents have it.
     fn rarity(&self, feature: Feature) -> f32 {
-        (1.0 + self.headings.len() as f32 / (1 + self.postings(feature).len()) as f32).ln()
+        let matching_documents = self.postings(feature).len();
+        (1.0 + self.document_count() as f32 / (1 + matching_documents) as f32).ln()
     }
 }
 
+/// Whether a query is just a few words from the course. Typos are allowed only if it's one token.
+fn is_keyword_search(query: &Query) -> bool {
+    let is_spelling_acceptable = query.corrected_words == 0 || query.tokens.len() == 1;
+    query.unknown_words == 0 && is_spelling_acceptable && query.tokens.len() <= MAX_KEYWORDS
+}
+
+/// Lists each token and then each adjacent pair. Pairs are sorted so that they match in any order.
 fn features(tokens: &[Token]) -> impl Iterator<Item = Feature> {
+    let single_tokens = tokens.iter().map(|&token| (token, None));
     let pairs = tokens.windows(2).map(|pair| (pair[0].min(pair[1]), Some(pair[0].max(pair[1]))));
-    tokens.iter().map(|&token| (token, None)).chain(pairs)
+    single_tokens.chain(pairs)
 }

@@ -1,4 +1,8 @@
-//! Reduces English text to *tokens*, so that "the server died" and "a node crashes" are equal.
+//! Reduces English text to *tokens*, so that "the server died" matches "a node crashes".
+//!
+//! The text is split into words, and each word is cut down to its stem, whose ID is the token. The
+//! rules in `content/synonyms.txt` then replace synonyms and remove filler words. In a query, an
+//! unknown word is first corrected to a similar word that the course uses, if there is one.
 
 use std::collections::BTreeMap;
 
@@ -7,19 +11,19 @@ const SYNONYMS: &str = include_str!("../../../../content/synonyms.txt");
 /// The rest of a longer query is ignored.
 const MAX_QUERY_CHARS: usize = 1_000;
 
-/// A shorter word is too close to many others to be corrected.
-const MIN_TYPO_LETTERS: usize = 4;
-const MIN_LETTERS_FOR_TWO_TYPOS: usize = 9;
+/// Shorter words aren't corrected, because they're too similar to many others.
+const MIN_CHARS_FOR_ONE_TYPO: usize = 4;
+const MIN_CHARS_FOR_TWO_TYPOS: usize = 9;
 
-/// The number of a stem.
+/// The ID of a word stem.
 pub(super) type Token = usize;
 
-/// Everything here is about Raft, so that word counts only alone.
+/// The token for "Raft". The whole course is about Raft, so it's dropped unless it stands alone.
 const RAFT: Token = 0;
 
 #[derive(Default)]
 pub(super) struct Query {
-    /// The tokens of the words that the course uses, including misspelled and unfinished ones.
+    /// The tokens of the words that we recognized, including misspelled and unfinished ones.
     pub(super) tokens: Vec<Token>,
     pub(super) corrected_words: usize,
     pub(super) unknown_words: usize,
@@ -28,147 +32,185 @@ pub(super) struct Query {
 
 struct Synonym {
     phrase: Vec<Token>,
-    /// Empty for filler.
+    /// This is empty if the phrase is filler.
     replacement: Vec<Token>,
 }
 
 #[derive(Default)]
 pub(super) struct Tokenizer {
     stems: BTreeMap<String, Token>,
-    /// Each word's token, and how often the word is written.
+    /// Each known word's token, and how many times the word occurs.
     vocabulary: BTreeMap<String, (Token, usize)>,
-    /// By the first token of their phrase.
+    /// The synonyms, grouped by the first token of their phrase.
     synonyms: BTreeMap<Token, Vec<Synonym>>,
 }
 
 impl Tokenizer {
+    /// Loads the built-in synonyms. Each line has the form `preferred term: synonym, synonym`.
     pub(super) fn new() -> Self {
         let mut tokenizer = Self::default();
         tokenizer.stems.insert("raft".into(), RAFT);
+
         for line in SYNONYMS.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
-            let (usual, others) = line.split_once(": ").expect("a test reads all synonyms");
-            let replacement = tokenizer.learn_words(usual);
-            for other in others.split(", ") {
-                let phrase = tokenizer.learn_words(other);
-                let synonyms = tokenizer.synonyms.entry(phrase[0]).or_default();
-                synonyms.push(Synonym { phrase, replacement: replacement.clone() });
+            let (preferred, synonyms) = line.split_once(": ").expect("a test reads all synonyms");
+            let replacement = tokenizer.learn_words(preferred);
+            for synonym in synonyms.split(", ") {
+                let phrase = tokenizer.learn_words(synonym);
+                let group = tokenizer.synonyms.entry(phrase[0]).or_default();
+                group.push(Synonym { phrase, replacement: replacement.clone() });
             }
         }
         tokenizer
     }
 
-    /// The tokens of a text, whose words are known from now on.
+    /// Adds a text's words to the vocabulary, and returns its normalized tokens.
     pub(super) fn learn(&mut self, text: &str) -> Vec<Token> {
         let tokens = self.learn_words(text);
         self.normalize(&tokens)
     }
 
-    pub(super) fn query(&self, text: &str) -> Query {
+    /// Tokenizes a query, and counts the words that had to be corrected or weren't recognized.
+    pub(super) fn parse_query(&self, text: &str) -> Query {
         let text: String = text.chars().take(MAX_QUERY_CHARS).collect();
-        let words = words(&text);
+        let words = split_words(&text);
+
         let mut query = Query::default();
         for word in &words {
+            let is_last_word = words.last() == Some(word);
             if let Some(token) = self.stems.get(stem(word)) {
                 query.tokens.push(*token);
-            } else if let Some(token) = self.correct(word, words.last() == Some(word)) {
+            } else if let Some(token) = self.correct_spelling(word, is_last_word) {
                 query.tokens.push(token);
                 query.corrected_words += 1;
             } else {
                 query.unknown_words += 1;
             }
         }
+
+        // Check this first, because normalizing usually removes the token.
         query.mentions_raft = query.tokens.contains(&RAFT);
         query.tokens = self.normalize(&query.tokens);
         query
     }
 
+    /// Adds a text's words to the vocabulary, and returns one token for each of them.
     fn learn_words(&mut self, text: &str) -> Vec<Token> {
-        let token = |word| {
-            let (token, count) = self.vocabulary.entry(word).or_insert_with_key(|word| {
-                let next = self.stems.len();
-                (*self.stems.entry(stem(word).into()).or_insert(next), 0)
-            });
-            *count += 1;
-            *token
-        };
-        words(text).into_iter().map(token).collect()
+        split_words(text).into_iter().map(|word| self.learn_word(word)).collect()
     }
 
-    /// Replaces synonyms, the longest first, and drops filler.
-    fn normalize(&self, mut rest: &[Token]) -> Vec<Token> {
-        let mut tokens = Vec::new();
+    /// Counts an occurrence of a word and returns its token, assigning one if its stem is new.
+    fn learn_word(&mut self, word: String) -> Token {
+        let (token, count) = self.vocabulary.entry(word).or_insert_with_key(|word| {
+            let unused_token = self.stems.len();
+            let token = *self.stems.entry(stem(word).into()).or_insert(unused_token);
+            (token, 0)
+        });
+        *count += 1;
+        *token
+    }
+
+    /// Replaces synonyms, preferring the longest phrase, and removes filler and repeated words.
+    fn normalize(&self, tokens: &[Token]) -> Vec<Token> {
+        let mut normalized = Vec::new();
+        let mut rest = tokens;
         while let Some(first) = rest.first() {
-            let synonyms = self.synonyms.get(first).into_iter().flatten();
-            let fitting = synonyms.filter(|it| rest.starts_with(&it.phrase));
-            let (length, replacement) = match fitting.max_by_key(|it| it.phrase.len()) {
+            let candidates = self.synonyms.get(first).into_iter().flatten();
+            let longest_match = candidates
+                .filter(|synonym| rest.starts_with(&synonym.phrase))
+                .max_by_key(|synonym| synonym.phrase.len());
+            let (consumed, replacement) = match longest_match {
                 Some(synonym) => (synonym.phrase.len(), &synonym.replacement[..]),
                 None => (1, &rest[..1]),
             };
-            tokens.extend(replacement);
-            rest = &rest[length..];
+            normalized.extend(replacement);
+            rest = &rest[consumed..];
         }
-        tokens.dedup();
-        if tokens.len() > 1 {
-            tokens.retain(|&token| token != RAFT);
+        normalized.dedup();
+
+        // The whole course is about Raft, so that word matters only when it stands alone.
+        if normalized.len() > 1 {
+            normalized.retain(|&token| token != RAFT);
         }
-        tokens
+        normalized
     }
 
-    /// The most frequent word that this one misspells or, if it is still being typed, begins.
-    fn correct(&self, word: &str, is_last: bool) -> Option<Token> {
-        if word.len() < MIN_TYPO_LETTERS || word.bytes().all(|it| it.is_ascii_digit()) {
+    /// Returns the token of the most frequent known word that `word` could be a misspelling of. The
+    /// user may still be typing the last word, so that one can also be a prefix.
+    fn correct_spelling(&self, word: &str, is_last_word: bool) -> Option<Token> {
+        let is_number = word.bytes().all(|byte| byte.is_ascii_digit());
+        if word.len() < MIN_CHARS_FOR_ONE_TYPO || is_number {
             return None;
         }
-        let typos = if word.len() < MIN_LETTERS_FOR_TWO_TYPOS { 1 } else { 2 };
-        let is_near = |known: &str| {
-            is_last && known.starts_with(word)
-                || known[..1] == word[..1]
-                    && known.len().abs_diff(word.len()) <= typos
-                    && strsim::osa_distance(known, word) <= typos
-        };
-        let near = self.vocabulary.iter().filter(|(known, _)| is_near(known));
-        near.max_by_key(|(_, (_, count))| count).map(|(_, (token, _))| *token)
+
+        let candidates = self.vocabulary.iter().filter(|(known, _)| {
+            (is_last_word && known.starts_with(word)) || is_misspelling_of(word, known)
+        });
+        let (_, (token, _)) = candidates.max_by_key(|(_, (_, count))| count)?;
+        Some(*token)
     }
 }
 
-/// The words of a text in lowercase. `nextIndex` and `next_index` are two words each, and the
-/// number of section 5.4.2 is one.
-fn words(text: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), ' ');
-    for letter in text.chars() {
-        if previous.is_ascii_digit() && letter == '.' {
+/// Whether `word` starts with the same character as `known` and is only a typo or two away from it.
+fn is_misspelling_of(word: &str, known: &str) -> bool {
+    let max_typos = if word.len() < MIN_CHARS_FOR_TWO_TYPOS { 1 } else { 2 };
+    known[..1] == word[..1]
+        && known.len().abs_diff(word.len()) <= max_typos
+        && strsim::osa_distance(known, word) <= max_typos
+}
+
+/// Splits text into lowercase ASCII words. `nextIndex` and `next_index` are two words each, but a
+/// section number such as 5.4.2 is one.
+fn split_words(text: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    let mut previous = ' ';
+    for current in text.chars() {
+        if previous.is_ascii_digit() && current == '.' {
             continue;
         }
-        if previous.is_ascii_lowercase() && letter.is_ascii_uppercase() {
+
+        let is_camel_case_boundary = previous.is_ascii_lowercase() && current.is_ascii_uppercase();
+        if is_camel_case_boundary {
             spaced.push(' ');
         }
-        spaced.push(if letter.is_ascii_alphanumeric() { letter.to_ascii_lowercase() } else { ' ' });
-        previous = letter;
+        if current.is_ascii_alphanumeric() {
+            spaced.push(current.to_ascii_lowercase());
+        } else {
+            spaced.push(' ');
+        }
+        previous = current;
     }
     spaced.split_whitespace().map(String::from).collect()
 }
 
-/// Removes the endings of plurals and verbs, and then those of derived words.
+/// Strips a word's suffixes, so that "replicates" and "replication" both become "replic".
 fn stem(word: &str) -> &str {
-    /// Each group with the number of letters that must remain.
-    const ENDINGS: [(&[&str], usize); 3] = [
+    /// The suffixes of adverbs, of plurals and verbs, and of derived words, in the order in which
+    /// they're removed. Each group comes with the number of characters that must remain.
+    const SUFFIX_GROUPS: [(&[&str], usize); 3] = [
         (&["ly"], 4),
         (&["s", "ing", "ed", "e", "i", "y"], 3),
         (&["ion", "at", "ment", "enc", "ent", "iz", "al"], 5),
     ];
-    // "thesis" is no plural of "these".
+
+    // Otherwise, "thesis" would get the same stem as "these".
     if word.ends_with("sis") {
         return word;
     }
+
     let mut stem = word;
-    for (endings, min_letters) in ENDINGS {
-        for ending in endings {
-            stem = stem.strip_suffix(ending).filter(|it| it.len() >= min_letters).unwrap_or(stem);
+    for (suffixes, min_stem_len) in SUFFIX_GROUPS {
+        for suffix in suffixes {
+            if let Some(shorter) = stem.strip_suffix(suffix)
+                && shorter.len() >= min_stem_len
+            {
+                stem = shorter;
+            }
         }
     }
+
+    // Drop a doubled final character, which words like "committed" and "lagging" leave behind.
     match stem.as_bytes() {
-        // "committed", "lagging"
-        [_, _, .., before, last] if before == last => &stem[..stem.len() - 1],
+        [_, _, .., second_last, last] if second_last == last => &stem[..stem.len() - 1],
         _ => stem,
     }
 }
