@@ -13,31 +13,34 @@ use crate::ui::widgets::dialog::Dialog;
 
 #[component]
 pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
-    let run = props.session.sender().reform(|_| ProgramEvent::Consent);
+    let programs = props.session.playground().programs_to_open();
+
+    let on_accept = props.session.sender().reform(|_| ProgramEvent::Consent);
     let session = props.session.clone();
-    let refuse = Callback::from(move |()| {
+    let on_decline = Callback::from(move |()| {
+        // The dialog can report that it has closed after the user has already decided.
         if session.state().asks_for_consent() {
             session.send(Input::GiveUp);
         }
     });
-    let programs = props.session.playground().programs_to_open();
+
     html! {
         <Dialog
             class="dialog consent"
             id="consent-title"
             title="This run has a program"
-            on_close={&refuse}
+            on_close={&on_decline}
         >
-            { for programs.iter().map(program) }
+            { for programs.iter().map(program_details) }
             <p>
                 { "The program can only control the simulated nodes. It can't access this page, \
                    your saved data, or the network." }
             </p>
             <div class="dialog-foot">
-                <button type="button" class="button" onclick={refuse.reform(|_| ())}>
+                <button type="button" class="button" onclick={on_decline.reform(|_| ())}>
                     { "Don't run it" }
                 </button>
-                <button type="button" class="button primary" onclick={run}>
+                <button type="button" class="button primary" onclick={on_accept}>
                     { "Run the program" }
                 </button>
             </div>
@@ -45,8 +48,9 @@ pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
     }
 }
 
-fn program(source: &Source) -> Html {
-    let whose = match (examples::unchanged(source.text()), author(source)) {
+/// Says who wrote a program, and lets the user read it before deciding.
+fn program_details(source: &Source) -> Html {
+    let authorship = match (examples::exact_match(source.text()), author(source)) {
         (Some(example), _) => format!("This is an unmodified copy of Kvorum's {}.", example.file()),
         (None, Some(name)) => {
             format!("The author is listed as “{name}”, but Kvorum can't verify that.")
@@ -54,9 +58,10 @@ fn program(source: &Source) -> Html {
         (None, None) => "This program doesn't list an author.".into(),
     };
     let lines = counted(source.text().lines().count() as u64, "line", "lines");
+
     html! {
         <div key={source.digest().0}>
-            <p>{ whose }</p>
+            <p>{ authorship }</p>
             <details>
                 <summary>{ format!("View the source ({lines})") }</summary>
                 <pre class="message-box" translate="no" tabindex="0">{ source.text() }</pre>

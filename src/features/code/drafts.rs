@@ -1,105 +1,128 @@
-//! Drafts: the editor's text, saved in the browser on every keystroke, even while it isn't a valid
-//! program.
+//! Saves the editor's text in the browser on every keystroke, even while it isn't a valid program.
 //!
-//! Editing another program starts a new draft, which replaces the oldest one.
+//! Each draft takes one of a fixed number of slots in local storage. Editing another program starts
+//! a new draft, which replaces the oldest one once the slots are full. A slot's first line holds
+//! the time and the digests of recent versions, and the text follows.
 
 use kvorum_sim::program::Source;
 
 use crate::browser::storage;
 
-const SLOTS: usize = 20;
+const SLOT_COUNT: usize = 20;
 
-/// The session storage key of the draft that this tab edits.
+/// The session storage key that says which draft this tab is editing.
 const EDITED_DRAFT_KEY: &str = "kvorum-draft";
 
-/// The run is saved a moment later than the draft, so a draft remembers several of its versions.
+/// The saved run can lag behind the saved draft, so a draft remembers several of its versions.
 const MAX_VERSIONS: usize = 4;
+
+/// Losing this many bytes is harmless, because they're quick to type again.
+const SMALL_EDIT_BYTES: usize = 80;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Draft {
-    /// `None` until something is typed.
+    /// `None` until the draft is first saved.
     slot: Option<usize>,
-    /// Milliseconds since 1970.
-    pub(super) saved: u64,
-    /// The digests of its last versions that ran, the newest first.
+    /// Milliseconds since the Unix epoch.
+    pub(super) saved_at_ms: u64,
+    /// The digests of the latest versions that ran, newest first.
     versions: Vec<u64>,
     pub(super) text: String,
 }
 
 impl Draft {
-    /// All saved drafts, the newest first.
-    pub(super) fn all() -> Vec<Self> {
-        let mut all: Vec<Self> = (0..SLOTS).filter_map(Self::read).collect();
-        tiny_sort::unstable::sort_by(&mut all, |one, other| other.saved.cmp(&one.saved));
-        all
+    /// Loads all saved drafts, newest first.
+    pub(super) fn load_all() -> Vec<Self> {
+        let mut drafts: Vec<Self> = (0..SLOT_COUNT).filter_map(Self::load).collect();
+        tiny_sort::unstable::sort_by(&mut drafts, |a, b| b.saved_at_ms.cmp(&a.saved_at_ms));
+        drafts
     }
 
-    /// Switches to the saved draft with this text, or to a new one.
-    pub(super) fn of(text: &str) -> Self {
+    /// Leaves the draft that this tab was editing, and returns the saved draft with this text or
+    /// else a new one.
+    pub(super) fn open(text: &str) -> Self {
         storage::session_remove(EDITED_DRAFT_KEY);
-        let known = Self::all().into_iter().find(|draft| draft.text == text);
-        known.unwrap_or_else(|| Self { text: text.to_string(), ..Self::default() })
+        let saved = Self::load_all().into_iter().find(|draft| draft.text == text);
+        saved.unwrap_or_else(|| Self { text: text.to_string(), ..Self::default() })
     }
 
-    /// Whether this is the draft that the tab has edited last, and the program is one of its
-    /// versions.
-    pub(super) fn is_ahead_of(&self, source: &Source) -> bool {
-        storage::session_get(EDITED_DRAFT_KEY) == self.slot.map(key)
+    /// Whether this tab was editing the draft, and `source` is one of its recent versions.
+    pub(super) fn continues_from(&self, source: &Source) -> bool {
+        storage::session_get(EDITED_DRAFT_KEY) == self.slot.map(storage_key)
             && self.versions.contains(&source.digest().0)
     }
 
-    pub(super) fn runs_as(&mut self, source: &Source) {
+    /// Remembers that `source` ran, so that the draft can be matched to its run after a reload.
+    pub(super) fn record_version(&mut self, source: &Source) {
         self.versions.insert(0, source.digest().0);
         self.versions.dedup();
         self.versions.truncate(MAX_VERSIONS);
         if self.slot.is_some() {
-            self.keep();
+            self.save();
         }
     }
 
-    /// Takes the editor's text. A change that replaces most of the text begins another draft, so
-    /// the old one is not lost.
+    /// Updates the text. Replacing most of it starts another draft, so that the old one isn't lost.
     pub(super) fn edit(&mut self, text: String) {
         if replaces_most(self.text.as_bytes(), text.as_bytes()) {
-            *self = Self { versions: std::mem::take(&mut self.versions), ..Self::of(&text) };
+            let versions = std::mem::take(&mut self.versions);
+            *self = Self { versions, ..Self::open(&text) };
         }
         self.text = text;
     }
 
-    /// Saves the draft. Returns whether the browser stored it.
-    pub(super) fn keep(&mut self) -> bool {
-        let saved = |slot: &usize| Self::read(*slot).map(|draft| draft.saved);
-        // Another tab may have used the slot meanwhile.
-        let own = self.slot.filter(|slot| saved(slot) == Some(self.saved));
-        let slot = own.or_else(|| (0..SLOTS).min_by_key(saved)).unwrap_or_default();
-        let now = js_sys::Date::now() as u64;
+    /// Saves the draft, and returns whether the browser stored it.
+    pub(super) fn save(&mut self) -> bool {
+        let slot = self.choose_slot();
+        let key = storage_key(slot);
+        let now_ms = js_sys::Date::now() as u64;
         let versions: String = self.versions.iter().map(|digest| format!(" {digest}")).collect();
-        let is_saved = storage::local_set(&key(slot), &format!("{now}{versions}\n{}", self.text));
+
+        let is_saved = storage::local_set(&key, &format!("{now_ms}{versions}\n{}", self.text));
         if is_saved {
-            (self.slot, self.saved) = (Some(slot), now);
-            storage::session_set(EDITED_DRAFT_KEY, &key(slot));
+            self.slot = Some(slot);
+            self.saved_at_ms = now_ms;
+            storage::session_set(EDITED_DRAFT_KEY, &key);
         }
         is_saved
     }
 
-    fn read(slot: usize) -> Option<Self> {
-        let stored = storage::local_get(&key(slot))?;
-        let (head, text) = stored.split_once('\n')?;
-        let mut numbers = head.split(' ').filter_map(|number| number.parse().ok());
-        let saved = numbers.next()?;
-        Some(Self { slot: Some(slot), saved, versions: numbers.collect(), text: text.to_string() })
+    /// Keeps the draft's own slot, unless another tab has written to it since. Otherwise, picks an
+    /// empty slot or the oldest one.
+    fn choose_slot(&self) -> usize {
+        let saved_at = |slot: &usize| Self::load(*slot).map(|draft| draft.saved_at_ms);
+        if let Some(slot) = self.slot
+            && saved_at(&slot) == Some(self.saved_at_ms)
+        {
+            return slot;
+        }
+        (0..SLOT_COUNT).min_by_key(saved_at).unwrap_or_default()
+    }
+
+    fn load(slot: usize) -> Option<Self> {
+        let stored = storage::local_get(&storage_key(slot))?;
+        let (header, text) = stored.split_once('\n')?;
+
+        let mut numbers = header.split(' ').filter_map(|number| number.parse().ok());
+        let saved_at_ms = numbers.next()?;
+        let versions = numbers.collect();
+        Some(Self { slot: Some(slot), saved_at_ms, versions, text: text.to_string() })
     }
 }
 
-fn key(slot: usize) -> String {
+fn storage_key(slot: usize) -> String {
     format!("kvorum-draft-{slot}")
 }
 
+/// Whether an edit replaces more than half of the old text, and more than a small amount. Everything
+/// between the common prefix and the common suffix counts as replaced.
 fn replaces_most(old: &[u8], new: &[u8]) -> bool {
-    /// Losing fewer bytes than this is harmless: they are quickly typed again.
-    const SMALL_EDIT_BYTES: usize = 80;
     let is_same = |(old, new): &(&u8, &u8)| old == new;
-    let front = old.iter().zip(new).take_while(is_same).count();
-    let back = old[front..].iter().rev().zip(new[front..].iter().rev()).take_while(is_same).count();
-    old.len() - front - back > SMALL_EDIT_BYTES.max(old.len() / 2)
+    let prefix_len = old.iter().zip(new).take_while(is_same).count();
+    let old_rest = &old[prefix_len..];
+    let new_rest = &new[prefix_len..];
+    let suffix_len = old_rest.iter().rev().zip(new_rest.iter().rev()).take_while(is_same).count();
+
+    let replaced_len = old_rest.len() - suffix_len;
+    replaced_len > SMALL_EDIT_BYTES.max(old.len() / 2)
 }

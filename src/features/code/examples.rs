@@ -1,4 +1,4 @@
-//! Recognizes the example that a program was made from.
+//! Recognizes which example a program is based on, so that it can be named and reset.
 
 use std::collections::BTreeSet;
 
@@ -6,49 +6,54 @@ use kvorum_course::{Protocol, Weakness};
 use kvorum_playground::tidy;
 use kvorum_script::examples::{EXAMPLES, Example};
 
-/// The example with exactly this text.
-pub(super) fn unchanged(text: &str) -> Option<&'static Example> {
+/// Shorter lines, such as `}`, appear in too many programs to identify one.
+const MIN_DISTINCTIVE_LINE_LEN: usize = 25;
+const MAX_NAME_LEN: usize = 28;
+
+pub(super) fn exact_match(text: &str) -> Option<&'static Example> {
     EXAMPLES.iter().find(|example| example.text == text)
 }
 
-/// The example from which a program was made: it still has half of that example's longer lines. A
-/// line that the first example has too doesn't count as a sign of another one.
+/// The example that a program is based on, meaning that the program still contains at least half of
+/// its distinctive lines.
 pub(super) fn origin(text: &str) -> Option<&'static Example> {
     let [first, others @ ..] = &EXAMPLES;
-    let (own, usual) = (longer_lines(text), longer_lines(first.text));
-    let resembles = |example: &&Example| {
-        let lines = longer_lines(example.text);
-        2 * lines.intersection(&own).count() >= lines.len()
+    let program_lines = distinctive_lines(text);
+    let first_lines = distinctive_lines(first.text);
+
+    let has_half_its_lines = |example: &&Example| {
+        let lines = distinctive_lines(example.text);
+        2 * lines.intersection(&program_lines).count() >= lines.len()
     };
-    let has_sign = |example: &&Example| {
-        longer_lines(example.text).difference(&usual).any(|line| own.contains(line))
+    // Other examples share lines with the first one, so they also need a match that it lacks.
+    let has_line_of_its_own = |example: &&Example| {
+        let lines = distinctive_lines(example.text);
+        lines.difference(&first_lines).any(|line| program_lines.contains(line))
     };
-    others.iter().filter(has_sign).chain([first]).find(resembles)
+    others.iter().filter(has_line_of_its_own).chain([first]).find(has_half_its_lines)
 }
 
-/// The classic failure of the protocol that a program was made from.
+/// The classic failure of the protocol that a program is based on.
 pub(super) fn weakness(text: &str) -> Option<&'static Weakness> {
     Protocol::named(origin(text)?.name)?.weakness.as_ref()
 }
 
-fn longer_lines(text: &str) -> BTreeSet<&str> {
-    text.lines().map(str::trim).filter(|line| line.len() > 24).collect()
+fn distinctive_lines(text: &str) -> BTreeSet<&str> {
+    text.lines().map(str::trim).filter(|line| line.len() >= MIN_DISTINCTIVE_LINE_LEN).collect()
 }
 
-/// A name for the program, such as `raft.js, changed`, or else the comment in its first line.
-pub(super) fn name(text: &str) -> String {
-    if let Some(name) =
-        Example::names().find(|name| Example::program(name).as_deref() == Some(text))
-    {
+/// Names a program after its example, as in `raft.js, changed`, or else after its opening comment.
+pub(super) fn program_name(text: &str) -> String {
+    let unedited = Example::names().find(|name| Example::program(name).as_deref() == Some(text));
+    if let Some(name) = unedited {
         return format!("{name}.js");
     }
-    match origin(text) {
-        Some(example) => format!("{}, changed", example.file()),
-        None => {
-            let comment = text.trim_start().strip_prefix("//").and_then(|rest| rest.lines().next());
-            comment.and_then(|comment| tidy(comment, 28)).unwrap_or_else(|| "Program".to_string())
-        }
+    if let Some(example) = origin(text) {
+        return format!("{}, changed", example.file());
     }
+
+    let comment = text.trim_start().strip_prefix("//").and_then(|rest| rest.lines().next());
+    comment.and_then(|comment| tidy(comment, MAX_NAME_LEN)).unwrap_or_else(|| "Program".to_string())
 }
 
 #[cfg(test)]
@@ -59,14 +64,14 @@ mod tests {
     fn a_changed_example_keeps_its_name() {
         for example in &EXAMPLES {
             let (file, text) = (example.file(), example.text);
-            assert_eq!(name(text), file);
+            assert_eq!(program_name(text), file);
             let changed = format!("// Author: Ada\n{}", text.replacen("node", "server", 3));
-            assert_eq!(name(&changed), format!("{file}, changed"));
+            assert_eq!(program_name(&changed), format!("{file}, changed"));
         }
         let switched = Example::program("paxos-without-leader").unwrap();
-        assert_eq!(name(&switched), "paxos-without-leader.js");
+        assert_eq!(program_name(&switched), "paxos-without-leader.js");
         assert_eq!(weakness(&switched).map(|weakness| weakness.words), Some("a duel"));
-        assert_eq!(name("({ start(node) {} })"), "Program");
-        assert_eq!(name("// Backup\n({})"), "Backup");
+        assert_eq!(program_name("({ start(node) {} })"), "Program");
+        assert_eq!(program_name("// Backup\n({})"), "Backup");
     }
 }

@@ -1,47 +1,57 @@
-//! The panel of the mode *Code* for a Go module: its source, read-only, the search and the report.
-//! The code is changed in the user's own editor.
+//! The *Code* panel for a Go module. It shows the source read-only, because the user changes Go
+//! code in their own editor.
 
 use std::sync::Arc;
 
 use kvorum_hub_protocol::{BuildState, LabStatus};
 use kvorum_playground::Program;
 use kvorum_sim::program::module::{Listing, ModuleRef};
-use yew::{Component, Context, Html, html};
+use yew::{Callback, Component, Context, Html, MouseEvent, html};
 
 use crate::browser::download::{download, saved_status};
 use crate::browser::{focus, go};
-use crate::features::code::finding::{Finding, mark_text};
-use crate::features::code::listing::{Marks, SourceFile};
+use crate::features::code::controls::{select_option, toolbar_button};
+use crate::features::code::listing::{Marks, ScrollRequest, SourceFile};
 use crate::features::code::props::Props;
 use crate::features::code::report::Report;
-use crate::features::code::search::Search;
+use crate::features::code::search::SearchBar;
+use crate::features::code::wrong_step::{Annotation, WrongStepCache};
 use crate::features::programs::module_runs;
 use crate::model::notice::Notice;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::selected_index;
 
-const SAVED: &str = "Module saved. To run it, drop the file onto any Kvorum page. It contains your \
+const SAVE_TOOLTIP: &str = "Save the compiled program as a file that runs on any Kvorum page";
+const USE_LATEST_TOOLTIP: &str =
+    "This run uses a different version of your code. Replay it with the version in your folder.";
+const CLOSE_TOOLTIP: &str = "Start over without this module. This run stays in Saved runs.";
+const MODULE_SAVED: &str = "Module saved. To run it, drop the file onto any Kvorum page. It contains your \
     source code, so don't publish it if your course forbids sharing solutions.";
 
 pub(crate) enum Message {
-    /// Shows the file of this index.
-    File(usize),
-    GoTo(u32),
-    /// Follows a change of the page.
+    SelectFile(usize),
+    GoToLine(u32),
+    /// Something that the panel depends on has changed in the app's state.
     Sync,
 }
 
 #[derive(Default)]
 pub(crate) struct ModulePanel {
-    /// The shown run's program and its source.
-    shown: Option<(Program, Arc<Listing>)>,
-    /// The program at the last [`Message::Sync`]. Only its change ends a search.
-    synced: Option<Program>,
-    file: usize,
-    finding: Finding,
+    shown: Option<ShownModule>,
+    /// The program at the last [`Message::Sync`].
+    synced_program: Option<Program>,
+    file_index: usize,
+    wrong_step: WrongStepCache,
     marks: Marks,
-    /// The marked line that was last scrolled to.
-    followed: Option<u32>,
+    /// The marked line that the panel last scrolled to on its own.
+    followed_line: Option<u32>,
+}
+
+/// The run's program and its source code.
+#[derive(PartialEq)]
+struct ShownModule {
+    program: Program,
+    listing: Arc<Listing>,
 }
 
 impl Component for ModulePanel {
@@ -56,44 +66,39 @@ impl Component for ModulePanel {
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
         match message {
-            Message::File(file) => self.file = file,
-            Message::GoTo(line) => {
+            Message::SelectFile(index) => self.file_index = index,
+            Message::GoToLine(line) => {
                 self.reveal(line);
                 focus::set_when_rendered(".listing");
             }
             Message::Sync => {
-                let pool = &ctx.props().pool;
-                self.look(ctx);
-                let program = self.shown.as_ref().map(|(program, _)| program.clone());
-                let has_changed = std::mem::replace(&mut self.synced, program) != self.synced;
-                let is_outdated = || self.synced.iter().any(|program| !pool.has_searched(program));
-                if has_changed && pool.status().is_busy() && is_outdated() {
-                    pool.stop();
-                }
-                self.finding.explain(&ctx.props().session);
+                self.follow_run(ctx.props());
+                self.stop_outdated_search(ctx.props());
+                self.wrong_step.request_explanation(&ctx.props().session);
             }
         }
         true
     }
 
     fn changed(&mut self, ctx: &Context<Self>, _: &Props) -> bool {
-        self.look(ctx);
+        self.follow_run(ctx.props());
         true
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let Props { session, pool, is_shown, .. } = ctx.props();
         let lab = session.state().lab();
+
         html! {
             <section class="workbench" aria-label="Code" hidden={!is_shown}>
-                if let Some((program, listing)) = &self.shown {
+                if let Some(ShownModule { program, listing }) = &self.shown {
                     { self.toolbar(ctx, listing, lab.as_ref()) }
                     <SourceFile
                         listing={Arc::clone(listing)}
-                        file={self.file}
+                        file_index={self.file_index}
                         marks={self.marks.clone()}
                     />
-                    <Search
+                    <SearchBar
                         pool={pool.clone()}
                         program={program.clone()}
                         weakness={None}
@@ -112,134 +117,154 @@ impl Component for ModulePanel {
 
 impl ModulePanel {
     fn toolbar(&self, ctx: &Context<Self>, listing: &Listing, lab: Option<&LabStatus>) -> Html {
-        let Some(module) = self.shown.as_ref().and_then(|(program, _)| program.source.module())
+        let Some(module) = self.shown.as_ref().and_then(|shown| shown.program.source.module())
         else {
             return Html::default();
         };
-        let with_session = |work: fn(&Session, ModuleRef)| {
-            let session = ctx.props().session.clone();
-            move |_| work(&session, module)
-        };
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
-        // new element.
-        let options = listing.files.iter().enumerate().map(|(place, file)| {
-            let selected = place == self.file;
-            html! { <option key={format!("{place} {selected}")} {selected}>{ &file.name }</option> }
-        });
-        let onchange = ctx.link().callback(|event| Message::File(selected_index(event)));
+        let session = &ctx.props().session;
         let is_building = lab.is_some_and(|lab| lab.build == BuildState::Running);
         let is_outdated = lab.is_some_and(|lab| lab.program.digest != module.digest)
-            && ctx.props().session.playground().progress().is_none();
+            && session.playground().progress().is_none();
+
+        let on_click = |action: fn(&Session, ModuleRef)| {
+            let session = session.clone();
+            Callback::from(move |_: MouseEvent| action(&session, module))
+        };
+        let on_save = on_click(save_module);
+        let on_use_latest = on_click(|session, _| module_runs::run_latest_build(session));
+        let on_close = on_click(|session, _| module_runs::leave(session));
+
         html! {
             <div class="row workbench-bar">
                 <h2>
                     { format!("Go, {} ", module.part) }
-                    <span class="quiet" role="status">
-                        { is_building.then_some("Building…") }
-                    </span>
+                    <span class="quiet" role="status">{ is_building.then_some("Building…") }</span>
                 </h2>
-                <select class="compact" aria-label="File" translate="no" {onchange}>
-                    { for options }
-                </select>
-                <button
-                    type="button"
-                    class="button text compact"
-                    onclick={with_session(save)}
-                    title="Save the compiled program as a file that runs on any Kvorum page"
-                >
-                    { "Save module" }
-                </button>
+                { self.file_select(ctx, listing) }
+                { toolbar_button("Save module", SAVE_TOOLTIP, on_save) }
                 if is_outdated {
-                    <button
-                        type="button"
-                        class="button text compact"
-                        onclick={with_session(|session, _| module_runs::run_last_build(session))}
-                        title="This run uses a different version of your code. Replay it with the \
-                            version in your folder."
-                    >
-                        { "Use latest build" }
-                    </button>
+                    { toolbar_button("Use latest build", USE_LATEST_TOOLTIP, on_use_latest) }
                 } else if lab.is_none() {
-                    <button
-                        type="button"
-                        class="button text compact"
-                        onclick={with_session(|session, _| module_runs::leave(session))}
-                        title="Start over without this module. This run stays in Saved runs."
-                    >
-                        { "Close module" }
-                    </button>
+                    { toolbar_button("Close module", CLOSE_TOOLTIP, on_close) }
                 }
             </div>
         }
     }
 
+    fn file_select(&self, ctx: &Context<Self>, listing: &Listing) -> Html {
+        let options = listing.files.iter().enumerate().map(|(index, file)| {
+            select_option(&index.to_string(), &file.name, index == self.file_index)
+        });
+        let onchange = ctx.link().callback(|event| Message::SelectFile(selected_index(event)));
+
+        html! {
+            <select class="compact" aria-label="File" translate="no" {onchange}>
+                { for options }
+            </select>
+        }
+    }
+
     fn report(&self, ctx: &Context<Self>, lab: Option<&LabStatus>) -> Html {
         if let Some(BuildState::Failed(message)) = lab.map(|lab| &lab.build) {
-            return html! {
-                <div
-                    class="message-box workbench-report"
-                    data-tone="fault"
-                    tabindex="0"
-                    role="group"
-                    aria-label="Report"
-                >
-                    <div role="status"><h3>{ "Build failed" }</h3></div>
-                    <pre translate="no">{ message }</pre>
-                    <p>
-                        { "The nodes are still running the last successful build, which is shown \
-                           above." }
-                    </p>
-                </div>
-            };
+            return build_error(message);
         }
-        Report::new(ctx.props(), &self.finding, ctx.link().callback(Message::GoTo)).view()
+
+        let on_go_to_line = ctx.link().callback(Message::GoToLine);
+        Report::new(&ctx.props().session, self.wrong_step.step.as_ref(), on_go_to_line).view()
     }
 
-    /// Derives the source, the finding and the marks from the run.
-    fn look(&mut self, ctx: &Context<Self>) {
-        let Props { session, is_shown, .. } = ctx.props();
-        if !is_shown {
+    /// If the program has just changed, stops a search that's still running on an earlier one.
+    fn stop_outdated_search(&mut self, Props { pool, .. }: &Props) {
+        let program = self.shown.as_ref().map(|shown| shown.program.clone());
+        if program == self.synced_program {
             return;
         }
-        let program = session.playground().program();
-        let shown =
-            program.and_then(|program| program.source.listing().map(|listing| (program, listing)));
-        if shown != self.shown {
-            let name = |(_, listing): &(_, Arc<Listing>), place: usize| {
-                listing.files.get(place).map(|file| file.name.clone())
-            };
-            let before = self.shown.as_ref().and_then(|shown| name(shown, self.file));
-            let mut files = shown.iter().flat_map(|(_, listing)| &listing.files);
-            self.file = files.position(|file| Some(&file.name) == before.as_ref()).unwrap_or(0);
-            (self.shown, self.marks.revealed, self.followed) = (shown, None, None);
-        }
-        let playground = session.playground();
-        self.finding.update(&playground, false);
-        let wrong = self.finding.wrong.as_ref();
-        self.marks.wrong = wrong.and_then(|step| Some((step.lines.first()?.0, mark_text(step))));
-        self.marks.ran = ctx.props().lines_that_ran(&playground).to_vec();
-        let line =
-            self.marks.wrong.as_ref().map(|wrong| wrong.0).or(self.marks.ran.last().copied());
-        if std::mem::replace(&mut self.followed, line) != line
-            && let Some(line) = line
+        self.synced_program = program;
+
+        if pool.status().is_busy()
+            && let Some(program) = &self.synced_program
+            && !pool.has_searched(program)
         {
-            self.reveal(line);
+            pool.stop();
         }
     }
 
-    /// Shows the file of a line, and scrolls to the line.
-    fn reveal(&mut self, line: u32) {
-        let files = self.shown.as_ref().map_or(&[][..], |(_, listing)| &listing.files);
-        if let Some(file) = files.iter().rposition(|file| file.offset < line) {
-            let request = self.marks.revealed.map_or(0, |(_, request)| request.wrapping_add(1));
-            (self.file, self.marks.revealed) = (file, Some((line, request)));
+    /// Updates the source and its marks from the run, and scrolls to a newly marked line.
+    fn follow_run(&mut self, props: &Props) {
+        if !props.is_shown {
+            return;
         }
+
+        let playground = props.session.playground();
+        let module = playground.program().and_then(|program| {
+            let listing = program.source.listing()?;
+            Some(ShownModule { program, listing })
+        });
+        if module != self.shown {
+            self.switch_module(module);
+        }
+
+        self.wrong_step.update(&playground, false);
+        self.marks.annotation = self.wrong_step.step.as_ref().and_then(Annotation::for_step);
+        self.marks.lines_that_ran = props.lines_that_ran(&playground).to_vec();
+
+        let faulty_line = self.marks.annotation.as_ref().map(|annotation| annotation.line);
+        let line_to_follow = faulty_line.or(self.marks.lines_that_ran.last().copied());
+        if line_to_follow != self.followed_line {
+            self.followed_line = line_to_follow;
+            if let Some(line) = line_to_follow {
+                self.reveal(line);
+            }
+        }
+    }
+
+    /// Shows another module's source, staying on the file with the same name if it has one.
+    fn switch_module(&mut self, module: Option<ShownModule>) {
+        let open_file =
+            self.shown.as_ref().and_then(|shown| shown.listing.files.get(self.file_index));
+        let open_name = open_file.map(|file| &file.name);
+        let same_file = module.as_ref().and_then(|module| {
+            module.listing.files.iter().position(|file| Some(&file.name) == open_name)
+        });
+
+        self.file_index = same_file.unwrap_or(0);
+        self.shown = module;
+        self.marks.scroll_request = None;
+        self.followed_line = None;
+    }
+
+    /// Opens the file that contains `line`, and scrolls to that line.
+    fn reveal(&mut self, line: u32) {
+        let Some(shown) = &self.shown else { return };
+        let Some(index) = shown.listing.files.iter().rposition(|file| file.offset < line) else {
+            return;
+        };
+
+        let id = self.marks.scroll_request.map_or(0, |previous| previous.id.wrapping_add(1));
+        self.file_index = index;
+        self.marks.scroll_request = Some(ScrollRequest { line, id });
     }
 }
 
-fn save(session: &Session, module: ModuleRef) {
+fn build_error(message: &str) -> Html {
+    html! {
+        <div
+            class="message-box workbench-report"
+            data-tone="fault"
+            tabindex="0"
+            role="group"
+            aria-label="Report"
+        >
+            <div role="status"><h3>{ "Build failed" }</h3></div>
+            <pre translate="no">{ message }</pre>
+            <p>{ "The nodes are still running the last successful build, which is shown above." }</p>
+        </div>
+    }
+}
+
+fn save_module(session: &Session, module: ModuleRef) {
     if let Some(file) = go::module_file(module.digest) {
         download(&format!("kvorum-{}.wasm", module.digest), file);
-        session.send(Notice::info(saved_status(SAVED.to_string())));
+        session.send(Notice::info(saved_status(MODULE_SAVED.to_string())));
     }
 }

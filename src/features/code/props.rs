@@ -1,4 +1,4 @@
-//! The properties of both panels of the mode *Code*: the editor, and the source of a Go module.
+//! The properties that the JavaScript editor and the Go module panel share.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,7 +16,7 @@ pub(crate) struct Props {
     pub(crate) pool: WorkerPool,
     /// The panel puts the callback for `Effect::SyncEditor` here.
     pub(crate) on_sync: Rc<RefCell<Callback<()>>>,
-    /// In other modes the panel is hidden, and the editor keeps its place and its undo history.
+    /// Other modes only hide the panel, so that the editor keeps its position and undo history.
     pub(crate) is_shown: bool,
     /// Whether the panel follows the lines that just ran while the cluster plays.
     pub(crate) follows: bool,
@@ -24,7 +24,7 @@ pub(crate) struct Props {
     pub(crate) solutions: StoredSolutions,
 }
 
-/// A panel reads the session directly, so it must render with the page whenever it is visible.
+/// A panel reads the session directly, so it must render with the app whenever it's visible.
 impl PartialEq for Props {
     fn eq(&self, other: &Self) -> bool {
         !self.is_shown && !other.is_shown
@@ -32,9 +32,11 @@ impl PartialEq for Props {
 }
 
 impl Props {
-    /// The lines to mark because they just ran.
+    /// The lines that just ran. During playback, they're only marked if the panel follows them.
     pub(super) fn lines_that_ran<'a>(&self, playground: &'a Playground) -> &'a [u32] {
-        let ran = playground.lines_that_ran().filter(|_| self.follows || !playground.is_playing());
-        ran.map_or(&[], |(_, lines)| lines)
+        if playground.is_playing() && !self.follows {
+            return &[];
+        }
+        playground.lines_that_ran().map_or(&[], |(_, lines)| lines)
     }
 }

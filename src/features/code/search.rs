@@ -1,19 +1,20 @@
-//! The search for a trial that breaks the program in the editor.
+//! The controls that search for a counterexample to the program in the panel.
 
 use kvorum_course::Weakness;
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Program;
 use kvorum_playground::search::coordinator::{SearchPhase, Status};
-use kvorum_playground::search::shard::Search as Trials;
+use kvorum_playground::search::shard::Search;
 use kvorum_sim::check::Property;
-use yew::{Callback, Html, Properties, component, html, use_state};
+use yew::{Callback, Html, MouseEvent, Properties, component, html, use_state};
 
 use crate::browser::focus;
+use crate::features::code::controls::select_option;
 use crate::features::search::worker_pool::{WorkerPool, use_status};
 use crate::ui::widgets::events::selected_index;
 
 /// The violations that the user can search for.
-const AIMS: [(&str, Option<Property>); 5] = [
+const TARGETS: [(&str, Option<Property>); 5] = [
     ("any violation", None),
     ("two leaders", Some(Property::ElectionSafety)),
     ("a lost entry", Some(Property::LeaderCompleteness)),
@@ -25,93 +26,120 @@ const AIMS: [(&str, Option<Property>); 5] = [
 pub(super) struct Props {
     pub(super) pool: WorkerPool,
     pub(super) program: Program,
-    /// The classic failure of its protocol, which is offered first.
+    /// The classic failure of the program's protocol, which is offered as the first target.
     pub(super) weakness: Option<&'static Weakness>,
     pub(super) is_valid: bool,
 }
 
-fn trials_for(wanted: Option<Property>) -> Trials {
-    Trials { wanted, ..Trials::for_programs() }
+/// The target that the user chose from the list.
+#[derive(Clone, Copy)]
+struct Selection {
+    index: usize,
+    /// The list depends on the weakness, so the choice lapses when another protocol is opened.
+    weakness: Option<&'static Weakness>,
 }
 
 #[component]
-pub(super) fn Search(props: &Props) -> Html {
-    let aim = use_state(|| None);
+pub(super) fn SearchBar(props: &Props) -> Html {
+    let selection = use_state(|| None::<Selection>);
     let status = use_status(&props.pool);
-    let find = {
-        let (pool, program) = (props.pool.clone(), props.program.clone());
-        Callback::from(move |trials: Trials| {
-            if pool.status().is_busy() {
-                return pool.stop();
-            }
-            // Move the focus, since the button “Find two leaders” is about to disappear.
-            focus::set(".workbench-search > button");
-            pool.begin_for_program(&program, &trials);
-        })
-    };
+
     let weakness = props.weakness;
-    let usual = AIMS.iter().map(|(words, wanted)| (*words, trials_for(*wanted)));
-    let aims: Vec<_> = weakness
-        .map(|weakness| (weakness.words, weakness.search()))
-        .into_iter()
-        .chain(usual)
-        .collect();
-    // A choice lasts until another protocol is opened.
-    let chosen = aim.filter(|(of, _)| *of == weakness).map_or(0, |(_, place)| place);
-    let trials = aims.get(chosen).map(|(_, trials)| trials.clone()).unwrap_or_default();
-    let onchange = move |event| aim.set(Some((weakness, selected_index(event))));
-    // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new
-    // element.
-    let option = |(place, (words, _)): (usize, &(&str, Trials))| {
-        let selected = place == chosen;
-        html! {
-            <option key={format!("{words} {selected}")} {selected}>{ words.to_string() }</option>
-        }
+    let targets = labeled_searches(weakness);
+    let selected = match *selection {
+        Some(choice) if choice.weakness == weakness => choice.index,
+        _ => 0,
     };
-    let is_current = props.pool.has_searched(&props.program);
-    let is_vote =
-        matches!(&status.stage, SearchPhase::Found(find) if find.property == Property::OneVote);
+    let search = targets.get(selected).map(|(_, search)| search.clone()).unwrap_or_default();
+    let options = targets
+        .iter()
+        .enumerate()
+        .map(|(index, (label, _))| select_option(label, label, index == selected));
+
+    let is_status_current = props.pool.has_searched(&props.program);
+    let found_double_vote =
+        matches!(&status.stage, SearchPhase::Found(found) if found.property == Property::OneVote);
+
+    let toggle_search = start_or_stop_search(props);
+    let on_find = toggle_search.reform(move |_| search.clone());
+    let on_select = move |event| {
+        selection.set(Some(Selection { index: selected_index(event), weakness }));
+    };
+
     html! {
         <div class="row workbench-search">
             <button
                 type="button"
                 class="button compact primary"
                 disabled={!props.is_valid}
-                onclick={find.reform(move |_| trials.clone())}
+                onclick={on_find}
                 title="Inject random faults until a property is violated, then shrink the failing \
                     run"
             >
                 { if status.is_busy() { "Stop" } else { "Find a counterexample" } }
             </button>
-            <select class="compact" aria-label="What to search for" {onchange}>
-                { for aims.iter().enumerate().map(option) }
+            <select class="compact" aria-label="What to search for" onchange={on_select}>
+                { for options }
             </select>
             <span class="quiet" role="status" aria-busy={status.is_busy().to_string()}>
-                { is_current.then(|| words(&status)) }
+                { is_status_current.then(|| status_text(&status)) }
             </span>
-            if is_current && is_vote {
-                <button
-                    type="button"
-                    class="button compact"
-                    onclick={find.reform(|_| trials_for(Some(Property::ElectionSafety)))}
-                    title="Search for a run in which the second vote decides an election"
-                >
-                    { "Find two leaders" }
-                </button>
-            }
+            if is_status_current && found_double_vote { { two_leaders_button(&toggle_search) } }
         </div>
     }
 }
 
-fn words(status: &Status) -> String {
-    let trials = counted(status.runs, "run", "runs");
+/// The searches to choose from, starting with the one for the protocol's classic failure.
+fn labeled_searches(weakness: Option<&'static Weakness>) -> Vec<(&'static str, Search)> {
+    let classic = weakness.map(|weakness| (weakness.words, weakness.search()));
+    let general = TARGETS.iter().map(|(label, property)| (*label, search_for(*property)));
+    classic.into_iter().chain(general).collect()
+}
+
+/// A search for a violation of `property`, or for any violation if it's `None`.
+fn search_for(property: Option<Property>) -> Search {
+    Search { wanted: property, ..Search::for_programs() }
+}
+
+fn start_or_stop_search(props: &Props) -> Callback<Search> {
+    let pool = props.pool.clone();
+    let program = props.program.clone();
+
+    Callback::from(move |search: Search| {
+        if pool.status().is_busy() {
+            return pool.stop();
+        }
+
+        // The focus may be on *Find two leaders*, which is about to disappear.
+        focus::set(".workbench-search > button");
+        pool.begin_for_program(&program, &search);
+    })
+}
+
+/// Follows up on a double vote by searching for the harm that it can do.
+fn two_leaders_button(on_search: &Callback<Search>) -> Html {
+    let onclick = on_search.reform(|_: MouseEvent| search_for(Some(Property::ElectionSafety)));
+    html! {
+        <button
+            type="button"
+            class="button compact"
+            {onclick}
+            title="Search for a run in which the second vote decides an election"
+        >
+            { "Find two leaders" }
+        </button>
+    }
+}
+
+fn status_text(status: &Status) -> String {
+    let runs = counted(status.runs, "run", "runs");
     match &status.stage {
         SearchPhase::None => String::new(),
-        SearchPhase::Searching => format!("{trials} so far…"),
+        SearchPhase::Searching => format!("{runs} so far…"),
         SearchPhase::Shrinking(..) => "Found one. Shrinking it…".to_string(),
-        SearchPhase::Found(_) => format!("Found after {trials}."),
-        SearchPhase::Over => format!("Nothing found in {trials}."),
-        SearchPhase::Stopped(_) => format!("Stopped after {trials}."),
-        SearchPhase::Failed(why) => format!("The search stopped: {why}."),
+        SearchPhase::Found(_) => format!("Found after {runs}."),
+        SearchPhase::Over => format!("Nothing found in {runs}."),
+        SearchPhase::Stopped(_) => format!("Stopped after {runs}."),
+        SearchPhase::Failed(reason) => format!("The search stopped: {reason}."),
     }
 }

@@ -1,14 +1,15 @@
-//! The toolbar above the editor: the program's name, the nodes that run it, and buttons to open and
-//! save.
+//! The toolbar above the editor, which names the program, chooses the nodes that run it, and opens
+//! or saves it.
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Program;
 use kvorum_raft::NodeId;
 use kvorum_script::examples::{EXAMPLES, Example};
-use yew::{Callback, Html, Properties, component, html, use_state};
+use yew::{Callback, Html, MouseEvent, Properties, component, html, use_state};
 
 use crate::browser::clock;
 use crate::browser::download::download;
+use crate::features::code::controls::{select_option, toolbar_button};
 use crate::features::code::drafts::Draft;
 use crate::features::code::examples;
 use crate::features::runs::share::open_button;
@@ -20,97 +21,74 @@ use crate::ui::widgets::events::{selected_index, set_state, switch_off};
 pub(super) struct Props {
     pub(super) session: Session,
     pub(super) program: Program,
-    /// The number of nodes.
-    pub(super) size: u32,
+    pub(super) cluster_size: u32,
     pub(super) on_open: Callback<String>,
-    pub(super) on_nodes: Callback<Vec<NodeId>>,
-    /// Opens the first exercise of *Build it* that is not passed yet.
-    pub(super) on_build: Callback<()>,
+    pub(super) on_select_nodes: Callback<Vec<NodeId>>,
+    pub(super) on_open_exercises: Callback<()>,
 }
 
 #[component]
 pub(super) fn Toolbar(props: &Props) -> Html {
-    let is_open = use_state(|| false);
-    let set_open = set_state(&is_open);
+    let is_dialog_open = use_state(|| false);
+
     let source = props.program.source.clone();
-    let name = examples::name(source.text());
-    let origin = examples::origin(source.text());
-    let original = origin.map(|example| example.text).filter(|text| *text != source.text());
-    let reset = props.on_open.reform(move |_| original.unwrap_or_default().to_string());
-    let file = origin.map_or_else(|| "program.js".to_string(), Example::file);
-    let save = move |_| download(&file, source.text());
+    let name = examples::program_name(source.text());
+    let example = examples::origin(source.text());
+    let unedited_text = example.map(|example| example.text).filter(|text| *text != source.text());
+    let file_name = example.map_or_else(|| "program.js".to_string(), Example::file);
+
+    let on_reset = props.on_open.reform(move |_| unedited_text.unwrap_or_default().to_string());
+    let on_open_dialog = set_state(&is_dialog_open).reform(|_| true);
+    let on_save = Callback::from(move |_: MouseEvent| download(&file_name, source.text()));
+    let on_exercises = props.on_open_exercises.reform(|_| ());
+
     html! {
         <div class="row workbench-bar">
             <h2>{ name }</h2>
-            { nodes(props) }
+            { node_select(props) }
             <button
                 type="button"
                 class="button text compact"
-                disabled={original.is_none()}
-                onclick={reset}
+                disabled={unedited_text.is_none()}
+                onclick={on_reset}
                 title="Restore the example. Your version stays available under “Open…”."
             >
                 { "Reset" }
             </button>
-            <button
-                type="button"
-                class="button text compact"
-                aria-haspopup="dialog"
-                onclick={set_open.reform(|_| true)}
-            >
+            <button type="button" class="button text compact" aria-haspopup="dialog" onclick={on_open_dialog}>
                 { "Open…" }
             </button>
-            <button
-                type="button"
-                class="button text compact"
-                onclick={save}
-                title="Save the program as a file"
-            >
-                { "Save" }
-            </button>
-            <button
-                type="button"
-                class="button text compact"
-                onclick={props.on_build.reform(|_| ())}
-                title="Build it: write your own Raft in eight exercises"
-            >
-                { "Exercises" }
-            </button>
-            if *is_open {
+            { toolbar_button("Save", "Save the program as a file", on_save) }
+            { toolbar_button("Exercises", "Build it: write your own Raft in eight exercises", on_exercises) }
+            if *is_dialog_open {
                 <OpenProgramDialog
                     session={props.session.clone()}
                     on_open={props.on_open.clone()}
-                    on_close={switch_off(&is_open)}
+                    on_close={switch_off(&is_dialog_open)}
                 />
             }
         </div>
     }
 }
 
-/// The choice of the nodes that run the program: all, or the first few.
-fn nodes(props: &Props) -> Html {
-    let chosen = &props.program.nodes;
+/// Lets the user run the program on all nodes, which is the empty list, or on the first few.
+fn node_select(props: &Props) -> Html {
+    let selected = &props.program.nodes;
     let mut choices: Vec<Vec<NodeId>> =
-        (0..props.size).map(|count| (1..=count).map(NodeId).collect()).collect();
-    if !choices.contains(chosen) {
-        choices.push(chosen.clone());
+        (0..props.cluster_size).map(|count| (1..=count).map(NodeId).collect()).collect();
+    if !choices.contains(selected) {
+        choices.push(selected.clone());
     }
+
     let option = |nodes: &Vec<NodeId>| {
-        let words = match nodes[..] {
-            [] => "on all nodes".to_string(),
-            [only] => format!("on {only}"),
-            [NodeId(1), .., last] if last.0 as usize == nodes.len() => format!("on n1 to {last}"),
-            _ => format!("on {} nodes", nodes.len()),
-        };
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
-        // new element.
-        let selected = nodes == chosen;
-        html! { <option key={format!("{words} {selected}")} {selected}>{ words.clone() }</option> }
+        let label = nodes_label(nodes);
+        select_option(&label, &label, nodes == selected)
     };
     let options: Html = choices.iter().map(option).collect();
     let onchange = props
-        .on_nodes
+        .on_select_nodes
         .reform(move |event| choices.get(selected_index(event)).cloned().unwrap_or_default());
+
     html! {
         <select
             class="compact"
@@ -123,37 +101,36 @@ fn nodes(props: &Props) -> Html {
     }
 }
 
+fn nodes_label(nodes: &[NodeId]) -> String {
+    match nodes {
+        [] => "on all nodes".to_string(),
+        [only] => format!("on {only}"),
+        [NodeId(1), .., last] if last.0 as usize == nodes.len() => format!("on n1 to {last}"),
+        _ => format!("on {} nodes", nodes.len()),
+    }
+}
+
 #[derive(Properties, PartialEq)]
-struct OpenProps {
+struct DialogProps {
     session: Session,
     on_open: Callback<String>,
     on_close: Callback<()>,
 }
 
-/// The dialog with the examples, the drafts, and a file to choose.
+/// Lets the user open an example, one of their drafts, or a file.
 #[component]
-fn OpenProgramDialog(props: &OpenProps) -> Html {
-    let drafts = Draft::all();
-    let row = |name: String, about: String, text: &str| {
-        let (text, on_open) = (text.to_string(), props.on_open.clone());
-        let onclick = props.on_close.reform(move |_| on_open.emit(text.clone()));
-        html! {
-            <li>
-                <button type="button" class="menu-item" {onclick}>
-                    <b>{ name }</b>
-                    { " " }
-                    <small>{ about }</small>
-                </button>
-            </li>
-        }
-    };
-    let draft = |draft: &Draft| {
-        let saved = clock::format_local_time(draft.saved as f64);
+fn OpenProgramDialog(props: &DialogProps) -> Html {
+    let drafts = Draft::load_all();
+    let draft_row = |draft: &Draft| {
+        let saved_at = clock::format_local_time(draft.saved_at_ms as f64);
         let lines = counted(draft.text.lines().count() as u64, "line", "lines");
-        row(examples::name(&draft.text), format!("{lines}, {saved}"), &draft.text)
+        let name = examples::program_name(&draft.text);
+        program_row(props, &name, &format!("{lines}, {saved_at}"), &draft.text)
     };
-    let example_rows =
-        EXAMPLES.iter().map(|example| row(example.file(), example.about.into(), example.text));
+    let example_rows = EXAMPLES
+        .iter()
+        .map(|example| program_row(props, &example.file(), example.about, example.text));
+
     html! {
         <Dialog
             class="dialog small programs"
@@ -168,7 +145,7 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
             if !drafts.is_empty() {
                 <div class="group">
                     <h3>{ "Your drafts in this browser" }</h3>
-                    <ul role="list">{ for drafts.iter().map(draft) }</ul>
+                    <ul role="list">{ for drafts.iter().map(draft_row) }</ul>
                 </div>
             }
             <div
@@ -177,5 +154,22 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
                 { open_button(&props.session, props.on_close.clone()) }
             </div>
         </Dialog>
+    }
+}
+
+/// A list item that opens `text` in the editor and closes the dialog.
+fn program_row(props: &DialogProps, name: &str, description: &str, text: &str) -> Html {
+    let text = text.to_string();
+    let on_open = props.on_open.clone();
+    let onclick = props.on_close.reform(move |_| on_open.emit(text.clone()));
+
+    html! {
+        <li>
+            <button type="button" class="menu-item" {onclick}>
+                <b>{ name }</b>
+                { " " }
+                <small>{ description }</small>
+            </button>
+        </li>
     }
 }

@@ -1,5 +1,5 @@
-//! An exercise of *Build it* in the mode *Code*: the student's work and its test. `view.rs` renders
-//! it around the editor.
+//! The state of a *Build it* exercise: the student's program, their hints, and their test results.
+//! `view` renders it around the editor.
 
 mod view;
 
@@ -13,244 +13,304 @@ use crate::browser::{clock, dom, focus, storage};
 use crate::features::code::props::Props;
 use crate::features::course::homework::is_locked;
 use crate::features::course::homework::student::answer::note_pass;
-use crate::features::programs::trials::{self, Report};
+use crate::features::programs::trials::{self, WorkerReport};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::versions::Versions;
 use crate::ui::widgets::other_versions::VersionChoice;
 
 pub(crate) enum ExerciseMessage {
-    /// Begins the test, or stops it.
-    Test,
-    Report(Report),
-    /// Plays the trial that even the solution fails.
-    Epilogue,
-    Hint,
-    /// Opens or closes the confirmation before the solution is shown.
-    Confirm(bool),
-    Solution,
+    /// Starts the tests, or stops them if they're running.
+    ToggleTests,
+    Worker(WorkerReport),
+    /// Shows the scenario that even the solution fails.
+    ShowEpilogue,
+    ShowHint,
+    /// Opens or closes the question that's asked before the solution is shown.
+    ConfirmSolution(bool),
+    ShowSolution,
     /// Goes back from the solution to the student's own program.
-    Own,
+    ShowOwnProgram,
     /// Resets the program to the starter code, or undoes the reset.
-    Reset,
+    ToggleReset,
     HandIn,
     Version(VersionChoice),
 }
 
 pub(super) struct ExerciseState {
-    pub(super) exercise: &'static Exercise,
-    /// How many hints were taken.
-    hints: usize,
-    is_confirming: bool,
-    /// The numbers of the passed exercises.
-    passed: Vec<usize>,
-    /// The worker that tests the program, and how many trials it has played.
-    test: Option<(WorkerHandle, u64)>,
-    /// The verdict on the program in the editor.
+    exercise: &'static Exercise,
+    hints_taken: usize,
+    is_confirming_solution: bool,
+    /// The numbers of all the exercises that the student has passed.
+    passed_exercises: Vec<usize>,
+    running_tests: Option<RunningTests>,
+    /// The test result for the program in the editor.
     verdict: Option<Verdict>,
-    /// Whether the epilogue was played after this verdict.
-    has_seen_loss: bool,
-    /// The program of a student who has passed, while the editor shows the solution to compare
-    /// with.
-    own: Option<String>,
+    /// Whether the student has watched the epilogue since getting this verdict.
+    has_seen_epilogue: bool,
+    /// The student's passing program, set aside while the editor shows the solution for comparison.
+    own_program: Option<String>,
     /// The program before a reset, kept for undo until the starter code is edited.
     before_reset: Option<String>,
     stopwatch: Stopwatch,
     pub(super) versions: Versions,
 }
 
+struct RunningTests {
+    /// Dropping the worker stops the tests.
+    _worker: WorkerHandle,
+    finished: u64,
+}
+
 impl ExerciseState {
     /// Starts or resumes an exercise. Also returns the text for the editor.
-    pub(super) fn begin(exercise: &'static Exercise, props: &Props) -> (Self, String) {
-        let (hints, text) = read_stored(exercise).unwrap_or_else(|| (0, exercise.start()));
-        let mut work = Self {
+    pub(super) fn open(exercise: &'static Exercise, props: &Props) -> (Self, String) {
+        let (hints_taken, text) =
+            load_hints_and_program(exercise).unwrap_or_else(|| (0, exercise.start()));
+        let mut state = Self {
             exercise,
-            hints,
-            is_confirming: false,
-            passed: Vec::new(),
-            test: None,
+            hints_taken,
+            is_confirming_solution: false,
+            passed_exercises: Vec::new(),
+            running_tests: None,
             verdict: None,
-            has_seen_loss: false,
-            own: None,
+            has_seen_epilogue: false,
+            own_program: None,
             before_reset: None,
             stopwatch: Stopwatch::default(),
             versions: Versions::new(&storage_key(exercise), text.clone()),
         };
-        work.read_progress(props);
-        work.note_work(props);
-        (work, text)
+
+        state.load_passed_exercises(props);
+        state.track_working_time(props);
+        (state, text)
     }
 
-    /// Handles an edit. Returns whether the browser saved the text.
-    pub(super) fn edit(&mut self, text: &str, props: &Props) -> bool {
-        (self.test, self.verdict, self.has_seen_loss) = (None, None, false);
-        self.own.take_if(|_| text != self.exercise.solution());
-        self.before_reset.take_if(|_| text != self.exercise.start());
-        self.note_work(props);
-        self.keep(text)
+    pub(super) fn id(&self) -> &'static str {
+        self.exercise.id
     }
 
-    /// Returns new text for the editor, if the message replaces the program.
+    /// Discards whatever applied to the previous text, and saves the new text. Returns whether the
+    /// browser stored it.
+    pub(super) fn on_edit(&mut self, text: &str, props: &Props) -> bool {
+        self.running_tests = None;
+        self.clear_verdict();
+        if self.own_program.is_some() && text != self.exercise.solution() {
+            self.own_program = None;
+        }
+        if self.before_reset.is_some() && text != self.exercise.start() {
+            self.before_reset = None;
+        }
+
+        self.track_working_time(props);
+        self.save(text)
+    }
+
+    /// Handles a message while the editor contains `text`. Returns the text to replace it with, if
+    /// any.
     pub(super) fn update(
         &mut self,
-        step: ExerciseMessage,
+        message: ExerciseMessage,
         text: &str,
         props: &Props,
-        on_step: &Callback<ExerciseMessage>,
+        send: &Callback<ExerciseMessage>,
     ) -> Option<String> {
-        let trial = ExerciseProgram { stage: self.exercise, source: Source::new(text) };
-        self.note_work(props);
-        match step {
-            ExerciseMessage::Test if self.test.is_some() => self.test = None,
-            ExerciseMessage::Test => {
-                (self.verdict, self.has_seen_loss) = (None, false);
-                self.test = trials::test(&trial, &on_step.reform(ExerciseMessage::Report))
-                    .map(|worker| (worker, 0));
-            }
-            ExerciseMessage::Report(Report::Played(trials)) => {
-                if let Some(test) = &mut self.test {
-                    test.1 = trials;
+        let program = ExerciseProgram { stage: self.exercise, source: Source::new(text) };
+        self.track_working_time(props);
+
+        match message {
+            ExerciseMessage::ToggleTests => self.toggle_tests(&program, send),
+            ExerciseMessage::Worker(WorkerReport::Progress(finished)) => {
+                if let Some(tests) = &mut self.running_tests {
+                    tests.finished = finished;
                 }
             }
-            ExerciseMessage::Report(Report::Over(verdict)) => self.take(verdict, &trial, props),
-            ExerciseMessage::Epilogue => {
-                self.has_seen_loss = true;
-                if let Some(lost) = trial.epilogue() {
-                    show(&lost, props);
-                }
-                focus::set_when_rendered(".workbench-report");
+            ExerciseMessage::Worker(WorkerReport::Finished(verdict)) => {
+                self.on_verdict(verdict, &program, props);
             }
-            ExerciseMessage::Hint => {
-                self.hints = self.exercise.hints.len().min(self.hints + 1);
-                self.keep(text);
-                dom::scroll_to_after_render(".workbench-task .hints p:last-child");
-            }
-            ExerciseMessage::Confirm(is_confirming) => {
-                self.read_progress(props);
-                self.is_confirming = is_confirming && !self.is_locked();
+            ExerciseMessage::ShowEpilogue => self.show_epilogue(&program, props),
+            ExerciseMessage::ShowHint => self.show_hint(text),
+            ExerciseMessage::ConfirmSolution(is_open) => {
+                self.load_passed_exercises(props);
+                self.is_confirming_solution = is_open && !self.is_solution_locked();
                 focus::set_when_rendered("#stage-solution");
             }
-            ExerciseMessage::Solution => {
-                self.is_confirming = false;
-                // After a pass, viewing the solution is only a comparison and isn't recorded as
-                // help.
-                if self.is_passed() {
-                    self.own =
-                        Some(text.to_string()).filter(|own| *own != self.exercise.solution());
-                } else {
-                    props.progress.change(|progress| progress.watch(&self.exercise.slug()));
-                }
-                focus::set_when_rendered("#run-tests");
-                return Some(self.exercise.solution());
-            }
-            ExerciseMessage::Own => return self.own.take(),
-            ExerciseMessage::Reset if self.before_reset.is_some() => {
-                return self.before_reset.take();
-            }
-            ExerciseMessage::Reset => {
-                self.before_reset = Some(self.own.take().unwrap_or_else(|| text.to_string()));
-                return Some(self.exercise.start());
-            }
-            ExerciseMessage::HandIn => {
-                let source = self.own.as_deref().map_or(trial.source, Source::new);
-                self.keep_answer(&ExerciseProgram { source, ..trial }, props);
-                props.session.send(GuideRequest::SubmitHomework);
-            }
-            ExerciseMessage::Version(choice) => return self.choose_version(choice, text),
+            ExerciseMessage::HandIn => self.hand_in(program, props),
+
+            ExerciseMessage::ShowSolution => return Some(self.reveal_solution(text, props)),
+            ExerciseMessage::ShowOwnProgram => return self.own_program.take(),
+            ExerciseMessage::ToggleReset => return Some(self.toggle_reset(text)),
+            ExerciseMessage::Version(VersionChoice::Switch) => return self.switch_version(text),
+            ExerciseMessage::Version(VersionChoice::Discard) => self.versions.discard_others(),
         }
         None
     }
 
-    fn choose_version(&mut self, choice: VersionChoice, text: &str) -> Option<String> {
-        match choice {
-            VersionChoice::Switch => {
-                let other = self.versions.switch(self.own.as_deref().unwrap_or(text).into())?;
-                self.own = None;
-                Some(other)
-            }
-            VersionChoice::Discard => {
-                self.versions.discard_others();
-                None
-            }
+    fn toggle_tests(&mut self, program: &ExerciseProgram, send: &Callback<ExerciseMessage>) {
+        if self.running_tests.is_some() {
+            self.running_tests = None;
+            return;
         }
+
+        self.clear_verdict();
+        let worker = trials::start_tests(program, &send.reform(ExerciseMessage::Worker));
+        self.running_tests = worker.map(|worker| RunningTests { _worker: worker, finished: 0 });
     }
 
-    fn take(&mut self, verdict: Verdict, trial: &ExerciseProgram, props: &Props) {
-        match &verdict.failed {
-            Some(failed) => show(failed, props),
-            None if self.own.is_some() => {}
-            None => {
-                let answer = self.keep_answer(trial, props);
-                note_pass(trial);
-                let lines = self.exercise.lines_changed(trial.source.text());
-                let help = answer.hints + usize::from(answer.watched);
-                props.progress.change(|progress| progress.built(&answer.challenge, lines, help));
-                self.read_progress(props);
-            }
-        }
-        (self.test, self.verdict) = (None, Some(verdict));
+    fn clear_verdict(&mut self) {
+        self.verdict = None;
+        self.has_seen_epilogue = false;
     }
 
-    /// Makes this the program that “Hand in a solution” offers for the exercise.
-    fn keep_answer(&self, trial: &ExerciseProgram, props: &Props) -> Answer {
-        let (progress, id) = (props.progress.get(), self.exercise.slug());
+    fn on_verdict(&mut self, verdict: Verdict, program: &ExerciseProgram, props: &Props) {
+        let is_comparing_solution = self.own_program.is_some();
+        if let Some(failure) = &verdict.failed {
+            open_failing_run(failure, props);
+        } else if !is_comparing_solution {
+            self.record_pass(program, props);
+        }
+
+        self.running_tests = None;
+        self.verdict = Some(verdict);
+    }
+
+    fn record_pass(&mut self, program: &ExerciseProgram, props: &Props) {
+        let submission = self.save_submission(program, props);
+        note_pass(program);
+
+        // Viewing the solution counts as one more hint.
+        let hints = submission.hints + usize::from(submission.watched);
+        let lines_changed = self.exercise.lines_changed(program.source.text());
+        props
+            .progress
+            .change(|progress| progress.built(&submission.challenge, lines_changed, hints));
+        self.load_passed_exercises(props);
+    }
+
+    fn show_epilogue(&mut self, program: &ExerciseProgram, props: &Props) {
+        self.has_seen_epilogue = true;
+        if let Some(failure) = program.epilogue() {
+            open_failing_run(&failure, props);
+        }
+        focus::set_when_rendered(".workbench-report");
+    }
+
+    fn show_hint(&mut self, text: &str) {
+        self.hints_taken = self.exercise.hints.len().min(self.hints_taken + 1);
+        self.save(text);
+        dom::scroll_to_after_render(".workbench-task .hints p:last-child");
+    }
+
+    /// Returns the solution. Viewing it is recorded as help, unless the student has already passed
+    /// and is only comparing it with their own program.
+    fn reveal_solution(&mut self, text: &str, props: &Props) -> String {
+        let solution = self.exercise.solution();
+        self.is_confirming_solution = false;
+        if self.is_passed() {
+            self.own_program = (text != solution).then(|| text.to_string());
+        } else {
+            props.progress.change(|progress| progress.watch(&self.exercise.slug()));
+        }
+
+        focus::set_when_rendered("#run-tests");
+        solution
+    }
+
+    /// Returns the starter code, or the student's program if they're undoing a reset.
+    fn toggle_reset(&mut self, text: &str) -> String {
+        if let Some(program) = self.before_reset.take() {
+            return program;
+        }
+        self.before_reset = Some(self.own_program.take().unwrap_or_else(|| text.to_string()));
+        self.exercise.start()
+    }
+
+    /// Sets the student's program aside, and returns the version that another tab saved.
+    fn switch_version(&mut self, text: &str) -> Option<String> {
+        let current = self.own_program.as_deref().unwrap_or(text);
+        let other = self.versions.switch(current.to_string())?;
+        self.own_program = None;
+        Some(other)
+    }
+
+    /// Offers the student's own program for submission, even if the editor shows the solution.
+    fn hand_in(&self, in_editor: ExerciseProgram, props: &Props) {
+        let source = self.own_program.as_deref().map_or(in_editor.source, Source::new);
+        self.save_submission(&ExerciseProgram { stage: self.exercise, source }, props);
+        props.session.send(GuideRequest::SubmitHomework);
+    }
+
+    /// Makes this the program that *Hand in a solution* offers for the exercise.
+    fn save_submission(&self, program: &ExerciseProgram, props: &Props) -> Answer {
+        let progress = props.progress.get();
+        let slug = self.exercise.slug();
+
         // After a pass, viewing the solution isn't recorded, but handing it in unchanged is.
-        let is_ours = self.is_passed() && trial.source.text() == self.exercise.solution();
-        let (watched, minutes) =
-            (progress.watched.contains(&id) || is_ours, Some(progress.minutes(&id)));
-        let answer = Answer { hints: self.hints, watched, minutes, ..Answer::for_stage(trial) };
-        props.solutions.change(|solutions| solutions.replace(&answer));
-        answer
+        let is_solution = self.is_passed() && program.source.text() == self.exercise.solution();
+        let submission = Answer {
+            hints: self.hints_taken,
+            watched: progress.watched.contains(&slug) || is_solution,
+            minutes: Some(progress.minutes(&slug)),
+            ..Answer::for_stage(program)
+        };
+
+        props.solutions.change(|solutions| solutions.replace(&submission));
+        submission
     }
 
-    fn read_progress(&mut self, props: &Props) {
-        let done = props.progress.get().challenges;
-        self.passed =
-            done.keys().filter_map(Exercise::of).map(|exercise| exercise.number).collect();
+    fn load_passed_exercises(&mut self, props: &Props) {
+        let results = props.progress.get().challenges;
+        self.passed_exercises =
+            results.keys().filter_map(Exercise::of).map(|exercise| exercise.number).collect();
     }
 
     fn is_passed(&self) -> bool {
-        self.passed.contains(&self.exercise.number)
+        self.passed_exercises.contains(&self.exercise.number)
     }
 
-    /// Not cached, since the student can open another assignment at any time.
-    fn is_locked(&self) -> bool {
+    /// This isn't cached, because the student can open another assignment at any time.
+    fn is_solution_locked(&self) -> bool {
         is_locked(&self.exercise.slug(), self.is_passed())
     }
 
-    fn note_work(&mut self, props: &Props) {
-        let is_open = !self.is_passed();
-        if let Some(seconds) = self.stopwatch.look(clock::now_ms()).filter(|_| is_open) {
+    /// Adds the time since the last activity to the student's total, until they've passed.
+    fn track_working_time(&mut self, props: &Props) {
+        if let Some(seconds) = self.stopwatch.look(clock::now_ms())
+            && !self.is_passed()
+        {
             props.progress.change(|progress| progress.work(&self.exercise.slug(), seconds));
         }
     }
 
-    fn keep(&mut self, text: &str) -> bool {
-        let text = self.own.as_deref().unwrap_or(text);
-        let (hints, stored) = read_stored(self.exercise).unzip();
+    /// Saves the hint count and the student's own program. Returns whether the browser stored them.
+    fn save(&mut self, editor_text: &str) -> bool {
+        let program = self.own_program.as_deref().unwrap_or(editor_text);
+        let (stored_hints, stored_program) = load_hints_and_program(self.exercise).unzip();
+
         // Hints that were taken in another tab count too.
-        self.hints = self.hints.max(hints.unwrap_or_default());
-        self.versions.save(stored, text, || {
-            storage::local_set(&storage_key(self.exercise), &format!("{}\n{text}", self.hints))
+        self.hints_taken = self.hints_taken.max(stored_hints.unwrap_or_default());
+
+        self.versions.save(stored_program, program, || {
+            let value = format!("{}\n{program}", self.hints_taken);
+            storage::local_set(&storage_key(self.exercise), &value)
         })
     }
 }
 
-/// The stored hint count and program.
-fn read_stored(exercise: &Exercise) -> Option<(usize, String)> {
+fn load_hints_and_program(exercise: &Exercise) -> Option<(usize, String)> {
     let stored = storage::local_get(&storage_key(exercise))?;
-    let (hints, text) = stored.split_once('\n')?;
-    Some((hints.parse::<usize>().ok()?.min(exercise.hints.len()), text.to_string()))
+    let (first_line, program) = stored.split_once('\n')?;
+    let hints_taken: usize = first_line.parse().ok()?;
+    Some((hints_taken.min(exercise.hints.len()), program.to_string()))
 }
 
-/// The local storage key of an exercise's hint count and program.
+/// The local storage key for an exercise's hint count and program.
 fn storage_key(exercise: &Exercise) -> String {
     format!("kvorum-{}", exercise.id)
 }
 
-/// Opens the run of the failed trial.
-fn show(failed: &ExerciseFailure, props: &Props) {
-    if let Some(trial) = failed.storm() {
-        // The session reports the outcome when the run has opened.
-        let _ = props.session.apply(Input::Open(Box::new(trial.into())));
+fn open_failing_run(failure: &ExerciseFailure, props: &Props) {
+    if let Some(run) = failure.storm() {
+        // The session reports the outcome once the run has opened.
+        let _ = props.session.apply(Input::Open(Box::new(run.into())));
     }
 }

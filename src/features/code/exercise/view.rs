@@ -1,13 +1,14 @@
-//! Renders an exercise around the editor: its task above, its buttons and its verdict below.
+//! Renders an exercise: its task, the toolbar and buttons around the editor, and the test result.
 
 use kvorum_course::{Clue, EXERCISES, Exercise, ExerciseFailure, TRIALS_PER_EXERCISE};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::check::WrongStep;
-use yew::{Callback, Event, Html, html};
+use yew::{Callback, Event, Html, MouseEvent, html};
 
 use crate::browser::download::download;
+use crate::features::code::controls::{line_button, select_option, toolbar_button};
 use crate::features::code::exercise::{ExerciseMessage, ExerciseState};
-use crate::features::code::report::{ExerciseVerdictView, line_button};
+use crate::features::code::report::VerdictView;
 use crate::features::course::homework::student::assignment::NextPart;
 use crate::features::course::homework::terms_of;
 use crate::model::guide::request::GuideRequest;
@@ -16,72 +17,73 @@ use crate::ui::widgets::events::selected_index;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 impl ExerciseState {
-    /// The exercise selector, and the buttons to leave, reset and save.
-    pub(in crate::features::code) fn bar(
+    pub(in crate::features::code) fn toolbar(
         &self,
         text: &str,
-        on_step: &Callback<ExerciseMessage>,
-        on_ask: &Callback<GuideRequest>,
+        send: &Callback<ExerciseMessage>,
+        on_request: &Callback<GuideRequest>,
     ) -> Html {
         let exercise = self.exercise;
-        let option = |other: &Exercise| {
-            let mark = if self.passed.contains(&other.number) { " ✓" } else { "" };
-            // A browser ignores `selected` on an option that the user has touched, so a chosen one
-            // is a new element.
-            let selected = other == exercise;
-            html! {
-                <option key={format!("{} {selected}", other.id)} {selected}>
-                    { other.heading() + mark }
-                </option>
-            }
-        };
-        let onchange = on_ask.reform(move |event: Event| {
-            GuideRequest::Build(EXERCISES.get(selected_index(event)).unwrap_or(exercise).id)
+        let can_undo_reset = self.before_reset.is_some();
+
+        let program = text.to_string();
+        let on_save = Callback::from(move |_: MouseEvent| {
+            download(&format!("{}.js", exercise.id), program.as_str());
         });
-        let (saved, is_reset) = (text.to_string(), self.before_reset.is_some());
+        let on_reset = send.reform(|_| ExerciseMessage::ToggleReset);
+        let on_exit = on_request.reform(|_| GuideRequest::StopBuilding);
+
         html! {
             <div class="row workbench-bar">
                 <h2 class="hidden">{ "Build it" }</h2>
-                <select class="compact workbench-stages" aria-label="Exercise" {onchange}>
-                    { for EXERCISES.iter().map(option) }
-                </select>
+                { self.exercise_select(on_request) }
                 <button
                     type="button"
                     class="button text compact"
-                    disabled={!is_reset && text == exercise.start()}
-                    onclick={on_step.reform(|_| ExerciseMessage::Reset)}
-                    title={(!is_reset).then_some("Restore the starter code")}
+                    disabled={!can_undo_reset && text == exercise.start()}
+                    onclick={on_reset}
+                    title={(!can_undo_reset).then_some("Restore the starter code")}
                 >
-                    { if is_reset { "Undo reset" } else { "Reset" } }
+                    { if can_undo_reset { "Undo reset" } else { "Reset" } }
                 </button>
-                <button
-                    type="button"
-                    class="button text compact"
-                    onclick={move |_| download(&format!("{}.js", exercise.id), saved.as_str())}
-                    title="Save the program as a file"
-                >
-                    { "Save" }
-                </button>
-                <button
-                    type="button"
-                    class="button text compact"
-                    onclick={on_ask.reform(|_| GuideRequest::StopBuilding)}
-                    title="Your program is saved in this browser"
-                >
-                    { "Exit" }
-                </button>
+                { toolbar_button("Save", "Save the program as a file", on_save) }
+                { toolbar_button("Exit", "Your program is saved in this browser", on_exit) }
             </div>
         }
     }
 
-    /// The task: the problem, the test, links to the gaps, and the hints taken so far.
-    pub(in crate::features::code) fn task(&self, text: &str, on_line: &Callback<u32>) -> Html {
-        let Exercise { missing, storms, difficulty, minutes, hints, .. } = self.exercise;
-        let gaps = gaps(text).enumerate().map(|(index, line)| {
-            html! { <>{ if index == 0 { " " } else { ", " } }{ line_button(line, on_line) }</> }
+    fn exercise_select(&self, on_request: &Callback<GuideRequest>) -> Html {
+        let current = self.exercise;
+        let option = |exercise: &Exercise| {
+            let check = if self.passed_exercises.contains(&exercise.number) { " ✓" } else { "" };
+            select_option(exercise.id, &(exercise.heading() + check), exercise == current)
+        };
+        let onchange = on_request.reform(move |event: Event| {
+            GuideRequest::Build(EXERCISES.get(selected_index(event)).unwrap_or(current).id)
         });
-        let gaps: Vec<Html> = gaps.collect();
-        let hint = |hint: &&str| {
+
+        html! {
+            <select class="compact workbench-stages" aria-label="Exercise" {onchange}>
+                { for EXERCISES.iter().map(option) }
+            </select>
+        }
+    }
+
+    /// Shows the problem, the test scenario, links to the gaps in `text`, and the hints taken.
+    pub(in crate::features::code) fn task(
+        &self,
+        text: &str,
+        on_go_to_line: &Callback<u32>,
+    ) -> Html {
+        let Exercise { missing, storms: scenario, difficulty, minutes, hints, .. } = self.exercise;
+        let hints_taken = &hints[..self.hints_taken];
+
+        let gap_link = |(index, line): (usize, u32)| {
+            let separator = if index == 0 { " " } else { ", " };
+            html! { <>{ separator }{ line_button(line, on_go_to_line) }</> }
+        };
+        let gap_links: Vec<Html> = gap_lines(text).enumerate().map(gap_link).collect();
+        let hint_box = |hint: &&str| {
             html! { <p class="message-box"><b>{ "Hint: " }</b>{ text_with_marks(hint) }</p> }
         };
 
@@ -89,28 +91,29 @@ impl ExerciseState {
             <div class="workbench-task" tabindex="0" role="group" aria-label="Task">
                 <h2>{ self.exercise.heading() }</h2>
                 <p class="workbench-goal">{ task_heading(missing, self.is_passed()) }</p>
-                <p class="quiet">{ "Test scenario: " }{ *storms }</p>
+                <p class="quiet">{ "Test scenario: " }{ *scenario }</p>
                 <p>
                     <span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span>
-                    <span class="workbench-gaps" hidden={gaps.is_empty() || self.is_passed()}>
+                    <span class="workbench-gaps" hidden={gap_links.is_empty() || self.is_passed()}>
                         <span>{ " · " }</span>
                         { "Write your code at" }
-                        { for gaps.iter().cloned() }
+                        { for gap_links.iter().cloned() }
                     </span>
                 </p>
-                <div class="hints" role="status">{ for hints[..self.hints].iter().map(hint) }</div>
+                <div class="hints" role="status">{ for hints_taken.iter().map(hint_box) }</div>
             </div>
         }
     }
 
-    fn confirmation(&self, on_step: &Callback<ExerciseMessage>) -> Html {
-        let on_show = on_step.reform(|_| ExerciseMessage::Solution);
-        let on_cancel = on_step.reform(|_| ExerciseMessage::Confirm(false));
+    fn solution_confirmation(&self, send: &Callback<ExerciseMessage>) -> Html {
+        let on_show = send.reform(|_| ExerciseMessage::ShowSolution);
+        let on_cancel = send.reform(|_| ExerciseMessage::ConfirmSolution(false));
         let question = if self.is_passed() {
             "View the solution for comparison? You won't lose your own program."
         } else {
             "Replace your program with the solution? Your submission will show that you viewed it."
         };
+
         html! {
             <div
                 key="doubt"
@@ -134,75 +137,91 @@ impl ExerciseState {
         }
     }
 
+    /// The row below the editor. The tests can only be run if the program `is_valid`.
     pub(in crate::features::code) fn buttons(
         &self,
         is_valid: bool,
-        on_step: &Callback<ExerciseMessage>,
+        send: &Callback<ExerciseMessage>,
     ) -> Html {
-        let on = |step: fn() -> ExerciseMessage| on_step.reform(move |_| step());
-        if self.is_confirming {
-            return self.confirmation(on_step);
+        if self.is_confirming_solution {
+            return self.solution_confirmation(send);
         }
-        let left = self.exercise.hints.len() - self.hints;
-        let is_locked = self.is_locked();
-        let (solution, step): (_, fn() -> ExerciseMessage) = match self.own {
-            Some(_) => ("My program", || ExerciseMessage::Own),
-            None => (if is_locked { "Solution locked" } else { "Solution…" }, || {
-                ExerciseMessage::Confirm(true)
-            }),
-        };
-        let played =
-            self.test.as_ref().map(|(_, trials)| format!("{trials} of {TRIALS_PER_EXERCISE}…"));
-        let test_label = if played.is_some() {
+
+        let is_testing = self.running_tests.is_some();
+        let progress = self
+            .running_tests
+            .as_ref()
+            .map(|tests| format!("{} of {TRIALS_PER_EXERCISE}…", tests.finished));
+        let on_hand_in = send.reform(|_| ExerciseMessage::HandIn);
+
+        html! {
+            <div key="buttons" class="row workbench-search">
+                { self.test_button(is_valid, send) }
+                { self.hint_button(send) }
+                { self.solution_button(send) }
+                <button type="button" class="button compact" aria-haspopup="dialog" onclick={on_hand_in}>
+                    { "Hand in…" }
+                </button>
+                <span class="quiet" role="status" aria-busy={is_testing.to_string()}>
+                    { progress }
+                </span>
+            </div>
+        }
+    }
+
+    fn test_button(&self, is_valid: bool, send: &Callback<ExerciseMessage>) -> Html {
+        let label = if self.running_tests.is_some() {
             "Stop".to_string()
         } else {
             format!("Run {TRIALS_PER_EXERCISE} tests")
         };
-        let hint_label =
-            if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") };
-        // After a pass, the report has the button for the next step.
+
+        // After a pass, the primary button is the one in the report that leads to the next step.
         let has_passed = self.verdict.as_ref().is_some_and(|verdict| verdict.failed.is_none());
+        let class = if has_passed { "button compact" } else { "button compact primary" };
+        let onclick = send.reform(|_| ExerciseMessage::ToggleTests);
 
         html! {
-            <div key="buttons" class="row workbench-search">
-                <button
-                    type="button"
-                    id="run-tests"
-                    class={if has_passed { "button compact" } else { "button compact primary" }}
-                    disabled={!is_valid}
-                    onclick={on(|| ExerciseMessage::Test)}
-                >
-                    { test_label }
-                </button>
-                <button
-                    type="button"
-                    class="button compact"
-                    aria-disabled={(left == 0).then_some("true")}
-                    onclick={on(|| ExerciseMessage::Hint)}
-                >
-                    { hint_label }
-                </button>
-                <button
-                    type="button"
-                    class="button compact"
-                    id="stage-solution"
-                    disabled={is_locked}
-                    onclick={on(step)}
-                >
-                    { solution }
-                </button>
-                <button
-                    type="button"
-                    class="button compact"
-                    aria-haspopup="dialog"
-                    onclick={on(|| ExerciseMessage::HandIn)}
-                >
-                    { "Hand in…" }
-                </button>
-                <span class="quiet" role="status" aria-busy={played.is_some().to_string()}>
-                    { played.clone() }
-                </span>
-            </div>
+            <button type="button" id="run-tests" {class} disabled={!is_valid} {onclick}>
+                { label }
+            </button>
+        }
+    }
+
+    fn hint_button(&self, send: &Callback<ExerciseMessage>) -> Html {
+        let hints_left = self.exercise.hints.len() - self.hints_taken;
+        let label = match hints_left {
+            0 => "No more hints".to_string(),
+            _ => format!("Hint ({hints_left} left)"),
+        };
+        let onclick = send.reform(|_| ExerciseMessage::ShowHint);
+
+        html! {
+            <button
+                type="button"
+                class="button compact"
+                aria-disabled={(hints_left == 0).then_some("true")}
+                {onclick}
+            >
+                { label }
+            </button>
+        }
+    }
+
+    /// Offers the solution, or the way back while the student is comparing it with their program.
+    fn solution_button(&self, send: &Callback<ExerciseMessage>) -> Html {
+        let is_locked = self.is_solution_locked();
+        let (label, onclick): (&str, Callback<MouseEvent>) = if self.own_program.is_some() {
+            ("My program", send.reform(|_| ExerciseMessage::ShowOwnProgram))
+        } else {
+            let label = if is_locked { "Solution locked" } else { "Solution…" };
+            (label, send.reform(|_| ExerciseMessage::ConfirmSolution(true)))
+        };
+
+        html! {
+            <button type="button" class="button compact" id="stage-solution" disabled={is_locked} {onclick}>
+                { label }
+            </button>
         }
     }
 
@@ -218,56 +237,28 @@ impl ExerciseState {
         )
     }
 
-    /// The verdict on the program in the editor, if it was tested. `wrong` is the first wrong step
-    /// of the shown run.
+    /// Describes the test result, if the program in the editor has been tested.
     pub(in crate::features::code) fn verdict_view(
         &self,
-        wrong: Option<&WrongStep>,
-        on_step: &Callback<ExerciseMessage>,
+        wrong_step: Option<&WrongStep>,
+        send: &Callback<ExerciseMessage>,
         session: &Session,
-    ) -> Option<ExerciseVerdictView> {
+    ) -> Option<VerdictView> {
         let verdict = self.verdict.as_ref()?;
-        if let Some(failed) = &verdict.failed {
-            let title = match verdict.storms {
-                0 => "Failed: no tests passed".to_string(),
-                trials => format!("Failed: only {trials} of {TRIALS_PER_EXERCISE} tests passed"),
-            };
-            return Some(ExerciseVerdictView {
-                is_fault: true,
-                title,
-                body: Self::failure(failed, wrong),
-                shows_trial: failed.link.is_some(),
-            });
+        if let Some(failure) = &verdict.failed {
+            return Some(failure_view(failure, verdict.storms, wrong_step));
         }
-        let passed = format!("✓ Passed all {TRIALS_PER_EXERCISE} tests");
+
+        let all_passed = format!("✓ Passed all {TRIALS_PER_EXERCISE} tests");
         let (title, body) = match self.exercise.epilogue {
-            Some(_) if !self.has_seen_loss => (
-                passed,
-                html! {
-                    <>
-                        <p>
-                            { "Now either node can crash without losing a write. But what if both \
-                               nodes stay up and the link between them fails?" }
-                        </p>
-                        <div class="row">
-                            <button
-                                type="button"
-                                class="button primary"
-                                onclick={on_step.reform(|_| ExerciseMessage::Epilogue)}
-                            >
-                                { "Cut the link" }
-                            </button>
-                        </div>
-                    </>
-                },
-            ),
-            Some(loss) => (
+            None => (all_passed, self.takeaway(session)),
+            Some(_) if !self.has_seen_epilogue => (all_passed, epilogue_prompt(send)),
+            Some(epilogue) => (
                 "Passed, but a partition can still lose a write".to_string(),
-                html! { <><p>{ text_with_marks(loss) }</p>{ self.onward(session) }</> },
+                html! { <><p>{ text_with_marks(epilogue) }</p>{ self.takeaway(session) }</> },
             ),
-            None => (passed, self.onward(session)),
         };
-        Some(ExerciseVerdictView { is_fault: false, title, body, shows_trial: false })
+        Some(VerdictView { is_failure: false, title, body, shows_failed_test: false })
     }
 
     /// The likely cause of the failed test.
@@ -275,23 +266,17 @@ impl ExerciseState {
         self.verdict.as_ref()?.failed.as_ref()?.clue.as_ref()
     }
 
-    fn failure(failed: &ExerciseFailure, wrong: Option<&WrongStep>) -> Html {
-        let repeats_wrong_step = wrong.is_some_and(|step| failed.describes(step));
-        let reason = text_with_marks(&sentence(&failed.why));
-        html! { <p hidden={repeats_wrong_step}><b>{ reason }</b></p> }
-    }
-
-    /// The takeaway, and a button to the next task.
-    fn onward(&self, session: &Session) -> Html {
-        let id = self.exercise.slug();
+    /// Shows what to remember, and leads on to the next exercise or part of the assignment.
+    fn takeaway(&self, session: &Session) -> Html {
+        let slug = self.exercise.slug();
         let on_ask: Callback<GuideRequest> = session.sender();
 
         html! {
             <>
                 <p><b>{ "Remember: " }</b>{ self.exercise.remember }</p>
                 <div class="row">
-                    if terms_of(&id).is_assigned {
-                        <NextPart after={id} session={session.clone()} {on_ask} />
+                    if terms_of(&slug).is_assigned {
+                        <NextPart after={slug} session={session.clone()} {on_ask} />
                     } else if let Some(next) = self.exercise.next() {
                         <button
                             type="button"
@@ -307,17 +292,52 @@ impl ExerciseState {
     }
 }
 
-/// The first line below each comment that begins with `TODO`.
-fn gaps(text: &str) -> impl Iterator<Item = u32> {
-    let mut is_in_gap = false;
+fn failure_view(
+    failure: &ExerciseFailure,
+    tests_passed: u64,
+    wrong_step: Option<&WrongStep>,
+) -> VerdictView {
+    let title = match tests_passed {
+        0 => "Failed: no tests passed".to_string(),
+        _ => format!("Failed: only {tests_passed} of {TRIALS_PER_EXERCISE} tests passed"),
+    };
+
+    // The report describes the wrong step too, so don't say the same thing twice.
+    let repeats_wrong_step = wrong_step.is_some_and(|step| failure.describes(step));
+    let reason = text_with_marks(&sentence(&failure.why));
+    let body = html! { <p hidden={repeats_wrong_step}><b>{ reason }</b></p> };
+
+    VerdictView { is_failure: true, title, body, shows_failed_test: failure.link.is_some() }
+}
+
+/// Invites a student who has passed to try the partition that even the solution doesn't survive.
+fn epilogue_prompt(send: &Callback<ExerciseMessage>) -> Html {
+    let onclick = send.reform(|_| ExerciseMessage::ShowEpilogue);
+    html! {
+        <>
+            <p>
+                { "Now either node can crash without losing a write. But what if both nodes stay \
+                   up and the link between them fails?" }
+            </p>
+            <div class="row">
+                <button type="button" class="button primary" {onclick}>{ "Cut the link" }</button>
+            </div>
+        </>
+    }
+}
+
+/// The lines where the student should write code, which are the ones right below `TODO` comments.
+fn gap_lines(text: &str) -> impl Iterator<Item = u32> {
+    let mut is_in_todo = false;
     (1..).zip(text.lines().map(str::trim_start)).filter_map(move |(number, line)| {
-        let goes_on = line.starts_with("// TODO") || (is_in_gap && line.starts_with("//"));
-        (std::mem::replace(&mut is_in_gap, goes_on) && !goes_on).then_some(number)
+        let was_in_todo = is_in_todo;
+        is_in_todo = line.starts_with("// TODO") || (was_in_todo && line.starts_with("//"));
+        (was_in_todo && !is_in_todo).then_some(number)
     })
 }
 
-/// The exercise's problem. Once it is solved, the text must not read as a description of the
-/// solution.
+/// States the exercise's problem. Once it's solved, the past tense keeps it from reading as a
+/// description of the student's program.
 fn task_heading(missing: &str, is_passed: bool) -> String {
     let label = if is_passed { "✓ Solved. The problem was" } else { "The problem" };
     format!("{label}: {missing}")
@@ -328,7 +348,7 @@ mod tests {
     #[test]
     fn a_gap_is_below_its_comment() {
         let text = "// Fill in each TODO.\na();\n  // TODO: b\n  // c\n\n// d\ne();\n// TODO\nf();";
-        assert_eq!(super::gaps(text).collect::<Vec<_>>(), [5, 9]);
+        assert_eq!(super::gap_lines(text).collect::<Vec<_>>(), [5, 9]);
     }
 
     #[test]
