@@ -1,4 +1,4 @@
-//! Follows the builds of `kvorum nodes FOLDER`: each new module plays the shown run again.
+//! Follows the builds of `kvorum nodes FOLDER`, and replays the run with each new module.
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_hub_protocol::{BuildState, LabStatus};
@@ -12,81 +12,102 @@ use crate::model::editor::EditorEvent;
 use crate::model::run::programs::{Lab, ProgramEvent};
 use crate::ui::session::Session;
 
-/// The key in session storage for the server and the build that this tab has taken last. So a
-/// reload changes no run.
-const TAKEN_KEY: &str = "kvorum-lab";
+/// The session storage key for the server and the build that this tab applied last. It keeps a
+/// reload from applying the same build again and changing the run.
+const APPLIED_BUILD_KEY: &str = "kvorum-lab";
 
-/// How often to check whether the run may be changed, and whether a lost server is back, in
-/// milliseconds.
-const POLL_MS: u32 = 100;
+const POLL_INTERVAL_MS: u32 = 100;
 const RECONNECT_DELAY_MS: u32 = 3_000;
 
-/// Follows the server's lab for as long as the page is open.
+/// Follows the server's builds for as long as the tab is open.
 pub(crate) fn start(session: &Session) {
     session.send(ProgramEvent::AwaitsLab);
-    spawn_local(follow(session.clone()));
+    spawn_local(follow_builds(session.clone()));
 }
 
-async fn follow(session: Session) {
-    let mut known = String::new();
+async fn follow_builds(session: Session) {
+    let mut known_version = String::new();
     loop {
-        while !can_take_build(&session) {
-            TimeoutFuture::new(POLL_MS).await;
+        while !can_apply_build(&session) {
+            TimeoutFuture::new(POLL_INTERVAL_MS).await;
         }
-        let Some(lab) = lab_server::wait_for_status(&known).await else {
+
+        let Some(lab) = lab_server::wait_for_status(&known_version).await else {
+            // The server is gone, but the user may start it again.
             session.send(ProgramEvent::Lab(None));
-            known.clear();
+            known_version.clear();
             TimeoutFuture::new(RECONNECT_DELAY_MS).await;
             continue;
         };
-        if lab.version() == known {
+        if lab.version() == known_version {
             continue;
         }
+
         let fetched = fetch_module(&session, lab.program.digest).await;
-        if !can_take_build(&session) {
-            // There may be a newer build by the time that this one could be taken.
+        if !can_apply_build(&session) {
+            // Start over, because there may be a newer build by the time one can be applied.
             continue;
         }
-        known = lab.version();
+
+        known_version = lab.version();
         match fetched {
-            Err(why) => session.show_problem(why),
-            Ok(()) if go::is_open(lab.program.digest) => take_build(&session, &lab),
+            Err(error) => session.show_problem(error),
+            Ok(()) if go::is_open(lab.program.digest) => apply_build(&session, &lab),
             Ok(()) => {}
         }
-        match &lab.build {
-            BuildState::Failed(_) if session.state().module().is_some() => {
-                session.send(EditorEvent::ShowModule)
-            }
-            BuildState::Failed(message) => session.show_problem(message),
-            BuildState::Done | BuildState::Running => {}
-        }
+        show_any_build_error(&session, &lab);
         session.send(ProgramEvent::Lab(Some(lab)));
     }
 }
 
-/// Whether the shown run is the user's own, and is not about to be replaced. The hub plays the run
-/// of a hidden page.
-fn can_take_build(session: &Session) -> bool {
+/// Whether the run on screen is the user's own and isn't about to be replaced. A hidden tab has to
+/// wait, because the Kvorum server takes over its run.
+fn can_apply_build(session: &Session) -> bool {
     let state = session.state();
-    let is_settled = !tab::is_hidden() && !state.is_loading() && state.run_ids().1.is_none();
+    let (_, opening_run) = state.run_ids();
+    let is_settled = !tab::is_hidden() && !state.is_loading() && opening_run.is_none();
     is_settled && !state.activity.owns_run() && state.observation().is_none()
 }
 
-fn take_build(session: &Session, lab: &LabStatus) {
-    let taken = storage::session_get(TAKEN_KEY).unwrap_or_default();
-    let previous = taken.strip_prefix(&format!("{} ", lab.server)).and_then(ModuleRef::parse);
-    storage::session_set(TAKEN_KEY, &format!("{} {}", lab.server, lab.program));
-    let is_first = matches!(session.state().programs.lab, Lab::Awaited);
-    let is_asked = |name| is_first && url::has_parameter(name);
-    let shows_other = (is_first && opened_link::run_or_trace().is_some()) || is_asked("stage");
-    if previous == Some(lab.program) || shows_other {
+/// Runs the lab's latest build, unless this tab has already done so.
+fn apply_build(session: &Session, lab: &LabStatus) {
+    let previous_build = replace_applied_build(lab);
+    if previous_build == Some(lab.program) {
         return;
     }
-    let program =
-        session.state().module().map_or(lab.program, |own| lab.program_for(own, previous));
-    let nodes = lab.nodes.filter(|_| previous.is_none() && !is_asked("nodes"));
-    module_runs::run(session, program, nodes);
-    if previous.is_none() && !is_asked("mode") {
+
+    // When the app has just opened, whatever the URL asks for takes priority over the lab.
+    let is_startup = matches!(session.state().programs.lab, Lab::Awaited);
+    let url_sets = |parameter| is_startup && url::has_parameter(parameter);
+    let url_opens_run = is_startup && opened_link::run_or_trace().is_some();
+    if url_opens_run || url_sets("stage") {
+        return;
+    }
+
+    let is_first_build = previous_build.is_none();
+    let running = session.state().module();
+    let module = running.map_or(lab.program, |running| lab.program_for(running, previous_build));
+    let cluster_size = if is_first_build && !url_sets("nodes") { lab.nodes } else { None };
+    module_runs::run(session, module, cluster_size);
+
+    if is_first_build && !url_sets("mode") {
         session.send(EditorEvent::ShowModule);
+    }
+}
+
+/// Records the lab's build as applied. Returns the previous one, if it came from the same server.
+fn replace_applied_build(lab: &LabStatus) -> Option<ModuleRef> {
+    let stored = storage::session_get(APPLIED_BUILD_KEY).unwrap_or_default();
+    storage::session_set(APPLIED_BUILD_KEY, &format!("{} {}", lab.server, lab.program));
+    stored.strip_prefix(&format!("{} ", lab.server)).and_then(ModuleRef::parse)
+}
+
+/// Shows a failed build's error in the module's panel, or in a notice if the run has no module.
+fn show_any_build_error(session: &Session, lab: &LabStatus) {
+    let BuildState::Failed(message) = &lab.build else { return };
+    if session.state().module().is_some() {
+        session.send(EditorEvent::ShowModule);
+    } else {
+        session.show_problem(message);
     }
 }

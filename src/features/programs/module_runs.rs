@@ -1,4 +1,4 @@
-//! Begins, replays and ends runs of Go modules.
+//! Starts, replays, and ends runs of Go modules.
 
 use kvorum_hub_protocol::MAX_MODULE_NODES;
 use kvorum_playground::{Input, Program};
@@ -12,72 +12,88 @@ use crate::model::editor::EditorEvent;
 use crate::model::run::programs::ProgramEvent;
 use crate::ui::session::Session;
 
-/// Gives a module that the user has opened to the run that waits for it, or else runs it.
-pub(crate) fn supply_or_run(session: &Session, program: ModuleRef) {
-    if session.state().wants_module(program.digest) {
-        return session.send(ProgramEvent::Supplied(program.digest));
+/// Handles a module that the user has opened. If a run is waiting for it, that run gets it.
+/// Otherwise, the module is run and its source is shown.
+pub(crate) fn supply_or_run(session: &Session, module: ModuleRef) {
+    if session.state().wants_module(module.digest) {
+        return session.send(ProgramEvent::Supplied(module.digest));
     }
+
     session.forget_notice();
-    run(session, program, None);
+    run(session, module, None);
     session.send(EditorEvent::ShowModule);
 }
 
-/// Plays the shown run again with this module. If the run has no module, or another size than
-/// `nodes`, begins a new one.
-pub(crate) fn run(session: &Session, program: ModuleRef, nodes: Option<u32>) {
-    let ClusterConfig { nodes: size, seed } = session.playground().recording().cluster_config;
-    let own = session.playground().program().filter(|own| own.source.module().is_some());
-    let is_same_cluster = session.observed().is_none() && nodes.is_none_or(|nodes| nodes == size);
-    let result = match own.filter(|_| is_same_cluster) {
-        Some(own) => session.apply(Input::Program(Program { source: program.source(), ..own })),
-        None => begin(session, program, nodes.unwrap_or(size).min(MAX_MODULE_NODES), seed),
+/// Replays the current run with `module`. Starts a new cluster instead if the run doesn't use a
+/// module, if a real cluster is on screen, or if `requested_size` differs from the current size.
+pub(crate) fn run(session: &Session, module: ModuleRef, requested_size: Option<u32>) {
+    let ClusterConfig { nodes: current_size, seed } =
+        session.playground().recording().cluster_config;
+    let size = requested_size.unwrap_or(current_size);
+    let is_same_cluster = session.observed().is_none() && size == current_size;
+
+    let current_program = session.playground().program();
+    let result = match current_program {
+        Some(program) if is_same_cluster && program.source.module().is_some() => {
+            session.apply(Input::Program(Program { source: module.source(), ..program }))
+        }
+        _ => restart_with(session, module, size.min(MAX_MODULE_NODES), seed),
     };
-    result.unwrap_or_else(|why| session.show_problem(why));
-}
-
-fn begin(session: &Session, program: ModuleRef, nodes: u32, seed: u64) -> Result<(), String> {
-    session.apply(Input::Restart { nodes, seed })?;
-    session.apply(Input::Program(Program { nodes: Vec::new(), source: program.source() }))
-}
-
-/// Begins a new cluster. Its nodes run the module of the shown run or the served lab, if there is
-/// one.
-pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
-    let program = session.state().module().or_else(|| session.state().lab().map(|lab| lab.program));
-    match program.filter(|program| go::is_open(program.digest)) {
-        None => {
-            let paper =
-                session.playground().is_paper().then(|| Input::Together(Action::choose_raft(true)));
-            [Input::Restart { nodes, seed }]
-                .into_iter()
-                .chain(paper)
-                .try_for_each(|input| session.apply(input))
-        }
-        Some(_) if nodes > MAX_MODULE_NODES => {
-            Err(format!("A Go module can run on at most {MAX_MODULE_NODES} nodes."))
-        }
-        Some(program) => begin(session, program, nodes, seed),
+    if let Err(error) = result {
+        session.show_problem(error);
     }
 }
 
-/// Replaces a run of a module by a new cluster without one.
+/// Starts a new cluster in which every node runs `module`.
+fn restart_with(session: &Session, module: ModuleRef, nodes: u32, seed: u64) -> Result<(), String> {
+    session.apply(Input::Restart { nodes, seed })?;
+    session.apply(Input::Program(Program { nodes: Vec::new(), source: module.source() }))
+}
+
+/// Starts a new cluster that runs the current Go module, or else the lab's, or else the built-in
+/// Raft.
+pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
+    let module = session.state().module().or_else(|| session.state().lab().map(|lab| lab.program));
+    let Some(module) = module.filter(|module| go::is_open(module.digest)) else {
+        return restart_built_in(session, nodes, seed);
+    };
+
+    if nodes > MAX_MODULE_NODES {
+        return Err(format!("A Go module can run on at most {MAX_MODULE_NODES} nodes."));
+    }
+    restart_with(session, module, nodes, seed)
+}
+
+/// Starts a new cluster of the built-in Raft, keeping the paper's version if that was chosen.
+fn restart_built_in(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
+    let was_paper = session.playground().is_paper();
+    session.apply(Input::Restart { nodes, seed })?;
+    if was_paper {
+        session.apply(Input::Together(Action::choose_raft(true)))?;
+    }
+    Ok(())
+}
+
+/// If the run uses a Go module, starts a new cluster without it.
 pub(crate) fn leave(session: &Session) {
     let ClusterConfig { nodes, seed } = session.playground().recording().cluster_config;
     if session.state().module().is_some() {
-        // Only a mirror refuses this, and it has no editor.
+        // This only fails in a tab that mirrors another one, and such a tab has no editor.
         let _ = session.apply(Input::Restart { nodes, seed });
     }
 }
 
-/// Plays the shown run again with the lab's last build.
-pub(crate) fn run_last_build(session: &Session) {
-    if let Some((lab, own)) = session.state().lab().zip(session.state().module()) {
-        let (session, program) = (session.clone(), lab.program_for(own, Some(lab.program)));
-        spawn_local(async move {
-            match fetch_module(&session, program.digest).await {
-                Ok(()) => run(&session, program, None),
-                Err(why) => session.show_problem(why),
-            }
-        });
-    }
+/// Replays the current run with the lab's latest successful build.
+pub(crate) fn run_latest_build(session: &Session) {
+    let Some(lab) = session.state().lab() else { return };
+    let Some(running) = session.state().module() else { return };
+    let module = lab.program_for(running, Some(lab.program));
+
+    let session = session.clone();
+    spawn_local(async move {
+        match fetch_module(&session, module.digest).await {
+            Ok(()) => run(&session, module, None),
+            Err(error) => session.show_problem(error),
+        }
+    });
 }

@@ -1,4 +1,4 @@
-//! Loads what programs need: the JavaScript engine, and Go modules.
+//! Loads the JavaScript engine and the Go modules that programs need in order to run.
 
 use gloo_timers::future::TimeoutFuture;
 use js_sys::Uint8Array;
@@ -13,12 +13,14 @@ use crate::model::run::programs::{NO_ENGINE, ProgramEvent};
 use crate::ui::session::Session;
 
 /// How often to check whether the engine has loaded.
-const POLL_MS: u32 = 20;
+const POLL_INTERVAL_MS: u32 = 20;
 
+/// Starts loading the JavaScript engine, and reports its progress to the session.
 #[inline(never)]
 pub(crate) fn load_engine(session: Session) {
     let loading = engine::load();
     session.send(ProgramEvent::Engine(LoadState::Loading));
+
     spawn_local(async move {
         dev_server::wait_for_engine(|| session.send(ProgramEvent::EngineIsBuilding)).await;
         let state = if loading.await { LoadState::Loaded } else { LoadState::Failed };
@@ -26,48 +28,65 @@ pub(crate) fn load_engine(session: Session) {
     });
 }
 
-/// Loads the engine, and waits for it. Fails with a sentence for the user.
+/// Loads the JavaScript engine and waits until it's ready. The error is a message for the user.
 pub(crate) async fn await_engine(session: &Session) -> Result<(), &'static str> {
-    let state = || session.state().programs.engine();
+    let engine_state = || session.state().programs.engine();
     session.send(ProgramEvent::LoadEngine);
-    while state() == LoadState::Loading {
-        TimeoutFuture::new(POLL_MS).await;
+    while engine_state() == LoadState::Loading {
+        TimeoutFuture::new(POLL_INTERVAL_MS).await;
     }
-    (state() == LoadState::Loaded).then_some(()).ok_or_else(|| load_failure::explain(NO_ENGINE))
+
+    if engine_state() == LoadState::Loaded { Ok(()) } else { Err(load_failure::explain(NO_ENGINE)) }
 }
 
+/// Fetches the modules that a run is waiting for and reports the outcome. It then fetches those of
+/// the run's other branches in the background.
 #[inline(never)]
 pub(crate) fn fetch_modules(session: Session, needed: Vec<Digest>, for_all_branches: Vec<Digest>) {
-    let open = |all: &[Digest]| all.iter().copied().filter(|digest| go::is_open(*digest)).collect();
-    session.send(ProgramEvent::Opened(open(&needed)));
+    report_open_modules(&session, &needed);
+
     spawn_local(async move {
-        let mut problem = None;
+        let mut last_error = None;
         for digest in &needed {
-            problem = fetch_module(&session, *digest).await.err().or(problem);
+            if let Err(error) = fetch_module(&session, *digest).await {
+                last_error = Some(error);
+            }
         }
-        session.send(ProgramEvent::Opened(open(&needed)));
-        session.send(ProgramEvent::Fetched(needed.clone(), problem));
+        report_open_modules(&session, &needed);
+        session.send(ProgramEvent::Fetched(needed.clone(), last_error));
+
         for digest in for_all_branches.into_iter().filter(|digest| !needed.contains(digest)) {
-            // Without its module, only that branch is refused.
+            // If this fails, only the branch that uses the module is unavailable.
             let _ = fetch_module(&session, digest).await;
         }
     });
 }
 
-/// Opens a module if the page's server has it.
-pub(crate) async fn fetch_module(session: &Session, digest: Digest) -> Result<(), String> {
-    let file = if go::is_open(digest) { None } else { lab_server::fetch_module(digest).await };
-    match file {
-        Some(file) => open_module(session, &file).await.map(drop),
-        None => Ok(()),
-    }
+fn report_open_modules(session: &Session, modules: &[Digest]) {
+    let open = modules.iter().copied().filter(|digest| go::is_open(*digest)).collect();
+    session.send(ProgramEvent::Opened(open));
 }
 
-/// Makes the module in a file available, without running it. Fails with a sentence for the user.
+/// Downloads and opens a module unless it's already open. It isn't an error if the server doesn't
+/// have it.
+pub(crate) async fn fetch_module(session: &Session, digest: Digest) -> Result<(), String> {
+    if go::is_open(digest) {
+        return Ok(());
+    }
+
+    if let Some(file) = lab_server::fetch_module(digest).await {
+        open_module(session, &file).await?;
+    }
+    Ok(())
+}
+
+/// Opens the module in `file` without running it, and closes modules that are no longer needed. The
+/// error is a message for the user.
 pub(crate) async fn open_module(session: &Session, file: &Uint8Array) -> Result<ModuleRef, String> {
-    let program = go::open(file).await?;
-    let sources =
+    let module = go::open(file).await?;
+
+    let programs_in_use =
         [session.playground().archive().programs(), session.playground().programs_to_open()];
-    go::close_unneeded(&digests(&sources.concat()));
-    Ok(program)
+    go::close_unneeded(&digests(&programs_in_use.concat()));
+    Ok(module)
 }

@@ -1,8 +1,8 @@
-//! Runs the trials of an exercise in workers, so that the page stays responsive whatever a program
-//! does.
+//! Runs an exercise's tests, or trials, in web workers, so that no program can freeze the app.
 //!
-//! A worker gets a line that says whether to shrink, and then the [`ExerciseProgram`]. It reports
-//! the number of finished trials, and finally the [`Verdict`].
+//! A worker's job is a line that says whether to test or to grade, followed by the
+//! [`ExerciseProgram`]. The worker reports how many trials it has finished, and finally the
+//! [`Verdict`].
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -21,136 +21,189 @@ use crate::model::LoadState;
 use crate::model::run::programs::ProgramEvent;
 use crate::ui::session::Session;
 
-/// The first line of a worker's job: `TEST` shrinks a failing trial for a student, `GRADE` does
-/// not.
-const TEST: &str = "test";
-const GRADE: &str = "grade";
+// The first line of a job. Testing shrinks a failing trial for the student, and grading doesn't.
+const TEST_JOB: &str = "test";
+const GRADE_JOB: &str = "grade";
 
-/// A worker reports its progress after every so many trials.
-const REPORT_INTERVAL: u64 = 10;
+const TRIALS_PER_PROGRESS_REPORT: u64 = 10;
 
-/// How often a grader polls for verdicts.
-const POLL_MS: u32 = 30;
+/// How often grading checks for new verdicts.
+const POLL_INTERVAL_MS: u32 = 30;
 
-/// A message from a worker.
-pub(crate) enum Report {
-    Played(u64),
-    Over(Verdict),
+pub(crate) enum WorkerReport {
+    /// The number of trials that have finished.
+    Progress(u64),
+    Finished(Verdict),
 }
 
-/// Tests a student's program. Dropping the returned worker cancels the test.
-pub(crate) fn test(trial: &ExerciseProgram, on_report: &Callback<Report>) -> Option<WorkerHandle> {
-    begin(TEST, trial, on_report)
+impl WorkerReport {
+    /// Anything other than a number or a verdict is an error that kept the trials from running.
+    fn parse(text: &str) -> Self {
+        if let Ok(finished) = text.parse() {
+            return Self::Progress(finished);
+        }
+        if let Some(verdict) = Verdict::parse(text) {
+            return Self::Finished(verdict);
+        }
+
+        let error = text.strip_prefix("failed ").unwrap_or(text);
+        Self::Finished(Verdict::not_played(error))
+    }
 }
 
-fn begin(
-    purpose: &str,
-    trial: &ExerciseProgram,
-    on_report: &Callback<Report>,
+/// Starts testing a student's program. Dropping the returned worker cancels the tests.
+pub(crate) fn start_tests(
+    program: &ExerciseProgram,
+    on_report: &Callback<WorkerReport>,
 ) -> Option<WorkerHandle> {
-    let on_text =
-        on_report.reform(|text: String| match text.parse() {
-            Ok(trials) => Report::Played(trials),
-            Err(_) => Report::Over(Verdict::parse(&text).unwrap_or_else(|| {
-                Verdict::not_played(text.strip_prefix("failed ").unwrap_or(&text))
-            })),
-        });
-    let worker = WorkerHandle::spawn(format!("{purpose}\n{trial}"), None, on_text);
+    spawn_worker(TEST_JOB, program, on_report)
+}
+
+/// If no worker can be started, this immediately reports a verdict that says so.
+fn spawn_worker(
+    job_kind: &str,
+    program: &ExerciseProgram,
+    on_report: &Callback<WorkerReport>,
+) -> Option<WorkerHandle> {
+    let on_message = on_report.reform(|text: String| WorkerReport::parse(&text));
+    let worker = WorkerHandle::spawn(format!("{job_kind}\n{program}"), None, on_message);
     if worker.is_none() {
-        on_report.emit(Report::Over(Verdict::not_played(NO_WORKERS)));
+        on_report.emit(WorkerReport::Finished(Verdict::not_played(NO_WORKERS)));
     }
     worker
 }
 
-/// A cache of verdicts, by the text of each [`ExerciseProgram`]. A class is graded again whenever
-/// an answer or an assignment is added, and trials take seconds.
+/// Verdicts, keyed by the text of each [`ExerciseProgram`]. They're cached because trials take
+/// seconds, and a class is graded again whenever a submission or an assignment is added.
 pub(crate) type VerdictCache = RefCell<BTreeMap<String, Verdict>>;
 
-/// Why programs were left without verdicts.
+/// Why some programs didn't get a verdict.
 pub(crate) enum GradingError {
+    /// The caller canceled the grading.
     GivenUp,
-    /// The engine could not be loaded, which says nothing about the programs.
+    /// The JavaScript engine couldn't be loaded, which says nothing about the programs.
     NoEngine,
 }
 
-/// Gives a judge the verdicts on all programs among the answers. `goes_on` gets the numbers of
-/// finished and of all programs, and cancels by returning `false`.
+/// A program that a worker is grading.
+struct GradingJob {
+    /// Dropping the job terminates the worker.
+    _worker: Option<WorkerHandle>,
+    program: ExerciseProgram,
+    reported_verdict: Rc<RefCell<Option<Verdict>>>,
+    started_at_ms: f64,
+}
+
+impl GradingJob {
+    fn start(program: ExerciseProgram) -> Self {
+        let reported_verdict = Rc::new(RefCell::new(None));
+        let inbox = Rc::clone(&reported_verdict);
+        let on_report = Callback::from(move |report: WorkerReport| {
+            if let WorkerReport::Finished(verdict) = report {
+                inbox.replace(Some(verdict));
+            }
+        });
+
+        let worker = spawn_worker(GRADE_JOB, &program, &on_report);
+        Self { _worker: worker, program, reported_verdict, started_at_ms: clock::now_ms() }
+    }
+
+    /// Returns `None` while it's still worth waiting for the worker.
+    fn take_verdict(&self) -> Option<Verdict> {
+        final_verdict(self.reported_verdict.take(), clock::now_ms() - self.started_at_ms)
+    }
+}
+
+/// Tests the submitted programs in parallel, and gives their verdicts to `grader`.
+///
+/// `should_continue` gets the number of finished programs and the total, not counting those that
+/// were cached. It can cancel the grading by returning `false`.
 pub(crate) async fn learn(
-    judge: &mut SubmissionGrader,
-    (answers, known): (&[Submission], &VerdictCache),
+    grader: &mut SubmissionGrader,
+    (submissions, cache): (&[Submission], &VerdictCache),
     session: &Session,
-    goes_on: impl Fn(usize, usize) -> bool,
+    should_continue: impl Fn(usize, usize) -> bool,
 ) -> Result<(), GradingError> {
-    let mut waiting = judge.trials(answers);
-    waiting.retain(|trial| {
-        let verdict = known.borrow().get(&trial.to_string()).cloned();
-        verdict.map(|verdict| judge.learn(trial, verdict)).is_none()
-    });
-    let (all, mut at_work) = (waiting.len(), Vec::new());
-    if all > 0 {
+    let mut queue = Vec::new();
+    for program in grader.trials(submissions) {
+        let cached = cache.borrow().get(&program.to_string()).cloned();
+        match cached {
+            Some(verdict) => grader.learn(&program, verdict),
+            None => queue.push(program),
+        }
+    }
+
+    let total = queue.len();
+    if total > 0 {
         session.send(ProgramEvent::LoadEngine);
     }
-    while !waiting.is_empty() || !at_work.is_empty() {
-        if session.state().programs.engine() == LoadState::Failed {
+
+    let mut jobs: Vec<GradingJob> = Vec::new();
+    while !queue.is_empty() || !jobs.is_empty() {
+        let engine_state = session.state().programs.engine();
+        if engine_state == LoadState::Failed {
             return Err(GradingError::NoEngine);
         }
-        let is_free = |at_work: &Vec<_>| at_work.len() < worker_count() as usize;
-        while session.state().programs.engine() != LoadState::Loading && is_free(&at_work) {
-            let Some(trial) = waiting.pop() else { break };
-            let verdict = Rc::new(RefCell::new(None));
-            let own = Rc::clone(&verdict);
-            let on_report = Callback::from(move |report| {
-                if let Report::Over(verdict) = report {
-                    own.replace(Some(verdict));
-                }
-            });
-            at_work.push((begin(GRADE, &trial, &on_report), trial, verdict, clock::now_ms()));
+
+        while engine_state != LoadState::Loading && jobs.len() < worker_count() as usize {
+            let Some(program) = queue.pop() else { break };
+            jobs.push(GradingJob::start(program));
         }
-        TimeoutFuture::new(POLL_MS).await;
-        at_work.retain(|(_, trial, verdict, began)| {
-            let Some(verdict) = final_verdict(verdict.take(), clock::now_ms() - began) else {
-                return true;
-            };
-            known.borrow_mut().insert(trial.to_string(), verdict.clone());
-            judge.learn(trial, verdict);
+
+        TimeoutFuture::new(POLL_INTERVAL_MS).await;
+        jobs.retain(|job| {
+            let Some(verdict) = job.take_verdict() else { return true };
+            cache.borrow_mut().insert(job.program.to_string(), verdict.clone());
+            grader.learn(&job.program, verdict);
             false
         });
-        if !goes_on(all - waiting.len() - at_work.len(), all) {
+
+        let finished = total - queue.len() - jobs.len();
+        if !should_continue(finished, total) {
             return Err(GradingError::GivenUp);
         }
     }
     Ok(())
 }
 
-/// The verdict once a grader stops waiting for a worker, and terminates it. A worker that hangs
-/// inside a step never reports one.
+/// The worker's verdict, or "too slow" if it has been silent for too long. The timeout is needed
+/// because a worker that hangs inside a step never reports a verdict.
 fn final_verdict(reported: Option<Verdict>, waited_ms: f64) -> Option<Verdict> {
-    reported.or_else(|| (waited_ms > KILL_TIMEOUT.as_millis() as f64).then(Verdict::too_slow))
+    let has_timed_out = waited_ms > KILL_TIMEOUT.as_millis() as f64;
+    reported.or_else(|| has_timed_out.then(Verdict::too_slow))
 }
 
-/// Runs a job in a worker. Returns `None` if the job is not a trial.
+/// Runs a job inside a worker, and posts its progress and verdict through `report`. Returns `None`
+/// if the job doesn't contain an exercise's program.
 pub(crate) fn serve(job: &str, report: &dyn Fn(&str)) -> Option<()> {
-    let (purpose, trial) = job.split_once('\n')?;
-    let trial = ExerciseProgram::parse(trial)?;
-    let (end, last_reported) = (js_sys::Date::now() + TIME_LIMIT.as_millis() as f64, Cell::new(0));
-    let goes_on = |trials: u64| {
-        if trials.is_multiple_of(REPORT_INTERVAL) && last_reported.replace(trials) != trials {
-            report(&trials.to_string());
+    let (job_kind, program) = job.split_once('\n')?;
+    let program = ExerciseProgram::parse(program)?;
+
+    let deadline_ms = js_sys::Date::now() + TIME_LIMIT.as_millis() as f64;
+    let last_reported = Cell::new(0);
+    let should_continue = |finished: u64| {
+        if finished.is_multiple_of(TRIALS_PER_PROGRESS_REPORT) && finished != last_reported.get() {
+            last_reported.set(finished);
+            report(&finished.to_string());
         }
-        js_sys::Date::now() < end
+        js_sys::Date::now() < deadline_ms
     };
-    // The terminal ends a program at its first endless step, and the page must give the same grade.
-    let is_endless = || engine::has_run_out_of_fuel(&trial.source);
-    let verdict = match purpose {
-        TEST => trial.play_and_shrink(&goes_on),
-        _ => {
-            let verdict =
-                trial.play(TRIALS_PER_EXERCISE, &|trials| !is_endless() && goes_on(trials));
-            if is_endless() { Verdict::too_slow() } else { verdict }
-        }
+
+    let verdict = match job_kind {
+        TEST_JOB => program.play_and_shrink(&should_continue),
+        _ => grade(&program, &should_continue),
     };
     report(&verdict.to_text());
     Some(())
+}
+
+/// Runs the trials without shrinking. A program is too slow as soon as one step runs out of fuel,
+/// because the `kvorum` command stops it there, and the app has to give the same grade.
+fn grade(program: &ExerciseProgram, should_continue: &dyn Fn(u64) -> bool) -> Verdict {
+    let is_out_of_fuel = || engine::has_run_out_of_fuel(&program.source);
+    let verdict = program
+        .play(TRIALS_PER_EXERCISE, &|finished| !is_out_of_fuel() && should_continue(finished));
+    if is_out_of_fuel() { Verdict::too_slow() } else { verdict }
 }
 
 #[cfg(test)]
