@@ -27,17 +27,17 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Differences(props: &Props) -> Html {
     let Props { session, choices, nodes, .. } = props;
-    let update = use_force_update();
-    let on_choose = callback(choices.clone(), move |choices, compared: ComparedNodes| {
-        choices.change(|choices| choices.compared = compared);
-        update.force_update();
-    });
+    let rerender = use_force_update();
 
     let chosen = choices.get().compared;
+    let on_choose = callback(choices.clone(), move |choices, compared: ComparedNodes| {
+        choices.change(|choices| choices.compared = compared);
+        rerender.force_update();
+    });
     let on_subject = on_choose.reform(move |who| ComparedNodes { who, ..chosen });
     let on_base = on_choose.reform(move |with| ComparedNodes { with, ..chosen });
 
-    // A chosen node may have been removed since.
+    // A chosen node may have been removed from the cluster since then.
     let subject = chosen.who.filter(|node| nodes.contains(node));
     let mut base = chosen.with.filter(|node| nodes.contains(node));
     let pin = session.playground().pin();
@@ -54,7 +54,7 @@ pub(crate) fn Differences(props: &Props) -> Html {
                 { node_select("Compare with", pin_option, nodes, base, &on_base) }
                 { pin_buttons(session, pin.as_ref(), &on_base) }
             </div>
-            { results(session, subject, base, pin.as_ref()) }
+            { comparison(session, subject, base, pin.as_ref()) }
         </div>
     }
 }
@@ -143,7 +143,7 @@ fn pin_buttons(
 
 /// A table for each node that differs from the `base` node, or else from the `pin`. A `subject`
 /// limits the comparison to that node.
-fn results(
+fn comparison(
     session: &Session,
     subject: Option<NodeId>,
     base: Option<NodeId>,

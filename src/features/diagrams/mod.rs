@@ -9,3 +9,11 @@ pub(crate) mod clients;
 pub(crate) mod data;
 pub(crate) mod difference;
 pub(crate) mod spacetime;
+
+use yew::{Html, html};
+
+/// The column headings of a table that serves as a diagram's text alternative.
+fn table_head(headings: &[&'static str]) -> Html {
+    let cells = headings.iter().map(|&name| html! { <th key={name} scope="col">{ name }</th> });
+    html! { <thead><tr>{ for cells }</tr></thead> }
+}

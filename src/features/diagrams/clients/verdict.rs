@@ -21,12 +21,15 @@ struct Headline {
     is_failure: bool,
 }
 
+/// Says whether the operations are linearizable, and lists any that are contradictory, stale, or
+/// skipped by the checker.
 pub(super) fn verdict(handles: &Handles, operations: &Operations) -> Html {
     let stale_reads = handles.session.shown().stale_reads();
     let mut bars: Vec<&Bar> = operations.keys.iter().flat_map(|history| &history.bars).collect();
     bars.sort_by_key(|bar| bar.began);
 
-    let stale: Vec<&Bar> = bars.iter().copied().filter(|it| stale_reads.contains(it.id)).collect();
+    let stale: Vec<&Bar> =
+        bars.iter().copied().filter(|bar| stale_reads.contains(bar.id)).collect();
     let skipped: Vec<&Bar> = bars.iter().copied().filter(|bar| !bar.is_judged).collect();
     let contradictions: Vec<Html> =
         operations.keys.iter().filter_map(|history| contradiction(handles, history)).collect();
@@ -38,7 +41,7 @@ pub(super) fn verdict(handles: &Handles, operations: &Operations) -> Html {
             if !contradictions.is_empty() {
                 { for contradictions }
             } else if !stale.is_empty() {
-                { operation_list(handles, "Latest stale reads".to_string(), latest(&stale)) }
+                { operation_list(handles, "Latest stale reads".to_string(), latest_reads(&stale)) }
             }
             if !skipped.is_empty() {
                 <p>{ text_with_marks(&describe_skipped(&skipped)) }</p>
@@ -47,13 +50,16 @@ pub(super) fn verdict(handles: &Handles, operations: &Operations) -> Html {
     }
 }
 
+/// Chooses the most serious finding as the headline.
 fn headline(operations: &Operations, stale_count: usize, skipped_count: usize) -> Headline {
     if operations.keys.is_empty() {
         let hint = "No client has sent a request yet. Set or get a key (k), or start the workload.";
         return Headline { verdict: hint.to_string(), reason: "", is_failure: false };
     }
 
-    if operations.keys.iter().any(|it| matches!(it.status, OperationStatus::Contradictory { .. })) {
+    let is_contradictory =
+        |history: &KeyHistory| matches!(history.status, OperationStatus::Contradictory { .. });
+    if operations.keys.iter().any(is_contradictory) {
         return Headline {
             verdict: "Not linearizable".to_string(),
             reason: ": a single store running one operation at a time couldn't have given these \
@@ -70,8 +76,10 @@ fn headline(operations: &Operations, stale_count: usize, skipped_count: usize) -
         };
     }
 
-    let undecided = operations.keys.iter().filter(|it| it.status == OperationStatus::Undecided);
-    let undecided_keys: Vec<String> = undecided.map(|it| format!("`{}`", it.key)).collect();
+    let undecided =
+        operations.keys.iter().filter(|history| history.status == OperationStatus::Undecided);
+    let undecided_keys: Vec<String> =
+        undecided.map(|history| format!("`{}`", history.key)).collect();
     if !undecided_keys.is_empty() {
         let verdict = format!(
             "There were too many concurrent operations on {} to check every possible order.",
@@ -98,14 +106,14 @@ fn headline(operations: &Operations, stale_count: usize, skipped_count: usize) -
 
 fn describe_skipped(reads: &[&Bar]) -> String {
     let name = |bar: &&Bar| format!("`{}` at {}", abridged(&bar.operation), clock_text(bar.began));
-    let names: Vec<String> = latest(reads).iter().map(name).collect();
+    let names: Vec<String> = latest_reads(reads).iter().map(name).collect();
 
     let count = counted(reads.len() as u64, "weaker read", "weaker reads");
     let lead_in = if names.len() < reads.len() { ", including" } else { ":" };
     format!("The linearizability checker skipped {count}{lead_in} {}.", names.join(" and "))
 }
 
-fn latest<'a>(reads: &'a [&'a Bar]) -> &'a [&'a Bar] {
+fn latest_reads<'a>(reads: &'a [&'a Bar]) -> &'a [&'a Bar] {
     &reads[reads.len().saturating_sub(MAX_LISTED_READS)..]
 }
 

@@ -1,4 +1,4 @@
-//! The view *Data*: every key on every node, a page at a time.
+//! The *Data* view, a paged table that shows each key's value on every node.
 
 mod row;
 
@@ -28,100 +28,88 @@ pub(crate) struct Props {
     pub(crate) nodes: Vec<Rc<NodeView>>,
     /// The nodes on a side of a partition that has no majority.
     pub(crate) cut_off: Vec<NodeId>,
-    /// The key on which the user has clicked.
+    /// The key that the user clicked, which is highlighted and scrolled into view.
     pub(crate) marked: Option<String>,
 }
 
+/// The page that's shown, and the way back to the first page.
 #[derive(Clone, Default, PartialEq)]
-struct Position {
+struct Page {
     query: Query,
-    /// The first keys of the pages that have led here.
-    earlier: Vec<String>,
+    /// The first key of each page that the user passed through to get here.
+    earlier_first_keys: Vec<String>,
 }
 
-impl Position {
-    fn followed_by(mut self, first: String) -> Self {
-        self.earlier.push(std::mem::replace(&mut self.query.first, first));
+impl Page {
+    fn first(filter: String, only_differences: bool) -> Self {
+        let query = Query { filter, only_differences, first: String::new() };
+        Self { query, earlier_first_keys: Vec::new() }
+    }
+
+    /// Moves on to the page that begins at `first_key`, remembering how to come back.
+    fn advance_to(mut self, first_key: String) -> Self {
+        self.earlier_first_keys.push(std::mem::replace(&mut self.query.first, first_key));
         self
     }
 
     fn previous(mut self) -> Option<Self> {
-        self.query.first = self.earlier.pop()?;
+        self.query.first = self.earlier_first_keys.pop()?;
         Some(self)
     }
 }
 
 impl Props {
+    /// Looks up the page of keys and values that `query` asks for.
     fn table(&self, query: &Query) -> Table {
         let state = self.session.state();
-        let cluster = state.observation().is_none().then(|| state.playground.cluster());
+        let is_simulated = state.observation().is_none();
+        let cluster = is_simulated.then(|| state.playground.cluster());
+
         let nodes: Vec<_> = self.nodes.iter().map(Rc::as_ref).collect();
-        table(
-            &nodes,
-            cluster,
-            query,
-            (CELLS_PER_PAGE / nodes.len().max(1)).clamp(MIN_ROWS, MAX_ROWS),
-        )
+        let row_count = (CELLS_PER_PAGE / nodes.len().max(1)).clamp(MIN_ROWS, MAX_ROWS);
+        table(&nodes, cluster, query, row_count)
     }
 
-    /// The first page, unless the marked key comes later.
-    fn first_position(&self) -> Position {
-        match (&self.marked, self.table(&Query::default()).next) {
-            (Some(key), Some(next)) if *key >= next => Position::default().followed_by(key.clone()),
-            _ => Position::default(),
+    /// The view opens on the first page, or at the marked key if that comes later.
+    fn initial_page(&self) -> Page {
+        let second_page_start = self.table(&Query::default()).next;
+        match (&self.marked, second_page_start) {
+            (Some(key), Some(start)) if *key >= start => Page::default().advance_to(key.clone()),
+            _ => Page::default(),
         }
     }
 }
 
 #[component]
 pub(crate) fn DataView(props: &Props) -> Html {
-    let position = use_state_eq(|| props.first_position());
-    // A heartbeat changes a node's view, but not its data.
-    let version = |node: &Rc<NodeView>| {
+    let page = use_state_eq(|| props.initial_page());
+
+    // A heartbeat changes a node's view but not its data, so the memo depends only on these fields.
+    let data_version = |node: &Rc<NodeView>| {
         let last = node.log.last().map(|entry| (entry.index, entry.term));
         (node.id, node.status, node.last_applied, last, node.digest.clone(), node.store.clone())
     };
-    let versions: Vec<_> = props.nodes.iter().map(version).collect();
-    let table = use_memo((position.query.clone(), versions), |(query, _)| props.table(query));
-    let ids: Rc<[NodeId]> = props.nodes.iter().map(|node| node.id).collect();
-    let rows = table.rows.iter().map(|row| {
-        html! {
-            <DataRow
-                key={row.key.as_str()}
-                session={props.session.clone()}
-                row={row.clone()}
-                nodes={Rc::clone(&ids)}
-                is_marked={props.marked.as_ref() == Some(&row.key)}
-            />
-        }
-    });
+    let versions: Vec<_> = props.nodes.iter().map(data_version).collect();
+    let table = use_memo((page.query.clone(), versions), |(query, _)| props.table(query));
+
     html! {
         <div class="diagram data">
             <div class="row data-tools">
-                { filters(&position) }
-                <p class="quiet">{ extent(props) }</p>
-                { pages(&position, table.next.clone()) }
+                { filter_controls(&page) }
+                <p class="quiet">{ describe_key_count(props) }</p>
+                { page_buttons(&page, table.next.clone()) }
             </div>
-            // Another page begins at its top.
+            // The key gives each page a new element, so that it starts scrolled to the top.
             <div
-                key={position.query.first.as_str()}
+                key={page.query.first.as_str()}
                 class="diagram-frame data-scroll"
                 role="group"
                 aria-label="Keys by node"
                 tabindex="0"
             >
-                <table>
-                    <thead>
-                        <tr>
-                            <th scope="col">{ "Key" }</th>
-                            { for props.nodes.iter().map(|node| heading(props, node)) }
-                            <th scope="col"><span class="hidden">{ "Requests" }</span></th>
-                        </tr>
-                    </thead>
-                    <tbody>{ for rows }</tbody>
-                </table>
+                { key_table(props, &table) }
                 if table.rows.is_empty() {
-                    <p class="empty-state">{ why_empty(props, &position.query) }</p>
+                    <p class="empty-state">{ empty_table_message(props, &page.query) }</p>
                 }
             </div>
             <p class="diagram-legend">
@@ -133,17 +121,44 @@ pub(crate) fn DataView(props: &Props) -> Html {
     }
 }
 
-fn filters(position: &UseStateHandle<Position>) -> Html {
-    fn restart(position: &UseStateHandle<Position>, filter: String, only_differences: bool) {
-        let query = Query { filter, only_differences, first: String::new() };
-        position.set(Position { query, earlier: Vec::new() });
+/// The table, with a row for each key and a column for each node.
+fn key_table(props: &Props, table: &Table) -> Html {
+    let node_ids: Rc<[NodeId]> = props.nodes.iter().map(|node| node.id).collect();
+    let rows = table.rows.iter().map(|row| {
+        html! {
+            <DataRow
+                key={row.key.as_str()}
+                session={props.session.clone()}
+                row={row.clone()}
+                nodes={Rc::clone(&node_ids)}
+                is_marked={props.marked.as_ref() == Some(&row.key)}
+            />
+        }
+    });
+
+    html! {
+        <table>
+            <thead>
+                <tr>
+                    <th scope="col">{ "Key" }</th>
+                    { for props.nodes.iter().map(|node| node_heading(props, node)) }
+                    <th scope="col"><span class="hidden">{ "Requests" }</span></th>
+                </tr>
+            </thead>
+            <tbody>{ for rows }</tbody>
+        </table>
     }
-    let oninput = callback(position.clone(), |position, event: InputEvent| {
-        restart(position, field_value(event), position.query.only_differences);
+}
+
+/// The filter field and the *Only differences* checkbox. Changing either returns to the first page.
+fn filter_controls(page: &UseStateHandle<Page>) -> Html {
+    let oninput = callback(page.clone(), |page, event: InputEvent| {
+        page.set(Page::first(field_value(event), page.query.only_differences));
     });
-    let on_toggle = callback(position.clone(), |position, is_on| {
-        restart(position, position.query.filter.clone(), is_on);
+    let on_toggle = callback(page.clone(), |page, only_differences| {
+        page.set(Page::first(page.query.filter.clone(), only_differences));
     });
+
     html! {
         <>
             <input
@@ -152,23 +167,24 @@ fn filters(position: &UseStateHandle<Position>) -> Html {
                 placeholder="Filter keys"
                 autocapitalize="off"
                 spellcheck="false"
-                value={position.query.filter.clone()}
+                value={page.query.filter.clone()}
                 {oninput}
             />
-            { checkbox(html! { "Only differences" }, position.query.only_differences, &on_toggle) }
+            { checkbox(html! { "Only differences" }, page.query.only_differences, &on_toggle) }
         </>
     }
 }
 
-fn pages(position: &UseStateHandle<Position>, next: Option<String>) -> Html {
-    let previous = Position::clone(position).previous();
-    let next = next.map(|first| Position::clone(position).followed_by(first));
+/// The buttons for the previous and next page, which are hidden if there's only one page.
+fn page_buttons(page: &UseStateHandle<Page>, next_first_key: Option<String>) -> Html {
+    let previous = Page::clone(page).previous();
+    let next = next_first_key.map(|key| Page::clone(page).advance_to(key));
     let hidden = previous.is_none() && next.is_none();
-    let button = |label: &'static str, target: Option<Position>| {
+
+    let button = |label: &'static str, target: Option<Page>| {
         let disabled = target.is_none();
-        let onclick = callback(position.clone(), move |position, _| {
-            position.set(target.clone().unwrap_or_default())
-        });
+        let onclick =
+            callback(page.clone(), move |page, _| page.set(target.clone().unwrap_or_default()));
         html! {
             <button type="button" class="button" {hidden} {disabled} {onclick}>{ label }</button>
         }
@@ -176,19 +192,18 @@ fn pages(position: &UseStateHandle<Position>, next: Option<String>) -> Html {
     html! { <>{ button("Previous keys", previous) }{ button("Next keys", next) }</> }
 }
 
-fn heading(props: &Props, node: &NodeView) -> Html {
+/// A column's heading, which names the node and says whether it's the leader or may be out of date.
+fn node_heading(props: &Props, node: &NodeView) -> Html {
+    let is_behind = props.nodes.iter().any(|other| other.last_applied > node.last_applied);
     let state = match node.status {
         Status::Down => "down",
         Status::Paused => "paused",
         Status::Running if props.cut_off.contains(&node.id) => "cut off",
         Status::Running if node.role == Some(RoleView::Leader) => "leader",
-        Status::Running
-            if props.nodes.iter().any(|other| other.last_applied > node.last_applied) =>
-        {
-            "behind"
-        }
+        Status::Running if is_behind => "behind",
         Status::Running => "",
     };
+
     html! {
         <th scope="col" data-state={state}>
             <b translate="no">{ node.id.to_string() }</b>
@@ -198,22 +213,21 @@ fn heading(props: &Props, node: &NodeView) -> Html {
     }
 }
 
-/// The number of keys, and how many of them are known.
-fn extent(props: &Props) -> Option<String> {
-    let largest = props
-        .nodes
-        .iter()
-        .filter(|node| node.has(Part::Store))
-        .max_by_key(|node| node.store_len)?;
+/// Says how many keys the largest store has, and how many are visible if that's not all of them.
+fn describe_key_count(props: &Props) -> Option<String> {
+    let nodes_with_store = props.nodes.iter().filter(|node| node.has(Part::Store));
+    let largest = nodes_with_store.max_by_key(|node| node.store_len)?;
     let keys = counted(largest.store_len as u64, "key", "keys");
-    let is_own = largest.program.is_none() && largest.process.is_none();
-    if is_own || largest.store.len() >= largest.store_len {
+
+    // A built-in node's whole store is available, even if its view has only some of the keys.
+    let is_built_in = largest.program.is_none() && largest.process.is_none();
+    if is_built_in || largest.store.len() >= largest.store_len {
         return Some(keys);
     }
     Some(format!("Kvorum can see only the first {} of {keys}", largest.store.len()))
 }
 
-fn why_empty(props: &Props, query: &Query) -> &'static str {
+fn empty_table_message(props: &Props, query: &Query) -> &'static str {
     if props.nodes.iter().all(|node| node.status == Status::Down) {
         "All nodes are down. When a node restarts, it rebuilds its store from disk."
     } else if !props.nodes.iter().any(|node| node.has(Part::Store)) {

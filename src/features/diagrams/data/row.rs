@@ -1,4 +1,4 @@
-//! A key in the view *Data*: its value on each node, and the requests about it.
+//! A row of the *Data* view, with a key's value on each node and buttons to get, set, or delete it.
 
 use std::rc::Rc;
 
@@ -12,8 +12,8 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement, InputEvent, KeyboardEvent, SubmitEvent};
 use yew::{
-    Html, NodeRef, Properties, UseStateHandle, component, html, use_effect_with, use_node_ref,
-    use_state_eq,
+    Callback, Html, NodeRef, Properties, UseStateHandle, component, html, use_effect_with,
+    use_node_ref, use_state_eq,
 };
 
 use crate::browser::focus;
@@ -34,126 +34,110 @@ pub(super) struct Props {
 #[component]
 pub(super) fn DataRow(props: &Props) -> Html {
     let Row { key, cells, .. } = &props.row;
-    // The new value, while it is being typed.
+    // The text in the field for a new value, or `None` while the field is closed.
     let draft = use_state_eq(|| None::<String>);
-    let element = use_node_ref();
-    use_effect_with((element.clone(), props.is_marked), |(element, is_marked)| {
-        if let Some(row) = element.cast::<Element>().filter(|_| *is_marked) {
-            row.scroll_into_view_with_bool(false);
+    let row_ref = use_node_ref();
+
+    use_effect_with((row_ref.clone(), props.is_marked), |(row_ref, is_marked)| {
+        if *is_marked && let Some(row) = row_ref.cast::<Element>() {
+            let align_to_top = false;
+            row.scroll_into_view_with_bool(align_to_top);
         }
     });
-    use_effect_with((element.clone(), draft.is_some()), |(element, _)| {
-        if let Some(field) = part_of::<HtmlInputElement>(element, "input") {
+
+    // When the field opens, select its text so that typing replaces it.
+    use_effect_with((row_ref.clone(), draft.is_some()), |(row_ref, _)| {
+        if let Some(field) = find_in_row::<HtmlInputElement>(row_ref, "input") {
             let _ = field.focus();
             field.select();
         }
     });
+
+    let value_cells =
+        props.nodes.iter().zip(cells).map(|(node, cell)| value_cell(props, *node, cell));
+    let form = Key::new(key.as_str()).ok().map(|key| request_form(props, &key, &draft, &row_ref));
+
     html! {
-        <tr ref={element.clone()} data-marked={props.is_marked.then_some("")}>
+        <tr ref={row_ref.clone()} data-marked={props.is_marked.then_some("")}>
             <th scope="row" translate="no" dir="auto" title={key.clone()}>{ key }</th>
-            { for props.nodes.iter().zip(cells).map(|(node, content)| cell(props, *node, content)) }
-            <td>
-                { Key::new(key.as_str()).ok().map(|key| requests(props, key, &draft, &element)) }
-            </td>
+            { for value_cells }
+            <td>{ form }</td>
         </tr>
     }
 }
 
-fn part_of<T: JsCast>(row: &NodeRef, selector: &str) -> Option<T> {
-    row.cast::<Element>()?.query_selector(selector).ok()??.dyn_into().ok()
+fn find_in_row<T: JsCast>(row_ref: &NodeRef, selector: &str) -> Option<T> {
+    row_ref.cast::<Element>()?.query_selector(selector).ok()??.dyn_into().ok()
 }
 
-fn cell(props: &Props, node: NodeId, cell: &Cell) -> Html {
+/// Shows the value that `node` has applied, and any newer one that's waiting in its log. Clicking
+/// the cell asks why the key has this value.
+fn value_cell(props: &Props, node: NodeId, cell: &Cell) -> Html {
     let (applied, staleness, waiting) = match cell {
         Cell::Down => return html! { <td class="quiet">{ "down" }</td> },
         Cell::Unknown => return html! { <td class="quiet">{ "not seen" }</td> },
         Cell::Known { value, staleness, waiting } => (value.as_deref(), staleness, waiting),
     };
-    let (state, words) = match staleness {
+    let (state, note) = match staleness {
         Staleness::Current if applied.is_none() => ("absent", ""),
         Staleness::Current => ("applied", ""),
         Staleness::OutOfDate => ("stale", "behind"),
         Staleness::Differs => ("differs", "differs from other nodes"),
     };
+    let waiting =
+        waiting.as_ref().map(|text| value(text.as_deref(), "waiting", "not committed here"));
+
     let key = props.row.key.clone();
     let description = format!("Why does {key} have this value on {node}?");
     let onclick = props
         .session
         .sender()
         .reform(move |_| Event::Why(node, Question::Key(node.0, key.clone())));
-    let waiting =
-        waiting.as_ref().map(|text| value(text.as_deref(), "waiting", "not committed here"));
+
     html! {
         <td>
             <button type="button" class="data-cell" title={description} {onclick}>
-                { value(applied, state, words) }
+                { value(applied, state, note) }
                 { waiting }
             </button>
         </td>
     }
 }
 
-fn request(operation: Operation) -> Action {
+fn user_request(operation: Operation) -> Action {
     Action::Request { client: ClientId::YOU, operation, via: None }
 }
 
-fn set(key: &Key, text: &str) -> Result<Action, LimitError> {
-    Ok(request(Operation::Write(Command::Set { key: key.clone(), value: Value::new(text)? })))
+fn set_request(key: &Key, text: &str) -> Result<Action, LimitError> {
+    Ok(user_request(Operation::Write(Command::Set { key: key.clone(), value: Value::new(text)? })))
 }
 
-/// *Get*, *Set* and *Delete*. The first click on *Set* opens a field, and the second sends it.
-fn requests(
+/// The *Get*, *Set*, and *Delete* buttons. *Set* first opens a field for the new value, and the
+/// other two buttons are hidden while it's open.
+fn request_form(
     props: &Props,
-    key: Key,
+    key: &Key,
     draft: &UseStateHandle<Option<String>>,
-    row: &NodeRef,
+    row_ref: &NodeRef,
 ) -> Html {
-    let button = |verb: &'static str, operation| {
-        let action = request(operation);
-        let onclick = props.session.on_click(Input::Act(action.clone()));
-        html! {
-            <Permit {action}>
-                <button
-                    type="button"
-                    class="button compact"
-                    hidden={draft.is_some()}
-                    aria-label={format!("{verb} {key}")}
-                    {onclick}
-                >
-                    { verb }
-                </button>
-            </Permit>
-        }
-    };
-    let close = callback((draft.clone(), row.clone()), |(draft, row), ()| {
-        focus::restore(part_of(row, "[type=submit]"));
+    let close_field = callback((draft.clone(), row_ref.clone()), |(draft, row_ref), ()| {
+        focus::restore(find_in_row(row_ref, "[type=submit]"));
         draft.set(None);
     });
-    let latest = props.row.latest.clone().unwrap_or_default();
-    let handles = (props.session.clone(), key.clone(), draft.clone(), close.clone());
-    let onsubmit = callback(handles, move |(session, key, draft, close), event: SubmitEvent| {
-        event.prevent_default();
-        match draft.as_deref().map(|text| set(key, text)) {
-            // A field drops line breaks, and of a program's long value the page has only an
-            // excerpt.
-            None if latest.contains(['\n', '\r', '…']) => draft.set(Some(String::new())),
-            None => draft.set(Some(latest.clone())),
-            Some(Err(limit)) => session.show_error(&limit),
-            Some(Ok(action)) => {
-                close.emit(());
-                session.send(Input::Act(action));
-            }
-        }
-    });
-    let onkeydown = callback(close, |close, event: KeyboardEvent| {
+    let onsubmit = submit_handler(props, key, draft, close_field.clone());
+    let onkeydown = callback(close_field, |close_field, event: KeyboardEvent| {
         if event.key() == "Escape" {
-            // Otherwise the key would also leave a lesson.
+            // Otherwise, Escape would also leave the current lesson.
             event.prevent_default();
-            close.emit(());
+            close_field.emit(());
         }
     });
     let oninput = set_state(draft).reform(|event: InputEvent| Some(field_value(event)));
+
     let read = Operation::Read { key: key.clone(), consistency: Consistency::default() };
+    let delete = Operation::Write(Command::Delete { key: key.clone() });
+    let is_editing = draft.is_some();
+
     html! {
         <form class="data-requests" {onsubmit}>
             if let Some(text) = &**draft {
@@ -167,15 +151,70 @@ fn requests(
                     {onkeydown}
                 />
             }
-            { button("Get", read) }
-            <Permit
-                action={set(&key, "").ok()}
-            >
+            { request_button(&props.session, "Get", key, read, is_editing) }
+            <Permit action={set_request(key, "").ok()}>
                 <button type="submit" class="button compact" aria-label={format!("Set {key}")}>
                     { "Set" }
                 </button>
             </Permit>
-            { button("Delete", Operation::Write(Command::Delete { key: key.clone() })) }
+            { request_button(&props.session, "Delete", key, delete, is_editing) }
         </form>
+    }
+}
+
+/// Handles *Set*, which opens the field if it's closed, and otherwise sends the value in it.
+fn submit_handler(
+    props: &Props,
+    key: &Key,
+    draft: &UseStateHandle<Option<String>>,
+    close_field: Callback<()>,
+) -> Callback<SubmitEvent> {
+    let latest_value = props.row.latest.clone().unwrap_or_default();
+    let captured = (props.session.clone(), key.clone(), draft.clone());
+
+    callback(captured, move |(session, key, draft), event: SubmitEvent| {
+        event.prevent_default();
+
+        let Some(text) = draft.as_deref() else {
+            // Don't offer a value that wouldn't be written back intact. The field drops line
+            // breaks, and the app has only an excerpt of a program's long value.
+            let is_lossy = latest_value.contains(['\n', '\r', '…']);
+            draft.set(Some(if is_lossy { String::new() } else { latest_value.clone() }));
+            return;
+        };
+
+        match set_request(key, text) {
+            Ok(action) => {
+                close_field.emit(());
+                session.send(Input::Act(action));
+            }
+            Err(error) => session.show_error(&error),
+        }
+    })
+}
+
+/// A button that sends `operation` as the user's own request.
+fn request_button(
+    session: &Session,
+    verb: &'static str,
+    key: &Key,
+    operation: Operation,
+    hidden: bool,
+) -> Html {
+    let action = user_request(operation);
+    let onclick = session.on_click(Input::Act(action.clone()));
+
+    html! {
+        <Permit {action}>
+            <button
+                type="button"
+                class="button compact"
+                {hidden}
+                aria-label={format!("{verb} {key}")}
+                {onclick}
+            >
+                { verb }
+            </button>
+        </Permit>
     }
 }
