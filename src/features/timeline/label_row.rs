@@ -1,33 +1,39 @@
 //! Finds room for labels in one row of the timeline, so that none touches another or a mark.
 
-/// The least distance between a label and its neighbor, in pixels.
+/// The minimum distance between a label and its neighbor, in pixels.
 const GAP: f64 = 4.0;
 
 pub(super) struct LabelRow {
     width: f64,
     /// The left and right ends of the labels and marks in the row.
-    taken: Vec<(f64, f64)>,
+    occupied: Vec<(f64, f64)>,
 }
 
 impl LabelRow {
     pub(super) fn new(width: f64) -> Self {
-        Self { width, taken: Vec::new() }
+        Self { width, occupied: Vec::new() }
     }
 
+    /// Keeps labels out of the range from `left` to `right`.
     pub(super) fn reserve(&mut self, left: f64, right: f64) {
-        self.taken.push((left, right));
+        self.occupied.push((left, right));
     }
 
-    /// Takes room for a label at the first of these left ends that has enough, and returns it.
-    pub(super) fn place(&mut self, lefts: &[f64], width: f64) -> Option<f64> {
-        let left = lefts.iter().copied().find(|&left| {
-            let right = left + width;
-            let is_apart = |&(from, to): &(f64, f64)| right + GAP <= from || to + GAP <= left;
-            left >= 0.0 && left <= self.width - width && self.taken.iter().all(is_apart)
-        })?;
-        // Two labels need more distance, or they would read as one.
+    /// Reserves room for a label at the first candidate position where it fits, and returns the
+    /// label's left edge.
+    pub(super) fn place(&mut self, candidate_lefts: &[f64], width: f64) -> Option<f64> {
+        let left = candidate_lefts.iter().copied().find(|&left| self.has_room(left, width))?;
+
+        // Two labels need a wider gap, or they would read as one.
         self.reserve(left - 2.0 * GAP, left + width + 2.0 * GAP);
         Some(left)
+    }
+
+    fn has_room(&self, left: f64, width: f64) -> bool {
+        let right = left + width;
+        let is_inside_row = left >= 0.0 && left <= self.width - width;
+        let is_clear_of = |&(from, to): &(f64, f64)| right + GAP <= from || to + GAP <= left;
+        is_inside_row && self.occupied.iter().all(is_clear_of)
     }
 }
 

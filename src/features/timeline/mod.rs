@@ -1,4 +1,4 @@
-//! The bottom of the page: the timeline, its slider, and playback.
+//! The timeline and the playback controls at the bottom of the app.
 
 mod label_row;
 pub(crate) mod navigation;

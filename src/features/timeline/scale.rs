@@ -11,18 +11,23 @@ pub(crate) struct Scale {
     pub(crate) squeeze: Squeeze,
     /// The visible part, in squeezed time.
     pub(crate) span: Span,
+    /// Whether the strip squeezes idle time and names events, instead of showing a time scale.
     pub(crate) has_simple_timeline: bool,
 }
 
 impl Scale {
+    /// The current scale. The simple timeline fits the whole run by squeezing idle time, while the
+    /// detailed one shows the frame's span linearly.
     pub(crate) fn of(playground: &dyn ViewSource, frame: &FrameContext) -> Self {
         let has_simple_timeline = frame.look().has_simple_timeline;
         if !has_simple_timeline {
             return Self { squeeze: Squeeze::default(), span: frame.span(), has_simple_timeline };
         }
+
         let squeeze = Squeeze::new(playground.timeline().marks().iter().map(|mark| mark.at));
         let end = squeeze.apply(playground.end().max(playground.now()));
-        // The width grows in steps of a quarter, so that the strip rarely moves.
+
+        // The width grows in steps of 25%, so that the strip rarely moves.
         let mut width = Duration::from_secs(1);
         while Time::ZERO + width <= end {
             width = width + width / 4;

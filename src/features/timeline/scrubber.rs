@@ -1,7 +1,7 @@
 //! The slider over the timeline's strip, and the strip's text alternative.
 //!
-//! Yew renders the slider. Its value, its maximum and its spoken text change with every event, so
-//! only the painter writes them.
+//! Yew renders the slider. Its range, value, and spoken text change with every event, so the
+//! painter sets them directly through [`ScrubberThumb`].
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, Time};
@@ -12,12 +12,19 @@ use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::span::Span;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, HtmlInputElement, InputEvent, KeyboardEvent, Node};
-use yew::{Callback, Html, Properties, TargetCast, component, html};
+use yew::{Html, Properties, TargetCast, component, html};
 
 use crate::browser::dom;
 use crate::features::timeline::scale::Scale;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
+use crate::ui::widgets::events::callback;
+
+/// Page Up and Page Down take this many presses to cross the visible part of the timeline.
+const PAGE_STEPS: u64 = 20;
+
+/// The precision of the time in the text alternative.
+const DESCRIPTION_PRECISION: Duration = Duration::from_millis(100);
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -29,38 +36,18 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn Scrubber(props: &Props) -> Html {
-    let oninput = {
-        let (session, frame) = (props.session.clone(), props.frame.clone());
-        Callback::from(move |event: InputEvent| {
-            let input = event.target_dyn_into::<HtmlInputElement>();
-            let micros =
-                input.map(|input| input.value_as_number()).filter(|micros| micros.is_finite());
-            // Cluster time has whole microseconds. Seeking is never refused.
-            if let Some(micros) = micros {
-                let squeeze = Scale::of(&*session.shown(), &frame).squeeze;
-                let _ = session
-                    .apply(Input::Seek(squeeze.invert(Time::from_micros(micros.max(0.0) as u64))));
-            }
-        })
-    };
-    let onkeydown = {
-        let (session, stride) = (props.session.clone(), props.span.width / 20);
-        Callback::from(move |event: KeyboardEvent| {
-            let now = session.now();
-            let input = match event.key().as_str() {
-                "ArrowLeft" | "ArrowDown" => Input::StepBack,
-                "ArrowRight" | "ArrowUp" => Input::Step,
-                "PageDown" => Input::Seek(now - stride),
-                "PageUp" => Input::Seek(now + stride),
-                "Home" => Input::Seek(Time::ZERO),
-                "End" => Input::SeekEnd,
-                _ => return,
-            };
-            event.prevent_default();
-            event.stop_propagation();
-            let _ = session.apply(input);
-        })
-    };
+    let frame = props.frame.clone();
+    let oninput = callback(props.session.clone(), move |session, event: InputEvent| {
+        seek_to_thumb(session, &frame, &event);
+    });
+    let page_step = props.span.width / PAGE_STEPS;
+    let onkeydown = callback(props.session.clone(), move |session, event: KeyboardEvent| {
+        let Some(input) = input_for_key(&event.key(), session.now(), page_step) else { return };
+        event.prevent_default();
+        event.stop_propagation();
+        let _ = session.apply(input);
+    });
+
     html! {
         <>
             <input
@@ -79,35 +66,61 @@ pub(crate) fn Scrubber(props: &Props) -> Html {
     }
 }
 
-/// Moves the slider's thumb, and skips writes that would change nothing.
-#[derive(Default)]
-pub(crate) struct ScrubberThumb {
-    input: Option<HtmlInputElement>,
-    words: Option<Node>,
-    shown: Option<ThumbKey>,
-    text_key: Option<TextKey>,
+/// Seeks to the time that the user has dragged the thumb to.
+fn seek_to_thumb(session: &Session, frame: &FrameContext, event: &InputEvent) {
+    let Some(slider) = event.target_dyn_into::<HtmlInputElement>() else { return };
+    let micros = slider.value_as_number();
+    if !micros.is_finite() {
+        return;
+    }
+
+    // The slider's value is in squeezed time.
+    let squeezed_time = Time::from_micros(micros.max(0.0) as u64);
+    let squeeze = Scale::of(&*session.shown(), frame).squeeze;
+
+    // Seeking is never rejected.
+    let _ = session.apply(Input::Seek(squeeze.invert(squeezed_time)));
 }
 
+/// What a key does while the slider has the focus.
+fn input_for_key(key: &str, now: Time, page_step: Duration) -> Option<Input> {
+    match key {
+        "ArrowLeft" | "ArrowDown" => Some(Input::StepBack),
+        "ArrowRight" | "ArrowUp" => Some(Input::Step),
+        "PageDown" => Some(Input::Seek(now - page_step)),
+        "PageUp" => Some(Input::Seek(now + page_step)),
+        "Home" => Some(Input::Seek(Time::ZERO)),
+        "End" => Some(Input::SeekEnd),
+        _ => None,
+    }
+}
+
+/// Keeps the slider and its text alternative up to date, skipping writes that would change nothing.
+#[derive(Default)]
+pub(crate) struct ScrubberThumb {
+    slider: Option<HtmlInputElement>,
+    description: Option<Node>,
+    slider_key: Option<SliderKey>,
+    description_key: Option<DescriptionKey>,
+}
+
+/// The slider is updated when any of these values changes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct ThumbKey {
-    /// The playground's revision: the thumb moves only when something happens, or the browser would
-    /// lay it out in every frame.
+struct SliderKey {
+    /// The playground's revision. Following the clock would make the browser lay out the slider in
+    /// every frame.
     revision: u64,
     span: Span,
 }
 
-/// The precision of the time in the text alternative.
-const TENTH: Duration = Duration::from_millis(100);
-
-/// The values that the text alternative depends on. The number of marks covers the counts of each
-/// kind.
+/// The text alternative is updated when any of these values changes.
 #[derive(PartialEq, Eq)]
-struct TextKey {
-    /// Rounded down to tenths of a second.
-    now: Time,
-    terms: usize,
-    marks: usize,
-    parting: Option<Time>,
+struct DescriptionKey {
+    rounded_now: Time,
+    term_count: usize,
+    /// Stands in for the counts of each kind of mark.
+    mark_count: usize,
+    diverges_at: Option<Time>,
 }
 
 impl ScrubberThumb {
@@ -118,58 +131,76 @@ impl ScrubberThumb {
         playground: &dyn ViewSource,
         scale: &Scale,
     ) {
-        let span = scale.span;
-        if self.input.as_ref().is_none_or(|input| !input.is_connected()) {
-            let input = document.get_element_by_id("scrubber");
-            let input = input.and_then(|input| input.dyn_into().ok());
-            let words = dom::reset_text_node(document, "timeline-words");
-            *self = Self { input, words, ..Self::default() };
+        // Look up the elements on the first call, and again whenever Yew has replaced them.
+        if self.slider.as_ref().is_none_or(|slider| !slider.is_connected()) {
+            let slider = document.get_element_by_id("scrubber");
+            let slider = slider.and_then(|element| element.dyn_into().ok());
+            let description = dom::reset_text_node(document, "timeline-words");
+            *self = Self { slider, description, ..Self::default() };
         }
-        let (now, end) = (playground.now(), playground.end());
-        let shown = Some(ThumbKey { revision: playground.revision(), span });
-        if let Some(input) = self.input.as_ref().filter(|_| self.shown != shown) {
-            if self.shown.is_none_or(|before| before.span.from != span.from) {
-                input.set_min(&span.from.as_micros().to_string());
-            }
-            self.shown = shown;
-            show(input, now, end, scale);
+
+        self.update_slider(playground, scale);
+        self.update_description(playground);
+    }
+
+    fn update_slider(&mut self, playground: &dyn ViewSource, scale: &Scale) {
+        let Some(slider) = &self.slider else { return };
+        let key = SliderKey { revision: playground.revision(), span: scale.span };
+        if self.slider_key == Some(key) {
+            return;
         }
+
+        if self.slider_key.is_none_or(|previous| previous.span.from != key.span.from) {
+            slider.set_min(&key.span.from.as_micros().to_string());
+        }
+        self.slider_key = Some(key);
+        set_slider_position(slider, playground.now(), playground.end(), scale);
+    }
+
+    fn update_description(&mut self, playground: &dyn ViewSource) {
+        let Some(description) = &self.description else { return };
         let timeline = playground.timeline();
-        let text_key = Some(TextKey {
-            now: now.round_down(TENTH),
-            terms: timeline.terms.len(),
-            marks: timeline.marks().len(),
-            parting: playground.parting(),
+        let key = Some(DescriptionKey {
+            rounded_now: playground.now().round_down(DESCRIPTION_PRECISION),
+            term_count: timeline.terms.len(),
+            mark_count: timeline.marks().len(),
+            diverges_at: playground.parting(),
         });
-        if let Some(words) = self.words.as_ref().filter(|_| self.text_key != text_key) {
-            self.text_key = text_key;
-            words.set_node_value(Some(&in_words(playground)));
+
+        if self.description_key != key {
+            self.description_key = key;
+            description.set_node_value(Some(&describe_timeline(playground)));
         }
     }
 }
 
-fn show(input: &HtmlInputElement, now: Time, end: Time, scale: &Scale) {
-    let (Span { from, width }, squeeze) = (scale.span, &scale.squeeze);
-    let last = squeeze.apply(end.max(now)).clamp(from + Duration::from_micros(1), from + width);
-    input.set_max(&last.as_micros().to_string());
-    input.set_value(&squeeze.apply(now).as_micros().to_string());
-    let read = format!("{} of {}", clock_text(now), clock_text(end));
-    let share = last.since(from).as_micros() as f64 / width.as_micros().max(1) as f64 * 100.0;
-    // Both names and values are well formed.
-    let _ = input.set_attribute("aria-valuetext", &read);
-    let _ = input.style().set_property("width", &format!("{:.2}%", Fixed(share)));
+/// Moves the thumb to `now`, and resizes the slider to cover only the part of the strip that has
+/// been run, which stops at `end`.
+fn set_slider_position(slider: &HtmlInputElement, now: Time, end: Time, scale: &Scale) {
+    let Span { from, width } = scale.span;
+    let squeezed_end = scale.squeeze.apply(end.max(now));
+    let max = squeezed_end.clamp(from + Duration::from_micros(1), from + width);
+    slider.set_max(&max.as_micros().to_string());
+    slider.set_value(&scale.squeeze.apply(now).as_micros().to_string());
+
+    let spoken_value = format!("{} of {}", clock_text(now), clock_text(end));
+    let _ = slider.set_attribute("aria-valuetext", &spoken_value);
+
+    let percent = max.since(from).as_micros() as f64 / width.as_micros().max(1) as f64 * 100.0;
+    let _ = slider.style().set_property("width", &format!("{:.2}%", Fixed(percent)));
 }
 
-/// The strip's text alternative.
-fn in_words(playground: &dyn ViewSource) -> String {
+/// Summarizes the strip for screen readers.
+fn describe_timeline(playground: &dyn ViewSource) -> String {
     let timeline = playground.timeline();
     let count = |kind| timeline.count(kind) as u64;
-    let parting = playground.parting().map_or(String::new(), |at| {
+    let divergence = playground.parting().map_or(String::new(), |at| {
         format!(" The two branches being compared diverge at {}.", clock_text(at))
     });
+
     format!(
-        "{} of cluster time, {}, {}, {}, {}.{parting}",
-        clock_text(playground.now().round_down(TENTH)),
+        "{} of cluster time, {}, {}, {}, {}.{divergence}",
+        clock_text(playground.now().round_down(DESCRIPTION_PRECISION)),
         counted(timeline.terms.len() as u64, "term", "terms"),
         counted(count(MarkKind::Elected), "election", "elections"),
         counted(count(MarkKind::Commit), "commit", "commits"),

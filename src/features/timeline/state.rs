@@ -1,12 +1,11 @@
-//! The timeline's state: its zoom, the landmark that its buttons jump to, and the speeds of its
-//! slider.
+//! The timeline's zoom, the kind of event that its buttons jump to, and the playback speeds.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::{Landmark, Speed, TimeScale};
 use kvorum_render::geometry::span::Span;
 
-/// Microseconds of cluster time per millisecond of real time, from the slowest to the fastest,
-/// which has no limit.
+/// The stops of the speed slider, in microseconds of cluster time per millisecond of real time.
+/// The last one runs as fast as possible.
 pub(crate) const SPEEDS: &[u64] = &[
     1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000,
     200_000, 500_000, 1_000_000, UNBOUNDED,
@@ -14,14 +13,14 @@ pub(crate) const SPEEDS: &[u64] = &[
 
 const UNBOUNDED: u64 = TimeScale::UNBOUNDED.get() as u64;
 
-/// The speed of a value of [`SPEEDS`].
+/// Converts one of the [`SPEEDS`] to a playback speed.
 pub(crate) fn fixed_speed(value: u64) -> Speed {
     Speed::Fixed(TimeScale::new(u32::try_from(value).unwrap_or(u32::MAX)))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TimelineMessage {
-    /// Sets the landmark that the buttons for next and previous jump to.
+    /// Sets the kind of event that the *Previous* and *Next* buttons jump to.
     Landmark(Landmark),
     /// Shows less time around the current instant.
     ZoomIn,
@@ -32,7 +31,7 @@ pub(crate) enum TimelineMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Timeline {
     landmark: Landmark,
-    /// The duration that is shown; `None` for the whole run.
+    /// How much time is visible, or `None` to show the whole run.
     width: Option<Duration>,
 }
 
@@ -43,12 +42,12 @@ impl Default for Timeline {
 }
 
 impl Timeline {
-    /// `shown` is the span that is visible, and `end` the end of the run.
-    pub(crate) fn update(&mut self, message: TimelineMessage, shown: Span, end: Time) {
+    /// Handles a message. Zooming starts from the span that's currently `visible`.
+    pub(crate) fn update(&mut self, message: TimelineMessage, visible: Span, run_end: Time) {
         match message {
             TimelineMessage::Landmark(landmark) => self.landmark = landmark,
-            TimelineMessage::ZoomIn => self.width = shown.zoomed(true, end),
-            TimelineMessage::ZoomOut => self.width = shown.zoomed(false, end),
+            TimelineMessage::ZoomIn => self.width = visible.zoomed(true, run_end),
+            TimelineMessage::ZoomOut => self.width = visible.zoomed(false, run_end),
         }
     }
 

@@ -3,9 +3,8 @@
 //! By default, it squeezes idle time, and the styles hide its marks and their names until you point
 //! at it. It gets a time scale when it's zoomed, or when *Details* or another view is open.
 //!
-//! It is drawn on a canvas, since a long run has thousands of marks; those that fall on one pixel
-//! are drawn once. Its scale grows in steps, so that the strip rarely moves while the current
-//! instant advances.
+//! The strip is drawn on a canvas, because a long run has thousands of marks. Its scale grows in
+//! steps, so that it rarely moves while the current instant advances.
 
 use std::rc::Rc;
 
@@ -28,60 +27,71 @@ use crate::ui::canvas::signs::{SignStyle, draw_at, draw_crowd};
 
 /// Draws the strip.
 pub(crate) struct Strip {
-    picture: CachedCanvas<StripKey>,
-    names: Names,
+    canvas: CachedCanvas<StripKey>,
+    names: EventNames,
 }
 
 impl Default for Strip {
     fn default() -> Self {
-        Self { picture: CachedCanvas::new("timeline-canvas"), names: Names::default() }
+        Self { canvas: CachedCanvas::new("timeline-canvas"), names: EventNames::default() }
     }
 }
 
 /// A run, and the number of one of its branches.
 type BranchId = (RunId, usize);
 
-/// The named moments. The event log has only those up to the current instant, so later ones are
-/// remembered.
+/// The names of notable events, such as "n1 dies", which label the simple timeline. The event log
+/// stops at the current instant, so this remembers the later ones when the user rewinds.
 #[derive(Default)]
-struct Names {
+struct EventNames {
+    /// In chronological order.
     known: Vec<(Time, String)>,
-    /// The number of marks and of jumps when they were read, and the branch.
-    read_at: (usize, u64, BranchId),
+    last_read: NamesKey,
 }
 
-impl Names {
-    fn follow(&mut self, playground: &dyn ViewSource, branch: BranchId) {
-        let marks = playground.timeline().marks();
-        let passed = marks.partition_point(|mark| mark.at <= playground.now());
-        let before = std::mem::replace(&mut self.read_at, (passed, playground.jumps(), branch));
-        if before == self.read_at {
+/// The event log is read again when any of these values changes.
+#[derive(Clone, Copy, Default, PartialEq)]
+struct NamesKey {
+    marks_passed: usize,
+    jumps: u64,
+    branch: BranchId,
+}
+
+impl EventNames {
+    /// Refreshes the names for the period that the event log covers, and keeps all the others.
+    fn update(&mut self, playground: &dyn ViewSource, branch: BranchId) {
+        let now = playground.now();
+        let marks_passed = playground.timeline().marks().partition_point(|mark| mark.at <= now);
+        let key = NamesKey { marks_passed, jumps: playground.jumps(), branch };
+        if key == self.last_read {
             return;
         }
-        if before.2 != branch {
-            // Its marks may be at the same times as those of the other branch, and still mean
-            // something else.
+
+        // Another branch can have different events at the same times.
+        if branch != self.last_read.branch {
             self.known.clear();
         }
-        let latest: Vec<_> = playground.lines(0).filter_map(LogLine::moment).collect();
-        let read = latest.first().map_or(playground.now(), |first| first.0)..=playground.now();
-        self.known.retain(|(at, _)| !read.contains(at));
-        let later = self.known.split_off(self.known.partition_point(|(at, _)| at < read.start()));
-        self.known.extend(latest.into_iter().chain(later));
+        self.last_read = key;
+
+        let logged: Vec<_> = playground.lines(0).filter_map(LogLine::moment).collect();
+        let log_start = logged.first().map_or(now, |(at, _)| *at);
+        self.known.retain(|(at, _)| !(log_start..=now).contains(at));
+        let future = self.known.split_off(self.known.partition_point(|(at, _)| *at < log_start));
+        self.known.extend(logged.into_iter().chain(future));
     }
 }
 
-/// The values that the picture depends on. `now` and `end` are in half pixels.
+/// The canvas is redrawn when any of these values changes.
 #[derive(PartialEq)]
 struct StripKey {
-    now: i64,
-    end: i64,
+    now_in_half_pixels: i64,
+    end_in_half_pixels: i64,
     span: Span,
     has_simple_timeline: bool,
     is_projector: bool,
-    terms: usize,
-    marks: usize,
-    parting: Option<Time>,
+    term_count: usize,
+    mark_count: usize,
+    diverges_at: Option<Time>,
     branch: BranchId,
 }
 
@@ -100,6 +110,7 @@ const MARK_MARGIN: f64 = 6.0;
 
 const TRACK_OPACITY: f64 = 0.12;
 const TERM_OPACITY: f64 = 0.2;
+const FUTURE_VEIL_OPACITY: f64 = 0.62;
 
 // The estimated width of a character, as a share of the font's size.
 const TICK_CHAR_WIDTH: f64 = 0.55;
@@ -109,7 +120,7 @@ const TERM_CHAR_WIDTH: f64 = 0.625;
 const FONT_SIZE: u8 = 12;
 const PROJECTOR_FONT_SIZE: u8 = 16;
 
-/// The room of the sentence that says where rewinding ends.
+/// The width that's kept free for the "Can't rewind past 0" notice.
 const REWIND_END_WIDTH: f64 = 310.0;
 
 impl Strip {
@@ -119,81 +130,84 @@ impl Strip {
         document: &Document,
         palette: &Rc<Palette>,
         state: &AppState,
-        of: &Scale,
+        scale: &Scale,
     ) {
         let playground = state.shown();
-        let branch = (state.playground.run_id(), state.playground.branch());
-        let (timeline, span, parting) = (playground.timeline(), of.span, playground.parting());
-        let (now, end) = (playground.now(), playground.end().max(playground.now()));
-        let scale = |size: (f64, f64)| size.0 / to_f64(span.width).max(1.0);
-        // At most a few thousand, so the cast is safe.
-        let half_pixels =
-            |at, size| (to_f64(of.squeeze.apply(at).since(Time::ZERO)) * scale(size) * 2.0) as i64;
+        let now = playground.now();
+        let end = playground.end().max(now);
         let is_projector = state.appearance.screen.projector;
-        let wanted = |size| StripKey {
-            now: half_pixels(now, size),
-            end: half_pixels(end, size),
-            has_simple_timeline: of.has_simple_timeline,
-            is_projector,
-            span,
-            terms: timeline.terms.len(),
-            marks: timeline.marks().len(),
-            parting,
-            branch,
-        };
-        let Some((ctx, ratio)) = self.picture.begin(document, palette, wanted) else { return };
-        if let Some(canvas) = ctx.canvas() {
-            let _ = canvas.toggle_attribute_with_force("data-quiet", of.has_simple_timeline);
-        }
 
-        let size = self.picture.size();
-        let scale = scale(size);
-        let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
-        // The filters of marks and terms compare times of the run, which end later than squeezed
-        // ones.
-        let span = if of.has_simple_timeline {
-            Span { width: end.since(Time::ZERO).max(span.width), ..span }
-        } else {
-            span
+        let pixels_per_micro = |width: f64| width / micros(scale.span.width).max(1.0);
+        let half_pixels = |at: Time, width: f64| {
+            let squeezed = scale.squeeze.apply(at).since(Time::ZERO);
+            (micros(squeezed) * pixels_per_micro(width) * 2.0) as i64
         };
-        let width = size.0;
-        let sheet =
-            StripPainter { ctx, ratio, palette, scale, span, of, now, end, width, is_projector };
-        sheet.draw_axis();
-        let mut above = sheet.label_row(timeline, parting);
-        if state.playground.base().is_some() {
-            above.reserve(0.0, REWIND_END_WIDTH);
+        let cache_key = |(width, _): (f64, f64)| StripKey {
+            now_in_half_pixels: half_pixels(now, width),
+            end_in_half_pixels: half_pixels(end, width),
+            span: scale.span,
+            has_simple_timeline: scale.has_simple_timeline,
+            is_projector,
+            term_count: playground.timeline().terms.len(),
+            mark_count: playground.timeline().marks().len(),
+            diverges_at: playground.parting(),
+            branch: current_branch(state),
+        };
+        let Some((ctx, ratio)) = self.canvas.begin(document, palette, cache_key) else { return };
+
+        // With this attribute, the style sheet shows only the bar until the timeline is used.
+        if let Some(canvas) = ctx.canvas() {
+            let _ = canvas.toggle_attribute_with_force("data-quiet", scale.has_simple_timeline);
         }
-        if of.has_simple_timeline {
-            self.names.follow(playground, branch);
-            sheet.draw_names(&self.names.known, above);
-        } else {
-            sheet.draw_ticks(above);
-        }
-        sheet.draw_terms(timeline, sheet.label_row(timeline, parting));
-        sheet.draw_marks(timeline);
-        sheet.draw_future();
-        if let Some(parting) = parting {
-            sheet.draw_parting(parting);
-        }
-        sheet.draw_now();
+        let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
+
+        let (width, _) = self.canvas.size();
+        let painter = StripPainter {
+            ctx,
+            ratio,
+            palette,
+            scale,
+            pixels_per_micro: pixels_per_micro(width),
+            span: unsqueezed_span(scale, end),
+            now,
+            end,
+            width,
+            is_projector,
+        };
+        painter.draw_layers(state, &mut self.names);
     }
 }
 
-/// In microseconds.
-fn to_f64(span: Duration) -> f64 {
-    // Exact up to 285 years.
-    span.as_micros() as f64
+fn current_branch(state: &AppState) -> BranchId {
+    (state.playground.run_id(), state.playground.branch())
 }
 
+/// The visible span in cluster time, for deciding which marks and terms to draw. The simple
+/// timeline shows the run up to its `end`, which can be later than the end of the squeezed span.
+fn unsqueezed_span(scale: &Scale, end: Time) -> Span {
+    if scale.has_simple_timeline {
+        Span { width: end.since(Time::ZERO).max(scale.span.width), ..scale.span }
+    } else {
+        scale.span
+    }
+}
+
+/// Converts a duration to microseconds, which is exact for up to 285 years.
+fn micros(duration: Duration) -> f64 {
+    duration.as_micros() as f64
+}
+
+/// Draws one frame of the strip. Coordinates are in CSS pixels.
 struct StripPainter<'a> {
     ctx: CanvasRenderingContext2d,
     /// Device pixels per CSS pixel.
     ratio: f64,
     palette: &'a Palette,
-    scale: f64,
+    scale: &'a Scale,
+    /// Pixels per microsecond of squeezed time.
+    pixels_per_micro: f64,
+    /// The visible span in cluster time.
     span: Span,
-    of: &'a Scale,
     now: Time,
     end: Time,
     width: f64,
@@ -201,8 +215,38 @@ struct StripPainter<'a> {
 }
 
 impl StripPainter<'_> {
+    /// Draws the whole strip, from back to front.
+    fn draw_layers(&self, state: &AppState, names: &mut EventNames) {
+        let playground = state.shown();
+        let timeline = playground.timeline();
+        let diverges_at = playground.parting();
+
+        self.draw_track();
+
+        let mut row_above_bar = self.label_row(timeline, diverges_at);
+        if state.playground.base().is_some() {
+            row_above_bar.reserve(0.0, REWIND_END_WIDTH);
+        }
+        if self.scale.has_simple_timeline {
+            names.update(playground, current_branch(state));
+            self.draw_event_names(&names.known, row_above_bar);
+        } else {
+            self.draw_ticks(row_above_bar);
+        }
+
+        self.draw_terms(timeline, self.label_row(timeline, diverges_at));
+        self.draw_marks(timeline);
+        self.fade_future();
+        if let Some(at) = diverges_at {
+            self.draw_fork(at);
+        }
+        self.draw_cursor();
+    }
+
+    /// The x coordinate of an instant, clamped to the strip.
     fn x(&self, at: Time) -> f64 {
-        (to_f64(self.of.squeeze.apply(at).since(self.span.from)) * self.scale).min(self.width)
+        let offset = self.scale.squeeze.apply(at).since(self.span.from);
+        (micros(offset) * self.pixels_per_micro).min(self.width)
     }
 
     fn font_size(&self) -> u8 {
@@ -215,19 +259,21 @@ impl StripPainter<'_> {
         self.ctx.set_font(&font.replacen(&format!("{FONT_SIZE}px"), &size, 1));
     }
 
+    /// Estimates the width of `text`, where `char_width` is a share of the font's size.
     fn text_width(&self, text: &str, char_width: f64) -> f64 {
         columns(text) as f64 * char_width * f64::from(self.font_size())
     }
 
+    /// The x coordinate of a mark's center, moved inward if the mark would be cut off.
     fn mark_x(&self, at: Time) -> f64 {
         self.x(at).min(self.width - MARK_MARGIN).max(MARK_MARGIN)
     }
 
-    /// A row for labels, without the room of the marks that cross the whole strip.
-    fn label_row(&self, timeline: &Timeline, parting: Option<Time>) -> LabelRow {
+    /// Creates a row whose labels avoid violations and the fork, which cross the whole strip.
+    fn label_row(&self, timeline: &Timeline, diverges_at: Option<Time>) -> LabelRow {
         let mut row = LabelRow::new(self.width);
         let violations = timeline.marks().iter().filter(|mark| mark.kind == MarkKind::Violation);
-        for at in violations.map(|mark| mark.at).chain(parting) {
+        for at in violations.map(|mark| mark.at).chain(diverges_at) {
             if (self.span.from..=self.span.to()).contains(&at) {
                 row.reserve(self.x(at) - MARK_MARGIN, self.x(at) + MARK_MARGIN);
             }
@@ -252,7 +298,7 @@ impl StripPainter<'_> {
     }
 
     /// Draws the empty bar, and chooses the font of the labels above it.
-    fn draw_axis(&self) {
+    fn draw_track(&self) {
         let ctx = &self.ctx;
         self.fill_bar(0.0, self.width, self.palette.get(Color::Faint), TRACK_OPACITY);
 
@@ -261,122 +307,171 @@ impl StripPainter<'_> {
         ctx.set_text_baseline("top");
     }
 
-    /// Writes the times above the bar, as far as they have room. Those of both ends come first.
+    /// Writes the time above each quarter of the bar, skipping the labels that don't fit.
     fn draw_ticks(&self, mut row: LabelRow) {
-        for (part, anchor) in [(0_u32, 0.0), (4, 1.0), (2, 0.5), (1, 0.5), (3, 0.5)] {
-            let label = seconds(self.span.from + self.span.width / 4 * u64::from(part));
+        // An anchor is the share of the label that lies to the left of its tick.
+        const START: f64 = 0.0;
+        const CENTER: f64 = 0.5;
+        const END: f64 = 1.0;
+
+        // Earlier labels have priority, so the two ends come first.
+        for (quarter, anchor) in [(0_u32, START), (4, END), (2, CENTER), (1, CENTER), (3, CENTER)] {
+            let label = seconds(self.span.from + self.span.width / 4 * u64::from(quarter));
             let width = self.text_width(&label, TICK_CHAR_WIDTH);
-            let x = self.width * f64::from(part) / 4.0;
+            let x = self.width * f64::from(quarter) / 4.0;
             if let Some(left) = row.place(&[x - anchor * width], width) {
                 let _ = self.ctx.fill_text(&label, left, LABEL_TOP);
             }
         }
     }
 
-    /// Writes the names of moments above the bar, as far as they have room. The latest come first.
-    fn draw_names(&self, names: &[(Time, String)], mut row: LabelRow) {
+    /// Writes each event's name above a small tick. If they don't all fit, later events win.
+    fn draw_event_names(&self, names: &[(Time, String)], mut row: LabelRow) {
+        const TICK_TOP: f64 = BAR_TOP - CURSOR_OVERHANG - 3.0;
+
         let ctx = &self.ctx;
         ctx.set_fill_style_str(self.palette.get(Color::Ink));
         for (at, name) in names.iter().rev() {
-            let (x, width) = (self.x(*at), self.text_width(name, TICK_CHAR_WIDTH));
-            // A name may lie anywhere above its tick.
+            let x = self.x(*at);
+            let width = self.text_width(name, TICK_CHAR_WIDTH);
+
+            // The name can start at its tick, be centered on it, or end at it.
             if let Some(left) = row.place(&[x, x - width / 2.0, (x - width).max(0.0)], width) {
-                ctx.fill_rect(x - 0.5, BAR_TOP - CURSOR_OVERHANG - 3.0, 1.0, 2.0);
+                ctx.fill_rect(x - 0.5, TICK_TOP, 1.0, 2.0);
                 let _ = ctx.fill_text(name, left, LABEL_TOP - 1.0);
             }
         }
     }
 
+    /// Draws each visible term as a colored, labeled section of the bar.
     fn draw_terms(&self, timeline: &Timeline, mut row: LabelRow) {
-        let ctx = &self.ctx;
+        // Keep the labels clear of the cursor.
         row.reserve(self.x(self.now), self.x(self.now));
-        ctx.set_text_baseline("middle");
+        self.ctx.set_text_baseline("middle");
         self.set_font(&self.palette.fonts.term);
-        for (number, term) in timeline.terms.iter().enumerate() {
-            let end = timeline.terms.get(number + 1).map_or(self.end, |next| next.from);
-            if end < self.span.from || term.from > self.span.to() {
+
+        for (index, term) in timeline.terms.iter().enumerate() {
+            let term_end = timeline.terms.get(index + 1).map_or(self.end, |next| next.from);
+            if term_end < self.span.from || term.from > self.span.to() {
                 continue;
             }
-            let (left, right) = (self.x(term.from), self.x(end));
-            let width = (right - left - 1.0).max(1.0);
-            ctx.clear_rect(left, BAR_TOP, right - left, BAR_HEIGHT);
-            self.fill_bar(left, width, self.palette.term(term.term), TERM_OPACITY);
 
-            let mut label = format!("term {}", term.term);
-            if width < self.text_width(&label, TERM_CHAR_WIDTH) + 17.0 {
-                label = term.term.to_string();
-            }
-            let room = self.text_width(&label, TERM_CHAR_WIDTH);
-            if width >= room + 9.0
-                && let Some(x) = row.place(&[left + 8.0, right - room - 5.0], room)
-            {
-                let _ = ctx.fill_text(&label, x, BAR_TOP + BAR_HEIGHT / 2.0 + 0.5);
-            }
+            // The tint is translucent, so erase the track below it.
+            let left = self.x(term.from);
+            let right = self.x(term_end);
+            self.ctx.clear_rect(left, BAR_TOP, right - left, BAR_HEIGHT);
+            self.fill_bar(
+                left,
+                term_width(left, right),
+                self.palette.term(term.term),
+                TERM_OPACITY,
+            );
+            self.draw_term_label(term.term, left, right, &mut row);
         }
     }
 
-    /// Commits and answers are below the bars, everything else above them, unless the names are
-    /// there.
+    /// Writes "term 3" at either end of a term's section, or just "3" if the section is narrow.
+    fn draw_term_label(&self, term: u64, left: f64, right: f64, row: &mut LabelRow) {
+        const FULL_LABEL_PADDING: f64 = 17.0;
+        const MIN_PADDING: f64 = 9.0;
+        const LEFT_INSET: f64 = 8.0;
+        const RIGHT_INSET: f64 = 5.0;
+
+        let available_width = term_width(left, right);
+        let mut label = format!("term {term}");
+        if available_width < self.text_width(&label, TERM_CHAR_WIDTH) + FULL_LABEL_PADDING {
+            label = term.to_string();
+        }
+
+        let width = self.text_width(&label, TERM_CHAR_WIDTH);
+        if available_width >= width + MIN_PADDING
+            && let Some(x) = row.place(&[left + LEFT_INSET, right - width - RIGHT_INSET], width)
+        {
+            let _ = self.ctx.fill_text(&label, x, BAR_TOP + BAR_HEIGHT / 2.0 + 0.5);
+        }
+    }
+
+    /// Draws the visible marks, with violations above the bar and all the others below it.
     fn draw_marks(&self, timeline: &Timeline) {
         const ABOVE: f64 = BAR_TOP - 7.5;
         const BELOW: f64 = BAR_TOP + BAR_HEIGHT + 7.0;
+        const MIN_COMMIT_SPACING: i32 = 4;
 
-        let first = timeline.marks().partition_point(|mark| mark.at < self.span.from);
-        let beyond = timeline.marks().partition_point(|mark| mark.at <= self.span.to());
-        let marks = || timeline.marks().range(first..beyond);
-        let (look, mut commits) = (SignStyle::of_mark(self.palette), Vec::new());
-        for mark in marks().filter(|mark| mark.kind == MarkKind::Commit) {
-            // Commits come in dense runs, so one mark every four pixels is enough. The cast is safe
-            // for a pixel position.
+        let start = timeline.marks().partition_point(|mark| mark.at < self.span.from);
+        let end = timeline.marks().partition_point(|mark| mark.at <= self.span.to());
+        let visible_marks = || timeline.marks().range(start..end);
+        let style = SignStyle::of_mark(self.palette);
+
+        // Commits come in dense runs, so thin them out and draw them all at once.
+        let mut commits = Vec::new();
+        for mark in visible_marks().filter(|mark| mark.kind == MarkKind::Commit) {
             let x = self.mark_x(mark.at).round() as i32;
-            if commits.last().is_none_or(|(last, _)| x - last >= 4) {
+            if commits.last().is_none_or(|(last_x, _)| x - last_x >= MIN_COMMIT_SPACING) {
                 commits.push((x, BELOW as i32));
             }
         }
-        draw_crowd(&self.ctx, signs::mark(MarkKind::Commit), &commits, &look);
-        for mark in marks().filter(|mark| mark.kind != MarkKind::Commit) {
+        draw_crowd(&self.ctx, signs::mark(MarkKind::Commit), &commits, &style);
+
+        for mark in visible_marks().filter(|mark| mark.kind != MarkKind::Commit) {
             let y = if mark.kind == MarkKind::Violation { ABOVE } else { BELOW };
-            let at = (self.mark_x(mark.at), y);
-            draw_at(&self.ctx, self.ratio, signs::mark(mark.kind), (at, 1.0), &look);
+            let center = (self.mark_x(mark.at), y);
+            draw_at(&self.ctx, self.ratio, signs::mark(mark.kind), (center, 1.0), &style);
         }
     }
 
-    /// Fades the part of the branch after the current instant.
-    fn draw_future(&self) {
-        let (left, right) = (self.x(self.now), self.x(self.end));
-        if right - left < 1.0 {
+    /// Fades the part of the branch after the current instant, including the marks around the bar.
+    fn fade_future(&self) {
+        const TOP: f64 = BAR_TOP - 13.0;
+        const HEIGHT: f64 = BAR_HEIGHT + 28.0;
+        const RIGHT_OVERHANG: f64 = 3.0;
+
+        let left = self.x(self.now);
+        let width = self.x(self.end) - left;
+        if width < 1.0 {
             return;
         }
-        let (top, height) = (BAR_TOP - 13.0, BAR_HEIGHT + 28.0);
-        self.ctx.set_global_alpha(0.62);
+
+        self.ctx.set_global_alpha(FUTURE_VEIL_OPACITY);
         self.ctx.set_fill_style_str(self.palette.get(Color::Surface));
-        self.ctx.fill_rect(left, top, right - left + 3.0, height);
+        self.ctx.fill_rect(left, TOP, width + RIGHT_OVERHANG, HEIGHT);
         self.ctx.set_global_alpha(1.0);
     }
 
-    /// Draws a fork where two branches diverge.
-    fn draw_parting(&self, at: Time) {
+    /// Draws a Y across the bar where two compared branches diverge.
+    fn draw_fork(&self, at: Time) {
+        const STEM_BOTTOM: f64 = BAR_TOP + BAR_HEIGHT + 12.0;
+        const STEM_TOP: f64 = BAR_TOP - 6.0;
+        const ARM_WIDTH: f64 = 6.0;
+        const ARM_HEIGHT: f64 = 9.0;
+
         if at < self.span.from || at > self.span.to() {
             return;
         }
-        let (x, middle, foot) = (self.x(at), BAR_TOP - 6.0, BAR_TOP + BAR_HEIGHT + 12.0);
+
+        let x = self.x(at);
         self.ctx.set_stroke_style_str(self.palette.get(Color::Client));
         self.ctx.set_line_width(2.0);
         self.ctx.begin_path();
-        for aside in [-6.0, 6.0] {
-            self.ctx.move_to(x, foot);
-            self.ctx.line_to(x, middle);
-            self.ctx.line_to(x + aside, middle - 9.0);
+        for arm_offset in [-ARM_WIDTH, ARM_WIDTH] {
+            self.ctx.move_to(x, STEM_BOTTOM);
+            self.ctx.line_to(x, STEM_TOP);
+            self.ctx.line_to(x + arm_offset, STEM_TOP - ARM_HEIGHT);
         }
         self.ctx.stroke();
     }
 
-    fn draw_now(&self) {
+    /// Draws a line, two pixels wide, at the current instant. It stays fully visible at both ends.
+    fn draw_cursor(&self) {
         let x = self.x(self.now).clamp(1.0, (self.width - 1.0).max(1.0));
-        self.ctx.set_fill_style_str(self.palette.get(Color::Ink));
         let height = BAR_HEIGHT + 2.0 * CURSOR_OVERHANG;
+        self.ctx.set_fill_style_str(self.palette.get(Color::Ink));
         self.ctx.fill_rect(x - 1.0, BAR_TOP - CURSOR_OVERHANG, 2.0, height);
     }
+}
+
+/// The width of a term's section. It leaves a one-pixel gap before the next, but never vanishes.
+fn term_width(left: f64, right: f64) -> f64 {
+    (right - left - 1.0).max(1.0)
 }
 
 #[cfg(test)]
@@ -385,14 +480,14 @@ mod tests {
     use kvorum_raft::NodeId;
     use kvorum_sim::cluster::Action;
 
-    use super::{Names, Time};
+    use super::{EventNames, Time};
 
     #[test]
     fn a_new_branch_has_none_of_the_names_of_the_old_future() {
-        let (mut playground, mut names) = (Playground::new(3, 1), Names::default());
+        let (mut playground, mut names) = (Playground::new(3, 1), EventNames::default());
         let mut apply = |input| {
             playground.apply_and_finish(input).expect("an input that is accepted");
-            names.follow(&playground, (playground.run_id(), playground.branch()));
+            names.update(&playground, (playground.run_id(), playground.branch()));
             names.known.iter().map(|(_, name)| name.clone()).collect::<Vec<_>>()
         };
         apply(Input::Act(Action::Pause(NodeId(3))));

@@ -1,4 +1,4 @@
-//! The playback controls at the bottom of the page: play, step, speed, the clock and the timeline.
+//! The playback controls at the bottom of the app: the buttons, timeline, clock, and speed.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Input, Speed};
@@ -22,13 +22,13 @@ pub(crate) struct Props {
     pub(crate) frame: FrameContext,
     pub(crate) playing: bool,
     pub(crate) speed: Speed,
-    /// Whether the branch goes on after the instant that is shown.
+    /// Whether the user has rewound, so that the branch continues after the current instant.
     pub(crate) past: bool,
     /// The part of the history that the timeline shows.
     pub(crate) span: Span,
     /// Whether the cluster is the user's own, outside of a lesson.
     pub(crate) is_own: bool,
-    /// Whether the history before this run was dropped.
+    /// Whether older history was discarded, so that the user can't rewind to it.
     pub(crate) has_base: bool,
     /// The buttons that jump and zoom, which appear beside the timeline while *Details* is open.
     pub(crate) tools: Option<Html>,
@@ -38,15 +38,16 @@ pub(crate) struct Props {
 pub(crate) fn Transport(props: &Props) -> Html {
     html! {
         <footer class="transport" aria-label="Playback" data-past={props.past.then_some("true")}>
-            { buttons(props) }
+            { playback_buttons(props) }
             { timeline(props) }
             { clock(props) }
             { speed_slider(&props.session, props.speed) }
-            { speed_list(props) }
+            { speed_select(props) }
         </footer>
     }
 }
 
+/// The timeline's strip and slider, with its tools if they're shown.
 fn timeline(props: &Props) -> Html {
     html! {
         <div class="timeline">
@@ -68,7 +69,7 @@ fn timeline(props: &Props) -> Html {
     }
 }
 
-/// The cluster's time, which the painter keeps up to date, and the button that leaves the past.
+/// The cluster's time, which the painter keeps up to date, and the *Jump to latest* button.
 fn clock(props: &Props) -> Html {
     html! {
         <div class="transport-time">
@@ -96,7 +97,8 @@ fn clock(props: &Props) -> Html {
     }
 }
 
-fn buttons(props: &Props) -> Html {
+/// The buttons that step, play or pause, undo, and start over.
+fn playback_buttons(props: &Props) -> Html {
     let send = |input| props.session.on_click(input);
     html! {
         <div class="transport-buttons">
@@ -135,7 +137,7 @@ fn buttons(props: &Props) -> Html {
 }
 
 fn play_button(session: &Session, is_playing: bool) -> Html {
-    let (input, path, label) = if is_playing {
+    let (input, icon_path, label) = if is_playing {
         (Input::Pause, icons::PAUSE, "Pause")
     } else {
         (Input::Play, icons::PLAY, "Play")
@@ -148,22 +150,25 @@ fn play_button(session: &Session, is_playing: bool) -> Html {
             onclick={session.on_click(input)}
             title={format!("{label} (Space)")}
         >
-            { icon(path) }
+            { icon(icon_path) }
             <span>{ label }</span>
         </button>
     }
 }
 
+/// The slider that sets a fixed speed, and the button that returns to the automatic one.
 fn speed_slider(session: &Session, speed: Speed) -> Html {
     let on_speed = session.sender().reform(|speed| Input::Speed(fixed_speed(speed)));
     let on_automatic = session.on_click(Input::Speed(Speed::Automatic));
-    let words = speed.to_string();
+
+    let label = speed.to_string();
     let is_automatic = speed == Speed::Automatic;
     // The automatic speed has no position on the slider, so the arrow keys start from the middle.
-    let fixed = if is_automatic { Speed::default() } else { speed };
+    let slider_speed = if is_automatic { Speed::default() } else { speed };
+
     html! {
         <div class="speed">
-            <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
+            <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ label.clone() }</b></span>
             <button
                 type="button"
                 class="button text compact underlined auto-speed"
@@ -177,33 +182,37 @@ fn speed_slider(session: &Session, speed: Speed) -> Html {
             <Slider
                 name="Speed"
                 stops={SPEEDS}
-                value={u64::from(fixed.get())}
-                {words}
+                value={u64::from(slider_speed.get())}
+                words={label}
                 on_change={on_speed}
             />
         </div>
     }
 }
 
-/// The speed as a list, for a screen without room for the slider.
-fn speed_list(props: &Props) -> Html {
-    let speeds = || [Speed::Automatic].into_iter().chain(SPEEDS.iter().copied().map(fixed_speed));
-    // An address can ask for any speed.
-    let own = Some(props.speed).filter(|own| !speeds().any(|speed| speed == *own));
+/// A drop-down list of speeds, which replaces the slider on narrow screens.
+fn speed_select(props: &Props) -> Html {
+    let presets = || [Speed::Automatic].into_iter().chain(SPEEDS.iter().copied().map(fixed_speed));
+    // A URL can ask for any speed, so the current one may need an option of its own.
+    let is_preset = presets().any(|preset| preset == props.speed);
+    let custom = if is_preset { None } else { Some(props.speed) };
+
     let onchange = props.session.sender().reform(move |event| {
-        Input::Speed(speeds().chain(own).nth(selected_index(event)).unwrap_or(Speed::Automatic))
+        let speed = presets().chain(custom).nth(selected_index(event));
+        Input::Speed(speed.unwrap_or(Speed::Automatic))
     });
     let option = |speed: Speed| {
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
-        // new element.
+        // Browsers ignore `selected` on an option that the user has touched, so the key makes the
+        // selected option a new element.
         let selected = speed == props.speed;
         html! {
             <option key={format!("{speed} {selected}")} {selected}>{ speed.to_string() }</option>
         }
     };
+
     html! {
         <select class="speed-list" aria-label="Speed" {onchange}>
-            { for speeds().chain(own).map(option) }
+            { for presets().chain(custom).map(option) }
         </select>
     }
 }
