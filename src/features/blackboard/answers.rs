@@ -1,4 +1,5 @@
-//! The three answers about the board. Each can be hidden, so that a class guesses first.
+//! The blackboard's three questions and their answers. Each answer can be hidden, so that students
+//! can guess first.
 
 use std::rc::Rc;
 
@@ -14,14 +15,14 @@ const QUESTIONS: [&str; 3] = ["Can this happen?", "Who can win?", "Which entries
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    /// `None` for the host's board, which has no buttons.
+    /// `None` in a tab that's following the host, where the answers have no buttons.
     #[prop_or_default]
     pub(super) session: Option<Session>,
     /// `None` while the text has a mistake.
     pub(super) explanation: Option<Rc<Explanation>>,
     pub(super) hidden: [bool; 3],
-    /// The label of the entry whose fate is shown.
-    pub(super) entry: String,
+    /// The label of the unsafe entry that the third answer explains.
+    pub(super) chosen_entry: String,
 }
 
 #[derive(Default)]
@@ -38,13 +39,14 @@ pub(super) fn Answers(props: &Props) -> Html {
     html! { <div class="board-answers" tabindex="-1">{ for sections }</div> }
 }
 
+/// Renders the question at `position` in [`QUESTIONS`], with its answer unless that's hidden.
 fn section(props: &Props, position: usize) -> Html {
     let question = QUESTIONS[position];
     let answer = match &props.explanation {
         Some(explanation) if !props.hidden[position] => match position {
-            POSSIBLE_ANSWER => possibility(explanation),
-            WINNERS_ANSWER => winners(explanation),
-            _ => safety(explanation, props),
+            POSSIBLE_ANSWER => possibility_answer(explanation),
+            WINNERS_ANSWER => winners_answer(explanation),
+            _ => safety_answer(explanation, props),
         },
         _ => Answer::default(),
     };
@@ -91,7 +93,7 @@ fn reveal_button(position: usize, hidden: [bool; 3], session: &Session) -> Html 
     }
 }
 
-fn possibility(explanation: &Explanation) -> Answer {
+fn possibility_answer(explanation: &Explanation) -> Answer {
     Answer {
         verdict: explanation.verdict().to_string(),
         details: html! { <p>{ text_with_marks(&explanation.reason()) }</p> },
@@ -99,8 +101,9 @@ fn possibility(explanation: &Explanation) -> Answer {
     }
 }
 
-fn winners(explanation: &Explanation) -> Answer {
-    let ballot = |Ballot { candidate, wins, votes }| {
+/// Answers "Who can win?" with the result of an election for each candidate.
+fn winners_answer(explanation: &Explanation) -> Answer {
+    let list_item = |Ballot { candidate, wins, votes }| {
         html! {
             <li data-wins={wins.then_some("")}>
                 <b translate="no">{ candidate }</b>
@@ -113,7 +116,7 @@ fn winners(explanation: &Explanation) -> Answer {
     let details = html! {
         <>
             <ul role="list" class="ballots">
-                { for explanation.ballots().into_iter().map(ballot) }
+                { for explanation.ballots().into_iter().map(list_item) }
             </ul>
             <small>{ explanation.election_rule() }</small>
         </>
@@ -121,26 +124,26 @@ fn winners(explanation: &Explanation) -> Answer {
     Answer { verdict: explanation.winners(), details, is_contradiction: false }
 }
 
-fn safety(explanation: &Explanation, props: &Props) -> Answer {
+/// Answers "Which entries are safe?" and explains one unsafe entry, by default the first.
+fn safety_answer(explanation: &Explanation, props: &Props) -> Answer {
     let (verdict, reason) = explanation.safety();
     let entries = explanation.unsafe_entries();
-    let chosen = entries.iter().find(|entry| entry.label == props.entry).or(entries.first());
+    let chosen = entries.iter().find(|entry| entry.label == props.chosen_entry).or(entries.first());
 
-    let unsafe_entry = chosen.map(|entry| {
-        let reason = text_with_marks(&entry.reason);
-        let Some(session) = &props.session else {
-            return html! { <p>{ format!("Not safe: {}. ", entry.label) }{ reason }</p> };
-        };
-        html! {
+    let entry_details = chosen.map(|entry| match &props.session {
+        Some(session) => html! {
             <>
                 <p>{ entry_select(&entries, entry, session) }</p>
-                <p>{ reason }</p>
+                <p>{ text_with_marks(&entry.reason) }</p>
                 if explanation.is_possible() == Some(true) { { ending_buttons(entry, session) } }
             </>
-        }
+        },
+        None => html! {
+            <p>{ format!("Not safe: {}. ", entry.label) }{ text_with_marks(&entry.reason) }</p>
+        },
     });
 
-    let details = html! { <><p>{ text_with_marks(&reason) }</p>{ unsafe_entry }</> };
+    let details = html! { <><p>{ text_with_marks(&reason) }</p>{ entry_details }</> };
     Answer { verdict, details, is_contradiction: false }
 }
 

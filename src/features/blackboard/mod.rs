@@ -18,7 +18,7 @@ use yew::{Callback, Html, MouseEvent, Properties, component, html, use_memo, use
 
 use self::answers::Answers;
 use self::examples::examples;
-use self::squares::{Marks, fixed_squares, squares};
+use self::squares::{Marks, editable_squares, read_only_squares};
 use crate::features::blackboard::state::{BoardEvent, BoardView, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::Dialog;
@@ -79,7 +79,7 @@ pub(crate) fn BlackboardView(Props { session, board }: &Props) -> Html {
             <div class="board-panel panel">
                 { title_row(toggle(&shows_link), session) }
                 <div class="board-logs group">
-                    { squares(draft, &marks, &on_type) }
+                    { editable_squares(draft, &marks, &on_type) }
                     { text_field(text, mistake.is_some(), &on_type) }
                     { problem_alert(mistake.map(|mistake| mistake.sentence.as_str())) }
                     if !draft.skipped.is_empty() {
@@ -91,7 +91,7 @@ pub(crate) fn BlackboardView(Props { session, board }: &Props) -> Html {
                     session={session.clone()}
                     explanation={explanation.clone()}
                     hidden={*hidden}
-                    entry={entry.clone()}
+                    chosen_entry={entry.clone()}
                 />
                 { actions(parsed.offers_history(*hidden), *hidden, session) }
             </div>
@@ -202,7 +202,7 @@ pub(crate) fn FollowedBoard(props: &FollowedProps) -> Html {
 
     let explanation = parsed.explanation.as_ref().ok().cloned();
     let marks = Marks { mistake: None, explanation: explanation.as_deref(), hidden: *hidden };
-    let squares = fixed_squares(&parsed.draft, &marks);
+    let squares = read_only_squares(&parsed.draft, &marks);
 
     html! {
         <div
@@ -213,7 +213,7 @@ pub(crate) fn FollowedBoard(props: &FollowedProps) -> Html {
         >
             <div class="board-panel panel">
                 <div class="board-logs">{ squares }</div>
-                <Answers {explanation} hidden={*hidden} entry={entry.clone()} />
+                <Answers {explanation} hidden={*hidden} chosen_entry={entry.clone()} />
             </div>
         </div>
     }

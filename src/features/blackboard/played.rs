@@ -1,4 +1,5 @@
-//! The whole logs of a cluster that plays a board, with the board's names, and the way back to it.
+//! Shows the full logs of a cluster that was created from the blackboard, using the blackboard's
+//! node names, along with a button that leads back to it.
 
 use std::rc::Rc;
 
@@ -11,28 +12,28 @@ use crate::cluster::log_table::LogsView;
 use crate::features::blackboard::state::BoardEvent;
 use crate::ui::session::Session;
 
-/// A card has room for only the end of its log.
+/// Puts the full logs beside the cluster view, because a card has room for only the end of its log.
 pub(crate) fn beside_stage(
-    stage: Html,
-    board: &str,
+    cluster_view: Html,
+    board_text: &str,
     nodes: &[Rc<NodeView>],
     session: &Session,
 ) -> Html {
-    let draft = Draft::parse(board);
+    let draft = Draft::parse(board_text);
     html! {
         <div class="staged-board" style={size_style(&draft)}>
-            { stage }
+            { cluster_view }
             <aside class="played-logs" aria-label="Logs from the blackboard">
                 <LogsView nodes={nodes.to_vec()} naming={draft.naming()} />
-                <div class="board-back">{ way_back(session) }</div>
+                <div class="board-back">{ back_button(session) }</div>
             </aside>
         </div>
     }
 }
 
-/// In the view *Logs*.
-pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> Html {
-    let draft = Draft::parse(board);
+/// Shows the full logs on their own, for the *Logs* view.
+pub(crate) fn alone(board_text: &str, nodes: &[Rc<NodeView>], session: &Session) -> Html {
+    let draft = Draft::parse(board_text);
     html! {
         <div class="played-logs" style={size_style(&draft)}>
             <LogsView nodes={nodes.to_vec()} naming={draft.naming()} />
@@ -41,13 +42,13 @@ pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> H
                     { "A square is filled once the node knows that the entry is committed. After a \
                        restart, the node has to learn this again." }
                 </p>
-                { way_back(session) }
+                { back_button(session) }
             </div>
         </div>
     }
 }
 
-fn way_back(session: &Session) -> Html {
+fn back_button(session: &Session) -> Html {
     html! {
         if session.state().offers_blackboard() {
             <button
