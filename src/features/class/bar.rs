@@ -1,11 +1,12 @@
-//! A participant's bar: the host's caption or question, and the participant's buttons.
+//! The guide's panel during a class. A participant sees the host's caption or question in it, and
+//! the host sees the question that they've asked.
 
 use std::rc::Rc;
 
 use kvorum_course::Feedback;
 use kvorum_hub_protocol::{ClassQuestion, Command, HostView, LIMITS, RequestPolicy};
 use kvorum_render::format::sentences::sentence;
-use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
+use web_sys::{HtmlInputElement, KeyboardEvent, MouseEvent, SubmitEvent};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
 use crate::browser::dom;
@@ -23,60 +24,84 @@ pub(crate) struct Props {
     pub(crate) session: Session,
 }
 
-const NAME_ID: &str = "class-name";
+const NAME_POPOVER_ID: &str = "class-name";
 
+/// A participant's panel, which shows the host's question if there is one, or else a caption.
 #[component]
-pub(crate) fn ClassBar(props: &Props) -> Html {
-    let Props { view, session } = props;
-    let put = view.class.question.as_ref().filter(|_| view.follows());
-    let is_open = put.is_some_and(|question| question.tally.is_none());
-    let chosen = put.and_then(|put| view.choice(put));
-    let feedback = use_memo((put.cloned(), chosen), |(put, chosen)| {
-        Feedback::for_class(put.as_ref()?, (*chosen)?)
+pub(crate) fn ClassBar(Props { view, session }: &Props) -> Html {
+    let question = if view.follows() { view.class.question.as_ref() } else { None };
+    let choice = question.and_then(|question| view.choice(question));
+    let feedback = use_memo((question.cloned(), choice), |(question, choice)| {
+        Feedback::for_class(question.as_ref()?, (*choice)?)
     });
-    let state = match () {
-        () if is_open => "asking",
-        () if put.is_some() => "answered",
-        () => "ready",
-    };
-    let on_answer = session.sender().reform(|choice: u8| ParticipantEvent::Answer(choice.into()));
-    let parts = Parts {
+
+    let mut parts = Parts {
         title: if view.is_window { String::new() } else { "Class".to_string() },
-        beside_title: html! {
-            <>
-                <span class="guide-step">{ status(view, is_open && chosen.is_some()) }</span>
-                { name(props) }
-            </>
-        },
-        text: put.map_or_else(|| text(view), |put| text_with_marks(&put.text)),
-        outcome: match put.filter(|_| !is_open) {
-            // A lesson knows the right answer only at the end of its step. Until then, the stage
-            // needs the room.
-            Some(put) if put.is_of_lesson && put.right.is_none() => {
-                html! { <p>{ "Now watch what happens." }</p> }
-            }
-            Some(put) => {
-                let because = Option::clone(&feedback).or_else(|| put.because.clone());
-                question::answers(&ClassQuestion { because, ..put.clone() }, chosen, None)
-            }
-            None => Html::default(),
-        },
-        trouble: match &view.status {
-            Connection::Refused(why) => Some(sentence(why)),
-            _ => None,
-        },
-        buttons: match put.filter(|_| is_open) {
-            Some(put) => {
-                question::answers(put, chosen, Some(&on_answer).filter(|_| !view.is_window))
-            }
-            None => buttons(view, session),
-        },
+        beside_title: status_and_name(view, session),
+        text: question.map_or_else(|| caption(view), |question| text_with_marks(&question.text)),
+        trouble: rejection_message(&view.status),
         aside: html! { <div hidden=true /> },
+        ..Parts::default()
     };
+    let state = match question {
+        Some(question) if is_open(question) => {
+            parts.buttons = answer_choices(question, view, session);
+            "asking"
+        }
+        Some(question) => {
+            parts.outcome = results(question, choice, feedback.as_deref());
+            parts.buttons = participant_buttons(view, session);
+            "answered"
+        }
+        None => {
+            parts.buttons = participant_buttons(view, session);
+            "ready"
+        }
+    };
+
     bar("Class", (Some("class"), state), parts, Callback::<KeyboardEvent>::noop())
 }
 
-fn status(view: &ParticipantView, has_answered: bool) -> &'static str {
+/// Whether participants can still answer, because the host hasn't revealed the results yet.
+pub(super) fn is_open(question: &ClassQuestion) -> bool {
+    question.tally.is_none()
+}
+
+fn rejection_message(connection: &Connection) -> Option<String> {
+    let Connection::Refused(reason) = connection else { return None };
+    Some(sentence(reason))
+}
+
+/// The choices for an open question. A second window shows them, but can't vote.
+fn answer_choices(question: &ClassQuestion, view: &ParticipantView, session: &Session) -> Html {
+    let on_answer = session.sender().reform(|choice: u8| ParticipantEvent::Answer(choice.into()));
+    let on_answer = if view.is_window { None } else { Some(&on_answer) };
+    question::answers(question, view.choice(question), on_answer)
+}
+
+/// Shows how the class voted. Any `feedback` on the participant's own choice replaces the general
+/// explanation.
+fn results(question: &ClassQuestion, choice: Option<u8>, feedback: Option<&str>) -> Html {
+    // A lesson doesn't know the correct answer until its step ends. Until then, the cluster view
+    // needs the space.
+    if question.is_of_lesson && question.right.is_none() {
+        return html! { <p>{ "Now watch what happens." }</p> };
+    }
+
+    let because = feedback.map(str::to_string).or_else(|| question.because.clone());
+    question::answers(&ClassQuestion { because, ..question.clone() }, choice, None)
+}
+
+fn status_and_name(view: &ParticipantView, session: &Session) -> Html {
+    html! {
+        <><span class="guide-step">{ status_text(view) }</span>{ name_button(view, session) }</>
+    }
+}
+
+fn status_text(view: &ParticipantView) -> &'static str {
+    let open_question = view.class.question.as_ref().filter(|question| is_open(question));
+    let has_answered = open_question.is_some_and(|question| view.choice(question).is_some());
+
     match &view.status {
         Connection::Over | Connection::Dismissed => "The class has ended",
         _ if view.has_copy => "Your own copy",
@@ -90,45 +115,49 @@ fn status(view: &ParticipantView, has_answered: bool) -> &'static str {
     }
 }
 
-fn text(view: &ParticipantView) -> Html {
-    let words = match view.status {
+/// The host's caption, or a hint if there's no caption to show.
+fn caption(view: &ParticipantView) -> Html {
+    let has_open_question = view.class.question.as_ref().is_some_and(is_open);
+    let has_nothing_to_read = view.host.sentence.is_empty() && view.host.board.is_none();
+
+    let hint = match view.status {
         Connection::Over => "This cluster is now yours. You can pick up where the class left off.",
-        _ if view.has_copy
-            && view.class.question.as_ref().is_some_and(|question| question.tally.is_none()) =>
-        {
+        _ if view.has_copy && has_open_question => {
             "The host has asked a question. Go back to the class to answer it."
         }
         _ if view.has_copy => "Try anything you like. The class can't see your copy.",
         Connection::Joining => "Waiting for the host's cluster…",
-        _ if view.host.sentence.is_empty() && view.host.board.is_none() && !view.is_window => {
+        _ if has_nothing_to_read && !view.is_window => {
             "The host's captions and questions will appear here."
         }
         _ => return text_with_marks(&view.host.sentence),
     };
-    html! { { words } }
+    html! { { hint } }
 }
 
-fn buttons(view: &ParticipantView, session: &Session) -> Html {
-    let button = |event: ParticipantEvent, words: &'static str, class: &'static str| {
+/// The row of buttons that a participant sees when there's no question to answer.
+fn participant_buttons(view: &ParticipantView, session: &Session) -> Html {
+    if view.is_window {
+        return html! { <div hidden=true /> };
+    }
+
+    let button = |event: ParticipantEvent, label: &'static str, class: &'static str| {
         let onclick = session.on_click(event);
-        html! { <button key={words} type="button" {class} {onclick}>{ words }</button> }
+        html! { <button key={label} type="button" {class} {onclick}>{ label }</button> }
     };
-    let may_ask = view.class.may_ask != RequestPolicy::Never
+    let primary_button = |event, label| button(event, label, "button primary end");
+    let offers_requests = view.class.may_ask != RequestPolicy::Never
         && view.client.is_some()
         && view.host.board.is_none();
+
     let buttons = match &view.status {
-        _ if view.is_window => return html! { <div hidden=true /> },
-        Connection::Over => button(ParticipantEvent::Dismiss, "Continue", "button primary end"),
-        Connection::Refused(_) => {
-            button(ParticipantEvent::GoBack, "Try again", "button primary end")
-        }
-        _ if view.has_copy => {
-            button(ParticipantEvent::GoBack, "Back to class", "button primary end")
-        }
+        Connection::Over => primary_button(ParticipantEvent::Dismiss, "Continue"),
+        Connection::Refused(_) => primary_button(ParticipantEvent::GoBack, "Try again"),
+        _ if view.has_copy => primary_button(ParticipantEvent::GoBack, "Back to class"),
         _ => html! {
             <>
                 { button(ParticipantEvent::TakeCopy, "Make my own copy", "button") }
-                if may_ask { { request_button(view, session) } }
+                if offers_requests { { request_button(view, session) } }
             </>
         },
     };
@@ -142,6 +171,7 @@ fn request_button(view: &ParticipantView, session: &Session) -> Html {
         "Send a request to the host's cluster"
     };
     let onclick = session.on_click(Shortcut::Key);
+
     html! {
         <button
             key="request"
@@ -162,67 +192,65 @@ pub(crate) struct HostProps {
     pub(crate) session: Session,
 }
 
-/// Shows the host's own question on the host's page too, where the room can see it.
+/// Shows the current question on the host's screen too, where the room can see it.
 #[component]
-pub(crate) fn HostQuestion(props: &HostProps) -> Html {
-    let HostProps { class, session } = props;
-    let Some(put) = &class.class.question else { return html! { <section hidden=true /> } };
-    let (here, answered) = class.counts();
+pub(crate) fn HostQuestion(HostProps { class: hosted, session }: &HostProps) -> Html {
+    let Some(question) = &hosted.class.question else { return html! { <section hidden=true /> } };
+    let on_command = session.sender().reform(HubEvent::Command);
+
+    let (present, answered) = hosted.counts();
+    let progress = format!("{answered} of {present} have answered");
+    let buttons = question_buttons(question, &on_command);
+
     let parts = Parts {
         title: "Question".to_string(),
-        beside_title: html! {
-            <span class="guide-step">{ format!("{answered} of {here} have answered") }</span>
-        },
-        text: text_with_marks(&put.text),
-        outcome: question::answers(put, None, None),
-        buttons: html! {
-            <div class="guide-buttons">
-                { question_buttons(put, &session.sender().reform(HubEvent::Command)) }
-            </div>
-        },
+        beside_title: html! { <span class="guide-step">{ progress }</span> },
+        text: text_with_marks(&question.text),
+        outcome: question::answers(question, None, None),
+        buttons: html! { <div class="guide-buttons">{ buttons }</div> },
         ..Parts::default()
     };
     bar("Question for the class", (Some("class"), "answered"), parts, Callback::noop())
 }
 
-/// The host's buttons for the current question.
-pub(super) fn question_buttons(put: &ClassQuestion, on_command: &Callback<Command>) -> Html {
-    let button = |command: Command, words: &'static str, class: &'static str| {
-        let onclick = on_command.reform(move |_: web_sys::MouseEvent| command.clone());
-        html! { <button key={words} type="button" {class} {onclick}>{ words }</button> }
+/// The host's buttons for removing the current question and revealing its results.
+pub(super) fn question_buttons(question: &ClassQuestion, on_command: &Callback<Command>) -> Html {
+    let button = |command: Command, label: &'static str, class: &'static str| {
+        let onclick = on_command.reform(move |_: MouseEvent| command.clone());
+        html! { <button key={label} type="button" {class} {onclick}>{ label }</button> }
     };
+
     html! {
         <>
             { button(Command::Withdraw, "Remove the question", "button") }
-            if put.tally.is_none() {
+            if is_open(question) {
                 { button(Command::Reveal, "Show all answers", "button primary end") }
             }
         </>
     }
 }
 
-/// The name under which the host sees this participant.
-fn name(props: &Props) -> Html {
-    let Props { view, session } = props;
+/// A button that shows the participant's name and opens a form to change it.
+fn name_button(view: &ParticipantView, session: &Session) -> Html {
     if view.is_window || view.status == Connection::Over {
         return html! { <span hidden=true /> };
     }
-    let words = if view.name.is_empty() { "Your name…".to_string() } else { view.name.clone() };
+
+    let on_rename = session.sender().reform(ParticipantEvent::Rename);
+    let label = if view.name.is_empty() { "Your name…".to_string() } else { view.name.clone() };
+
     html! {
         <div class="guide-small">
             <button
                 type="button"
                 class="button text compact"
-                popovertarget={NAME_ID}
+                popovertarget={NAME_POPOVER_ID}
                 title="Change the name that the class sees"
             >
-                { words }
+                { label }
             </button>
-            <div id={NAME_ID} class="popup guide-popover" popover="auto">
-                <NameForm
-                    name={view.name.clone()}
-                    on_name={session.sender().reform(ParticipantEvent::Rename)}
-                />
+            <div id={NAME_POPOVER_ID} class="popup guide-popover" popover="auto">
+                <NameForm name={view.name.clone()} {on_rename} />
             </div>
         </div>
     }
@@ -231,22 +259,25 @@ fn name(props: &Props) -> Html {
 #[derive(Properties, PartialEq)]
 struct NameProps {
     name: String,
-    on_name: Callback<String>,
+    on_rename: Callback<String>,
 }
 
 #[component]
 fn NameForm(props: &NameProps) -> Html {
     let field = use_node_ref();
+
     let onsubmit = {
-        let (field, on_name) = (field.clone(), props.on_name.clone());
+        let field = field.clone();
+        let on_rename = props.on_rename.clone();
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            if let Some(field) = field.cast::<HtmlInputElement>() {
-                on_name.emit(field.value());
+            if let Some(input) = field.cast::<HtmlInputElement>() {
+                on_rename.emit(input.value());
             }
-            dom::close_popover(NAME_ID);
+            dom::close_popover(NAME_POPOVER_ID);
         })
     };
+
     html! {
         <form class="row field-row" {onsubmit}>
             <label class="field">

@@ -1,5 +1,6 @@
-//! The page's connections: to the hub or the page that it follows, and to its second window.
-//! [`crate::model`] decides what they carry.
+//! This tab's connections to the Kvorum server and to other windows of the same browser.
+//!
+//! Incoming messages become events for [`crate::model`], which also decides what to send.
 
 use std::cell::RefCell;
 
@@ -21,20 +22,24 @@ use crate::ui::session::Session;
 
 #[derive(Default)]
 pub(crate) struct Connections {
+    /// The Kvorum server or, in a second window, the tab that opened it.
     pub(crate) upstream: Peer,
+    /// The second windows that this tab has opened.
     pub(crate) windows: Peer,
-    /// The view of the last render.
+    /// What the user was looking at as of the last render.
     pub(crate) focus: RefCell<HostFocus>,
 }
 
+/// The other end of a connection, which may not be open.
 #[derive(Default)]
 pub(crate) struct Peer {
     connection: RefCell<Option<Connection>>,
-    /// The view that the peer knows.
+    /// The last [`HostFocus`] that was sent, in its serialized form.
     sent_focus: RefCell<Vec<u8>>,
 }
 
 impl Peer {
+    /// Sends a message, or drops it if there's no connection.
     #[inline(never)]
     pub(crate) fn send(&self, message: &impl kvorum_hub_protocol::Message) {
         if let Some(connection) = &*self.connection.borrow() {
@@ -46,94 +51,128 @@ impl Peer {
     pub(crate) fn disconnect(&self) {
         self.connection.take();
     }
+
+    /// Records `focus` as sent, and returns whether it differs from the previous one.
+    fn record_focus(&self, focus: &[u8]) -> bool {
+        self.sent_focus.replace(focus.to_vec()) != focus
+    }
 }
 
 impl Connections {
+    /// Opens the upstream connection that this tab's role calls for, replacing any previous one.
     #[inline(never)]
     pub(crate) fn connect(&self, session: Session) {
         let role = session.state().startup.role.clone();
-        self.upstream.connection.replace(Some(match role {
-            Role::Participant { window: Some(id) } => {
-                let (to_host, to_windows) = channel_names(&id);
-                Connection::to_windows(&to_windows, &to_host, move |event| follow(&session, event))
+        let connection = match role {
+            Role::Participant { window: Some(channel_id) } => {
+                let ChannelNames { to_host, to_windows } = ChannelNames::new(&channel_id);
+                let on_event = move |event| on_participant_event(&session, event);
+                Connection::to_windows(&to_windows, &to_host, on_event)
             }
             Role::Participant { window: None } => {
-                Connection::to_server("/hub/class", move |event| follow(&session, event))
+                let on_event = move |event| on_participant_event(&session, event);
+                Connection::to_server("/hub/class", on_event)
             }
-            _ => Connection::to_server("/hub/page", move |event| play(&session, event)),
-        }));
+            _ => Connection::to_server("/hub/page", move |event| on_server_event(&session, event)),
+        };
+        self.upstream.connection.replace(Some(connection));
     }
 
+    /// Listens for heartbeats from second windows, which send them as `Join` messages.
     #[inline(never)]
-    pub(crate) fn listen_to_windows(&self, id: &str, session: Session) {
-        let (to_host, to_windows) = channel_names(id);
+    pub(crate) fn listen_to_windows(&self, channel_id: &str, session: Session) {
         let on_event = move |event| {
             if let ConnectionEvent::Message(bytes) = event
                 && let Ok(FromParticipant::Join { id, .. }) =
                     read(&bytes, LIMITS.participant_message_bytes)
             {
-                // A hidden page gets little upkeep, so its clock is behind.
+                // Browsers throttle the timers of a hidden tab, so the app's clock has to catch up.
                 session.send(Event::Upkeep(clock::now_ms()));
                 session.send(WindowEvent::Heartbeat(id));
             }
         };
+
+        let ChannelNames { to_host, to_windows } = ChannelNames::new(channel_id);
         let connection = Connection::to_windows(&to_host, &to_windows, on_event);
         self.windows.connection.replace(Some(connection));
     }
 
-    /// The pointer moves without a render, so its highlight is passed separately.
+    /// Tells `followers` what the host is looking at, if that has changed or if this is their first
+    /// update. `pointed` is passed separately, because moving the pointer doesn't cause a render.
     #[inline(never)]
-    pub(crate) fn share_focus(&self, with: Followers, is_first: bool, pointed: Option<Highlight>) {
-        let look = write(&HostFocus { pointed, ..self.focus.borrow().clone() });
-        let is_new = |peer: &Peer| peer.sent_focus.replace(look.clone()) != look || is_first;
-        match with {
-            Followers::Class if is_new(&self.upstream) => {
-                self.upstream.send(&PageMessage::Run(FromPage::Look(look)))
-            }
-            Followers::Windows if is_new(&self.windows) => {
-                self.windows.send(&ToParticipant::Look(look));
-            }
-            Followers::Class | Followers::Windows => {}
+    pub(crate) fn share_focus(
+        &self,
+        followers: Followers,
+        is_first: bool,
+        pointed: Option<Highlight>,
+    ) {
+        let focus = write(&HostFocus { pointed, ..self.focus.borrow().clone() });
+        let peer = match followers {
+            Followers::Class => &self.upstream,
+            Followers::Windows => &self.windows,
+        };
+
+        let has_changed = peer.record_focus(&focus);
+        if !has_changed && !is_first {
+            return;
+        }
+
+        match followers {
+            Followers::Class => peer.send(&PageMessage::Run(FromPage::Look(focus))),
+            Followers::Windows => peer.send(&ToParticipant::Look(focus)),
         }
     }
 }
 
+/// Opens a second window that follows this tab, or tells the user that the browser blocked it.
 #[inline(never)]
-pub(crate) fn open_window(id: &str, session: &Session) {
-    if !tab::open_popup(&format!("?{FOLLOW_PARAMETER}={id}&projector")) {
-        let words = "Your browser blocked the second window. Allow pop-ups for this page.";
-        session.show_problem(words);
+pub(crate) fn open_window(channel_id: &str, session: &Session) {
+    let has_opened = tab::open_popup(&format!("?{FOLLOW_PARAMETER}={channel_id}&projector"));
+    if !has_opened {
+        let message = "Your browser blocked the second window. Allow pop-ups for this page.";
+        session.show_problem(message);
     }
 }
 
-/// The names of the two broadcast channels with this id: to the host, and to its windows.
-fn channel_names(id: &str) -> (String, String) {
-    (format!("kvorum-{id}-host"), format!("kvorum-{id}-windows"))
+/// The broadcast channels between a tab and its second windows, one for each direction.
+struct ChannelNames {
+    to_host: String,
+    to_windows: String,
 }
 
-fn play(session: &Session, event: ConnectionEvent) {
+impl ChannelNames {
+    fn new(id: &str) -> Self {
+        Self { to_host: format!("kvorum-{id}-host"), to_windows: format!("kvorum-{id}-windows") }
+    }
+}
+
+/// Passes an event from the server on to the model, in a tab that isn't a participant.
+fn on_server_event(session: &Session, event: ConnectionEvent) {
     match event {
         ConnectionEvent::Open => session.send(HubEvent::Connected),
         ConnectionEvent::Message(bytes) => match HubMessage::read(&bytes) {
             Ok(HubMessage::Run(message)) => session.send(HubEvent::Message(message)),
             Ok(HubMessage::Folder(folder)) => session.send(HubEvent::StoreLocation(folder)),
             Ok(HubMessage::Follower(message)) => session.send(HubEvent::Store(message)),
-            Ok(HubMessage::Warning(sentence)) => session.show_problem(sentence),
-            Err(why) => session.show_error(&why),
+            Ok(HubMessage::Warning(warning)) => session.show_problem(warning),
+            Err(error) => session.show_error(&error),
         },
         ConnectionEvent::Closed(reason) => session.send(HubEvent::Closed(reason)),
     }
 }
 
-fn follow(session: &Session, event: ConnectionEvent) {
-    session.send(match event {
+/// Passes an event on to the model, in a participant's tab or a second window. An unreadable
+/// message is treated as a rejection.
+fn on_participant_event(session: &Session, event: ConnectionEvent) {
+    let participant_event = match event {
         ConnectionEvent::Open => ParticipantEvent::Connected,
         ConnectionEvent::Message(bytes) => match read(&bytes, LIMITS.host_message_bytes) {
             Ok(message) => {
                 ParticipantEvent::Message { message, has_sheets: viewport::has_sheets() }
             }
-            Err(why) => ParticipantEvent::Closed(Some(why.to_string())),
+            Err(error) => ParticipantEvent::Closed(Some(error.to_string())),
         },
         ConnectionEvent::Closed(reason) => ParticipantEvent::Closed(reason),
-    });
+    };
+    session.send(participant_event);
 }

@@ -1,4 +1,5 @@
-//! The page in a class: as its host, as a participant, or as a second window of the host's browser.
+//! Live classes, as the host and the participants see them, and the second window that a teacher
+//! can open for a projector.
 
 pub(crate) mod bar;
 pub(crate) mod connections;
@@ -7,8 +8,8 @@ pub(crate) mod panel;
 mod questions;
 pub(crate) mod state;
 
-/// The query parameter that makes a page a second window.
+/// The query parameter that makes a tab a second window. Its value is the ID of the host's channel.
 pub(crate) const FOLLOW_PARAMETER: &str = "follow";
 
-/// The session storage key of a class's token, so that the host stays the host after a reload.
+/// The session storage key for the host's token, which lets the tab remain the host after a reload.
 pub(crate) const TOKEN_KEY: &str = "kvorum-host";

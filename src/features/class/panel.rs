@@ -1,4 +1,5 @@
-//! The host's dialog for a class: its address, the participants, their permissions, and questions.
+//! The host's *Class* dialog, which shows how to join and who has joined, and lets the host limit
+//! requests, ask questions, and open a second window.
 
 use std::rc::Rc;
 
@@ -8,12 +9,14 @@ use kvorum_hub_protocol::{
 };
 use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlTextAreaElement, SubmitEvent};
-use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
+use yew::{
+    Callback, Html, NodeRef, Properties, component, html, use_force_update, use_node_ref, use_state,
+};
 
 use crate::browser::storage;
 use crate::features::class::bar::question_buttons;
 use crate::features::class::questions::{
-    PreparedQuestions, save_class, tally_buttons, use_tallies,
+    PreparedQuestions, download_tallies_if_class_answered, poll_results, use_tallies,
 };
 use crate::features::class::state::WindowEvent;
 use crate::model::Event;
@@ -32,91 +35,125 @@ use crate::ui::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
+    /// Identifies this opening of the dialog, or is `None` while the dialog is closed.
     pub(crate) opening: Option<u32>,
     pub(crate) session: Session,
     /// `None` if there is no class. A second window can be opened even then.
     pub(crate) class: Option<Rc<HostView>>,
 }
 
+/// The *Class* dialog. It keeps recording the class's answers while it's closed.
 #[component]
-pub(crate) fn ClassPanel(props: &Props) -> Html {
-    let on_command = props.session.sender().reform(HubEvent::Command);
-    let tallies = use_tallies(&props.session, props.class.clone());
-    let render = yew::use_force_update();
-    let class = props.class.as_ref().filter(|_| props.opening.is_some());
-    let on_end =
-        callback((tallies.clone(), on_command.clone()), move |(tallies, on_command), ()| {
-            save_class(tallies);
-            on_command.emit(Command::End);
-        });
-    // The room must see the stage while it answers.
-    let on_question = close_then(&props.session).reform(HubEvent::Command);
-    let on_window = props.session.sender().reform(|_| WindowEvent::Open);
+pub(crate) fn ClassPanel(Props { opening, session, class }: &Props) -> Html {
+    let tallies = use_tallies(session, class.clone());
+    let rerender = use_force_update();
+
+    let on_command = session.sender().reform(HubEvent::Command);
+    // Asking a question closes the dialog, so that the room can see the cluster while answering.
+    let on_ask = close_then(session).reform(HubEvent::Command);
+    let on_end = callback((tallies.clone(), on_command.clone()), |(tallies, on_command), ()| {
+        download_tallies_if_class_answered(tallies);
+        on_command.emit(Command::End);
+    });
+
+    let is_open = opening.is_some();
+    let hosted = if is_open { class.as_ref() } else { None };
+    let is_in_progress = hosted.is_some_and(|hosted| !hosted.has_ended);
+    let controls = match hosted {
+        Some(hosted) if hosted.has_ended => class_ended_notice(),
+        Some(hosted) => class_controls(hosted, &on_command, &on_ask),
+        None => no_class_notice(),
+    };
+
     html! {
         <Dialog
             class="dialog class-panel"
             id="class-title"
             title="Class"
-            opening={props.opening}
-            on_close={closer(&props.session)}
+            opening={*opening}
+            on_close={closer(session)}
         >
-            if class.is_some_and(|class| class.has_ended) {
-                <p class="message-box">
-                    <b>{ "The class has ended." }</b>
-                    { " Everyone keeps a copy of the cluster. To start another class, restart \
-                       Kvorum in your terminal." }
-                </p>
-            } else if let Some(class) = class {
-                <div class="group">
-                    <Address addresses={class.addresses.clone()} />
-                    { people(&class.people) }
-                    { request_policy(class.class.may_ask, &on_command) }
-                </div>
-                if let Some(put) = &class.class.question {
-                    { put_question(put, class.counts(), &on_command) }
-                } else {
-                    <QuestionForm on_command={on_question.clone()} />
-                }
-            } else {
-                <p class="message-box">
-                    { "To let students follow along on their phones and laptops, start Kvorum \
-                       with " }
-                    <code translate="no">{ "kvorum class" }</code>
-                    { "." }
-                </p>
-            }
-            if props.opening.is_some() {
+            { controls }
+            if is_open {
                 <PreparedQuestions
-                    session={props.session.clone()}
-                    class={class.cloned()}
+                    session={session.clone()}
+                    class={hosted.cloned()}
                     tallies={tallies.clone()}
-                    on_command={on_question}
+                    {on_ask}
                 />
-                { tally_buttons(&tallies, render) }
+                { poll_results(&tallies, rerender) }
             }
-            <div
-                class="dialog-foot"
-            >
-                <button
-                    type="button"
-                    class="button"
-                    title="Show the cluster to the room while your notes stay on this screen"
-                    onclick={on_window}
-                >
-                    { "Open a projector window" }
-                </button>
-                if class.is_some_and(|class| !class.has_ended) {
-                    <ConfirmButton
-                        labels={["End the class", "Yes, end it for everyone"]}
-                        on_confirm={on_end}
-                    />
-                }
-            </div>
+            { footer(is_in_progress, on_end, session) }
         </Dialog>
     }
 }
 
-/// The button that leads to the dialog from the list of lessons.
+fn class_ended_notice() -> Html {
+    html! {
+        <p class="message-box">
+            <b>{ "The class has ended." }</b>
+            { " Everyone keeps a copy of the cluster. To start another class, restart Kvorum in \
+               your terminal." }
+        </p>
+    }
+}
+
+fn no_class_notice() -> Html {
+    html! {
+        <p class="message-box">
+            { "To let students follow along on their phones and laptops, start Kvorum with " }
+            <code translate="no">{ "kvorum class" }</code>
+            { "." }
+        </p>
+    }
+}
+
+/// The address and participants of a class in progress, followed by the current question or a form
+/// for asking one.
+fn class_controls(
+    hosted: &HostView,
+    on_command: &Callback<Command>,
+    on_ask: &Callback<Command>,
+) -> Html {
+    html! {
+        <>
+            <div class="group">
+                <Address addresses={hosted.addresses.clone()} />
+                { participant_summary(&hosted.people) }
+                { request_policy_choices(hosted.class.may_ask, on_command) }
+            </div>
+            if let Some(question) = &hosted.class.question {
+                { current_question(question, hosted, on_command) }
+            } else {
+                <QuestionForm on_ask={on_ask.clone()} />
+            }
+        </>
+    }
+}
+
+fn footer(can_end_class: bool, on_end: Callback<()>, session: &Session) -> Html {
+    let on_open_window = session.sender().reform(|_| WindowEvent::Open);
+    html! {
+        <div class="dialog-foot">
+            <button
+                type="button"
+                class="button"
+                title="Show the cluster to the room while your notes stay on this screen"
+                onclick={on_open_window}
+            >
+                { "Open a projector window" }
+            </button>
+            if can_end_class {
+                <ConfirmButton
+                    labels={["End the class", "Yes, end it for everyone"]}
+                    on_confirm={on_end}
+                />
+            }
+        </div>
+    }
+}
+
+/// The button in the list of lessons that opens the *Class* dialog.
 #[component]
 pub(crate) fn ClassButton(props: &SessionProps) -> Html {
     let onclick = props.session.on_click(Shortcut::Class);
@@ -136,25 +173,27 @@ pub(crate) fn ClassButton(props: &SessionProps) -> Html {
 pub(crate) struct InvitationProps {
     pub(crate) session: Session,
     pub(crate) addresses: Vec<String>,
-    /// Whether a lesson is active. A page that begins with one needs no invitation before it.
+    /// Whether a lesson is active. A tab that starts with one skips the invitation.
     pub(crate) has_lesson: bool,
 }
 
-/// The first screen of a class: its address and QR code, until the host closes them. A reload does
-/// not bring them back.
+/// Shows the class's address and QR code when the class starts. Once the host closes it, it stays
+/// closed even after a reload.
 #[component]
 pub(crate) fn Invitation(props: &InvitationProps) -> Html {
     let is_open = use_state(|| {
         !props.has_lesson && storage::session_get(StorageKey::Invited.name()).is_none()
     });
-    let Some(address) = props.addresses.first().filter(|_| *is_open) else {
-        return html! { <div hidden=true /> };
-    };
+
+    let shown_address = if *is_open { props.addresses.first() } else { None };
+    let Some(address) = shown_address else { return html! { <div hidden=true /> } };
+
     let session = props.session.clone();
     let on_close = Callback::from(move |()| {
         session.send(Event::Store(StorageKey::Invited, String::new()));
         is_open.set(false);
     });
+
     html! { <QrDialog link={address.clone()} {on_close} /> }
 }
 
@@ -163,10 +202,12 @@ struct AddressProps {
     addresses: Vec<String>,
 }
 
-/// The address of the class, as text and as a full-screen QR code.
+/// Shows the address for joining the class, with a button for its QR code. Warns the host if other
+/// devices can't reach it.
 #[component]
 fn Address(props: &AddressProps) -> Html {
-    let is_code_open = use_state(|| false);
+    let shows_qr_code = use_state(|| false);
+
     let Some(address) = props.addresses.first() else {
         return html! {
             <p class="message-box" data-tone="warning">
@@ -174,43 +215,49 @@ fn Address(props: &AddressProps) -> Html {
             </p>
         };
     };
+
     html! {
         <>
             <div class="row">
                 <p class="class-address" translate="no">{ address }</p>
-                <button type="button" class="button" onclick={toggle(&is_code_open)}>
+                <button type="button" class="button" onclick={toggle(&shows_qr_code)}>
                     { "Show QR code" }
                 </button>
             </div>
             if LinkScope::of(address) == LinkScope::ThisComputer {
                 <p class="message-box" data-tone="warning">
                     { "This address works only on this computer. To let students join, start \
-                           Kvorum without " }
+                       Kvorum without " }
                     <code translate="no">{ "--listen" }</code>
                     { "." }
                 </p>
             }
-            if *is_code_open {
-                <QrDialog link={address.clone()} on_close={switch_off(&is_code_open)} />
+            if *shows_qr_code {
+                <QrDialog link={address.clone()} on_close={switch_off(&shows_qr_code)} />
             }
         </>
     }
 }
 
-fn people(people: &[Person]) -> Html {
-    let here: Vec<_> = people.iter().filter(|person| person.is_here).collect();
+/// Lists who's connected, as in "3 participants: Ada, Ben, and 1 unnamed."
+fn participant_summary(people: &[Person]) -> Html {
+    let present: Vec<_> = people.iter().filter(|person| person.is_here).collect();
     let names: Vec<_> =
-        here.iter().map(|student| student.name.as_str()).filter(|name| !name.is_empty()).collect();
-    let unnamed = here.len() - names.len();
-    let names = match (names.is_empty(), unnamed) {
-        (true, _) => String::new(),
-        (false, 0) => format!(": {}", names.join(", ")),
-        (false, unnamed) => format!(": {}, and {unnamed} unnamed", names.join(", ")),
+        present.iter().map(|person| person.name.as_str()).filter(|name| !name.is_empty()).collect();
+    let unnamed_count = present.len() - names.len();
+
+    let total = counted(present.len() as u64, "participant", "participants");
+    let name_list = if names.is_empty() {
+        String::new()
+    } else if unnamed_count == 0 {
+        format!(": {}", names.join(", "))
+    } else {
+        format!(": {}, and {unnamed_count} unnamed", names.join(", "))
     };
-    html! { <p><b>{ counted(here.len() as u64, "participant", "participants") }</b>{ names }</p> }
+    html! { <p><b>{ total }</b>{ name_list }</p> }
 }
 
-fn request_policy(current: RequestPolicy, on_command: &Callback<Command>) -> Html {
+fn request_policy_choices(current: RequestPolicy, on_command: &Callback<Command>) -> Html {
     let option = |policy: RequestPolicy, label: &str| {
         let on_select = on_command.reform(move |_| Command::MayAsk(policy));
         segment("may-ask", label, policy == current, on_select)
@@ -225,63 +272,77 @@ fn request_policy(current: RequestPolicy, on_command: &Callback<Command>) -> Htm
     }
 }
 
-fn put_question(
+fn current_question(
     question: &ClassQuestion,
-    (here, answered): (usize, usize),
+    hosted: &HostView,
     on_command: &Callback<Command>,
 ) -> Html {
+    let (present, answered) = hosted.counts();
     html! {
         <section class="group" aria-label="Question for the class">
             <h3>{ text_with_marks(&question.text) }</h3>
             { question::answers(question, None, None) }
-            <p role="status">{ format!("{answered} of {here} have answered.") }</p>
+            <p role="status">{ format!("{answered} of {present} have answered.") }</p>
             <div class="row">{ question_buttons(question, on_command) }</div>
         </section>
     }
 }
 
 #[derive(Properties, PartialEq)]
-struct CommandProps {
-    on_command: Callback<Command>,
+struct QuestionFormProps {
+    on_ask: Callback<Command>,
 }
 
-/// The form for a question of the host's own.
+/// The form in which the host types a new question and asks it right away.
 #[component]
-fn QuestionForm(props: &CommandProps) -> Html {
-    let (text, choices, problem) = (use_node_ref(), use_node_ref(), use_state(|| None::<String>));
+fn QuestionForm(props: &QuestionFormProps) -> Html {
+    let question_field = use_node_ref();
+    let choices_field = use_node_ref();
+    let error = use_state(|| None::<String>);
+
     let onsubmit = {
-        let (text, choices, problem) = (text.clone(), choices.clone(), problem.setter());
-        let on_command = props.on_command.clone();
+        let question_field = question_field.clone();
+        let choices_field = choices_field.clone();
+        let error = error.setter();
+        let on_ask = props.on_ask.clone();
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let typed = |field: &yew::NodeRef| {
-                field.cast::<HtmlTextAreaElement>().map(|field| field.value()).unwrap_or_default()
-            };
-            let question = PreparedQuestion::of_form(&typed(&text), &typed(&choices));
-            problem.set(question.as_ref().err().map(|why| sentence(why)));
-            for command in question.iter().flat_map(PreparedQuestion::commands) {
-                on_command.emit(command);
+            let text = text_area_value(&question_field);
+            let choices = text_area_value(&choices_field);
+            match PreparedQuestion::of_form(&text, &choices) {
+                Ok(question) => {
+                    error.set(None);
+                    for command in question.commands() {
+                        on_ask.emit(command);
+                    }
+                }
+                Err(reason) => error.set(Some(sentence(&reason))),
             }
         })
     };
+
     html! {
         <form class="group" {onsubmit} novalidate=true aria-label="Ask the class">
             <h3>{ "New question" }</h3>
             <label class="field">
                 <span>{ "Ask the class" }</span>
-                <textarea ref={text} id="class-ask" rows="1" />
+                <textarea ref={question_field} id="class-ask" rows="1" />
             </label>
             <label class="field">
                 <span>{ "Answers, one per line" }</span>
                 <textarea
-                    ref={choices}
+                    ref={choices_field}
                     id="class-choices"
                     rows="3"
                     placeholder="Mark the correct answer with an asterisk, like this: * Two"
                 />
             </label>
-            { problem_alert(problem.as_deref()) }
+            { problem_alert(error.as_deref()) }
             <div class="row"><button type="submit" class="button primary">{ "Ask" }</button></div>
         </form>
     }
+}
+
+fn text_area_value(field: &NodeRef) -> String {
+    field.cast::<HtmlTextAreaElement>().map(|area| area.value()).unwrap_or_default()
 }

@@ -1,5 +1,5 @@
-//! The host's questions: those that were prepared before the class, and the tallies of all that
-//! were asked.
+//! The questions that the host has prepared, and the results of every question that they've asked.
+//! Both are saved in the browser and shown in the *Class* dialog.
 
 use std::rc::Rc;
 
@@ -9,12 +9,14 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_hub_protocol::{Command, HostView, MAX_QUESTIONS_CHARS, PreparedQuestion};
 use kvorum_render::format::sentences::sentence;
 use yew::{
-    Callback, Html, Properties, UseForceUpdateHandle, component, html, use_memo, use_state_eq,
+    Callback, Html, Properties, UseForceUpdateHandle, component, html, use_force_update, use_memo,
+    use_state_eq,
 };
 
 use crate::browser::download::download;
 use crate::browser::{focus, storage};
 use crate::features::class::TOKEN_KEY;
+use crate::features::class::bar::is_open;
 use crate::ui::session::Session;
 use crate::ui::stored_document::StoredDocument;
 use crate::ui::stored_value::{StorageSpec, StoredValue};
@@ -43,44 +45,56 @@ const TALLIES: StorageSpec<Tallies> = StorageSpec {
         dialog before you close this page.",
 };
 
-const EXAMPLE: &str = "How many nodes can a five-node cluster afford to lose?\n- One\n* Two\n\
+const EXAMPLE_QUESTION: &str = "How many nodes can a five-node cluster afford to lose?\n- One\n* Two\n\
     - Four\nBecause: The remaining three nodes still form a majority.";
 
-/// Identifies the class that this page leads by the digest of its token.
-fn this_class() -> u64 {
-    Digest::of(storage::session_get(TOKEN_KEY).unwrap_or_default().as_bytes()).0
+/// In UTF-8, a character takes up to four bytes.
+const MAX_FILE_BYTES: usize = 4 * MAX_QUESTIONS_CHARS;
+
+const EDITOR_ROWS: u8 = 8;
+
+/// Identifies the class that this tab is hosting, by the digest of the host's token.
+fn current_class_id() -> u64 {
+    let token = storage::session_get(TOKEN_KEY).unwrap_or_default();
+    Digest::of(token.as_bytes()).0
 }
 
-/// Records the class's answers, whether or not the dialog is open.
+/// Returns the saved poll results, and keeps them up to date with the class's current question.
 #[yew::hook]
 pub(super) fn use_tallies(session: &Session, class: Option<Rc<HostView>>) -> StoredValue<Tallies> {
-    let tallies =
-        StoredValue::clone(&use_memo((), |()| StoredValue::new(&TALLIES, session.clone())));
-    // A memo runs before the dialog renders the tallies; an effect would run after.
-    use_memo(class.filter(|class| class.class.question.is_some()), |class| {
-        if let Some(class) = class {
-            tallies.change(|tallies| tallies.note(this_class(), class, &now()));
+    let tallies = use_memo((), |()| StoredValue::new(&TALLIES, session.clone()));
+
+    // Use a memo, because an effect would run only after the dialog had rendered the results.
+    let class_with_question = class.filter(|hosted| hosted.class.question.is_some());
+    use_memo(class_with_question, |hosted| {
+        if let Some(hosted) = hosted {
+            tallies.change(|tallies| tallies.note(current_class_id(), hosted, &local_timestamp()));
         }
     });
-    tallies
+
+    StoredValue::clone(&tallies)
 }
 
-/// `2031-03-14 09:26`, in local time: spreadsheets of all countries read it.
-fn now() -> String {
+/// Formats the local time as `2031-03-14 09:26`, which spreadsheets understand in any locale.
+fn local_timestamp() -> String {
     let now = js_sys::Date::new_0();
-    let (year, month, day) = (now.get_full_year(), now.get_month() + 1, now.get_date());
+    let year = now.get_full_year();
+    // JavaScript counts months from 0.
+    let month = now.get_month() + 1;
+    let day = now.get_date();
     format!("{year}-{month:02}-{day:02} {:02}:{:02}", now.get_hours(), now.get_minutes())
 }
 
-fn save(tallies: &Tallies) {
+fn download_tallies(tallies: &Tallies) {
     download("kvorum-tallies.csv", tallies.to_csv());
 }
 
-/// Offers the tallies as a file, if this class has answered a question.
-pub(super) fn save_class(tallies: &StoredValue<Tallies>) {
+/// Downloads all saved poll results, provided that some of them are from the current class.
+pub(super) fn download_tallies_if_class_answered(tallies: &StoredValue<Tallies>) {
     let tallies = tallies.get();
-    if tallies.of_class(this_class()).next().is_some() {
-        save(&tallies);
+    let has_answered = tallies.of_class(current_class_id()).next().is_some();
+    if has_answered {
+        download_tallies(&tallies);
     }
 }
 
@@ -89,167 +103,216 @@ pub(super) struct Props {
     pub(crate) session: Session,
     pub(crate) class: Option<Rc<HostView>>,
     pub(crate) tallies: StoredValue<Tallies>,
-    pub(crate) on_command: Callback<Command>,
+    pub(crate) on_ask: Callback<Command>,
 }
 
-/// The prepared questions and their source text. The text has the right answers and the room may
-/// see this dialog, so it is collapsed.
+/// Lists the prepared questions, and lets the host edit them as text or load them from a file.
 #[component]
 pub(super) fn PreparedQuestions(props: &Props) -> Html {
-    let stored = use_memo((), |()| StoredDocument::new(&QUESTIONS, props.session.clone()));
-    let (text, refusal) = (use_state_eq(|| stored.open()), use_state_eq(|| None::<String>));
-    let read = use_memo((*text).clone(), |text| PreparedQuestion::read_all(text));
-    let on_typed = {
-        let (stored, text, refusal) = (Rc::clone(&stored), text.setter(), refusal.setter());
-        Callback::from(move |new: String| {
-            stored.save(new.clone());
-            text.set(new);
-            refusal.set(None);
+    let document = use_memo((), |()| StoredDocument::new(&QUESTIONS, props.session.clone()));
+    let text = use_state_eq(|| document.open());
+    let file_error = use_state_eq(|| None::<String>);
+    let parsed = use_memo((*text).clone(), |text| PreparedQuestion::read_all(text));
+    let rerender = use_force_update();
+
+    let on_edit = {
+        let document = Rc::clone(&document);
+        let text = text.setter();
+        let file_error = file_error.setter();
+        Callback::from(move |new_text: String| {
+            document.save(new_text.clone());
+            text.set(new_text);
+            file_error.set(None);
         })
     };
-    let on_version = use_version_choice(&stored, &text, &on_typed);
     let on_file = {
-        let (on_typed, refusal) = (on_typed.clone(), refusal.setter());
-        Callback::from(move |text: Result<String, String>| match text.and_then(checked) {
-            Ok(text) => on_typed.emit(text),
-            Err(why) => refusal.set(Some(why)),
+        let on_edit = on_edit.clone();
+        let file_error = file_error.setter();
+        Callback::from(move |file: Result<String, String>| match file.and_then(validate_file) {
+            Ok(new_text) => on_edit.emit(new_text),
+            Err(message) => file_error.set(Some(message)),
         })
     };
-    let on_save =
-        callback(text.clone(), move |text, _| download("kvorum-questions.txt", text.as_bytes()));
-    let mistake = (*read).as_ref().err().map(|why| sentence(&why.to_string()));
-    let questions = read.as_deref().unwrap_or_default();
+    let on_version = on_version_choice(&document, &text, &on_edit, rerender);
+
+    let parse_error = (*parsed).as_ref().err().map(|error| sentence(&error.to_string()));
+    let questions = parsed.as_deref().unwrap_or_default();
     let tallies = props.tallies.get();
+
     html! {
         <section class="group class-prepared" aria-labelledby="prepared-title">
             <h3 id="prepared-title">{ "Prepared questions" }</h3>
-            { other_versions(&stored.versions, &on_version) }
+            { other_versions(&document.versions, &on_version) }
             <ol role="list" class="lined-list" hidden={questions.is_empty()}>
-                { for questions.iter().map(|prepared| question(props, &tallies, prepared)) }
+                { for questions.iter().map(|question| question_row(question, &tallies, props)) }
             </ol>
-            <details>
-                <summary>{ "Edit questions (reveals the correct answers)" }</summary>
-                <div class="stack">
-                    <p>
-                        { "Use this format for each question, and mark the correct answer with an \
-                       asterisk. The explanation is optional." }
-                    </p>
-                    <pre class="message-box" translate="no">{ EXAMPLE }</pre>
-                    { area("Your questions (saved in this browser)", &text, 8, on_typed) }
-                    <div class="row">
-                        // In UTF-8, a character has up to four bytes.
-                        { open_file("Replace from a file…", 4 * MAX_QUESTIONS_CHARS, on_file) }
-                        <button
-                            type="button"
-                            class="button"
-                            disabled={text.is_empty()}
-                            onclick={on_save}
-                        >
-                            { "Save to a file" }
-                        </button>
-                    </div>
-                </div>
-            </details>
+            { question_editor(&text, on_edit, on_file) }
             <p class="problem" role="status">
-                { problem_text(refusal.as_deref().or(mistake.as_deref())) }
+                { problem_text(file_error.as_deref().or(parse_error.as_deref())) }
             </p>
         </section>
     }
 }
 
-#[yew::hook]
-fn use_version_choice(
-    stored: &Rc<StoredDocument<String>>,
+/// The editor for the questions' text. It starts out collapsed, because the text marks the correct
+/// answers and the room may be able to see this dialog.
+fn question_editor(
     text: &str,
-    on_typed: &Callback<String>,
+    on_edit: Callback<String>,
+    on_file: Callback<Result<String, String>>,
+) -> Html {
+    let on_save =
+        callback(text.to_string(), |text, _| download("kvorum-questions.txt", text.as_bytes()));
+
+    html! {
+        <details>
+            <summary>{ "Edit questions (reveals the correct answers)" }</summary>
+            <div class="stack">
+                <p>
+                    { "Use this format for each question, and mark the correct answer with an \
+                       asterisk. The explanation is optional." }
+                </p>
+                <pre class="message-box" translate="no">{ EXAMPLE_QUESTION }</pre>
+                { area("Your questions (saved in this browser)", text, EDITOR_ROWS, on_edit) }
+                <div class="row">
+                    { open_file("Replace from a file…", MAX_FILE_BYTES, on_file) }
+                    <button
+                        type="button"
+                        class="button"
+                        disabled={text.is_empty()}
+                        onclick={on_save}
+                    >
+                        { "Save to a file" }
+                    </button>
+                </div>
+            </div>
+        </details>
+    }
+}
+
+/// Switches to a version of the questions that was written in another tab, or discards all such
+/// versions.
+fn on_version_choice(
+    document: &Rc<StoredDocument<String>>,
+    current_text: &str,
+    on_edit: &Callback<String>,
+    rerender: UseForceUpdateHandle,
 ) -> Callback<VersionChoice> {
-    let (stored, text, on_typed) = (Rc::clone(stored), text.to_string(), on_typed.clone());
-    let render = yew::use_force_update();
+    let document = Rc::clone(document);
+    let current_text = current_text.to_string();
+    let on_edit = on_edit.clone();
+
     Callback::from(move |choice| {
         match choice {
             VersionChoice::Switch => {
-                if let Some(other) = stored.switch(&text) {
-                    on_typed.emit(other);
+                if let Some(other_text) = document.switch(&current_text) {
+                    on_edit.emit(other_text);
                 }
             }
-            VersionChoice::Discard => stored.versions.discard_others(),
+            VersionChoice::Discard => document.versions.discard_others(),
         }
-        render.force_update();
+
+        // The versions are kept in browser storage, so Yew doesn't notice when they change.
+        rerender.force_update();
     })
 }
 
 /// Accepts a file's text only if it parses and has at least one question.
-fn checked(text: String) -> Result<String, String> {
+fn validate_file(text: String) -> Result<String, String> {
     match PreparedQuestion::read_all(&text) {
         Ok(questions) if questions.is_empty() => {
             Err("This file doesn't contain any questions.".to_string())
         }
         Ok(_) => Ok(text),
-        Err(why) => Err(format!("Couldn't open the file: {why}.")),
+        Err(error) => Err(format!("Couldn't open the file: {error}.")),
     }
 }
 
-fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Html {
-    let mut about = counted(question.choices.len() as u64, "answer", "answers");
-    if question.right.is_none() {
-        about += ", none marked correct";
-    }
-    if tallies.of_class(this_class()).any(|asked| question.is(asked)) {
-        about += " · asked";
-    }
-    let class = props.class.as_ref().filter(|class| !class.has_ended);
-    // A new question would discard the open question's answers, or disturb the lesson.
-    let put = class.and_then(|class| class.class.question.as_ref());
-    let waits = put.is_some_and(|put| put.tally.is_none() || put.is_of_lesson);
-    let onclick = {
-        let (commands, on_command) = (question.commands(), props.on_command.clone());
-        Callback::from(move |_| {
-            for command in commands.iter().cloned() {
-                on_command.emit(command);
-            }
-        })
-    };
+/// One prepared question, with an *Ask* button if a class is in progress.
+fn question_row(question: &PreparedQuestion, tallies: &Tallies, props: &Props) -> Html {
+    let summary = question_summary(question, tallies);
+    let active_class = props.class.as_ref().filter(|hosted| !hosted.has_ended);
+
     html! {
         <li class="item-row">
-            <div>{ text_with_marks(&question.text) }<small>{ about }</small></div>
-            if class.is_some() {
-                <button
-                    type="button"
-                    class="button compact"
-                    aria-label={format!("Ask: {}", question.text)}
-                    disabled={waits}
-                    title={waits.then_some("Finish the current question first")}
-                    {onclick}
-                >
-                    { "Ask" }
-                </button>
-            }
+            <div>{ text_with_marks(&question.text) }<small>{ summary }</small></div>
+            if let Some(hosted) = active_class { { ask_button(question, hosted, &props.on_ask) } }
         </li>
     }
 }
 
-/// The buttons that save the tallies and, after a confirmation, delete them.
-pub(super) fn tally_buttons(tallies: &StoredValue<Tallies>, render: UseForceUpdateHandle) -> Html {
-    let count = tallies.get().count();
-    if count == 0 {
+/// For example, "3 answers, none marked correct · asked".
+fn question_summary(question: &PreparedQuestion, tallies: &Tallies) -> String {
+    let mut summary = counted(question.choices.len() as u64, "answer", "answers");
+    if question.right.is_none() {
+        summary += ", none marked correct";
+    }
+    if tallies.of_class(current_class_id()).any(|asked| question.is(asked)) {
+        summary += " · asked";
+    }
+    summary
+}
+
+fn ask_button(question: &PreparedQuestion, hosted: &HostView, on_ask: &Callback<Command>) -> Html {
+    let commands = question.commands();
+    let on_ask = on_ask.clone();
+    let onclick = Callback::from(move |_| {
+        for command in commands.iter().cloned() {
+            on_ask.emit(command);
+        }
+    });
+
+    // A new question would discard the answers to an open one, or interrupt the lesson.
+    let current_question = hosted.class.question.as_ref();
+    let must_wait =
+        current_question.is_some_and(|current| is_open(current) || current.is_of_lesson);
+
+    html! {
+        <button
+            type="button"
+            class="button compact"
+            aria-label={format!("Ask: {}", question.text)}
+            disabled={must_wait}
+            title={must_wait.then_some("Finish the current question first")}
+            {onclick}
+        >
+            { "Ask" }
+        </button>
+    }
+}
+
+/// The section for downloading or deleting the saved poll results. It's empty if there are none.
+pub(super) fn poll_results(tallies: &StoredValue<Tallies>, rerender: UseForceUpdateHandle) -> Html {
+    let question_count = tallies.get().count();
+    if question_count == 0 {
         return Html::default();
     }
-    let [saved, forgotten] = [tallies.clone(), tallies.clone()];
-    let on_confirm = move |()| {
-        forgotten.set(Tallies::default());
-        render.force_update();
-        focus::set_when_rendered(".class-panel .dialog-foot button");
+
+    let on_save = {
+        let tallies = tallies.clone();
+        move |_| download_tallies(&tallies.get())
     };
-    let questions = counted(count as u64, "question", "questions");
+    let on_delete = {
+        let tallies = tallies.clone();
+        move |()| {
+            tallies.set(Tallies::default());
+            rerender.force_update();
+            // This section is about to disappear, along with the button that has the focus.
+            focus::set_when_rendered(".class-panel .dialog-foot button");
+        }
+    };
+
+    let questions = counted(question_count as u64, "question", "questions");
     html! {
         <div class="group">
             <h3>{ "Poll results" }</h3>
             <p>{ format!("Results for {questions} are saved in this browser.") }</p>
             <div class="row">
-                <button type="button" class="button" onclick={move |_| save(&saved.get())}>
-                    { "Save results" }
-                </button>
-                <ConfirmButton labels={["Delete results", "Yes, delete them"]} {on_confirm} />
+                <button type="button" class="button" onclick={on_save}>{ "Save results" }</button>
+                <ConfirmButton
+                    labels={["Delete results", "Yes, delete them"]}
+                    on_confirm={on_delete}
+                />
             </div>
         </div>
     }
