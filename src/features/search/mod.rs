@@ -1,4 +1,5 @@
-//! The laboratory of rules, and the search for a run that breaks without them.
+//! The *Rules* view, and the web workers that search for a run that fails, either because a rule is
+//! switched off or because the user's program has a bug.
 
 pub(crate) mod laboratory;
 pub(crate) mod worker;

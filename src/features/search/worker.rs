@@ -1,9 +1,9 @@
-//! The entry point of a web worker, which runs the page's WebAssembly without a document.
+//! The entry point of a web worker, which runs the app's WebAssembly without a document.
 //!
-//! The worker sends `ready`, receives the JavaScript engine if the page has loaded it and a Go
-//! module if its job has one, receives that job, and then reports until the page terminates it. A
-//! job is a search or the trials of an exercise ([`trials`]). The page's side is
-//! [`crate::browser::worker_handle`].
+//! The worker starts by sending [`READY`]. The app responds with the JavaScript engine if it has
+//! loaded it, then a Go module if the job needs one, and finally the job, which is either a search
+//! or an exercise's [`trials`]. The worker then sends reports until the app terminates it. The
+//! app's side is in [`crate::browser::worker_handle`].
 
 use kvorum_playground::search::worker_task::WorkerTask;
 use wasm_bindgen::prelude::Closure;
@@ -14,33 +14,43 @@ use crate::browser::worker_handle::READY;
 use crate::browser::{deferred, engine, go};
 use crate::features::programs::trials;
 
-/// Waits for a job and runs it.
+/// Starts listening for a job, and tells the app that this worker is ready for one.
 pub(crate) fn serve() {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
     deferred::load_now();
-    let listener = scope.clone();
-    let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-        if let Ok(module) = event.data().dyn_into() {
-            return engine::install_module(module);
-        }
-        let Some(text) = event.data().as_string() else {
-            go::register(event.data());
-            return;
-        };
-        match WorkerTask::parse(&text) {
-            Some(job) => job.run(&mut |report| post(&listener, &report.to_string())),
-            None => {
-                trials::serve(&text, &|report| post(&listener, report));
-            }
-        }
+
+    let listener = Closure::<dyn FnMut(MessageEvent)>::new({
+        let scope = scope.clone();
+        move |event: MessageEvent| on_message(&scope, &event)
     });
-    scope.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
-    // The listener lives as long as the worker.
-    on_message.forget();
+    scope.set_onmessage(Some(listener.as_ref().unchecked_ref()));
+    // The listener has to live as long as the worker.
+    listener.forget();
+
     post(&scope, READY);
 }
 
-/// Sends a line to the page, which can't fail for a string.
+/// Handles the three kinds of messages that the app sends, which differ in their JavaScript type.
+fn on_message(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent) {
+    if let Ok(js_engine) = event.data().dyn_into() {
+        engine::install_module(js_engine);
+    } else if let Some(job) = event.data().as_string() {
+        run_job(scope, &job);
+    } else {
+        go::register(event.data());
+    }
+}
+
+/// Runs a search or an exercise's trials, and posts each report to the app.
+fn run_job(scope: &DedicatedWorkerGlobalScope, job: &str) {
+    if let Some(search) = WorkerTask::parse(job) {
+        search.run(&mut |report| post(scope, &report.to_string()));
+    } else {
+        trials::serve(job, &|report| post(scope, report));
+    }
+}
+
+/// Sends a line to the app. Posting a string can't fail.
 fn post(scope: &DedicatedWorkerGlobalScope, line: &str) {
     let _ = scope.post_message(&JsValue::from_str(line));
 }

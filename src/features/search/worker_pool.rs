@@ -1,9 +1,9 @@
-//! The search in the background, with as many workers as the machine has cores.
+//! Runs a search for a counterexample in the background, with one web worker per core.
 //!
-//! The workers divide the seeds among them. The first to find a counterexample stops the others and
-//! shrinks it; the run is then opened, and plays until it breaks.
-//! [`kvorum_playground::search::shard`] has the search itself, and
-//! [`kvorum_playground::search::coordinator`] handles the workers' reports.
+//! The workers divide the seeds among themselves. When one finds a counterexample, the others are
+//! stopped while it shrinks the run, which the app then opens. This module only starts and stops
+//! workers. The search itself is in [`kvorum_playground::search::shard`], and
+//! [`kvorum_playground::search::coordinator`] decides what to do with each report.
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
@@ -21,36 +21,40 @@ use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, worker_count};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
-/// A worker that runs a Go module holds more than 100 MB.
+/// A worker that runs a Go module uses more than 100 MB of memory.
 const MAX_GO_WORKERS: u32 = 4;
 
-/// A handle to the search and its workers; clones share it.
+/// How many seeds one search tries on a user's program.
+const SEEDS_PER_PROGRAM_SEARCH: u64 = 1_000;
+
+/// A handle to the current search and its workers. Clones refer to the same search.
 #[derive(Clone, PartialEq)]
 pub(crate) struct WorkerPool(RcByPointer<Shared>);
 
 struct Shared {
     session: Session,
     coordinator: RefCell<Coordinator>,
-    handles: RefCell<Vec<(WorkerId, WorkerHandle)>>,
-    /// Callbacks that render the components that show the status.
-    changed: RefCell<Vec<Callback<()>>>,
-    /// Runs when a search finds a run, if `shows` is set.
-    found: Callback<()>,
-    shows: Cell<bool>,
-    /// The run that was found last, once it is open.
-    opened: Cell<Option<RunId>>,
+    workers: RefCell<Vec<(WorkerId, WorkerHandle)>>,
+    /// One callback for each component that shows the status, which renders it again.
+    status_listeners: RefCell<Vec<Callback<()>>>,
+    /// Switches to the cluster view.
+    show_cluster: Callback<()>,
+    /// Whether to switch to the cluster view when the current search finds a counterexample.
+    shows_cluster_on_hit: Cell<bool>,
+    /// The ID of the counterexample that was opened most recently.
+    opened_run: Cell<Option<RunId>>,
 }
 
 impl WorkerPool {
-    pub(crate) fn new(session: Session, found: Callback<()>) -> Self {
+    pub(crate) fn new(session: Session, show_cluster: Callback<()>) -> Self {
         Self(RcByPointer::new(Shared {
             session,
             coordinator: RefCell::default(),
-            handles: RefCell::default(),
-            changed: RefCell::default(),
-            found,
-            shows: Cell::default(),
-            opened: Cell::default(),
+            workers: RefCell::default(),
+            status_listeners: RefCell::default(),
+            show_cluster,
+            shows_cluster_on_hit: Cell::default(),
+            opened_run: Cell::default(),
         }))
     }
 
@@ -58,147 +62,174 @@ impl WorkerPool {
         self.0.coordinator.borrow().status().clone()
     }
 
-    /// The seed to start from: `asked`, or a later one if the same search is repeated, so that it
-    /// continues.
-    pub(crate) fn first_seed(&self, search: &Search, asked: u64) -> u64 {
-        self.0.coordinator.borrow().first_seed(search, asked)
+    /// Returns the seed at which `search` should start. If it repeats a search that just found a
+    /// counterexample, it skips past that seed so that the user gets a new one.
+    pub(crate) fn first_seed(&self, search: &Search, requested_seed: u64) -> u64 {
+        self.0.coordinator.borrow().first_seed(search, requested_seed)
     }
 
-    /// Starts to search these seeds, and shows the result as soon as it is found.
-    pub(crate) fn begin_and_show(&self, search: &Search, seeds: Range<u64>) {
-        self.begin(search, seeds);
-        self.0.shows.set(true);
-    }
-
-    /// Whether the last search was over this program.
+    /// Whether the most recent search tested this program.
     pub(crate) fn has_searched(&self, program: &Program) -> bool {
         self.0.coordinator.borrow().program() == Some(program)
     }
 
-    /// Starts to search a program with random trials, and shows the instant at which it breaks.
-    pub(crate) fn begin_for_program(&self, program: &Program, search: &Search) {
-        const TRIALS: u64 = 1_000;
-        self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
-        let first = self.first_seed(search, 0);
-        self.start_workers(search, first..first + TRIALS);
-        self.0.shows.set(true);
-    }
-
-    /// Begins to search these seeds with Kvorum's own Raft.
-    pub(crate) fn begin(&self, search: &Search, seeds: Range<u64>) {
+    /// Starts searching `seeds` for a run in which the built-in Raft fails.
+    pub(crate) fn start(&self, search: &Search, seeds: Range<u64>) {
         self.0.coordinator.borrow_mut().set_program(None);
         self.start_workers(search, seeds);
     }
 
-    /// Starts a worker on each core.
+    /// Like [`Self::start`], but switches to the cluster view as soon as a run fails.
+    pub(crate) fn start_and_show_hit(&self, search: &Search, seeds: Range<u64>) {
+        self.start(search, seeds);
+        self.0.shows_cluster_on_hit.set(true);
+    }
+
+    /// Starts searching for a run in which `program` fails, and switches to the cluster view as
+    /// soon as there is one.
+    pub(crate) fn begin_for_program(&self, program: &Program, search: &Search) {
+        self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
+
+        let first_seed = self.first_seed(search, 0);
+        self.start_workers(search, first_seed..first_seed + SEEDS_PER_PROGRAM_SEARCH);
+        self.0.shows_cluster_on_hit.set(true);
+    }
+
+    /// Replaces any search in progress with a new one, and starts a worker for each of its shards.
     fn start_workers(&self, search: &Search, seeds: Range<u64>) {
-        self.0.shows.set(false);
-        let module =
+        self.0.shows_cluster_on_hit.set(false);
+
+        let go_module =
             self.0.coordinator.borrow().program().and_then(|program| program.source.module());
-        let workers =
-            u64::from(module.map_or(worker_count(), |_| worker_count().min(MAX_GO_WORKERS)));
-        let shares = self.0.coordinator.borrow_mut().begin(search, seeds, workers, now());
-        self.stop_idle_workers();
-        for (worker_id, shard) in shares {
+        let go_digest = go_module.map(|module| module.digest);
+        let mut count = worker_count();
+        if go_module.is_some() {
+            count = count.min(MAX_GO_WORKERS);
+        }
+
+        let shards = self.0.coordinator.borrow_mut().begin(search, seeds, u64::from(count), now());
+        self.terminate_unneeded_workers();
+
+        for (worker_id, shard) in shards {
             let job = self.0.coordinator.borrow().order(shard);
             let pool = self.clone();
-            let hear = Callback::from(move |text: String| pool.hear(worker_id, &text));
-            match WorkerHandle::spawn(job.to_string(), module.map(|module| module.digest), hear) {
-                Some(handle) => self.0.handles.borrow_mut().push((worker_id, handle)),
-                None => return self.fail(worker_id, NO_WORKERS),
-            }
+            let on_report = Callback::from(move |text: String| pool.on_report(worker_id, &text));
+
+            let Some(worker) = WorkerHandle::spawn(job.to_string(), go_digest, on_report) else {
+                self.on_worker_failure(worker_id, NO_WORKERS);
+                return;
+            };
+            self.0.workers.borrow_mut().push((worker_id, worker));
         }
-        self.notify_change();
+        self.notify_status_listeners();
     }
 
     pub(crate) fn stop(&self) {
         self.0.coordinator.borrow_mut().stop(now());
-        self.stop_idle_workers();
-        self.notify_change();
+        self.terminate_unneeded_workers();
+        self.notify_status_listeners();
     }
 
-    /// Plays the run that was found from its beginning.
-    pub(crate) fn watch(&self) {
-        let SearchPhase::Found(find) = self.status().stage else { return };
-        if self.0.opened.get() == Some(self.0.session.playground().run_id()) {
-            // Neither seeking nor playing is ever refused.
-            let _ = self.0.session.apply(Input::Seek(Time::ZERO));
-            let _ = self.0.session.apply(Input::Play);
-        } else if let Some(archive) = find.archive() {
-            // Another run has been opened since.
-            self.open(Box::new(archive));
+    /// Plays the counterexample from the start, reopening it if the user has moved to another run.
+    pub(crate) fn replay_counterexample(&self) {
+        let SearchPhase::Found(hit) = self.status().stage else { return };
+        let session = &self.0.session;
+
+        let is_still_open = self.0.opened_run.get() == Some(session.playground().run_id());
+        if is_still_open {
+            // Seeking and playing are never rejected.
+            let _ = session.apply(Input::Seek(Time::ZERO));
+            let _ = session.apply(Input::Play);
+        } else if let Some(archive) = hit.archive() {
+            self.open_run(Box::new(archive));
         }
     }
 
-    /// The run that was found, at the instant at which it breaks.
-    fn broken(&self) -> Option<Archive> {
-        let SearchPhase::Found(find) = self.status().stage else { return None };
-        Bookmark::parse(&find.link).ok().map(Archive::from)
+    /// Returns the counterexample as a run that opens at the moment of the violation.
+    fn counterexample_at_violation(&self) -> Option<Archive> {
+        let SearchPhase::Found(hit) = self.status().stage else { return None };
+        Bookmark::parse(&hit.link).ok().map(Archive::from)
     }
 
-    fn open(&self, archive: Box<Archive>) {
-        // The outcome is reported later.
+    /// Opens a counterexample, and remembers its ID so that we can tell whether it's still open.
+    fn open_run(&self, archive: Box<Archive>) {
+        // Opening continues in the background, so its outcome is reported later.
         let _ = self.0.session.apply(Input::Open(archive));
-        self.0.opened.set(self.0.session.playground().opening_id());
+        self.0.opened_run.set(self.0.session.playground().opening_id());
     }
 
-    fn hear(&self, worker_id: WorkerId, text: &str) {
-        let news = self.0.coordinator.borrow_mut().hear(worker_id, text, now());
-        self.handle_news(news);
+    fn on_report(&self, worker_id: WorkerId, report: &str) {
+        let update = self.0.coordinator.borrow_mut().hear(worker_id, report, now());
+        self.apply_update(update);
     }
 
-    fn fail(&self, worker_id: WorkerId, why: &str) {
-        let news = self.0.coordinator.borrow_mut().fail(worker_id, why);
-        self.handle_news(news);
+    fn on_worker_failure(&self, worker_id: WorkerId, reason: &str) {
+        let update = self.0.coordinator.borrow_mut().fail(worker_id, reason);
+        self.apply_update(update);
     }
 
-    fn handle_news(&self, news: SearchUpdate) {
-        self.stop_idle_workers();
-        self.notify_change();
-        match news {
+    /// Carries out what the coordinator decided after a worker's report or failure.
+    fn apply_update(&self, update: SearchUpdate) {
+        self.terminate_unneeded_workers();
+        self.notify_status_listeners();
+
+        match update {
             SearchUpdate::Progress => {}
-            SearchUpdate::Opens(archive) => {
-                // Open a program's run where it breaks, so that its author reads the report first.
-                let broken = self.broken().filter(|run| !run.programs().is_empty());
-                self.open(broken.map_or(archive, Box::new));
-                if self.0.shows.take() {
-                    self.0.found.emit(());
-                }
-            }
-            SearchUpdate::Fails(why) => {
-                self.0.session.show_problem(format!("The search stopped: {why}."));
+            SearchUpdate::Opens(run_from_start) => self.on_counterexample(run_from_start),
+            SearchUpdate::Fails(reason) => {
+                self.0.session.show_problem(format!("The search stopped: {reason}."));
             }
         }
     }
 
-    fn notify_change(&self) {
-        // The callbacks are not borrowed while they run, so that they may use the pool.
-        let changed = self.0.changed.borrow().clone();
-        for listener in changed {
+    /// Opens a newly found counterexample. For the built-in Raft, it plays from the start. For a
+    /// program, it opens at the violation, so that the author sees the report first.
+    fn on_counterexample(&self, run_from_start: Box<Archive>) {
+        let run = match self.counterexample_at_violation() {
+            Some(run_at_violation) if !run_at_violation.programs().is_empty() => {
+                Box::new(run_at_violation)
+            }
+            _ => run_from_start,
+        };
+        self.open_run(run);
+
+        if self.0.shows_cluster_on_hit.take() {
+            self.0.show_cluster.emit(());
+        }
+    }
+
+    fn notify_status_listeners(&self) {
+        // Copy the list so that it isn't borrowed while a listener runs, which may use the pool.
+        let listeners = self.0.status_listeners.borrow().clone();
+        for listener in listeners {
             listener.emit(());
         }
     }
 
-    /// Ends the workers that are no longer needed.
-    fn stop_idle_workers(&self) {
+    fn terminate_unneeded_workers(&self) {
         let coordinator = self.0.coordinator.borrow();
-        self.0.handles.borrow_mut().retain(|(worker_id, _)| coordinator.is_at_work(*worker_id));
+        // Dropping a handle terminates its worker.
+        self.0.workers.borrow_mut().retain(|(worker_id, _)| coordinator.is_at_work(*worker_id));
     }
 }
 
-/// The status of the search, for a component that is rendered again whenever it changes.
+/// Returns the search's status, and renders the calling component again whenever it changes.
 #[yew::hook]
 pub(crate) fn use_status(pool: &WorkerPool) -> Status {
-    let update = use_force_update();
+    let rerender = use_force_update();
     use_effect_with(pool.clone(), move |pool| {
-        let (pool, own) = (pool.clone(), Callback::from(move |()| update.force_update()));
-        pool.0.changed.borrow_mut().push(own.clone());
-        move || pool.0.changed.borrow_mut().retain(|other| *other != own)
+        let listener = Callback::from(move |()| rerender.force_update());
+        pool.0.status_listeners.borrow_mut().push(listener.clone());
+
+        // Unsubscribe when the component is removed or gets a different pool.
+        let pool = pool.clone();
+        move || pool.0.status_listeners.borrow_mut().retain(|other| *other != listener)
     });
+
     pool.status()
 }
 
-/// Whole milliseconds since the page was opened; a search needs no finer time.
+/// The time since the app was opened. Whole milliseconds are precise enough for a search.
 fn now() -> RealTime {
     RealTime::from_millis(clock::now_ms() as u64)
 }

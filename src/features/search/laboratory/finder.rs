@@ -101,7 +101,7 @@ fn start_search(pool: &WorkerPool, switched_rules: &[RuleView], form: &FormState
     let first_seed = pool.first_seed(&search, typed_seed);
     form.settings.set(SearchSettings { first_seed: first_seed.to_string(), ..settings.clone() });
 
-    pool.begin(&search, settings.seeds_from(first_seed));
+    pool.start(&search, settings.seeds_from(first_seed));
 
     // In a short window, the options push the report out of sight.
     if *form.shows_options {
@@ -113,7 +113,7 @@ fn start_search(pool: &WorkerPool, switched_rules: &[RuleView], form: &FormState
 fn on_watch(props: &Props) -> Callback<MouseEvent> {
     let pool = props.pool.clone();
     props.session.sender().reform(move |_| {
-        pool.watch();
+        pool.replay_counterexample();
         MainViewMessage::View(ViewMode::Cluster)
     })
 }

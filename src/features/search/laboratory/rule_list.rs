@@ -85,7 +85,7 @@ fn on_search(
         let settings = SearchSettings::default();
         let search = settings.to_search(&[rule]);
         let first_seed = pool.first_seed(&search, 0);
-        pool.begin_and_show(&search, settings.seeds_from(first_seed));
+        pool.start_and_show_hit(&search, settings.seeds_from(first_seed));
     })
 }
 
