@@ -45,7 +45,7 @@ const TALLIES: StorageSpec<Tallies> = StorageSpec {
         dialog before you close this page.",
 };
 
-const EXAMPLE_QUESTION: &str = "How many nodes can a five-node cluster afford to lose?\n- One\n* Two\n\
+const EXAMPLE: &str = "How many nodes can a five-node cluster afford to lose?\n- One\n* Two\n\
     - Four\nBecause: The remaining three nodes still form a majority.";
 
 /// In UTF-8, a character takes up to four bytes.
@@ -172,7 +172,7 @@ fn question_editor(
                     { "Use this format for each question, and mark the correct answer with an \
                        asterisk. The explanation is optional." }
                 </p>
-                <pre class="message-box" translate="no">{ EXAMPLE_QUESTION }</pre>
+                <pre class="message-box" translate="no">{ EXAMPLE }</pre>
                 { area("Your questions (saved in this browser)", text, EDITOR_ROWS, on_edit) }
                 <div class="row">
                     { open_file("Replace from a file…", MAX_FILE_BYTES, on_file) }
