@@ -1,7 +1,7 @@
-//! A copy in session storage of the runs that the database has not written when the page ends, one
-//! in each line.
+//! A backup in session storage of the runs that the database hasn't finished saving.
 //!
-//! Session storage is synchronous. The next start moves the backup into the database.
+//! A closing tab can't wait for the database, but session storage is synchronous. The backup holds
+//! one run per line, and it's moved into the database the next time the app starts.
 
 use std::rc::Rc;
 
@@ -11,39 +11,50 @@ use crate::model::run::saving::StoredRun;
 
 const STORAGE_KEY: &str = "kvorum-last";
 
-/// Session storage holds only a few megabytes.
-const MAX_BYTES: usize = 1_000_000;
+/// Larger runs aren't backed up, because session storage holds only a few megabytes.
+const MAX_RUN_BYTES: usize = 1_000_000;
 
-/// Replaces the backup. A run that is too long is left out.
+/// Replaces the backup with `runs`, leaving out any that are too large.
 #[inline(never)]
 pub(crate) fn write(runs: &[Rc<StoredRun>]) {
-    let runs = runs.iter().filter(|run| run.text.len() <= MAX_BYTES);
-    let lines: Vec<_> =
-        runs.filter_map(|run| run_store::to_text(run, js_sys::Date::now())).collect();
+    let lines: Vec<_> = runs
+        .iter()
+        .filter(|run| run.text.len() <= MAX_RUN_BYTES)
+        .filter_map(|run| run_store::to_json(run, js_sys::Date::now()))
+        .collect();
+
     storage::session_remove(STORAGE_KEY);
     if !lines.is_empty() {
         storage::session_set(STORAGE_KEY, &lines.join("\n"));
     }
 }
 
+/// Returns the runs in the backup, skipping any that can't be parsed.
 pub(super) fn read() -> Vec<StoredRun> {
     let text = storage::session_get(STORAGE_KEY).unwrap_or_default();
-    text.lines().filter_map(run_store::from_text).collect()
+    text.lines().filter_map(run_store::from_json).collect()
 }
 
-/// Moves the backup into the database, unless that already has the same or a newer state, perhaps
-/// from another tab.
+/// Moves the backup into the database. If the database fails, the backup stays where it is.
 pub(super) async fn move_into(store: &RunStore) {
-    let before = storage::session_get(STORAGE_KEY);
+    let original_backup = storage::session_get(STORAGE_KEY);
+
     for run in read() {
+        // The original write may have succeeded, or another tab may have saved a newer version.
         let Ok(stored) = store.find(&run.id, &run.line).await else { return };
-        let is_newer = stored.is_none_or(|stored| stored.saved < run.saved);
-        if is_newer && async { store.save(&run, run.saved)?.await }.await.is_err() {
+        let is_backup_newer = stored.is_none_or(|stored| stored.saved < run.saved);
+        if !is_backup_newer {
+            continue;
+        }
+
+        let Ok(pending_write) = store.save(&run, run.saved) else { return };
+        if pending_write.await.is_err() {
             return;
         }
     }
-    // The page may have been hidden meanwhile, and have written another one.
-    if storage::session_get(STORAGE_KEY) == before {
+
+    // If the tab was hidden in the meantime, it may have written a new backup that must be kept.
+    if storage::session_get(STORAGE_KEY) == original_backup {
         storage::session_remove(STORAGE_KEY);
     }
 }

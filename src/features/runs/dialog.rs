@@ -4,10 +4,13 @@
 use kvorum_playground::formats::entry::Entry;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
-use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state};
+use yew::{
+    Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_state,
+};
 
 use crate::browser::clock;
-use crate::features::runs::run_store::{MAX_RUNS, StoreEntry, key_words};
+use crate::features::runs::rows::row_button;
+use crate::features::runs::run_store::{MAX_RUNS, StoreEntry, format_key};
 use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_button;
 use crate::features::runs::storage::Storage;
@@ -27,32 +30,26 @@ pub(crate) struct Props {
 
 enum RunList {
     Loading,
-    /// The browser doesn't let this page store anything.
+    /// The browser doesn't let the app store anything.
     Unavailable,
     Loaded(Vec<StoreEntry>),
 }
 
 #[component]
 pub(crate) fn RunsDialog(props: &Props) -> Html {
-    let session = &props.handles.session;
     let status = use_state(String::new);
-
     let runs = use_state(|| RunList::Loading);
-    let reload = callback((props.storage.clone(), runs.setter()), |(storage, runs), ()| {
-        let storage = storage.clone();
-        let runs = runs.clone();
-        spawn_local(async move {
-            runs.set(storage.list().await.map_or(RunList::Unavailable, RunList::Loaded));
-        });
-    });
+    let reload = on_reload(props.storage.clone(), runs.setter());
     use_effect_with((), {
         let reload = reload.clone();
         move |()| reload.emit(())
     });
 
+    let session = &props.handles.session;
+    let name = session.state().saved_as().map(|entry| entry.name.clone()).unwrap_or_default();
+
     // Rename on every keystroke, because closing the dialog with a key fires no `change` event.
     let on_name = session.sender().reform(|event| StorageEvent::Rename(field_value(event)));
-    let name = session.state().saved_as().map(|entry| entry.name.clone()).unwrap_or_default();
 
     html! {
         <Dialog
@@ -84,6 +81,16 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
     }
 }
 
+fn on_reload(storage: Storage, runs: UseStateSetter<RunList>) -> Callback<()> {
+    Callback::from(move |()| {
+        let storage = storage.clone();
+        let runs = runs.clone();
+        spawn_local(async move {
+            runs.set(storage.list().await.map_or(RunList::Unavailable, RunList::Loaded));
+        });
+    })
+}
+
 /// Lists the stored runs other than the current one, or explains why there are none.
 fn earlier_runs(props: &Props, runs: &RunList, reload: &Callback<()>) -> Html {
     let entries = match runs {
@@ -94,15 +101,14 @@ fn earlier_runs(props: &Props, runs: &RunList, reload: &Callback<()>) -> Html {
         RunList::Loaded(entries) => entries,
     };
 
-    let current = props.handles.session.state().saved_as().cloned();
-    let is_earlier = |run: &StoredRun| {
-        let is_this_run =
-            |entry: &Entry| entry.id == run.id || entry.replaces.as_ref() == Some(&run.id);
-        !run.is_idle && !current.as_ref().is_some_and(is_this_run)
+    let current_entry = props.handles.session.state().saved_as().cloned();
+    let should_list = |entry: &StoreEntry| match &entry.run {
+        Some(run) => !run.is_idle && !is_current_run(run, current_entry.as_ref()),
+        // Unreadable entries are listed so that the user can delete them.
+        None => true,
     };
 
-    // Entries that can't be read are listed too, so that the user can delete them.
-    let listed = entries.iter().filter(|entry| entry.run.as_ref().is_none_or(is_earlier));
+    let listed = entries.iter().filter(|entry| should_list(entry));
     let rows: Vec<Html> =
         listed.enumerate().map(|(index, entry)| row(props, index, entry, reload)).collect();
     if rows.is_empty() {
@@ -112,38 +118,28 @@ fn earlier_runs(props: &Props, runs: &RunList, reload: &Callback<()>) -> Html {
     html! { <ul role="list" class="lined-list run-list">{ for rows }</ul> }
 }
 
-fn row(props: &Props, index: usize, entry: &StoreEntry, reload: &Callback<()>) -> Html {
-    let key_text = key_words(&entry.key);
-    // Two database keys may have the same text.
-    let key = format!("{index}: {key_text}");
+/// Whether `run` is the one on screen. After being reopened, that run keeps its old entry until
+/// it's saved to the new one.
+fn is_current_run(run: &StoredRun, current_entry: Option<&Entry>) -> bool {
+    current_entry
+        .is_some_and(|entry| entry.id == run.id || entry.replaces.as_ref() == Some(&run.id))
+}
 
-    let handles = (props.storage.clone(), entry.key.clone(), reload.clone());
-    let on_delete = callback(handles, |handles, _| {
-        let (storage, key, reload) = handles.clone();
-        spawn_local(async move {
-            storage.delete(&key).await;
-            reload.emit(());
-        });
-    });
+/// Renders an entry with buttons to open and delete it. An unreadable one can only be deleted.
+fn row(props: &Props, index: usize, entry: &StoreEntry, reload: &Callback<()>) -> Html {
+    // Yew needs a unique key, but two database keys may have the same text.
+    let key_text = format_key(&entry.key);
+    let key = format!("{index}: {key_text}");
+    let on_delete = on_delete(props, entry, reload);
 
     let Some(run) = &entry.run else {
         return html! {
             <li {key}>
                 <div><b>{ format!("Entry {key_text}") }</b><small>{ UNREADABLE_RUN }</small></div>
-                { row_button("Delete", &format!("entry {key_text}"), on_delete) }
+                { row_button("Delete", format!("Delete entry {key_text}"), on_delete) }
             </li>
         };
     };
-
-    let on_close = closer(&props.handles.session);
-    let on_open =
-        callback((props.storage.clone(), run.id.clone(), run.line.clone()), move |handles, _| {
-            let (storage, id, line) = handles.clone();
-            spawn_local(async move {
-                storage.reopen(TabRun { id, line }).await;
-            });
-            on_close.emit(());
-        });
 
     html! {
         <li {key}>
@@ -151,21 +147,32 @@ fn row(props: &Props, index: usize, entry: &StoreEntry, reload: &Callback<()>) -
                 <b>{ &run.name }</b>
                 <small>{ format!("{}: {}", clock::format_local_time(run.saved), run.about) }</small>
             </div>
-            { row_button("Open", &run.name, on_open) }
-            { row_button("Delete", &run.name, on_delete) }
+            { row_button("Open", format!("Open {}", run.name), on_open(props, run)) }
+            { row_button("Delete", format!("Delete {}", run.name), on_delete) }
         </li>
     }
 }
 
-fn row_button(action: &'static str, run_name: &str, onclick: Callback<MouseEvent>) -> Html {
-    html! {
-        <button
-            type="button"
-            class="button compact"
-            {onclick}
-            aria-label={format!("{action} {run_name}")}
-        >
-            { action }
-        </button>
-    }
+fn on_open(props: &Props, run: &StoredRun) -> Callback<MouseEvent> {
+    let storage = props.storage.clone();
+    let run = TabRun { id: run.id.clone(), line: run.line.clone() };
+    let on_close = closer(&props.handles.session);
+
+    Callback::from(move |_| {
+        let storage = storage.clone();
+        let run = run.clone();
+        spawn_local(async move { storage.reopen(run).await });
+        on_close.emit(());
+    })
+}
+
+fn on_delete(props: &Props, entry: &StoreEntry, reload: &Callback<()>) -> Callback<MouseEvent> {
+    let captured = (props.storage.clone(), entry.key.clone(), reload.clone());
+    callback(captured, |captured, _| {
+        let (storage, key, reload) = captured.clone();
+        spawn_local(async move {
+            storage.delete(&key).await;
+            reload.emit(());
+        });
+    })
 }

@@ -1,4 +1,5 @@
-//! The dialog that generates an `<iframe>` for a run, a lesson or a challenge, with a live preview.
+//! The *Embed* dialog, which generates and previews an `<iframe>` for a run, a walkthrough, a
+//! lesson, or a challenge.
 
 use gloo_events::{EventListener, EventListenerOptions};
 use js_sys::Reflect;
@@ -8,7 +9,9 @@ use kvorum_playground::{Bookmark, LinkStart};
 use kvorum_render::drawing::escaped;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::KeyboardEvent;
-use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref, use_state};
+use yew::{
+    Callback, Html, NodeRef, Properties, component, html, use_memo, use_node_ref, use_state,
+};
 
 use crate::browser::keyboard::is_composing;
 use crate::browser::{handout, public_address, url};
@@ -20,10 +23,24 @@ use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::hand_out::HandOut;
 use crate::ui::widgets::link::{copy, select_all, use_render_again};
 
-/// The frame sizes: name, width and height in pixels. Narrow frames are as tall as the page's
-/// layout needs.
-const SIZES: [(&str, u32, u32); 4] =
-    [("Small", 640, 540), ("Medium", 920, 560), ("Large", 1_040, 640), ("Wide", 1_280, 720)];
+/// A size that the user can choose for the frame, in pixels.
+struct FrameSize {
+    name: &'static str,
+    width: u32,
+    height: u32,
+}
+
+/// The narrow frames are as tall as the app's layout needs.
+const SIZES: [FrameSize; 4] = [
+    FrameSize { name: "Small", width: 640, height: 540 },
+    FrameSize { name: "Medium", width: 920, height: 560 },
+    FrameSize { name: "Large", width: 1_040, height: 640 },
+    FrameSize { name: "Wide", width: 1_280, height: 720 },
+];
+
+/// In a narrower frame, a lesson appears below the cluster view and needs extra height.
+const MIN_WIDTH_FOR_LESSON_BESIDE_CLUSTER: u32 = 900;
+const LESSON_HEIGHT: u32 = 220;
 
 const FRAME_BLOCKED: &str = "This embed won't load, because your Kvorum server doesn't let other \
     sites show it in a frame. Use an ordinary link instead, or host Kvorum on a website and enter \
@@ -32,71 +49,98 @@ const FRAME_BLOCKED: &str = "This embed won't load, because your Kvorum server d
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) session: Session,
-    /// Where the run starts.
+    /// Where playback starts if the run is embedded.
     pub(super) start: LinkStart,
-    /// The title and the fragment of a talk that is embedded instead of the run.
-    pub(super) talk: Option<(String, String)>,
+    /// The walkthrough to embed instead of the run, if any.
+    pub(super) walkthrough: Option<EmbeddedWalkthrough>,
     pub(super) on_close: Callback<()>,
 }
 
-/// The options of the frame.
+#[derive(PartialEq)]
+pub(super) struct EmbeddedWalkthrough {
+    pub(super) title: String,
+    /// The fragment of a link to the walkthrough, without the `#`.
+    pub(super) fragment: String,
+}
+
+/// The options that the user has chosen for the `<iframe>`.
+///
+/// The `fragment` and `run_title` that the methods take belong to the user's own run or
+/// walkthrough. They're ignored if a built-in lesson or challenge is chosen instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Frame {
-    /// A lesson or a challenge, as a query parameter. `None` embeds the run.
-    course: Option<String>,
-    /// Whether the fragment has a talk, and not the run.
-    has_talk: bool,
-    /// As in [`PARTS`].
+    /// The query parameter for the chosen lesson or challenge, if any, such as `lesson=ID`.
+    course_query: Option<String>,
+    /// Whether the user is sharing a walkthrough rather than the run.
+    has_walkthrough: bool,
+    /// The parts of the app to show, in the order of [`PARTS`].
     parts: Vec<&'static str>,
     /// An index into [`SIZES`].
-    size: usize,
+    size_index: usize,
 }
 
 impl Frame {
-    /// Its width and height in pixels. Where a lesson is below a narrow stage, it needs more room.
-    fn size(&self) -> (u32, u32) {
-        let (_, width, height) = SIZES[self.size];
-        let has_lesson = self.course.is_some() || self.has_talk;
-        (width, if has_lesson && width < 900 { height + 220 } else { height })
+    /// Creates a medium frame that shows the cluster view and the timeline.
+    fn new(has_walkthrough: bool) -> Self {
+        Self { course_query: None, has_walkthrough, parts: PARTS[..2].to_vec(), size_index: 1 }
     }
 
-    /// Returns a copy that shows or hides a part. The last part stays, because a frame needs one.
-    fn with_part(&self, part: &str, is_on: bool) -> Self {
-        let is_wanted =
-            |known: &&str| if *known == part { is_on } else { self.parts.contains(known) };
-        let parts: Vec<_> = PARTS.into_iter().filter(is_wanted).collect();
+    /// Returns the width and height in pixels, including room for a lesson below the cluster view.
+    fn size(&self) -> (u32, u32) {
+        let FrameSize { width, height, .. } = SIZES[self.size_index];
+        let has_lesson = self.course_query.is_some() || self.has_walkthrough;
+        if has_lesson && width < MIN_WIDTH_FOR_LESSON_BESIDE_CLUSTER {
+            return (width, height + LESSON_HEIGHT);
+        }
+        (width, height)
+    }
+
+    /// Returns a copy that shows or hides a part. The only remaining part can't be hidden.
+    fn with_part(&self, changed_part: &str, is_shown: bool) -> Self {
+        let should_show =
+            |part: &&str| if *part == changed_part { is_shown } else { self.parts.contains(part) };
+        let parts: Vec<_> = PARTS.into_iter().filter(should_show).collect();
         if parts.is_empty() { self.clone() } else { Self { parts, ..self.clone() } }
     }
 
-    /// The frame's title: that of the lesson or challenge, or else `run`.
-    fn title(&self, run: &str) -> String {
-        let id = self.course.as_deref().and_then(|course| course.split_once('='));
-        let entry = id.and_then(|(_, id)| Entry::named(id));
-        entry.map_or(run, |entry| entry.title()).to_string()
+    /// Returns the title of the chosen lesson or challenge, or else `run_title`.
+    fn title(&self, run_title: &str) -> String {
+        if let Some(query) = &self.course_query
+            && let Some((_, id)) = query.split_once('=')
+            && let Some(entry) = Entry::named(id)
+        {
+            return entry.title().to_string();
+        }
+        run_title.to_string()
     }
 
-    /// The query and the fragment of its address.
-    fn target(&self, fragment: &str) -> String {
-        let course = self.course.iter().map(|course| format!("&{course}")).collect::<String>();
-        let run = if self.course.is_none() { format!("#{fragment}") } else { String::new() };
-        format!("?embed={}{course}{run}", self.parts.join(","))
+    /// Returns the query and the fragment of the frame's URL.
+    fn relative_link(&self, fragment: &str) -> String {
+        let parts = self.parts.join(",");
+        match &self.course_query {
+            Some(query) => format!("?embed={parts}&{query}"),
+            None => format!("?embed={parts}#{fragment}"),
+        }
     }
 
-    /// The same run or lesson, for the whole page as one file.
-    fn content(&self, fragment: &str, title: &str) -> Callback<(), Content> {
-        let link =
-            self.course.as_ref().map_or(format!("#{fragment}"), |course| format!("?{course}"));
-        let content = Content::of_link(self.title(title), link);
+    /// Returns what the standalone HTML file opens with. It shows the same run or lesson as the
+    /// frame, but in the full app.
+    fn standalone_content(&self, fragment: &str, run_title: &str) -> Callback<(), Content> {
+        let link = match &self.course_query {
+            Some(query) => format!("?{query}"),
+            None => format!("#{fragment}"),
+        };
+        let content = Content::of_link(self.title(run_title), link);
         Callback::from(move |()| content.clone())
     }
 
-    /// The element for the other page.
-    fn markup(&self, fragment: &str, title: &str) -> String {
+    /// Returns the HTML for the user to paste into their page.
+    fn markup(&self, fragment: &str, run_title: &str) -> String {
         let (width, height) = self.size();
-        let (address, title) =
-            (escaped(&public_address::link(&self.target(fragment))), escaped(&self.title(title)));
+        let src = escaped(&public_address::link(&self.relative_link(fragment)));
+        let title = escaped(&self.title(run_title));
         format!(
-            "<iframe src=\"{address}\" title=\"{title}\" width=\"{width}\" height=\"{height}\" \
+            "<iframe src=\"{src}\" title=\"{title}\" width=\"{width}\" height=\"{height}\" \
              style=\"border: 0; max-width: 100%\" loading=\"lazy\"></iframe>"
         )
     }
@@ -104,32 +148,30 @@ impl Frame {
 
 #[component]
 pub(super) fn Embed(props: &Props) -> Html {
-    let field = use_node_ref();
+    let markup_ref = use_node_ref();
     let status = use_state(String::new);
-    let onload = use_escape_in_frame(&props.on_close);
+    let on_preview_load = use_escape_in_frame(&props.on_close);
     let on_address = use_render_again();
-
-    let has_talk = props.talk.is_some();
-    let frame = use_state(|| Frame { course: None, has_talk, parts: PARTS[..2].to_vec(), size: 1 });
-    let on_change = callback((frame.setter(), status.setter()), |(frame, status), changed| {
-        frame.set(changed);
-        status.set(String::new());
-    });
-
+    let frame = use_state(|| Frame::new(props.walkthrough.is_some()));
     // The frame shows the run as it was when the dialog opened.
-    let fragment = use_memo((), |()| match &props.talk {
-        Some((_, fragment)) => fragment.clone(),
-        None => fragment(&props.session, props.start),
+    let fragment = use_memo((), |()| match &props.walkthrough {
+        Some(walkthrough) => walkthrough.fragment.clone(),
+        None => run_fragment(&props.session, props.start),
     });
-    let title = match &props.talk {
-        Some((title, _)) => title.clone(),
+
+    let title = match &props.walkthrough {
+        Some(walkthrough) => walkthrough.title.clone(),
         None => props.session.playground().title(),
     };
-
     let markup = frame.markup(&fragment, &title);
-    let on_copy = callback((markup.clone(), field.clone(), status.setter()), |handles, _| {
-        let (markup, field, status) = handles.clone();
-        copy("embed code", markup, field, status);
+
+    let on_change = callback((frame.setter(), status.setter()), |(frame, status), new_frame| {
+        frame.set(new_frame);
+        status.set(String::new());
+    });
+    let on_copy = callback((markup.clone(), markup_ref.clone(), status.setter()), |captured, _| {
+        let (markup, markup_ref, status) = captured.clone();
+        copy("embed code", markup, markup_ref, status);
     });
 
     html! {
@@ -142,26 +184,15 @@ pub(super) fn Embed(props: &Props) -> Html {
             <div class="embed-options">
                 <label class="field">
                     <span>{ "Content" }</span>
-                    { contents(&frame, &on_change) }
+                    { content_select(&frame, &on_change) }
                 </label>
                 { part_choices(&frame, &on_change) }
                 { size_choices(&frame, &on_change) }
             </div>
-            <label class="field">
-                <span>{ "HTML to paste into your page" }</span>
-                <textarea
-                    ref={field}
-                    class="copyable one-line"
-                    rows="1"
-                    readonly=true
-                    spellcheck="false"
-                    value={markup}
-                    onfocus={select_all()}
-                />
-            </label>
+            { markup_field(markup, markup_ref) }
             if public_address::blocks_frames() { <p class="problem">{ FRAME_BLOCKED }</p> }
-            <HandOut content={frame.content(&fragment, &title)} {on_address} />
-            { preview(&frame, &fragment, onload) }
+            <HandOut content={frame.standalone_content(&fragment, &title)} {on_address} />
+            { preview(&frame, &fragment, on_preview_load) }
             <div class="dialog-foot">
                 { status_line(&status) }
                 <button type="button" class="button primary" onclick={on_copy}>
@@ -172,6 +203,24 @@ pub(super) fn Embed(props: &Props) -> Html {
     }
 }
 
+fn markup_field(markup: String, node_ref: NodeRef) -> Html {
+    html! {
+        <label class="field">
+            <span>{ "HTML to paste into your page" }</span>
+            <textarea
+                ref={node_ref}
+                class="copyable one-line"
+                rows="1"
+                readonly=true
+                spellcheck="false"
+                value={markup}
+                onfocus={select_all()}
+            />
+        </label>
+    }
+}
+
+/// Renders a toggle for each part of the app that the frame can show.
 fn part_choices(frame: &Frame, on_change: &Callback<Frame>) -> Html {
     let choice = |part: &'static str| {
         let current = frame.clone();
@@ -195,21 +244,23 @@ fn part_label(part: &str) -> &str {
 }
 
 fn size_choices(frame: &Frame, on_change: &Callback<Frame>) -> Html {
-    let choice = |(size, (name, ..)): (usize, (&str, u32, u32))| {
-        let resized = Frame { size, ..frame.clone() };
-        segment("frame-size", name, frame.size == size, on_change.reform(move |_| resized.clone()))
+    let choice = |(size_index, size): (usize, &FrameSize)| {
+        let resized = Frame { size_index, ..frame.clone() };
+        let on_select = on_change.reform(move |_| resized.clone());
+        segment("frame-size", size.name, frame.size_index == size_index, on_select)
     };
 
-    html! { <Segments legend="Size">{ for SIZES.into_iter().enumerate().map(choice) }</Segments> }
+    html! { <Segments legend="Size">{ for SIZES.iter().enumerate().map(choice) }</Segments> }
 }
 
+/// Renders a working copy of the frame, which loads from this app's URL rather than the public one.
 fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html {
     // The standalone HTML file's content security policy doesn't allow frames.
     if handout::start_link().is_some() {
         return Html::default();
     }
 
-    let address = url::base() + &frame.target(fragment);
+    let address = url::base() + &frame.relative_link(fragment);
     let (width, height) = frame.size();
 
     html! {
@@ -230,50 +281,56 @@ fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html 
     }
 }
 
-/// The `onload` of a frame in which Escape calls `on_escape`. The dialog itself gets no keys while
-/// the focus is in the frame.
+/// Returns an `onload` handler that makes the Escape key call `on_escape` inside a frame. While the
+/// frame has focus, the surrounding dialog receives no key events.
 #[yew::hook]
 fn use_escape_in_frame(on_escape: &Callback<()>) -> Callback<yew::Event> {
-    let (listener, on_escape) = (yew::use_mut_ref(|| None), on_escape.clone());
-    Callback::from(move |loaded: yew::Event| {
-        let window =
-            loaded.target().and_then(|frame| Reflect::get(&frame, &"contentWindow".into()).ok());
+    let listener = yew::use_mut_ref(|| None);
+    let on_escape = on_escape.clone();
+
+    // The casts below are unchecked, because `instanceof` fails on objects from another frame.
+    Callback::from(move |load_event: yew::Event| {
+        let Some(frame) = load_event.target() else { return };
+        let window = Reflect::get(&frame, &"contentWindow".into()).ok();
         let Some(window) = window.filter(JsValue::is_object) else { return };
+
         let on_escape = on_escape.clone();
-        // The frame has classes of its own, so `instanceof` can't check these casts.
-        listener.replace(Some(EventListener::new_with_options(
-            window.unchecked_ref(),
-            "keydown",
-            // A lesson keeps its keys from bubbling.
-            EventListenerOptions::run_in_capture_phase(),
-            move |event| {
-                let event = event.unchecked_ref::<KeyboardEvent>();
-                if event.key() == "Escape" && !is_composing(event) {
-                    on_escape.emit(());
-                }
-            },
-        )));
+        let on_keydown = move |event: &yew::Event| {
+            let event = event.unchecked_ref::<KeyboardEvent>();
+            if event.key() == "Escape" && !is_composing(event) {
+                on_escape.emit(());
+            }
+        };
+
+        // Use the capture phase, because a lesson stops its key events from bubbling.
+        let options = EventListenerOptions::run_in_capture_phase();
+        let new_listener =
+            EventListener::new_with_options(window.unchecked_ref(), "keydown", options, on_keydown);
+        listener.replace(Some(new_listener));
     })
 }
 
-/// The selector for this run, a lesson or a challenge.
-fn contents(frame: &Frame, on_change: &Callback<Frame>) -> Html {
+/// Renders the drop-down list of what to embed, which offers the user's run or walkthrough and
+/// every built-in lesson and challenge.
+fn content_select(frame: &Frame, on_change: &Callback<Frame>) -> Html {
     let current = frame.clone();
     let onchange = on_change.reform(move |event: yew::Event| {
-        let course = Some(field_value(event)).filter(|course| !course.is_empty());
-        Frame { course, ..current.clone() }
+        let value = field_value(event);
+        let course_query = if value.is_empty() { None } else { Some(value) };
+        Frame { course_query, ..current.clone() }
     });
 
-    let chosen = frame.course.as_deref();
+    let selected_query = frame.course_query.as_deref();
     let option = |kind: &'static str, id: &'static str, title: &str| {
         let value = format!("{kind}={id}");
-        let is_chosen = chosen == Some(value.as_str());
-        html! { <option key={id} selected={is_chosen} {value}>{ title }</option> }
+        let is_selected = selected_query == Some(value.as_str());
+        html! { <option key={id} selected={is_selected} {value}>{ title }</option> }
     };
+
     html! {
         <select {onchange}>
-            <option key="run" value="" selected={chosen.is_none()}>
-                { if frame.has_talk { "This walkthrough" } else { "This run" } }
+            <option key="run" value="" selected={selected_query.is_none()}>
+                { if frame.has_walkthrough { "This walkthrough" } else { "This run" } }
             </option>
             <optgroup key="lessons" label="Lessons">
                 { for LESSONS.iter().map(|entry| option("lesson", entry.id, entry.title())) }
@@ -285,7 +342,7 @@ fn contents(frame: &Frame, on_change: &Callback<Frame>) -> Html {
     }
 }
 
-/// The fragment of a link to the run as it is now, without the `#`.
-pub(super) fn fragment(session: &Session, start: LinkStart) -> String {
+/// Returns the fragment of a link to the run as it is now, without the `#`.
+pub(super) fn run_fragment(session: &Session, start: LinkStart) -> String {
     Bookmark { start, ..session.playground().bookmark() }.to_fragment()
 }

@@ -1,4 +1,7 @@
-//! Saves the run as a file, and opens files that are chosen or dropped.
+//! Saves the run as a file, and opens files and links.
+//!
+//! Files that the user chooses or drops arrive at [`open_all`]. Most kinds of file are recognized
+//! by their contents rather than their names, in [`open_text`].
 
 use gloo_events::{EventListener, EventListenerOptions};
 use kvorum_course::{ANSWER_MARK, Answer, BadHomework, CourseFile, Submissions, homework_in};
@@ -9,9 +12,9 @@ use kvorum_script::text::decode;
 use kvorum_trace::import::is_trace;
 use kvorum_trace::simulated::{embedded_trace, with_trace};
 use kvorum_trace::{Observation, format};
-use wasm_bindgen::JsCast;
+use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::spawn_local;
-use web_sys::DragEvent;
+use web_sys::{DragEvent, File};
 
 use crate::browser::download::{download, file_name};
 use crate::browser::files::{UNREADABLE, files_in, read_bytes};
@@ -29,186 +32,247 @@ use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::RunSource;
 use crate::ui::session::Session;
 
-/// Offers the whole run as a file. A run of a Go module gets its trace too, which opens without the
-/// module.
-pub(crate) fn save(session: &Session, name: &str) {
+const MAX_PROGRAM_BYTES: usize = 1_000_000;
+
+/// Tables and emails with these extensions may hold a class's submissions.
+const SUBMISSION_EXTENSIONS: [&str; 3] = [".csv", ".tsv", ".eml"];
+
+/// Downloads the run with all its branches. If it runs a Go module, the file also includes the
+/// current branch's trace, so that it can be opened without the module.
+pub(crate) fn save(session: &Session, run_name: &str) {
     let playground = session.playground();
     let run = playground.saved_run();
-    let (archive, mut text) = (&run.archive, run.to_string());
-    if let Some(shown) = session.state().module().and(archive.branches.get(archive.current)) {
-        text = with_trace(text, &shown.recording, playground.behavior(), shown.played);
+    let mut text = run.to_string();
+
+    let has_go_module = session.state().module().is_some();
+    if has_go_module && let Some(branch) = run.archive.branches.get(run.archive.current) {
+        text = with_trace(text, &branch.recording, playground.behavior(), branch.played);
     }
-    download(&file_name(name, "kvorum"), &text);
+
+    download(&file_name(run_name, "kvorum"), &text);
 }
 
-/// Opens files that were dropped or chosen. A Go module is run, unless it comes with a run that may
-/// need it.
-pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
-    let (go_files, others): (Vec<_>, Vec<_>) = files.into_iter().partition(modules::is_module);
-    if go_files.is_empty() {
-        return open_others(session, others);
+/// Opens the files that the user chose or dropped. Go modules are loaded first, because the other
+/// files may need them. If there are no other files, the last module is run.
+pub(super) fn open_all(session: Session, files: Vec<File>) {
+    let (module_files, other_files): (Vec<_>, Vec<_>) =
+        files.into_iter().partition(modules::is_module);
+    if module_files.is_empty() {
+        return open_non_modules(session, other_files);
     }
-    let ids_before = session.state().run_ids();
+
+    let run_ids_before = session.state().run_ids();
     spawn_local(async move {
-        let mut last = None;
-        for file in &go_files {
-            let Some(program) = modules::open(&session, file).await else { return };
-            last = Some(program);
+        let mut last_module = None;
+        for file in &module_files {
+            let Some(module) = modules::open(&session, file).await else { return };
+            last_module = Some(module);
         }
-        match last.filter(|_| others.is_empty()) {
-            // Something else was opened or begun meanwhile.
-            _ if session.state().run_ids() != ids_before && !session.state().awaits_module() => {}
-            Some(program) => module_runs::supply_or_run(&session, program),
-            None => open_others(session, others),
+
+        // Don't replace a run that was opened in the meantime, unless it's waiting for a module.
+        let has_run_changed = session.state().run_ids() != run_ids_before;
+        if has_run_changed && !session.state().awaits_module() {
+            return;
+        }
+
+        match last_module {
+            Some(module) if other_files.is_empty() => module_runs::supply_or_run(&session, module),
+            _ => open_non_modules(session, other_files),
         }
     });
 }
 
-/// Several files are the logs of a cluster, or the answers of a class.
-fn open_others(session: Session, mut files: Vec<web_sys::File>) {
+/// Opens a single file of any kind, or several files as a cluster's logs or a class's submissions.
+fn open_non_modules(session: Session, mut files: Vec<File>) {
     if files.len() > 1 {
-        logs::open_several(session, files);
+        logs::merge_or_grade(session, files);
     } else if let Some(file) = files.pop() {
-        open(session, file);
+        open_single_file(session, file);
     }
 }
 
-/// Opens a file according to its kind: a saved run, a trace, a link, a program, a lesson or
-/// challenge, a script to run, or answers to grade.
-pub(crate) fn open(session: Session, file: web_sys::File) {
+/// Reads a file in the background, and opens it as a program, as submissions to grade, or as text.
+fn open_single_file(session: Session, file: File) {
     if file.size() > format::MAX_TRACE_BYTES as f64 {
         session.show_problem("This file is too large to open as a run.");
         return;
     }
+
     let name = file.name();
-    let ids_before = session.state().run_ids();
-    let has_desk = session.state().homework.class_submissions.is_some();
-    // The notice may be about an earlier version of this file.
+    let run_ids_before = session.state().run_ids();
+    let has_gradebook = session.state().homework.class_submissions.is_some();
+
+    // The current notice may be about an earlier version of this file.
     session.forget_notice();
+
     spawn_local(async move {
-        match read_bytes(file.clone()).await {
-            // Something else was opened or begun meanwhile.
-            Some(_) if session.state().run_ids() != ids_before => {}
-            Some(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
-                open_program(&session, &bytes)
-            }
-            Some(bytes) if has_desk && is_handout(&decode(&bytes).0) => {
-                collect(session, vec![file])
-            }
-            Some(bytes) => match answers(&name, &bytes, has_desk) {
-                Some(collected) => grade(&session, collected, None),
-                None => open_text(&session, &decode(&bytes).0),
-            },
-            None => session.show_problem(UNREADABLE),
+        let Some(bytes) = read_bytes(file.clone()).await else {
+            return session.show_problem(UNREADABLE);
+        };
+
+        // Don't replace a run that the user opened or started in the meantime.
+        if session.state().run_ids() != run_ids_before {
+            return;
+        }
+
+        if name.to_ascii_lowercase().ends_with(".js") {
+            open_program(&session, &bytes);
+        } else if has_gradebook && is_handout(&decode(&bytes).0) {
+            // While grading, a standalone HTML file goes to the gradebook instead of being opened.
+            collect(session, vec![file]);
+        } else if let Some(submissions) = submissions_to_grade(&name, &bytes, has_gradebook) {
+            grade(&session, submissions, None);
+        } else {
+            open_text(&session, &decode(&bytes).0);
         }
     });
 }
 
-/// Shows a program in the editor, which also explains what is wrong with it.
+/// Loads a JavaScript program into the editor, which reports any errors in it.
 fn open_program(session: &Session, bytes: &[u8]) {
-    const MAX_PROGRAM_BYTES: usize = 1_000_000;
-    match bytes.len() {
-        ..=MAX_PROGRAM_BYTES => {
-            module_runs::leave(session);
-            session.send(EditorEvent::File(decode(bytes).0.to_string()));
-        }
-        _ => session.show_problem("This file is too large to open as a program."),
+    if bytes.len() > MAX_PROGRAM_BYTES {
+        session.show_problem("This file is too large to open as a program.");
+        return;
     }
+
+    module_runs::leave(session);
+    session.send(EditorEvent::File(decode(bytes).0.to_string()));
 }
 
-/// The answers in a file, if it has several or also the assignment, is an archive, or adds to a
-/// class that is being graded. A table without answers counts if it lists uploaded files, or the
-/// students of that class.
-fn answers(name: &str, bytes: &[u8], has_desk: bool) -> Option<Submissions> {
+/// Returns the submissions in a file if they belong in the gradebook. A single submission normally
+/// opens on its own instead, unless the teacher is already grading a class.
+fn submissions_to_grade(name: &str, bytes: &[u8], has_gradebook: bool) -> Option<Submissions> {
     let is_archive = Submissions::is_archive(bytes);
     let text = if is_archive { "".into() } else { decode(bytes).0 };
-    let has_answer = Answer::parse(&text) != Err(BadHomework::NoLink);
-    let is_listed =
-        [".csv", ".tsv", ".eml"].iter().any(|end| name.to_ascii_lowercase().ends_with(end));
-    if !is_archive && !has_answer && !is_listed {
+    let has_submission_link = Answer::parse(&text) != Err(BadHomework::NoLink);
+
+    // Even without links, a table may list uploaded files or the students in the class.
+    let lowercase_name = name.to_ascii_lowercase();
+    let is_table_or_email =
+        SUBMISSION_EXTENSIONS.iter().any(|extension| lowercase_name.ends_with(extension));
+    if !is_archive && !has_submission_link && !is_table_or_email {
         return None;
     }
-    let mut collected = Submissions::default();
-    collected.add(name, bytes);
-    // Opened as a text, a reply that quotes the assignment would lead to the assignment.
-    let is_lone_answer = collected.answers.len() <= 1
+
+    let mut submissions = Submissions::default();
+    submissions.add(name, bytes);
+
+    // If a reply quotes the assignment's link, `open_text` would open the assignment rather than
+    // the submission, so such a reply has to go to the gradebook.
+    let opens_as_one_submission = submissions.answers.len() <= 1
         && homework_in(&text).is_some_and(|link| link.starts_with(ANSWER_MARK));
-    let is_class = (has_answer && !is_lone_answer) || collected.has_uploads();
-    (is_archive || is_class || has_desk).then_some(collected)
+    let needs_gradebook = is_archive
+        || submissions.has_uploads()
+        || (has_submission_link && !opens_as_one_submission);
+    if needs_gradebook || has_gradebook { Some(submissions) } else { None }
 }
 
+/// Works out what kind of file `text` came from, and opens it accordingly. The order of the checks
+/// matters, because one kind can contain another. For example, a saved run's note may hold a link.
 fn open_text(session: &Session, text: &str) {
     if is_handout(text) {
-        return match homework_in(text) {
-            Some(link) => url::open_fragment(&link),
-            None => session
-                .show_problem("This is a standalone copy of Kvorum. Double-click it to open it."),
-        };
-    }
-    if let Some(BoardLink { logs, hides_answers }) = BoardLink::find(text) {
-        session.send(BoardEvent::Type(logs));
-        session.send(BoardEvent::Migrate);
-        session.send(BoardEvent::Hide([hides_answers; 3]));
-        return session.send(BoardEvent::Open);
-    }
-    if SavedRun::has_base(text) {
-        return match SavedRun::parse(text) {
-            Ok(run) => session.send(Event::open(run, RunSource::File(None))),
-            Err(why) => session.show_error(&why),
-        };
-    }
-    if is_trace(text) {
-        return match Observation::of_file(text) {
-            Ok(observation) => session.send(ObservedEvent::Recording(Box::new(observation))),
-            Err(why) => session.show_error(&why),
-        };
-    }
-    let is_run = Archive::is_meant(text);
-    if let Some(link) = homework_in(text).filter(|_| !is_run) {
-        return url::open_fragment(&link);
-    }
-    if !is_run && CourseFile::is_meant(text) {
-        return match CourseFile::parse(text) {
-            Ok(CourseFile::Lesson(lesson)) => stored::open_file(session, text, lesson),
-            Ok(challenge) => session.send(GuideRequest::BeginFile(challenge.into(), 1)),
-            Err(why) => session.show_error(&why),
-        };
-    }
-    if !is_run && Observation::has_link(text) && session.playground().mistake_in(text).is_some() {
-        return session.send(Event::Link(text.to_string()));
-    }
-    let archive = if is_run {
-        Archive::parse(text).map_err(|why| why.to_string())
-    } else if text.contains(RUN_MARK) && session.playground().mistake_in(text).is_some() {
-        let bookmark = Bookmark::parse(text.trim());
-        bookmark.map(Archive::from).map_err(|why| why.to_string())
-    } else {
-        return run_script(session, text);
-    };
-    match archive {
-        Ok(archive) if archive.introduction.is_empty() && archive.programs().is_empty() => {
-            session.send(Input::Open(Box::new(archive)));
+        open_standalone_file(session, text);
+    } else if let Some(link) = BoardLink::find(text) {
+        open_blackboard(session, link);
+    } else if SavedRun::has_base(text) {
+        open_run_with_base(session, text);
+    } else if is_trace(text) {
+        open_trace(session, text);
+    } else if Archive::is_meant(text) {
+        match Archive::parse(text) {
+            Ok(archive) => open_archive(session, archive, text),
+            Err(error) => session.show_error(&error),
         }
-        Ok(archive) => session.send(Event::open(archive, RunSource::File(embedded_trace(text)))),
-        Err(why) => session.show_error(&why),
+    } else if let Some(link) = homework_in(text) {
+        url::open_fragment(&link);
+    } else if CourseFile::is_meant(text) {
+        open_lesson_or_challenge(session, text);
+    } else {
+        open_link_or_script(session, text);
+    }
+}
+
+/// Opens the homework in a standalone HTML file, or else tells the user how to open the file.
+fn open_standalone_file(session: &Session, html: &str) {
+    if let Some(link) = homework_in(html) {
+        url::open_fragment(&link);
+    } else {
+        session.show_problem("This is a standalone copy of Kvorum. Double-click it to open it.");
+    }
+}
+
+fn open_blackboard(session: &Session, BoardLink { logs, hides_answers }: BoardLink) {
+    session.send(BoardEvent::Type(logs));
+    session.send(BoardEvent::Migrate);
+    session.send(BoardEvent::Hide([hides_answers; 3]));
+    session.send(BoardEvent::Open);
+}
+
+fn open_run_with_base(session: &Session, text: &str) {
+    match SavedRun::parse(text) {
+        Ok(run) => session.send(Event::open(run, RunSource::File(None))),
+        Err(error) => session.show_error(&error),
+    }
+}
+
+fn open_trace(session: &Session, text: &str) {
+    match Observation::of_file(text) {
+        Ok(recording) => session.send(ObservedEvent::Recording(Box::new(recording))),
+        Err(error) => session.show_error(&error),
+    }
+}
+
+fn open_lesson_or_challenge(session: &Session, text: &str) {
+    match CourseFile::parse(text) {
+        Ok(CourseFile::Lesson(lesson)) => stored::open_file(session, text, lesson),
+        Ok(challenge) => session.send(GuideRequest::BeginFile(challenge.into(), 1)),
+        Err(error) => session.show_error(&error),
+    }
+}
+
+/// Opens the link to a recording or a run in `text`, or else runs the text as a script.
+fn open_link_or_script(session: &Session, text: &str) {
+    // A valid script is run even if it contains a link, such as in a comment.
+    let is_valid_script = || session.playground().mistake_in(text).is_none();
+
+    if Observation::has_link(text) && !is_valid_script() {
+        session.send(Event::Link(text.to_string()));
+    } else if text.contains(RUN_MARK) && !is_valid_script() {
+        match Bookmark::parse(text.trim()) {
+            Ok(bookmark) => open_archive(session, Archive::from(bookmark), text),
+            Err(error) => session.show_error(&error),
+        }
+    } else {
+        run_script(session, text);
+    }
+}
+
+/// Opens a run that was parsed from `file_text`. A run with an introduction or a program goes
+/// through the model rather than straight to the playground, along with any trace that the file
+/// includes.
+fn open_archive(session: &Session, archive: Archive, file_text: &str) {
+    if archive.introduction.is_empty() && archive.programs().is_empty() {
+        session.send(Input::Open(Box::new(archive)));
+    } else {
+        session.send(Event::open(archive, RunSource::File(embedded_trace(file_text))));
     }
 }
 
 /// Runs a script in the console, which shows the result of each line.
 fn run_script(session: &Session, text: &str) {
-    if let Err(why) = session.apply(Input::Console(text.to_string())) {
-        session.show_problem(why);
+    if let Err(problem) = session.apply(Input::Console(text.to_string())) {
+        session.show_problem(problem);
     }
 }
 
-/// Opens the run or the trace that is packed into this page, if there is one.
+/// If the app is a standalone HTML file with a run or a trace packed into it, opens that content.
 pub(crate) async fn open_packed(session: Session) {
     if let Some(text) = handout::embedded_content().await {
         open_text(&session, &text);
     }
 }
 
-/// Opens the homework in the address, if there is some.
+/// Opens the assignment or submission that the URL links to, if any.
 #[inline(never)]
 pub(crate) fn open_homework(session: &Session) {
     if let Some(link) = opened_link::homework() {
@@ -216,51 +280,63 @@ pub(crate) fn open_homework(session: &Session) {
     }
 }
 
-/// Opens a link that was put into the address.
+/// Opens whatever the URL's fragment links to, after it has changed while the app is running.
 #[inline(never)]
 fn open_fragment(session: &Session) {
-    if url::fragment().is_some_and(|fragment| {
+    // A restarted class has a new host token, which the app reads only at startup.
+    let has_host_token = url::fragment().is_some_and(|fragment| {
         fragment.trim_start_matches('#').starts_with(opened_link::HOST_TOKEN_MARK)
-    }) {
-        // The class was restarted, and has a new token. A page reads that at its start.
+    });
+    if has_host_token {
         return tab::reload();
     }
+
     open_homework(session);
-    match opened_link::run_or_trace() {
-        _ if opened_link::walkthrough().is_some() => stored::begin_linked(session, false),
-        Some(link) => session.send(Event::Link(link)),
-        None => {}
+
+    let run_or_trace_link = opened_link::run_or_trace();
+    if opened_link::walkthrough().is_some() {
+        stored::begin_linked(session, false);
+    } else if let Some(link) = run_or_trace_link {
+        session.send(Event::Link(link));
     }
 }
 
-/// Listens for files that are dropped on the page, and for links that are put into its address.
+/// Listens for dropped files and for changes to the URL's fragment. The code that opens them isn't
+/// in the initial download (see `later.txt`), so the handlers wait for it to load.
 pub(crate) fn listen(session: &Session) -> Vec<EventListener> {
     let Some(window) = dom::window() else { return Vec::new() };
     let options = EventListenerOptions::enable_prevent_default();
-    let over = EventListener::new_with_options(&window, "dragover", options, |event| {
+
+    // The browser allows a drop only if `dragover` is canceled.
+    let on_drag_over = EventListener::new_with_options(&window, "dragover", options, |event| {
         if event.dyn_ref::<DragEvent>().is_some_and(has_files) {
             event.prevent_default();
         }
     });
-    let dropping = session.clone();
-    let drop = EventListener::new_with_options(&window, "drop", options, move |event| {
+
+    let drop_session = session.clone();
+    let on_drop = EventListener::new_with_options(&window, "drop", options, move |event| {
         let Some(event) = event.dyn_ref::<DragEvent>().filter(|event| has_files(event)) else {
             return;
         };
         event.prevent_default();
-        let files = event.data_transfer().and_then(|transfer| transfer.files());
-        let (session, files) = (dropping.clone(), files_in(files));
+
+        let session = drop_session.clone();
+        let files = files_in(event.data_transfer().and_then(|transfer| transfer.files()));
         deferred::load_then(move || open_all(session, files));
     });
+
     let session = session.clone();
-    let linked = EventListener::new(&window, "hashchange", move |_| {
+    let on_hash_change = EventListener::new(&window, "hashchange", move |_| {
         let session = session.clone();
         deferred::load_then(move || open_fragment(&session));
     });
-    vec![over, drop, linked]
+
+    vec![on_drag_over, on_drop, on_hash_change]
 }
 
+/// Whether the user is dragging files, as opposed to text or a link.
 fn has_files(event: &DragEvent) -> bool {
     let types = event.data_transfer().map(|transfer| transfer.types());
-    types.is_some_and(|types| types.includes(&wasm_bindgen::JsValue::from_str("Files"), 0))
+    types.is_some_and(|types| types.includes(&JsValue::from_str("Files"), 0))
 }

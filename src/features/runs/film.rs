@@ -1,4 +1,4 @@
-//! Exports a part of the run as an animated GIF.
+//! Exports part of a run or a lesson as an animated GIF.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -17,121 +17,92 @@ use yew::{
     use_state,
 };
 
-use crate::browser::download::{download, file_name, saved_status};
+use crate::browser::download::{download, file_name};
 use crate::features::runs::pictures::{Props, rasterize};
+use crate::features::runs::rows::{row_button, saved_as_status};
+use crate::ui::session::Session;
 use crate::ui::widgets::events::{field_value, set_state};
 
-/// The durations on offer, in seconds, and the frames per second.
-const DURATIONS_SECS: [u32; 4] = [3, 5, 10, 20];
 pub(super) const FRAMES_PER_SECOND: u32 = 10;
 
-/// The row of the film in the list of what a run can be saved as.
+/// The choices for how long the GIF plays.
+const DURATIONS_SECS: [u32; 4] = [3, 5, 10, 20];
+const DEFAULT_DURATION_SECS: u32 = 10;
+
+/// By default, the GIF covers this much cluster time before the current moment.
+const DEFAULT_RANGE_MS: u64 = 500;
+
+/// The largest start or end time that can be entered. No branch lasts more than a day.
+const MAX_TIME_SECS: f64 = 1e6;
+
+/// A sequence of frames in the GIF.
+pub(super) struct Scene {
+    pub(super) film: Film,
+    /// Without a caption, each frame shows the time and the latest event instead.
+    pub(super) caption: Option<String>,
+}
+
+/// The row of the *Save as…* list that exports a range of time as a GIF.
 #[component]
 pub(super) fn FilmRow(props: &Props) -> Html {
-    let session = &props.handles.session;
+    let session = props.handles.session.clone();
     let now = session.now();
-    let from = use_state(|| seconds(now - Duration::from_millis(500)));
-    let to = use_state(|| seconds(now));
-    let lasts = use_state(|| DURATIONS_SECS[2]);
-    let on_lasts = set_state(&lasts)
-        .reform(|event: yew::Event| field_value(event).parse().unwrap_or(DURATIONS_SECS[2]));
-    let button = {
-        let (session, frames) = (session.clone(), *lasts * FRAMES_PER_SECOND);
-        let (from, to) = (time(&from), time(&to));
-        let scenes = move || {
-            let end = session.shown().end();
-            let stretch =
-                from.zip(to).filter(|(from, to)| from < to && *to <= end).ok_or_else(|| {
-                    let end = seconds(end);
-                    format!(
-                        "Enter a start time and a later end time, in seconds. This run ends at \
-                         {end}."
-                    )
-                })?;
-            Ok(vec![Scene { film: session.exported().film(stretch, frames), caption: None }])
-        };
-        use_film_button(file_name(&props.name, "gif"), props.status.clone(), Box::new(scenes))
-    };
-    let length = |of: &u32| {
-        html! {
-            <option key={*of} value={of.to_string()} selected={*of == *lasts}>
-                { format!("{of} seconds") }
-            </option>
-        }
-    };
+    let start_text = use_state(|| format_seconds(now - Duration::from_millis(DEFAULT_RANGE_MS)));
+    let end_text = use_state(|| format_seconds(now));
+    let duration_secs = use_state(|| DEFAULT_DURATION_SECS);
+
+    let start = parse_seconds(&start_text);
+    let end = parse_seconds(&end_text);
+    let frame_count = *duration_secs * FRAMES_PER_SECOND;
+    let export_button = use_film_button(
+        file_name(&props.run_name, "gif"),
+        props.status.clone(),
+        Box::new(move || run_scenes(&session, start.zip(end), frame_count)),
+    );
+
     html! {
         <li>
             <div>
                 <span>
                     <b>{ "Animation from " }</b>
-                    { field("Start time in seconds", &from) }
+                    { time_field("Start time in seconds", &start_text) }
                     { " to " }
-                    { field("End time in seconds", &to) }
+                    { time_field("End time in seconds", &end_text) }
                     { " s" }
                 </span>
                 <small>
                     <label>
                         { "A GIF of the cluster view, lasting " }
-                        <select class="compact" onchange={on_lasts}>
-                            { for DURATIONS_SECS.iter().map(length) }
-                        </select>
+                        { duration_select(&duration_secs) }
                     </label>
                 </small>
             </div>
-            { button }
+            { export_button }
         </li>
     }
 }
 
-/// A part of a film. Without a caption, each frame has the time and the latest event.
-pub(super) struct Scene {
-    pub(super) film: Film,
-    pub(super) caption: Option<String>,
+/// Returns a single scene that covers `time_range`, or a message for the user if that isn't a valid
+/// range within the run.
+fn run_scenes(
+    session: &Session,
+    time_range: Option<(Time, Time)>,
+    frame_count: u32,
+) -> Result<Vec<Scene>, String> {
+    let run_end = session.shown().end();
+    let valid_range = time_range.filter(|&(start, end)| start < end && end <= run_end);
+    let Some(time_range) = valid_range else {
+        return Err(format!(
+            "Enter a start time and a later end time, in seconds. This run ends at {}.",
+            format_seconds(run_end)
+        ));
+    };
+
+    let film = session.exported().film(time_range, frame_count);
+    Ok(vec![Scene { film, caption: None }])
 }
 
-/// Returns the button that saves the film of `scenes`, and stops that when it is pressed again.
-#[yew::hook]
-pub(super) fn use_film_button(
-    file: String,
-    status: UseStateSetter<String>,
-    scenes: Box<dyn Fn() -> Result<Vec<Scene>, String>>,
-) -> Html {
-    let (is_making, goes_on) = (use_state(|| false), use_mut_ref(|| false));
-    {
-        // Closing the dialog cancels the export.
-        let goes_on = Rc::clone(&goes_on);
-        use_effect_with((), move |()| {
-            move || {
-                goes_on.replace(false);
-            }
-        });
-    }
-    let (words, name) =
-        if *is_making { ("Stop", "Stop the export") } else { ("GIF", "Save animation as GIF") };
-    let onclick = Callback::from(move |_: MouseEvent| {
-        if goes_on.replace(false) || *is_making {
-            return;
-        }
-        let scenes = match scenes() {
-            Ok(scenes) => scenes,
-            Err(why) => return status.set(why),
-        };
-        goes_on.replace(true);
-        is_making.set(true);
-        let (is_making, goes_on) = (is_making.setter(), Rc::clone(&goes_on));
-        let (file, status) = (file.clone(), status.clone());
-        spawn_local(async move {
-            save(scenes, &file, &status, &goes_on).await;
-            goes_on.replace(false);
-            is_making.set(false);
-        });
-    });
-    html! {
-        <button type="button" class="button compact" {onclick} aria-label={name}>{ words }</button>
-    }
-}
-
-fn field(name: &'static str, text: &UseStateHandle<String>) -> Html {
+fn time_field(aria_label: &'static str, text: &UseStateHandle<String>) -> Html {
     let oninput = set_state(text).reform(field_value);
     html! {
         <input
@@ -139,71 +110,151 @@ fn field(name: &'static str, text: &UseStateHandle<String>) -> Html {
             class="compact"
             inputmode="decimal"
             autocomplete="off"
-            aria-label={name}
+            aria-label={aria_label}
             value={(**text).clone()}
             {oninput}
         />
     }
 }
 
+fn duration_select(selected_secs: &UseStateHandle<u32>) -> Html {
+    let onchange = set_state(selected_secs)
+        .reform(|event: yew::Event| field_value(event).parse().unwrap_or(DEFAULT_DURATION_SECS));
+    let option = |secs: &u32| {
+        html! {
+            <option key={*secs} value={secs.to_string()} selected={*secs == **selected_secs}>
+                { format!("{secs} seconds") }
+            </option>
+        }
+    };
+
+    html! {
+        <select class="compact" {onchange}>{ for DURATIONS_SECS.iter().map(option) }</select>
+    }
+}
+
 /// Formats a time in seconds, as in `1.234`.
-fn seconds(at: Time) -> String {
-    format!("{}.{:03}", at.as_millis() / 1_000, at.as_millis() % 1_000)
+fn format_seconds(time: Time) -> String {
+    format!("{}.{:03}", time.as_millis() / 1_000, time.as_millis() % 1_000)
 }
 
-/// Parses seconds, with a decimal point or a comma.
-fn time(text: &str) -> Option<Time> {
+/// Parses a time in seconds, written with either a decimal point or a decimal comma.
+fn parse_seconds(text: &str) -> Option<Time> {
     let seconds: f64 = text.trim().replace(',', ".").parse().ok()?;
-    // No branch lasts more than a day, so this range is enough and the cast is safe.
-    (0.0..=1e6).contains(&seconds).then(|| Time::from_micros((seconds * 1e6).round() as u64))
+    if !(0.0..=MAX_TIME_SECS).contains(&seconds) {
+        return None;
+    }
+
+    let micros = (seconds * 1e6).round() as u64;
+    Some(Time::from_micros(micros))
 }
 
-async fn save(
+/// Returns a button that saves the scenes from `make_scenes` as a GIF called `file`. During the
+/// export, it turns into a *Stop* button.
+#[yew::hook]
+pub(super) fn use_film_button(
+    file: String,
+    status: UseStateSetter<String>,
+    make_scenes: Box<dyn Fn() -> Result<Vec<Scene>, String>>,
+) -> Html {
+    let is_exporting = use_state(|| false);
+    // The export checks this before each frame, so clearing it cancels the export.
+    let should_continue = use_mut_ref(|| false);
+    use_effect_with((), {
+        let should_continue = Rc::clone(&should_continue);
+        let cancel_on_unmount = move || {
+            should_continue.replace(false);
+        };
+        move |()| cancel_on_unmount
+    });
+
+    let (text, aria_label) =
+        if *is_exporting { ("Stop", "Stop the export") } else { ("GIF", "Save animation as GIF") };
+
+    let on_start_or_stop = Callback::from(move |_: MouseEvent| {
+        // Cancel any export in progress, and don't start another one until it has ended.
+        let was_running = should_continue.replace(false);
+        if was_running || *is_exporting {
+            return;
+        }
+
+        let scenes = match make_scenes() {
+            Ok(scenes) => scenes,
+            Err(problem) => return status.set(problem),
+        };
+        should_continue.replace(true);
+        is_exporting.set(true);
+
+        let is_exporting = is_exporting.setter();
+        let should_continue = Rc::clone(&should_continue);
+        let file = file.clone();
+        let status = status.clone();
+        spawn_local(async move {
+            save_gif(scenes, &file, &status, &should_continue).await;
+            should_continue.replace(false);
+            is_exporting.set(false);
+        });
+    });
+
+    row_button(text, aria_label.to_string(), on_start_or_stop)
+}
+
+/// Encodes the scenes and downloads them as `file`, showing the progress and result in `status`.
+async fn save_gif(
     scenes: Vec<Scene>,
     file: &str,
     status: &UseStateSetter<String>,
-    goes_on: &RefCell<bool>,
+    should_continue: &RefCell<bool>,
 ) {
-    status.set(format!("Writing {file}: 0%"));
-    let made =
-        make(scenes, goes_on, |percent| status.set(format!("Writing {file}: {percent}%"))).await;
-    status.set(match made {
+    let show_progress = |percent: u32| status.set(format!("Writing {file}: {percent}%"));
+    show_progress(0);
+    let gif = encode_gif(scenes, should_continue, show_progress).await;
+
+    let was_canceled = !*should_continue.borrow();
+    let message = match gif {
         Some(bytes) => {
             download(file, &bytes);
-            saved_status(format!("Saved as {file}."))
+            saved_as_status(file)
         }
-        None if !*goes_on.borrow() => "Export canceled.".to_string(),
+        None if was_canceled => "Export canceled.".to_string(),
         None => "This browser can't create a GIF. Save a storyboard instead.".to_string(),
-    });
+    };
+    status.set(message);
 }
 
-/// Encodes the film, and reports the progress in percent. `None` if it was cancelled or the browser
-/// can't draw it.
-async fn make(
+/// Draws the scenes frame by frame into a GIF, and passes the percentage done to `on_progress`.
+/// Returns `None` if the export is canceled or the browser can't draw a frame.
+async fn encode_gif(
     scenes: Vec<Scene>,
-    goes_on: &RefCell<bool>,
+    should_continue: &RefCell<bool>,
     on_progress: impl Fn(u32),
 ) -> Option<Vec<u8>> {
-    // In hundredths of a second.
-    let delay = u16::try_from(100 / FRAMES_PER_SECOND).ok()?;
-    let mut animation = Animation::new(delay).ok()?;
-    let (width, height) = (f64::from(film::SIZE.0), f64::from(film::SIZE.1));
-    let count = u32::try_from(scenes.len()).ok()?;
-    for (done, Scene { mut film, caption }) in (0..).zip(scenes) {
+    let frame_delay_centisecs = u16::try_from(100 / FRAMES_PER_SECOND).ok()?;
+    let mut animation = Animation::new(frame_delay_centisecs).ok()?;
+    let width = f64::from(film::SIZE.0);
+    let height = f64::from(film::SIZE.1);
+    let scene_count = u32::try_from(scenes.len()).ok()?;
+
+    for (scenes_done, Scene { mut film, caption }) in (0..).zip(scenes) {
         while !film.is_whole() {
-            if !*goes_on.borrow() {
+            if !*should_continue.borrow() {
                 return None;
             }
+
             if let Some((frame, facts)) = next_frame(&mut film) {
                 let svg = match &caption {
                     Some(caption) => slide(&frame.view, &facts, caption, (width, height)),
                     None => film::frame_of_facts(&frame, &facts),
                 };
-                let (_, ctx) = rasterize(&svg, 1.0).await.ok()?;
-                let pixels = ctx.get_image_data(0.0, 0.0, width, height).ok()?.data();
-                animation.add(pixels.0, film.is_whole()).ok()?;
-                on_progress((100 * done + film.percent()) / count);
+                let (_, context) = rasterize(&svg, 1.0).await.ok()?;
+                let pixels = context.get_image_data(0.0, 0.0, width, height).ok()?.data();
+
+                let is_last_in_scene = film.is_whole();
+                animation.add(pixels.0, is_last_in_scene).ok()?;
+                on_progress((100 * scenes_done + film.percent()) / scene_count);
             }
+
+            // Let the browser show the progress and handle a click on *Stop*.
             TimeoutFuture::new(0).await;
         }
     }

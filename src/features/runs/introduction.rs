@@ -1,4 +1,4 @@
-//! The form for the title and the note of a shared run, and for the instant at which it starts.
+//! The part of the *Share* dialog that sets a shared run's title, note, and starting point.
 
 use kvorum_playground::{Input, Introduction, LinkStart};
 use kvorum_script::recording::LIMITS;
@@ -10,7 +10,7 @@ use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::text::marked_text::problem_alert;
 
-const STARTS: [(LinkStart, &str); 3] = [
+const START_CHOICES: [(LinkStart, &str); 3] = [
     (LinkStart::Shared, "At this moment"),
     (LinkStart::Beginning, "At the beginning"),
     (LinkStart::LastAction, "Before your last action"),
@@ -20,66 +20,58 @@ const STARTS: [(LinkStart, &str); 3] = [
 pub(super) struct Props {
     pub(super) session: Session,
     pub(super) start: LinkStart,
-    /// Called with the chosen start whenever the link changes.
+    /// Called with the starting point after any field changes, so that the link can be rebuilt.
     pub(super) on_change: Callback<LinkStart>,
 }
 
 #[component]
 pub(super) fn IntroductionFields(props: &Props) -> Html {
     let Props { session, start, on_change } = props;
-    // The texts as typed. The run stores them without empty lines and outer spaces.
+
+    // The fields keep the text as typed, because the run strips blank lines and outer spaces.
     let title = use_state(|| session.playground().introduction().title().to_string());
     let note = use_state(|| session.playground().introduction().note().to_string());
     let problem = use_state(|| None::<String>);
-    let introduce = {
-        let (session, start, on_change) = (session.clone(), *start, on_change.clone());
+    // This is decided only once, so that the section stays open if the user clears its fields.
+    let is_open = use_state(|| !session.playground().introduction().is_empty());
+
+    let set_introduction = {
+        let session = session.clone();
+        let start = *start;
+        let on_change = on_change.clone();
         let problem = problem.setter();
         move |title: &str, note: &str| {
-            let introduction = Introduction::new(title, note);
-            problem.set(session.apply(Input::Introduce(introduction)).err());
+            let result = session.apply(Input::Introduce(Introduction::new(title, note)));
+            problem.set(result.err());
             on_change.emit(start);
         }
     };
     let on_title = {
-        let (introduce, title, note) = (introduce.clone(), title.setter(), (*note).clone());
+        let set_introduction = set_introduction.clone();
+        let title = title.setter();
+        let note = (*note).clone();
         Callback::from(move |event: InputEvent| {
-            let text = field_value(event);
-            introduce(&text, &note);
-            title.set(text);
+            let new_title = field_value(event);
+            set_introduction(&new_title, &note);
+            title.set(new_title);
         })
     };
     let on_note = {
-        let (title, note) = ((*title).clone(), note.setter());
+        let title = (*title).clone();
+        let note = note.setter();
         Callback::from(move |event: InputEvent| {
-            let text = field_value(event);
-            introduce(&title, &text);
-            note.set(text);
+            let new_note = field_value(event);
+            set_introduction(&title, &new_note);
+            note.set(new_note);
         })
     };
-    // Decided once, so that the section stays open when its fields are emptied.
-    let is_open = use_state(|| !session.playground().introduction().is_empty());
+
     html! {
         <details class="introduction" open={*is_open}>
             <summary>{ "Title, note, and starting point" }</summary>
             <div class="stack">
-                <label class="field">
-                    <span>{ "Title" }</span>
-                    <input
-                        type="text"
-                        maxlength={LIMITS.title.to_string()}
-                        value={(*title).clone()}
-                        oninput={on_title}
-                    />
-                </label>
-                <label class="field">
-                    <span>{ "Note (what to look for)" }</span>
-                    <textarea
-                        rows="3"
-                        maxlength={LIMITS.note.to_string()}
-                        value={(*note).clone()}
-                        oninput={on_note}
-                    />
-                </label>
+                { title_field(&title, on_title) }
+                { note_field(&note, on_note) }
                 { problem_alert(problem.as_deref()) }
                 { start_choices(props) }
             </div>
@@ -87,19 +79,39 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
     }
 }
 
+fn title_field(title: &str, oninput: Callback<InputEvent>) -> Html {
+    let maxlength = LIMITS.title.to_string();
+    html! {
+        <label class="field">
+            <span>{ "Title" }</span>
+            <input type="text" {maxlength} value={title.to_string()} {oninput} />
+        </label>
+    }
+}
+
+fn note_field(note: &str, oninput: Callback<InputEvent>) -> Html {
+    let maxlength = LIMITS.note.to_string();
+    html! {
+        <label class="field">
+            <span>{ "Note (what to look for)" }</span>
+            <textarea rows="3" {maxlength} value={note.to_string()} {oninput} />
+        </label>
+    }
+}
+
+/// Renders the choice of where playback starts for someone who opens the link.
 fn start_choices(Props { session, start, on_change }: &Props) -> Html {
     let has_last_action = session.playground().before_last_action().is_some();
 
     let mut choices = Vec::new();
-    for (value, label) in STARTS {
-        // An earlier choice is remembered, so it has to be shown even if this run has no action.
-        if value != LinkStart::LastAction || has_last_action || value == *start {
-            choices.push(segment(
-                "link-start",
-                label,
-                value == *start,
-                on_change.reform(move |_| value),
-            ));
+    for (choice, label) in START_CHOICES {
+        let is_available = choice != LinkStart::LastAction || has_last_action;
+        let is_selected = choice == *start;
+
+        // The selection may be remembered from another run, so show it even if it doesn't apply.
+        if is_available || is_selected {
+            let on_select = on_change.reform(move |_| choice);
+            choices.push(segment("link-start", label, is_selected, on_select));
         }
     }
 

@@ -1,4 +1,4 @@
-//! Several files at once: the logs of a cluster's nodes become one recording.
+//! Opens several files at once, either as a cluster's logs or as a class's submissions.
 
 use kvorum_course::Submissions;
 use kvorum_script::text::decode;
@@ -13,32 +13,47 @@ use crate::features::course::answer_files::collect;
 use crate::model::run::observed::ObservedEvent;
 use crate::ui::session::Session;
 
-/// Merges the files if they are logs, and else grades the answers in them.
-pub(super) fn open_several(session: Session, files: Vec<File>) {
-    if files.iter().map(|file| file.size()).sum::<f64>() > MAX_TRACE_BYTES as f64 {
+/// Merges the files into one recording if they're logs, and otherwise sends them to the gradebook.
+pub(super) fn merge_or_grade(session: Session, files: Vec<File>) {
+    // If the files are too large to read as logs, only their names can show what they are.
+    let total_bytes: f64 = files.iter().map(|file| file.size()).sum();
+    if total_bytes > MAX_TRACE_BYTES as f64 {
         if files.iter().any(|file| file.name().contains(".log")) {
-            let why = "These logs are too large to open here. Merge them with `kvorum import`.";
-            return session.show_problem(why);
+            let problem = "These logs are too large to open here. Merge them with `kvorum import`.";
+            return session.show_problem(problem);
         }
         return collect(session, files);
     }
-    let ids_before = session.state().run_ids();
+
+    let run_ids_before = session.state().run_ids();
     spawn_local(async move {
-        let mut texts = Vec::new();
-        for file in &files {
-            let bytes =
-                read_bytes(file.clone()).await.filter(|bytes| !Submissions::is_archive(bytes));
-            texts.extend(bytes.map(|bytes| (file.name(), decode(&bytes).0.into_owned())));
-        }
+        let texts = read_texts(&files).await;
         let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
-        let merged = import_dropped(&logs)
-            .map(|import| Observation::of_import(import?).map_err(|why| why.to_string()));
+        let Some(import) = import_dropped(&logs) else { return collect(session, files) };
+        let merged = import
+            .and_then(|import| Observation::of_import(import).map_err(|error| error.to_string()));
+
+        // Don't replace a run that the user opened or started in the meantime.
+        if session.state().run_ids() != run_ids_before {
+            return;
+        }
+
         match merged {
-            None => collect(session, files),
-            // Something else was opened or begun meanwhile.
-            Some(_) if session.state().run_ids() != ids_before => {}
-            Some(Ok(recording)) => session.send(ObservedEvent::Recording(Box::new(recording))),
-            Some(Err(why)) => session.show_problem(format!("These files can't be merged: {why}.")),
+            Ok(recording) => session.send(ObservedEvent::Recording(Box::new(recording))),
+            Err(reason) => session.show_problem(format!("These files can't be merged: {reason}.")),
         }
     });
+}
+
+/// Returns the name and the text of each file, skipping archives and files that can't be read.
+async fn read_texts(files: &[File]) -> Vec<(String, String)> {
+    let mut texts = Vec::new();
+    for file in files {
+        if let Some(bytes) = read_bytes(file.clone()).await
+            && !Submissions::is_archive(&bytes)
+        {
+            texts.push((file.name(), decode(&bytes).0.into_owned()));
+        }
+    }
+    texts
 }

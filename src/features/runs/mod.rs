@@ -1,4 +1,4 @@
-//! Saving, opening, exporting and sharing runs.
+//! Saving, opening, exporting, and sharing runs.
 
 pub(crate) mod backup;
 pub(crate) mod dialog;
@@ -9,6 +9,7 @@ mod introduction;
 mod logs;
 mod modules;
 mod pictures;
+mod rows;
 pub(crate) mod run_store;
 pub(crate) mod save_as;
 pub(crate) mod share;

@@ -1,4 +1,4 @@
-//! Opens the file of a Go module that is chosen or dropped.
+//! Loads a compiled Go module from a file that the user chose or dropped.
 
 use js_sys::Uint8Array;
 use kvorum_sim::program::module::ModuleRef;
@@ -10,29 +10,35 @@ use crate::features::programs::program_loader::open_module;
 use crate::model::notice::Notice;
 use crate::ui::session::Session;
 
-/// How much of a file is read. It is more than a module may have, so the host still refuses a
-/// larger one.
+/// Larger files are truncated. This is above the size limit for modules, so a truncated file is
+/// still rejected as too large.
 const MAX_READ_BYTES: i32 = 40 << 20;
 
 pub(super) fn is_module(file: &File) -> bool {
     file.name().to_ascii_lowercase().ends_with(".wasm")
 }
 
-/// Opens the module without running it, or tells the user why not.
+/// Loads a module without running it. If that fails, tells the user why and returns `None`.
 pub(super) async fn open(session: &Session, file: &File) -> Option<ModuleRef> {
-    let waiting = Notice::info("Opening the Go module…");
-    session.send(waiting.clone());
-    let opened = match read(file).await {
+    let progress_notice = Notice::info("Opening the Go module…");
+    session.send(progress_notice.clone());
+
+    let result = match read_truncated(file).await {
         Some(bytes) => open_module(session, &bytes).await,
         None => Err(UNREADABLE.into()),
     };
-    if session.state().notice() == Some(waiting) {
+
+    // Another notice may have replaced ours in the meantime, and that one should stay.
+    if session.state().notice() == Some(progress_notice) {
         session.forget_notice();
     }
-    opened.map_err(|why| session.show_problem(why)).ok()
+
+    result.map_err(|problem| session.show_problem(problem)).ok()
 }
 
-async fn read(file: &File) -> Option<Uint8Array> {
+/// Reads up to [`MAX_READ_BYTES`] from the start of a file.
+async fn read_truncated(file: &File) -> Option<Uint8Array> {
     let blob = file.slice_with_i32_and_i32(0, MAX_READ_BYTES).ok()?;
-    Some(Uint8Array::new(&JsFuture::from(blob.array_buffer()).await.ok()?))
+    let buffer = JsFuture::from(blob.array_buffer()).await.ok()?;
+    Some(Uint8Array::new(&buffer))
 }

@@ -1,4 +1,4 @@
-//! Exports the views as SVG or PNG.
+//! Exports a view of the run as an SVG or PNG picture.
 
 use kvorum_playground::DiffBase;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
@@ -8,129 +8,157 @@ use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlImageElement, Mou
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
 use crate::browser::dom;
-use crate::browser::download::file_name;
-use crate::browser::download::{download, download_url, saved_status};
+use crate::browser::download::{download, download_url, file_name};
 use crate::features::runs::film::FilmRow;
+use crate::features::runs::rows::{row_button, saved_as_status};
 use crate::ui::handles::Handles;
 use crate::ui::view_choices::Choices;
 use crate::ui::widgets::events::{selected_index, set_state};
 
+/// PNGs have twice the resolution of the view, so that they look sharp on a projector.
+const PNG_SCALE: f64 = 2.0;
+
+const PICTURE_DESCRIPTION: &str = "An image of the current moment. Use PNG for slides and chat, or \
+    SVG for sharp printing at any size.";
+
 #[derive(Clone, Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) handles: Handles,
-    /// The name of the run.
-    pub(super) name: String,
-    /// Sets the status message.
+    pub(super) run_name: String,
     pub(super) status: UseStateSetter<String>,
 }
 
-/// The rows of pictures in the list of what a run can be saved as.
+#[derive(Clone, Copy)]
+pub(super) enum ImageFormat {
+    Svg,
+    Png,
+}
+
+impl ImageFormat {
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Svg => "SVG",
+            Self::Png => "PNG",
+        }
+    }
+
+    pub(super) fn extension(self) -> &'static str {
+        match self {
+            Self::Svg => "svg",
+            Self::Png => "png",
+        }
+    }
+
+    /// Downloads a drawing in this format as `file`, and reports the result in `status`.
+    pub(super) fn save(self, svg: String, file: String, status: &UseStateSetter<String>) {
+        match self {
+            Self::Svg => {
+                download(&file, &svg);
+                status.set(saved_as_status(&file));
+            }
+            Self::Png => spawn_local(save_png(svg, file, status.clone())),
+        }
+    }
+}
+
+/// The rows of the *Save as…* list that export a picture or an animation.
 #[component]
 pub(super) fn Pictures(props: &Props) -> Html {
-    let picture = use_state(|| Picture::Stage);
-    let is_run = props.handles.session.observed().is_none();
-    let offered: Vec<Picture> =
-        Picture::ALL.into_iter().filter(|picture| is_run || !picture.compares()).collect();
-    let on_picture = {
-        let offered = offered.clone();
-        set_state(&picture).reform(move |event| {
-            offered.get(selected_index(event)).copied().unwrap_or(Picture::Stage)
+    let selected = use_state(|| Picture::Stage);
+
+    // Comparisons are offered only for a simulated run.
+    let is_simulated = props.handles.session.observed().is_none();
+    let pictures: Vec<Picture> =
+        Picture::ALL.into_iter().filter(|picture| is_simulated || !picture.compares()).collect();
+
+    let on_select = {
+        let pictures = pictures.clone();
+        set_state(&selected).reform(move |event| {
+            pictures.get(selected_index(event)).copied().unwrap_or(Picture::Stage)
         })
     };
-    let option = |of: &Picture| {
-        html! { <option key={of.name()} selected={*of == *picture}>{ of.title() }</option> }
+    let option = |picture: &Picture| {
+        let is_selected = *picture == *selected;
+        html! { <option key={picture.name()} selected={is_selected}>{ picture.title() }</option> }
     };
-    let button = |kind: &'static str, extension: &'static str| {
-        let (handles, name, status, picture) =
-            (props.handles.clone(), props.name.clone(), props.status.clone(), *picture);
-        let onclick = Callback::from(move |_: MouseEvent| {
-            let file = file_name(&format!("{name} {}", picture.name()), extension);
-            let drawn = picture.draw(&*handles.session.exported(), &chosen(&handles), &name);
-            match drawn {
-                Err(why) => status.set(why.to_string()),
-                Ok(svg) if extension == "svg" => {
-                    download(&file, &svg);
-                    status.set(saved_status(format!("Saved as {file}.")));
-                }
-                Ok(svg) => spawn_local(save_pixels(svg, file, status.clone())),
-            }
-        });
-        html! {
-            <button
-                type="button"
-                class="button compact"
-                {onclick}
-                aria-label={format!("Save {} as {kind}", picture.title())}
-            >
-                { kind }
-            </button>
-        }
-    };
+
     html! {
         <>
             <li>
                 <div>
                     <label>
                         <b>{ "Picture of " }</b>
-                        <select class="compact" onchange={on_picture}>
-                            { for offered.iter().map(option) }
+                        <select class="compact" onchange={on_select}>
+                            { for pictures.iter().map(option) }
                         </select>
                     </label>
-                    <small>
-                        { "An image of the current moment. Use PNG for slides and chat, or SVG for \
-                           sharp printing at any size." }
-                    </small>
+                    <small>{ PICTURE_DESCRIPTION }</small>
                 </div>
-                { button("SVG", "svg") }
-                { button("PNG", "png") }
+                { save_button(props, *selected, ImageFormat::Svg) }
+                { save_button(props, *selected, ImageFormat::Png) }
             </li>
             <FilmRow ..props.clone() />
         </>
     }
 }
 
-/// The options that the user has chosen in the views.
-fn chosen(handles: &Handles) -> PictureOptions {
-    let Choices { spacetime, operations, compared, .. } = handles.choices.get();
-    let with = compared.with.map_or(DiffBase::Pin, DiffBase::Node);
-    let charts = Some(handles.frame.span());
-    PictureOptions { spacetime, operations, charts, compared: (compared.who, with) }
-}
-
-pub(super) async fn save_pixels(svg: String, file: String, status: UseStateSetter<String>) {
-    /// Double resolution, so that the picture is sharp on a projector.
-    const SCALE: f64 = 2.0;
-    let url = match rasterize(&svg, SCALE).await {
-        Ok((canvas, _)) => canvas.to_data_url(),
-        Err(why) => Err(why),
-    };
-    status.set(match url {
-        Ok(url) => {
-            download_url(&file, &url);
-            saved_status(format!("Saved as {file}."))
+/// Renders a button that draws `picture` at the current moment and downloads it in `format`.
+fn save_button(props: &Props, picture: Picture, format: ImageFormat) -> Html {
+    let Props { handles, run_name, status } = props.clone();
+    let on_save = Callback::from(move |_: MouseEvent| {
+        let file = file_name(&format!("{run_name} {}", picture.name()), format.extension());
+        let options = picture_options(&handles);
+        let drawing = picture.draw(&*handles.session.exported(), &options, &run_name);
+        match drawing {
+            Ok(svg) => format.save(svg, file, &status),
+            Err(error) => status.set(error.to_string()),
         }
-        Err(_) => "This browser can't create a PNG. Save an SVG instead.".to_string(),
     });
+
+    let label = format.label();
+    row_button(label, format!("Save {} as {label}", picture.title()), on_save)
 }
 
-/// Draws an SVG on a new canvas at this scale. Fails with the browser's error if it can't.
+/// Collects the user's settings for each view, so that a picture matches what's on screen.
+fn picture_options(handles: &Handles) -> PictureOptions {
+    let Choices { spacetime, operations, compared, .. } = handles.choices.get();
+    let diff_base = compared.with.map_or(DiffBase::Pin, DiffBase::Node);
+    let charts = Some(handles.frame.span());
+    PictureOptions { spacetime, operations, charts, compared: (compared.who, diff_base) }
+}
+
+/// Converts a drawing to a PNG, downloads it as `file`, and reports the result in `status`.
+async fn save_png(svg: String, file: String, status: UseStateSetter<String>) {
+    let png_url = rasterize(&svg, PNG_SCALE).await.and_then(|(canvas, _)| canvas.to_data_url());
+    let Ok(png_url) = png_url else {
+        status.set("This browser can't create a PNG. Save an SVG instead.".to_string());
+        return;
+    };
+
+    download_url(&file, &png_url);
+    status.set(saved_as_status(&file));
+}
+
+/// Draws an SVG on a new canvas, at `scale` times its natural size.
 pub(super) async fn rasterize(
     svg: &str,
     scale: f64,
 ) -> Result<(HtmlCanvasElement, CanvasRenderingContext2d), JsValue> {
     let image = HtmlImageElement::new()?;
-    let data = String::from(js_sys::encode_uri_component(svg));
-    image.set_src(&format!("data:image/svg+xml,{data}"));
+    let encoded_svg = String::from(js_sys::encode_uri_component(svg));
+    image.set_src(&format!("data:image/svg+xml,{encoded_svg}"));
     JsFuture::from(image.decode()).await?;
+
+    let width = f64::from(image.natural_width()) * scale;
+    let height = f64::from(image.natural_height()) * scale;
     let document = dom::document().ok_or(JsValue::NULL)?;
     let canvas: HtmlCanvasElement = document.create_element("canvas")?.dyn_into()?;
-    let size = |side: u32| f64::from(side) * scale;
-    let (width, height) = (size(image.natural_width()), size(image.natural_height()));
-    // Both are at most a few thousand, so the casts are safe.
+    // Each side is at most a few thousand pixels, so the casts are safe.
     canvas.set_width(width as u32);
     canvas.set_height(height as u32);
-    let ctx = canvas.get_context("2d")?.ok_or(JsValue::NULL)?;
-    let ctx: CanvasRenderingContext2d = ctx.dyn_into()?;
-    ctx.draw_image_with_html_image_element_and_dw_and_dh(&image, 0.0, 0.0, width, height)?;
-    Ok((canvas, ctx))
+
+    let context = canvas.get_context("2d")?.ok_or(JsValue::NULL)?;
+    let context: CanvasRenderingContext2d = context.dyn_into()?;
+    context.draw_image_with_html_image_element_and_dw_and_dh(&image, 0.0, 0.0, width, height)?;
+    Ok((canvas, context))
 }

@@ -1,9 +1,8 @@
-//! The last few runs in IndexedDB (through the crate `idb`), each under its own id.
+//! The IndexedDB database that holds the most recent runs, keyed by their IDs.
 //!
-//! Every call may fail, since storage can be full, blocked, private or damaged; the page then says
-//! so and continues. A save never reads first, so a page that is unloading can issue the whole
-//! write before it ends. [`kvorum_playground::formats::entry`] ensures that two tabs never write
-//! under the same id.
+//! Any call can fail, because the browser's storage may be full, blocked, or damaged. Saving never
+//! reads first, so a closing tab can issue the whole write before it goes away. That's safe because
+//! [`kvorum_playground::formats::entry`] ensures that two tabs never write to the same ID.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -17,18 +16,19 @@ use wasm_bindgen::JsValue;
 
 use crate::model::run::saving::StoredRun;
 
-/// Beyond this many runs, the oldest is deleted.
+/// When there are more runs than this, the oldest ones are deleted.
 pub(crate) const MAX_RUNS: usize = 12;
 
-const DATABASE: &str = "kvorum";
-const STORE: &str = "runs";
+const DATABASE_NAME: &str = "kvorum";
+const DATABASE_VERSION: u32 = 1;
+const STORE_NAME: &str = "runs";
 
-/// An entry of the storage.
+/// A record in the database, which may or may not be a valid run.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct StoreEntry {
-    /// The key, of any kind.
+    /// The run's ID, or a key of any type if other software wrote the record.
     pub(crate) key: JsValue,
-    /// `None` if the entry can't be read, as when other software wrote it.
+    /// `None` if the record can't be read as a run.
     pub(crate) run: Option<StoredRun>,
 }
 
@@ -41,195 +41,208 @@ impl From<Error> for StorageError {
     }
 }
 
-/// The open storage; clones share it.
+/// An open connection to the database. Clones share the connection.
 #[derive(Clone)]
 pub(crate) struct RunStore(Rc<RefCell<Database>>);
 
 impl RunStore {
-    /// Opens the database, and creates it if needed. Fails if it is damaged or the browser has no
-    /// storage for this page, as in some private windows.
+    /// Opens the database, creating it if needed. Fails if it's damaged or if the browser provides
+    /// no storage, as in some private windows.
     pub(crate) async fn open() -> Result<Self, StorageError> {
-        Ok(Self(Rc::new(RefCell::new(Self::connect().await?))))
+        let database = Self::connect().await?;
+        Ok(Self(Rc::new(RefCell::new(database))))
     }
 
-    /// Replaces the connection, which iOS closes while a page is in the background.
+    /// Replaces the connection with a new one. iOS closes it while a tab is in the background.
     pub(crate) async fn reconnect(&self) -> Result<(), StorageError> {
         let database = Self::connect().await?;
-        self.0.replace(database).close();
+        let old_database = self.0.replace(database);
+        old_database.close();
         Ok(())
     }
 
-    fn begin(&self, mode: TransactionMode) -> Result<Transaction, Error> {
-        self.0.borrow().transaction(&[STORE], mode)
-    }
-
-    async fn begin_or_reconnect(&self, mode: TransactionMode) -> Result<Transaction, StorageError> {
-        if let Ok(transaction) = self.begin(mode) {
-            return Ok(transaction);
-        }
-        self.reconnect().await?;
-        Ok(self.begin(mode)?)
-    }
-
+    /// Opens a connection, and creates the object store if the database is new.
     async fn connect() -> Result<Database, StorageError> {
-        // Without the crate's builder, whose migrations a slow phone would have to compile for this
-        // one store.
-        let mut request = Factory::new()?.open(DATABASE, Some(1))?;
+        // We avoid `idb`'s builder, because a slow phone would have to compile its migration code.
+        let mut request = Factory::new()?.open(DATABASE_NAME, Some(DATABASE_VERSION))?;
         request.on_upgrade_needed(|event| {
-            let mut by_id = ObjectStoreParams::new();
-            by_id.key_path(Some(KeyPath::new_single("id")));
-            // Without the store, the first saving fails and says so.
-            let _ =
-                event.database().and_then(|database| database.create_object_store(STORE, by_id));
+            let mut params = ObjectStoreParams::new();
+            params.key_path(Some(KeyPath::new_single("id")));
+
+            // If this fails, so does the first save, which reports the problem to the user.
+            if let Ok(database) = event.database() {
+                let _ = database.create_object_store(STORE_NAME, params);
+            }
         });
         Ok(request.await?)
     }
 
-    /// Runs an empty transaction as a warm-up: the first one costs the browser more than later
-    /// ones.
-    pub(crate) async fn warm_up(&self) {
-        let Ok(transaction) = self.begin(TransactionMode::ReadOnly) else {
-            return;
-        };
-        drop(transaction.object_store(STORE));
-        let _ = end(transaction).await;
+    fn begin_transaction(&self, mode: TransactionMode) -> Result<Transaction, Error> {
+        self.0.borrow().transaction(&[STORE_NAME], mode)
     }
 
-    /// Atomically saves a run under its id, with the time `saved`, and deletes the entry that it
-    /// replaces. The write has been issued when this returns; await the future to learn whether it
-    /// succeeded.
+    /// Begins a transaction, reconnecting once in case the browser has closed the connection.
+    async fn begin_or_reconnect(&self, mode: TransactionMode) -> Result<Transaction, StorageError> {
+        if let Ok(transaction) = self.begin_transaction(mode) {
+            return Ok(transaction);
+        }
+        self.reconnect().await?;
+        Ok(self.begin_transaction(mode)?)
+    }
+
+    /// Runs an empty transaction ahead of time, because the first one is slower than later ones.
+    pub(crate) async fn warm_up(&self) {
+        let Ok(transaction) = self.begin_transaction(TransactionMode::ReadOnly) else { return };
+        drop(transaction.object_store(STORE_NAME));
+        let _ = outcome_of(transaction).await;
+    }
+
+    /// Atomically saves a run and deletes the entry that it replaces. The write has already been
+    /// issued when this returns, so await the future only to learn whether it succeeded.
     ///
-    /// Fails at once if the database is closed or refuses the run. The future fails if storage is
-    /// full or the write is aborted.
+    /// Fails immediately if the database is closed or rejects the run. The future fails if storage
+    /// is full or the write is aborted.
     pub(crate) fn save(
         &self,
         run: &StoredRun,
-        saved: f64,
+        saved_at_ms: f64,
     ) -> Result<impl Future<Output = Result<(), StorageError>> + use<>, StorageError> {
-        let transaction = self.begin(TransactionMode::ReadWrite)?;
-        let store = transaction.object_store(STORE)?;
-        // The transaction's outcome covers both requests.
-        store.put(&write(run, saved), None)?;
-        if let Some(old) = &run.replaces {
-            store.delete(Query::Key(JsValue::from_str(old)))?;
+        let transaction = self.begin_transaction(TransactionMode::ReadWrite)?;
+        let store = transaction.object_store(STORE_NAME)?;
+
+        // These requests aren't awaited, because the transaction's outcome covers both of them.
+        store.put(&to_record(run, saved_at_ms), None)?;
+        if let Some(old_id) = &run.replaces {
+            store.delete(Query::Key(JsValue::from_str(old_id)))?;
         }
-        Ok(end(transaction.commit()?))
+        Ok(outcome_of(transaction.commit()?))
     }
 
-    /// Deletes the idle runs and those beyond [`MAX_RUNS`], but never `new`. After a failure, some
-    /// may be deleted already.
-    pub(crate) async fn tidy(&self, new: &str) -> Result<(), StorageError> {
-        let all = self.list().await?.into_iter().filter_map(|stored| stored.run).collect();
-        for old in runs_to_evict(all, new) {
-            self.delete(&JsValue::from_str(&old)).await?;
+    /// Deletes the idle runs and the oldest runs beyond [`MAX_RUNS`], but never the new run. This
+    /// isn't atomic, so some runs may be gone even if it fails.
+    pub(crate) async fn prune(&self, new_run_id: &str) -> Result<(), StorageError> {
+        let runs = self.list().await?.into_iter().filter_map(|entry| entry.run).collect();
+        for id in runs_to_evict(runs, new_run_id) {
+            self.delete(&JsValue::from_str(&id)).await?;
         }
         Ok(())
     }
 
-    /// All entries, the newest first.
+    /// Returns all entries from newest to oldest, with the unreadable ones at the end.
     pub(crate) async fn list(&self) -> Result<Vec<StoreEntry>, StorageError> {
         let transaction = self.begin_or_reconnect(TransactionMode::ReadOnly).await?;
-        let store = transaction.object_store(STORE)?;
-        let (keys, values) = (store.get_all_keys(None, None)?, store.get_all(None, None)?);
-        let (keys, values) = (keys.await?, values.await?);
-        let stored = |(key, value)| StoreEntry { key, run: read(&value) };
-        let mut all: Vec<StoreEntry> = keys.into_iter().zip(values).map(stored).collect();
-        let saved = |stored: &StoreEntry| stored.run.as_ref().map_or(f64::MIN, |run| run.saved);
-        all.sort_by(|one, other| saved(other).total_cmp(&saved(one)));
-        Ok(all)
+        let store = transaction.object_store(STORE_NAME)?;
+        let keys_request = store.get_all_keys(None, None)?;
+        let records_request = store.get_all(None, None)?;
+        let keys = keys_request.await?;
+        let records = records_request.await?;
+
+        let to_entry = |(key, record)| StoreEntry { key, run: from_record(&record) };
+        let mut entries: Vec<StoreEntry> = keys.into_iter().zip(records).map(to_entry).collect();
+
+        let saved_at = |entry: &StoreEntry| entry.run.as_ref().map_or(f64::MIN, |run| run.saved);
+        entries.sort_by(|a, b| saved_at(b).total_cmp(&saved_at(a)));
+        Ok(entries)
     }
 
-    /// Finds the run with this id, or else one with the same `line`: another tab may have reopened
-    /// it under a new id.
+    /// Finds a run by its ID, or else by its lineage, because another tab may have reopened it
+    /// under a new ID.
     pub(crate) async fn find(
         &self,
         id: &str,
-        line: &str,
+        lineage: &str,
     ) -> Result<Option<StoredRun>, StorageError> {
         let transaction = self.begin_or_reconnect(TransactionMode::ReadOnly).await?;
-        let value = transaction.object_store(STORE)?.get(Query::Key(JsValue::from_str(id)))?;
-        if let Some(value) = value.await? {
-            return Ok(read(&value));
+        let key = Query::Key(JsValue::from_str(id));
+        let request = transaction.object_store(STORE_NAME)?.get(key)?;
+        if let Some(record) = request.await? {
+            return Ok(from_record(&record));
         }
-        let mut all = self.list().await?.into_iter().filter_map(|stored| stored.run);
-        Ok(all.find(|run| run.line == line))
+
+        let mut runs = self.list().await?.into_iter().filter_map(|entry| entry.run);
+        Ok(runs.find(|run| run.line == lineage))
     }
 
     pub(crate) async fn delete(&self, key: &JsValue) -> Result<(), StorageError> {
         let transaction = self.begin_or_reconnect(TransactionMode::ReadWrite).await?;
-        transaction.object_store(STORE)?.delete(Query::Key(key.clone()))?;
-        end(transaction.commit()?).await
+        transaction.object_store(STORE_NAME)?.delete(Query::Key(key.clone()))?;
+        outcome_of(transaction.commit()?).await
     }
 }
 
-/// Subscribes to the transaction's outcome now, not only when the future is first polled.
-fn end(transaction: Transaction) -> impl Future<Output = Result<(), StorageError>> {
-    let end = transaction.into_future();
-    async move { if end.await?.is_committed() { Ok(()) } else { Err(StorageError) } }
+/// Returns a future that succeeds if the transaction commits. This isn't an `async fn`, which would
+/// start listening only when it's first polled, and so could miss the outcome.
+fn outcome_of(transaction: Transaction) -> impl Future<Output = Result<(), StorageError>> {
+    let outcome = transaction.into_future();
+    async move { if outcome.await?.is_committed() { Ok(()) } else { Err(StorageError) } }
 }
 
-/// The ids to delete after `new` was saved: the idle runs, and the oldest beyond [`MAX_RUNS`].
-fn runs_to_evict(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
-    all.retain(|run| run.id != new);
-    all.sort_by(|one, other| other.saved.total_cmp(&one.saved));
-    let (idle, others): (Vec<StoredRun>, Vec<StoredRun>) =
-        all.into_iter().partition(|run| run.is_idle);
-    let old = others.into_iter().skip(MAX_RUNS - 1);
-    idle.into_iter().chain(old).map(|run| run.id).collect()
+/// Returns the IDs of the runs to delete after saving a new one. Those are the idle runs, which
+/// have no actions, and the oldest runs beyond [`MAX_RUNS`].
+fn runs_to_evict(mut runs: Vec<StoredRun>, new_run_id: &str) -> Vec<String> {
+    runs.retain(|run| run.id != new_run_id);
+    runs.sort_by(|a, b| b.saved.total_cmp(&a.saved));
+    let (idle_runs, used_runs): (Vec<StoredRun>, Vec<StoredRun>) =
+        runs.into_iter().partition(|run| run.is_idle);
+
+    // The new run counts toward the limit too.
+    let oldest_runs = used_runs.into_iter().skip(MAX_RUNS - 1);
+    idle_runs.into_iter().chain(oldest_runs).map(|run| run.id).collect()
 }
 
-/// A run as JSON, for session storage.
-pub(crate) fn to_text(run: &StoredRun, saved: f64) -> Option<String> {
-    JSON::stringify(&write(run, saved)).ok().map(String::from)
+/// Serializes a run's record as one line of JSON, for the backup in session storage.
+pub(crate) fn to_json(run: &StoredRun, saved_at_ms: f64) -> Option<String> {
+    JSON::stringify(&to_record(run, saved_at_ms)).ok().map(String::from)
 }
 
-/// Reads what [`to_text`] has written.
-pub(crate) fn from_text(text: &str) -> Option<StoredRun> {
-    read(&JSON::parse(text).ok()?)
+pub(crate) fn from_json(json: &str) -> Option<StoredRun> {
+    from_record(&JSON::parse(json).ok()?)
 }
 
-/// A database key as text: `7`, `"x"`.
-pub(crate) fn key_words(key: &JsValue) -> String {
-    let words = JSON::stringify(key).ok().and_then(|words| words.as_string());
-    words.unwrap_or_default()
+/// Formats a database key of any type for display, such as `7` or `"x"`.
+pub(crate) fn format_key(key: &JsValue) -> String {
+    JSON::stringify(key).ok().and_then(|json| json.as_string()).unwrap_or_default()
 }
 
-/// The fields are written and read by hand: `serde-wasm-bindgen` rejects a whole entry for one
-/// field of the wrong type, and adds 2 KB (brotli) to the module.
-fn write(run: &StoredRun, saved: f64) -> JsValue {
-    let object = Object::new();
-    let text = |text: &str| JsValue::from_str(text);
+/// Converts a run into the JavaScript object that the database stores.
+///
+/// Records are converted by hand, because `serde-wasm-bindgen` rejects a whole record if one field
+/// has the wrong type, and it would add 2 KB to the compressed download.
+fn to_record(run: &StoredRun, saved_at_ms: f64) -> JsValue {
     let fields = [
-        ("id", text(&run.id)),
-        ("line", text(&run.line)),
-        ("name", text(&run.name)),
-        ("saved", JsValue::from_f64(saved)),
-        ("about", text(&run.about)),
+        ("id", JsValue::from_str(&run.id)),
+        ("line", JsValue::from_str(&run.line)),
+        ("name", JsValue::from_str(&run.name)),
+        ("saved", JsValue::from_f64(saved_at_ms)),
+        ("about", JsValue::from_str(&run.about)),
         ("idle", JsValue::from_bool(run.is_idle)),
-        ("text", text(&run.text)),
+        ("text", JsValue::from_str(&run.text)),
     ];
-    let replaces = run.replaces.iter().map(|old| ("replaces", text(old)));
-    for (name, value) in fields.into_iter().chain(replaces) {
-        // A plain object takes every field.
-        let _ = Reflect::set(&object, &text(name), &value);
+    let optional_field = run.replaces.iter().map(|old_id| ("replaces", JsValue::from_str(old_id)));
+
+    let record = Object::new();
+    for (name, value) in fields.into_iter().chain(optional_field) {
+        // Setting a property on a plain object can't fail.
+        let _ = Reflect::set(&record, &JsValue::from_str(name), &value);
     }
-    object.into()
+    record.into()
 }
 
-/// An entry without an id or without a text can't be opened. Any other field that is missing or of
-/// another kind is empty.
-fn read(value: &JsValue) -> Option<StoredRun> {
-    let get = |name: &str| Reflect::get(value, &JsValue::from_str(name)).unwrap_or_default();
-    let text = |name: &str| get(name).as_string();
-    let id = text("id")?;
+/// Converts a database record into a run, or returns `None` if it has no ID or no text. Any other
+/// field gets a default value if it's missing or has the wrong type.
+fn from_record(record: &JsValue) -> Option<StoredRun> {
+    let field = |name: &str| Reflect::get(record, &JsValue::from_str(name)).unwrap_or_default();
+    let string_field = |name: &str| field(name).as_string();
+
+    let id = string_field("id")?;
     Some(StoredRun {
-        line: text("line").unwrap_or_else(|| id.clone()),
+        line: string_field("line").unwrap_or_else(|| id.clone()),
         id,
-        name: text("name").unwrap_or_default(),
-        saved: get("saved").as_f64().unwrap_or_default(),
-        about: text("about").unwrap_or_default(),
-        is_idle: get("idle").as_bool().unwrap_or_default(),
-        replaces: text("replaces"),
-        text: text("text")?,
+        name: string_field("name").unwrap_or_default(),
+        saved: field("saved").as_f64().unwrap_or_default(),
+        about: string_field("about").unwrap_or_default(),
+        is_idle: field("idle").as_bool().unwrap_or_default(),
+        replaces: string_field("replaces"),
+        text: string_field("text")?,
     })
 }

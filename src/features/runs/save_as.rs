@@ -1,4 +1,4 @@
-//! Exports the run in formats for other tools.
+//! The *Save as…* list, which exports the run in formats that other tools can read.
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_playground::Format;
@@ -8,17 +8,17 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, UseStateSetter, component, html};
 
-use crate::browser::download::{download, file_name, saved_status};
+use crate::browser::download::{download, file_name};
 use crate::features::runs::pictures::Pictures;
+use crate::features::runs::rows::{row_button, saved_as_status};
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) handles: Handles,
-    /// The name of the run; empty if it has none.
+    /// The run's name. If it's empty, files are named after the run's title.
     pub(crate) name: String,
-    /// Sets the status message.
     pub(crate) status: UseStateSetter<String>,
 }
 
@@ -29,15 +29,17 @@ enum SaveFormat {
 }
 
 impl SaveFormat {
-    /// The format's title, purpose and file extension.
-    fn about(self) -> (&'static str, &'static str, &'static str) {
+    fn title(self) -> &'static str {
         match self {
-            Self::Text(format) => (format.title(), format.purpose(), format.extension()),
-            Self::Storyboard => (
-                "Storyboard",
-                "Captioned pictures of the key moments, for printing or handouts.",
-                "html",
-            ),
+            Self::Text(format) => format.title(),
+            Self::Storyboard => "Storyboard",
+        }
+    }
+
+    fn purpose(self) -> &'static str {
+        match self {
+            Self::Text(format) => format.purpose(),
+            Self::Storyboard => "Captioned pictures of the key moments, for printing or handouts.",
         }
     }
 }
@@ -45,117 +47,127 @@ impl SaveFormat {
 /// The collapsible list of export formats.
 #[component]
 pub(crate) fn SaveAs(props: &Props) -> Html {
-    let session = &props.handles.session;
-    let title = if props.name.is_empty() { session.exported().title() } else { props.name.clone() };
+    let Props { handles, name, status } = props;
+    let session = &handles.session;
+    let run_name = if name.is_empty() { session.exported().title() } else { name.clone() };
+    let subject = if session.observed().is_some() { "the recording" } else { "this branch" };
 
-    let row = |form: SaveFormat| {
-        let (what, purpose, _) = form.about();
-        let onclick = {
-            let session = session.clone();
-            let name = title.clone();
-            let status = props.status.clone();
-            Callback::from(move |_: MouseEvent| save(&session, &name, form, status.clone()))
-        };
-        html! {
-            <li key={what}>
-                <div><b>{ what }</b><small>{ purpose }</small></div>
-                <button
-                    type="button"
-                    class="button compact"
-                    {onclick}
-                    aria-label={format!("Save {what}")}
-                >
-                    { "Save" }
-                </button>
-            </li>
-        }
-    };
-
-    let forms = Format::ALL.map(SaveFormat::Text).into_iter();
-    let forms = forms.chain([SaveFormat::Storyboard]);
-    let what = if session.observed().is_some() { "the recording" } else { "this branch" };
+    let formats = Format::ALL.map(SaveFormat::Text).into_iter().chain([SaveFormat::Storyboard]);
+    let rows = formats.map(|format| format_row(props, &run_name, format));
 
     html! {
         <details class="save-as">
             <summary>{ "Save as…" }</summary>
             <p class="quiet">
-                { format!("Export {what} for use in other tools, from the start up to the moment \
-                    shown.") }
+                { format!("Export {subject} for use in other tools, from the start up to the \
+                    moment shown.") }
             </p>
             <ul role="list" class="lined-list run-list">
-                { for forms.map(row) }
+                { for rows }
                 <Pictures
-                    handles={props.handles.clone()}
-                    name={title.clone()}
-                    status={props.status.clone()}
+                    handles={handles.clone()}
+                    run_name={run_name.clone()}
+                    status={status.clone()}
                 />
             </ul>
         </details>
     }
 }
 
-/// The progress of an export, which is written in slices because a long run takes a while.
+/// Renders a format's description, with a button that exports the run in that format.
+fn format_row(props: &Props, run_name: &str, format: SaveFormat) -> Html {
+    let session = props.handles.session.clone();
+    let status = props.status.clone();
+    let run_name = run_name.to_string();
+    let on_save = Callback::from(move |_: MouseEvent| match format {
+        SaveFormat::Text(format) => save_text(&session, &run_name, format, status.clone()),
+        SaveFormat::Storyboard => save_storyboard(&session, &run_name, status.clone()),
+    });
+
+    let title = format.title();
+    html! {
+        <li key={title}>
+            <div><b>{ title }</b><small>{ format.purpose() }</small></div>
+            { row_button("Save", format!("Save {title}"), on_save) }
+        </li>
+    }
+}
+
+/// The result of one step of an export. A long run takes many steps.
 enum ExportProgress {
-    /// In percent.
-    Partly(u64),
-    /// The finished files: for each, a suffix for its name, and its text.
-    Whole(Vec<(String, String)>),
+    Working { percent: u64 },
+    Finished(Vec<ExportedFile>),
 }
 
-/// Writes the file, and offers it.
-fn save(session: &Session, name: &str, form: SaveFormat, status: UseStateSetter<String>) {
-    let (name, extension) = (name.to_string(), form.about().2);
-    let file = {
-        let name = name.clone();
-        move |part: &str| file_name(&format!("{name} {part}"), extension)
+struct ExportedFile {
+    /// Added to the run's name, to tell the files of one export apart.
+    name_suffix: String,
+    text: String,
+}
+
+/// Starts exporting the run in a text format, which may produce several files.
+fn save_text(session: &Session, run_name: &str, format: Format, status: UseStateSetter<String>) {
+    let mut export = session.exported().export(format);
+    let step = move || -> Result<ExportProgress, String> {
+        let Some(text) = export.go_on().map_err(|too_long| too_long.to_string())? else {
+            return Ok(ExportProgress::Working { percent: export.percent() });
+        };
+
+        let to_file = |(suffix, text): &(String, &str)| ExportedFile {
+            name_suffix: suffix.clone(),
+            text: (*text).to_string(),
+        };
+        let files = format.files(&text).iter().map(to_file).collect();
+        Ok(ExportProgress::Finished(files))
     };
-    match form {
-        SaveFormat::Text(format) => {
-            let mut export = session.exported().export(format);
-            spawn_local(write(file, status, move || {
-                let text = export.go_on().map_err(|too_long| too_long.to_string())?;
-                let Some(text) = text else { return Ok(ExportProgress::Partly(export.percent())) };
-                let files = format.files(&text);
-                let named = |(part, text): &(String, &str)| (part.clone(), (*text).to_string());
-                Ok(ExportProgress::Whole(files.iter().map(named).collect()))
-            }));
-        }
-        SaveFormat::Storyboard => {
-            let mut sketch = session.exported().storyboard();
-            spawn_local(write(file, status, move || {
-                Ok(match sketch.go_on() {
-                    Some(instants) => {
-                        ExportProgress::Whole(vec![(String::new(), storyboard(&name, &instants))])
-                    }
-                    None => ExportProgress::Partly(sketch.percent()),
-                })
-            }));
-        }
-    }
+
+    spawn_local(run_export(run_name.to_string(), format.extension(), status, step));
 }
 
-async fn write(
-    file: impl Fn(&str) -> String,
+/// Starts exporting the run's key moments as an HTML page.
+fn save_storyboard(session: &Session, run_name: &str, status: UseStateSetter<String>) {
+    let title = run_name.to_string();
+    let mut export = session.exported().storyboard();
+    let step = move || -> Result<ExportProgress, String> {
+        let Some(moments) = export.go_on() else {
+            return Ok(ExportProgress::Working { percent: export.percent() });
+        };
+
+        let file = ExportedFile { name_suffix: String::new(), text: storyboard(&title, &moments) };
+        Ok(ExportProgress::Finished(vec![file]))
+    };
+
+    spawn_local(run_export(run_name.to_string(), "html", status, step));
+}
+
+/// Calls `step` until the export is finished, showing the progress in `status`, and then downloads
+/// its files.
+async fn run_export(
+    run_name: String,
+    extension: &'static str,
     status: UseStateSetter<String>,
-    mut go_on: impl FnMut() -> Result<ExportProgress, String>,
+    mut step: impl FnMut() -> Result<ExportProgress, String>,
 ) {
-    loop {
-        match go_on() {
-            Ok(ExportProgress::Partly(percent)) => {
-                status.set(format!("Writing {}: {percent}%", file("")))
+    let name_with_suffix = |suffix: &str| file_name(&format!("{run_name} {suffix}"), extension);
+
+    let files = loop {
+        match step() {
+            Ok(ExportProgress::Working { percent }) => {
+                status.set(format!("Writing {}: {percent}%", name_with_suffix("")));
             }
-            Ok(ExportProgress::Whole(files)) if files.is_empty() => {
-                return status.set("No client has sent a request yet.".to_string());
-            }
-            Ok(ExportProgress::Whole(files)) => {
-                let names: Vec<String> = files.iter().map(|(part, _)| file(part)).collect();
-                for (name, (_, text)) in names.iter().zip(&files) {
-                    download(name, text);
-                }
-                return status.set(saved_status(format!("Saved as {}.", names.join(", "))));
-            }
-            Err(why) => return status.set(sentence(&why)),
+            Ok(ExportProgress::Finished(files)) => break files,
+            Err(error) => return status.set(sentence(&error)),
         }
+        // Let the browser render and handle input between steps.
         TimeoutFuture::new(0).await;
+    };
+    if files.is_empty() {
+        return status.set("No client has sent a request yet.".to_string());
     }
+
+    let names: Vec<String> = files.iter().map(|file| name_with_suffix(&file.name_suffix)).collect();
+    for (name, file) in names.iter().zip(&files) {
+        download(name, &file.text);
+    }
+    status.set(saved_as_status(&names.join(", ")));
 }

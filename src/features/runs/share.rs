@@ -16,7 +16,7 @@ use yew::{
 
 use crate::browser::download::saved_status;
 use crate::browser::public_address;
-use crate::features::runs::embed::{Embed, fragment};
+use crate::features::runs::embed::{Embed, run_fragment};
 use crate::features::runs::files;
 use crate::features::runs::introduction::IntroductionFields;
 use crate::features::runs::share_lesson::{LessonLink, SharedLesson};
@@ -31,9 +31,12 @@ use crate::ui::widgets::link::{
     MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_render_again,
 };
 
-const ABOUT_GO_CODE: &str = "The link doesn't include your Go code, so recipients also need the \
+const GO_MODULE_NOTE: &str = "The link doesn't include your Go code, so recipients also need the \
     module, which you can save under Code. If you save the run as a file, they can open it as a \
     trace without the module.";
+
+const OPENABLE_FILE_TYPES: &str =
+    ".kvorum,.js,.wasm,.trace,.log,.ndjson,.jsonl,.patterns,.txt,text/plain";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -44,41 +47,51 @@ pub(crate) struct Props {
 /// What the link opens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Target {
-    /// `None` links to the run.
+    /// The chosen link to the lesson, or `None` to link to the run.
     lesson: Option<LessonLink>,
-    /// Where the run starts.
+    /// Where playback starts if the link leads to the run.
     start: LinkStart,
 }
 
-/// The query and the fragment of the link to the run as it is now, or to a lesson.
-fn link_to(session: &Session, Target { lesson, start }: &Target) -> String {
-    let mode = session.state().appearance.chosen_mode().map(|mode| format!("mode={}", mode.name()));
-    let (query, fragment) = match lesson {
+/// Returns the query and the fragment of a link to `target`. The query includes the mode that the
+/// user has chosen, if any.
+fn link_to(session: &Session, target: &Target) -> String {
+    let (mut query, fragment) = match &target.lesson {
         Some(lesson) => (lesson.query.clone(), lesson.fragment.clone()),
-        None => (Vec::new(), Some(fragment(session, *start))),
+        None => (Vec::new(), Some(run_fragment(session, target.start))),
     };
-    let query: Vec<String> = query.into_iter().chain(mode).collect();
+    if let Some(mode) = session.state().appearance.chosen_mode() {
+        query.push(format!("mode={}", mode.name()));
+    }
+
     let query = if query.is_empty() { String::new() } else { format!("?{}", query.join("&")) };
     let fragment = fragment.map(|fragment| format!("#{fragment}")).unwrap_or_default();
     query + &fragment
 }
 
-/// Returns what the standalone HTML file opens with. That's the same as `link`, except that a
-/// walkthrough never includes its private notes.
-fn content(session: &Session, target: &Target, link: &str) -> Callback<(), Content> {
-    let (session, target, link) = (session.clone(), target.clone(), link.to_string());
+/// Returns what the standalone HTML file opens with, which is normally the same as `link`.
+fn standalone_content(session: &Session, target: &Target, link: &str) -> Callback<(), Content> {
+    let session = session.clone();
+    let target = target.clone();
+    let link = link.to_string();
+
     Callback::from(move |()| {
-        if let Some(shared) = SharedLesson::of(&session).filter(|_| target.lesson.is_some()) {
-            let public = Target { lesson: shared.talk_link().or(target.lesson.clone()), ..target };
-            return Content::of_link(&shared.lesson.heading.title, link_to(&session, &public));
+        // The file never includes a walkthrough's private notes, even if the link does.
+        if target.lesson.is_some()
+            && let Some(shared) = SharedLesson::active(&session)
+        {
+            let lesson = shared.public_walkthrough_link().or(target.lesson.clone());
+            let public_link = link_to(&session, &Target { lesson, start: target.start });
+            return Content::of_link(&shared.lesson.heading.title, public_link);
         }
+
+        // If a link can't hold the run, pack its current branch as a file instead.
         let playground = session.playground();
         if playground.base().is_some() || link.len() >= LIMITS.link {
-            return Content::of_file(
-                playground.title(),
-                playground.saved_run().shown_alone().to_string(),
-            );
+            let current_branch = playground.saved_run().shown_alone().to_string();
+            return Content::of_file(playground.title(), current_branch);
         }
+
         Content::of_link(playground.title(), link.clone())
     })
 }
@@ -89,53 +102,58 @@ pub(crate) fn Share(props: &Props) -> Html {
     let status = use_state(String::new);
     let is_embed_open = use_state(|| false);
     let on_address = use_render_again();
-
-    let lesson = use_memo((), |()| SharedLesson::of(session));
-    let lesson = lesson.as_ref().as_ref();
+    let lesson = use_memo((), |()| SharedLesson::active(session));
+    let lesson = (*lesson).as_ref();
+    // During a walkthrough, link to it by default, because a link to its run has no captions.
     let target = use_state(|| Target {
-        lesson: lesson.and_then(SharedLesson::talk_link),
+        lesson: lesson.and_then(SharedLesson::public_walkthrough_link),
         start: props.choices.get().link_start,
     });
-    let start = target.start;
-    let talk = if target.lesson.is_some() { lesson.filter(|it| it.is_talk()) } else { None };
-
     // The link is kept in a state, so that it doesn't change while the cluster keeps running.
     let relative_link = use_state(|| link_to(session, &target));
+
+    let start = target.start;
+    let links_to_run = target.lesson.is_none();
+    let walkthrough = if links_to_run { None } else { lesson.filter(|it| it.is_walkthrough()) };
+    let is_walkthrough = walkthrough.is_some();
     let link = public_address::link(&relative_link);
+    // A run that continues from a base can't be linked to or embedded.
     let has_base = session.playground().base().is_some();
     let has_link = link.len() <= MAX_LINK_BYTES && !has_base;
+    let content = standalone_content(session, &target, &relative_link);
 
     let on_target = on_target(props, relative_link.setter(), status.setter(), target.setter());
     let on_start = on_target.reform(|start| Target { lesson: None, start });
     let on_lesson = on_target.reform(move |lesson| Target { lesson, start });
-    let on_save = on_save(session.clone(), talk.cloned(), status.setter());
+    let on_save = on_save(session.clone(), walkthrough.cloned(), status.setter());
+    let on_embed = if has_base { None } else { Some(toggle(&is_embed_open)) };
 
     html! {
         <Dialog
             class="dialog at-top share"
             id="share-title"
-            title={if talk.is_some() { "Share this walkthrough" } else { "Share this run" }}
+            title={if is_walkthrough { "Share this walkthrough" } else { "Share this run" }}
             on_close={closer(session)}
         >
-            { lesson.map(|shared| shared.destinations(target.lesson.as_ref(), &on_lesson)) }
+            { lesson.map(|shared| shared.link_choices(target.lesson.as_ref(), &on_lesson)) }
             if has_link {
                 <ShareLink link={link.clone()} />
             } else {
-                <p class="problem">{ why_no_link(&link, talk.is_some(), has_base) }</p>
+                <p class="problem">{ no_link_message(&link, is_walkthrough, has_base) }</p>
             }
-            if target.lesson.is_none() {
-                if !has_base { { about_run(session, start) } }
+            if links_to_run {
+                if !has_base { { run_link_description(session, start) } }
                 <IntroductionFields session={session.clone()} {start} on_change={on_start} />
             }
-            <HandOut content={content(session, &target, &relative_link)} {on_address} {has_link} />
+            <HandOut {content} {on_address} {has_link} />
             { lesson.map(|shared| slides(shared, status.setter())) }
-            if !has_base { { small_print(session, &link, target.lesson.is_none()) } }
-            { footer(session, &status, on_save, (!has_base).then(|| toggle(&is_embed_open))) }
+            if !has_base { { small_print(session, &link, links_to_run) } }
+            { footer(session, &status, on_save, on_embed) }
             if *is_embed_open {
                 <Embed
                     session={session.clone()}
                     {start}
-                    talk={talk.and_then(SharedLesson::to_embed)}
+                    walkthrough={walkthrough.and_then(SharedLesson::to_embed)}
                     on_close={switch_off(&is_embed_open)}
                 />
             }
@@ -143,20 +161,21 @@ pub(crate) fn Share(props: &Props) -> Html {
     }
 }
 
-/// Points the link at another target, and remembers where the run starts.
+/// Returns a callback that rebuilds the link for a new target. It also remembers the starting point
+/// for the next time the dialog opens.
 fn on_target(
     props: &Props,
     link: UseStateSetter<String>,
     status: UseStateSetter<String>,
-    chosen: UseStateSetter<Target>,
+    target: UseStateSetter<Target>,
 ) -> Callback<Target> {
     let session = props.session.clone();
     let choices = props.choices.clone();
-    Callback::from(move |target: Target| {
-        link.set(link_to(&session, &target));
+    Callback::from(move |new_target: Target| {
+        link.set(link_to(&session, &new_target));
         status.set(String::new());
-        choices.change(|choices| choices.link_start = target.start);
-        chosen.set(target);
+        choices.change(|choices| choices.link_start = new_target.start);
+        target.set(new_target);
     })
 }
 
@@ -188,7 +207,7 @@ fn ShareLink(ShareLinkProps { link }: &ShareLinkProps) -> Html {
     }
 }
 
-/// Renders the link's length and, if it leads to the run, the digest that identifies the run's state.
+/// Renders the link's length and, if it leads to the run, the digest of the cluster's state.
 fn small_print(session: &Session, link: &str, links_to_run: bool) -> Html {
     html! {
         <small>
@@ -231,13 +250,13 @@ fn slides(shared: &SharedLesson, status: UseStateSetter<String>) -> Html {
         <Slides
             lesson={Rc::clone(&shared.lesson)}
             feedback={Rc::clone(&shared.feedback)}
-            number={shared.number}
+            step_number={shared.step_number}
             {status}
         />
     }
 }
 
-fn why_no_link(link: &str, is_talk: bool, has_base: bool) -> String {
+fn no_link_message(link: &str, is_walkthrough: bool, has_base: bool) -> String {
     if has_base {
         return "This cluster has too much data and history for a link. Save it as a file instead."
             .into();
@@ -245,36 +264,36 @@ fn why_no_link(link: &str, is_talk: bool, has_base: bool) -> String {
     format!(
         "A link to this {} would be {} long, and many apps truncate long links. Save it as a file \
          instead.",
-        if is_talk { "walkthrough" } else { "run" },
+        if is_walkthrough { "walkthrough" } else { "run" },
         counted(link.len() as u64, "character", "characters")
     )
 }
 
-/// Saves the talk as a file, or else the run.
+/// Returns a callback that downloads the walkthrough if one is being shared, or else the run.
 fn on_save(
     session: Session,
-    talk: Option<SharedLesson>,
+    walkthrough: Option<SharedLesson>,
     status: UseStateSetter<String>,
 ) -> Callback<MouseEvent> {
     Callback::from(move |_| {
-        let what = match &talk {
-            Some(talk) => {
-                talk.save();
-                "the walkthrough with your notes"
-            }
-            None => {
-                let name = session.state().saved_as().map(|entry| entry.name.clone());
-                files::save(&session, &name.unwrap_or_else(|| session.playground().title()));
-                "the run with all its branches"
-            }
+        let saved = if let Some(walkthrough) = &walkthrough {
+            walkthrough.save_walkthrough();
+            "the walkthrough with your notes"
+        } else {
+            let stored_name = session.state().saved_as().map(|entry| entry.name.clone());
+            let name = stored_name.unwrap_or_else(|| session.playground().title());
+            files::save(&session, &name);
+            "the run with all its branches"
         };
+
         status.set(saved_status(format!(
-            "Saved {what}. To open it later, click “Open a file…” or drop the file onto this page."
+            "Saved {saved}. To open it later, click “Open a file…” or drop the file onto this page."
         )));
     })
 }
 
-fn about_changed_rules(session: &Session) -> Html {
+/// Lists the rules that the run changes, if any, as a warning unless they're all optional.
+fn changed_rules_note(session: &Session) -> Html {
     let changes = session.playground().recording().modified();
     if changes.is_empty() {
         return Html::default();
@@ -289,14 +308,15 @@ fn about_changed_rules(session: &Session) -> Html {
     html! { <p class="message-box" data-tone="fault"><b>{ "Modified: " }</b>{ warning }</p> }
 }
 
-fn about_run(session: &Session, start: LinkStart) -> Html {
+/// Describes what a link to the run contains, and what its recipients need to know.
+fn run_link_description(session: &Session, start: LinkStart) -> Html {
     let events = session.playground().instant().events;
     let contents = format!(
         "The link contains every action in this branch and your current position ({} of cluster \
          time, after {}). {}",
         clock_text(session.now()),
         counted(events, "event", "events"),
-        first_seen(start)
+        start_description(start)
     );
     let has_module =
         session.playground().program().is_some_and(|program| program.source.module().is_some());
@@ -304,13 +324,12 @@ fn about_run(session: &Session, start: LinkStart) -> Html {
     html! {
         <>
             <p>{ contents }</p>
-            if has_module { <p>{ ABOUT_GO_CODE }</p> } else { { about_changed_rules(session) } }
+            if has_module { <p>{ GO_MODULE_NOTE }</p> } else { { changed_rules_note(session) } }
         </>
     }
 }
 
-/// Describes the instant at which the link opens.
-fn first_seen(start: LinkStart) -> &'static str {
+fn start_description(start: LinkStart) -> &'static str {
     match start {
         LinkStart::Shared => "It opens at this exact moment.",
         LinkStart::Beginning => "It opens at the beginning.",
@@ -318,13 +337,13 @@ fn first_seen(start: LinkStart) -> &'static str {
     }
 }
 
-/// The button that opens files of any kind, and then closes its dialog.
+/// Renders the *Open a file…* button, which calls `on_close` once the user has chosen some files.
 pub(crate) fn open_button(session: &Session, on_close: Callback<()>) -> Html {
-    const KINDS: &str = ".kvorum,.js,.wasm,.trace,.log,.ndjson,.jsonl,.patterns,.txt,text/plain";
     let session = session.clone();
-    file_button("Open a file…", Some(KINDS), true, move |chosen| {
-        if !chosen.is_empty() {
-            files::open_all(session.clone(), chosen);
+    let allows_multiple = true;
+    file_button("Open a file…", Some(OPENABLE_FILE_TYPES), allows_multiple, move |chosen_files| {
+        if !chosen_files.is_empty() {
+            files::open_all(session.clone(), chosen_files);
             on_close.emit(());
         }
     })

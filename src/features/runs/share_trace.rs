@@ -23,12 +23,12 @@ pub(crate) struct Props {
 pub(crate) fn ShareTrace(props: &Props) -> Html {
     let session = &props.handles.session;
     let status = use_state(String::new);
-    let name = session.exported().title();
-    let on_save = callback(session.clone(), |session, _| session.save_recording());
-
     // A live cluster keeps changing, so the link is only made once, when the dialog opens.
     let link = use_memo((), |()| link_to_recording(session));
     let opened_at = use_memo((), |()| session.now());
+
+    let name = session.exported().title();
+    let on_save = callback(session.clone(), |session, _| session.save_recording());
 
     html! {
         <Dialog
@@ -45,17 +45,9 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
                     audience={Audience::Anybody { title: name.clone() }}
                     file={file_name(&name, "txt")}
                 />
-                <p>
-                    { format!("The link contains everything recorded from {name}, including all \
-                        keys, values, and printed output. It opens at the current moment ({}) and \
-                        works without the cluster.", clock_text(*opened_at)) }
-                </p>
+                <p>{ link_description(&name, &clock_text(*opened_at)) }</p>
             } else {
-                <p class="problem">
-                    { format!("A link to this recording would be more than {} characters long, and \
-                        many apps truncate long links. Save the recording as a file \
-                        instead.", grouped(MAX_LINK_BYTES as u64)) }
-                </p>
+                <p class="problem">{ link_too_long_message() }</p>
             }
             <SaveAs handles={props.handles.clone()} {name} status={status.setter()} />
             <div class="dialog-foot">
@@ -77,4 +69,20 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
 fn link_to_recording(session: &Session) -> Option<String> {
     let link = format!("#{}", session.state().observation()?.to_fragment()?);
     (link.len() <= MAX_LINK_BYTES).then_some(link)
+}
+
+fn link_description(cluster_name: &str, current_time: &str) -> String {
+    format!(
+        "The link contains everything recorded from {cluster_name}, including all keys, values, \
+         and printed output. It opens at the current moment ({current_time}) and works without the \
+         cluster."
+    )
+}
+
+fn link_too_long_message() -> String {
+    format!(
+        "A link to this recording would be more than {} characters long, and many apps truncate \
+         long links. Save the recording as a file instead.",
+        grouped(MAX_LINK_BYTES as u64)
+    )
 }

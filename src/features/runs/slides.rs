@@ -1,5 +1,5 @@
-//! Exports the active lesson with its captions: as a deck, a picture of a step, or a film of
-//! several steps.
+//! Exports the active lesson with its captions, as a slide deck, a picture of one step, or an
+//! animation of several steps.
 
 use std::rc::Rc;
 
@@ -8,50 +8,54 @@ use kvorum_playground::Playground;
 use kvorum_render::drawing::lesson::deck::deck;
 use kvorum_render::drawing::lesson::slide::{SLIDE, caption_of, slide};
 use kvorum_render::format::sentences::sentence;
-use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html, use_state};
 
 use crate::browser::download::{download, file_name, saved_status};
 use crate::features::runs::film::{FRAMES_PER_SECOND, Scene, use_film_button};
-use crate::features::runs::pictures::save_pixels;
+use crate::features::runs::pictures::ImageFormat;
+use crate::features::runs::rows::row_button;
 use crate::ui::widgets::events::{selected_index, set_state};
 
-/// How long a film shows each step.
+/// How long an animation shows each step.
 const STEP_SECS: u32 = 4;
 
-const ABOUT_DECK: &str =
+const DECK_DESCRIPTION: &str =
     "One slide per step, in a single file that works offline and prints one slide per page.";
 
-/// Saves a lesson that has been played.
-type Export = Box<dyn Fn(&Lesson, &[PlayedStep])>;
+/// A function that saves a file, given a lesson and the result of running each of its steps.
+type SaveLesson = Box<dyn Fn(&Lesson, &[PlayedStep])>;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) lesson: Rc<Lesson>,
     pub(super) feedback: Rc<Feedback>,
-    /// The current step, from 1.
-    pub(super) number: usize,
-    /// Sets the status message.
+    /// The current step, counting from 1.
+    pub(super) step_number: usize,
     pub(super) status: UseStateSetter<String>,
 }
 
+/// The list of ways to export a lesson with its captions.
 #[component]
 pub(super) fn Slides(props: &Props) -> Html {
-    let Props { lesson, number, status, .. } = props;
-    let place = number - 1;
-    let (shown, from, to) = (use_state(|| place), use_state(|| place), use_state(|| place));
-    let title = &lesson.heading.title;
-    let film = {
-        let (lesson, range) = (Rc::clone(lesson), ((*from).min(*to), (*from).max(*to)));
-        use_film_button(
-            file_name(title, "gif"),
-            status.clone(),
-            Box::new(move || scenes(&lesson, range)),
-        )
-    };
-    let count = lesson.steps.len();
-    let about_film = format!("An animated GIF with captions, {STEP_SECS} seconds per step.");
+    let current_step = props.step_number - 1;
+    let picture_step = use_state(|| current_step);
+    let from_step = use_state(|| current_step);
+    let to_step = use_state(|| current_step);
+
+    // The user may choose the two ends of the animation in either order.
+    let first_step = (*from_step).min(*to_step);
+    let last_step = (*from_step).max(*to_step);
+    let lesson = Rc::clone(&props.lesson);
+    let film_button = use_film_button(
+        file_name(&props.lesson.heading.title, "gif"),
+        props.status.clone(),
+        Box::new(move || lesson_scenes(&lesson, first_step, last_step)),
+    );
+
+    let step_count = props.lesson.steps.len();
+    let film_description = format!("An animated GIF with captions, {STEP_SECS} seconds per step.");
+
     html! {
         <ul role="list" class="lined-list run-list" aria-label="With captions">
             { deck_row(props) }
@@ -59,105 +63,104 @@ pub(super) fn Slides(props: &Props) -> Html {
                 <div>
                     <span>
                         <b>{ "Picture of step " }</b>
-                        { step_choice("Step to save as a picture", count, &shown) }
+                        { step_select("Step to save as a picture", step_count, &picture_step) }
                     </span>
                     <small>{ "The cluster view and its caption." }</small>
                 </div>
-                { picture_button(props, *shown, "SVG") }
-                { picture_button(props, *shown, "PNG") }
+                { picture_button(props, *picture_step, ImageFormat::Svg) }
+                { picture_button(props, *picture_step, ImageFormat::Png) }
             </li>
             <li>
                 <div>
                     <span>
                         <b>{ "Animation of steps " }</b>
-                        { step_choice("First animated step", count, &from) }
+                        { step_select("First animated step", step_count, &from_step) }
                         { " to " }
-                        { step_choice("Last animated step", count, &to) }
+                        { step_select("Last animated step", step_count, &to_step) }
                     </span>
-                    <small>{ about_film }</small>
+                    <small>{ film_description }</small>
                 </div>
-                { film }
+                { film_button }
             </li>
         </ul>
     }
 }
 
-/// A callback that plays the whole lesson, and passes its steps to `save`.
-fn on_export(Props { lesson, status, .. }: &Props, save: Export) -> Callback<MouseEvent> {
-    let (lesson, status) = (Rc::clone(lesson), status.clone());
+/// Returns a callback that runs the whole lesson off screen and passes the steps to `save`.
+fn on_export(props: &Props, save: SaveLesson) -> Callback<MouseEvent> {
+    let lesson = Rc::clone(&props.lesson);
+    let status = props.status.clone();
     Callback::from(move |_: MouseEvent| match Rehearsal::of(&lesson).whole() {
-        Ok(steps) => save(&lesson, &steps),
-        Err(why) => status.set(sentence(&why)),
+        Ok(played_steps) => save(&lesson, &played_steps),
+        Err(error) => status.set(sentence(&error)),
     })
 }
 
+/// Renders the row that saves the whole lesson as an HTML slide deck.
 fn deck_row(props: &Props) -> Html {
-    let (title, status) = (&props.lesson.heading.title, props.status.clone());
-    let file = file_name(&format!("{title} deck"), "html");
+    let file = file_name(&format!("{} deck", props.lesson.heading.title), "html");
     let feedback = Rc::clone(&props.feedback);
-    let save: Export = Box::new(move |lesson, steps| {
-        download(&file, deck(lesson, &feedback, steps));
+    let status = props.status.clone();
+    let save: SaveLesson = Box::new(move |lesson, played_steps| {
+        download(&file, deck(lesson, &feedback, played_steps));
         status.set(saved_status(format!(
             "Saved as {file}. To get a PDF, open the file in a browser and print it."
         )));
     });
-    let on_deck = on_export(props, save);
+
     html! {
         <li>
-            <div><b>{ "Slide deck" }</b><small>{ ABOUT_DECK }</small></div>
-            <button
-                type="button"
-                class="button compact"
-                onclick={on_deck}
-                aria-label="Save the deck"
-            >
-                { "Save" }
-            </button>
+            <div><b>{ "Slide deck" }</b><small>{ DECK_DESCRIPTION }</small></div>
+            { row_button("Save", "Save the deck".to_string(), on_export(props, save)) }
         </li>
     }
 }
 
-fn picture_button(props: &Props, place: usize, kind: &'static str) -> Html {
-    let (title, status) = (&props.lesson.heading.title, props.status.clone());
-    let file = file_name(&format!("{title} step {}", place + 1), &kind.to_lowercase());
-    let save: Export = Box::new(move |lesson, steps| {
-        let (played, caption) = (&steps[place], caption_of(&lesson.steps[place], &steps[place]));
+/// Renders a button that saves one step and its caption as a picture.
+fn picture_button(props: &Props, step_index: usize, format: ImageFormat) -> Html {
+    let title = &props.lesson.heading.title;
+    let file = file_name(&format!("{title} step {}", step_index + 1), format.extension());
+    let status = props.status.clone();
+    let save: SaveLesson = Box::new(move |lesson, played_steps| {
+        let played = &played_steps[step_index];
+        let caption = caption_of(&lesson.steps[step_index], played);
         let svg = slide(&played.view, &played.facts, &caption, SLIDE);
-        if kind == "PNG" {
-            return spawn_local(save_pixels(svg, file.clone(), status.clone()));
-        }
-        download(&file, &svg);
-        status.set(saved_status(format!("Saved as {file}.")));
+        format.save(svg, file.clone(), &status);
     });
-    let onclick = on_export(props, save);
-    html! {
-        <button
-            type="button"
-            class="button compact"
-            {onclick}
-            aria-label={format!("Save the step as {kind}")}
-        >
-            { kind }
-        </button>
-    }
+
+    let label = format.label();
+    row_button(label, format!("Save the step as {label}"), on_export(props, save))
 }
 
-fn scenes(lesson: &Lesson, (first, last): (usize, usize)) -> Result<Vec<Scene>, String> {
+/// Runs the lesson off screen, and returns a captioned scene for each step from index `first`
+/// through `last`. Fails with a message for the user if a step can't run.
+fn lesson_scenes(lesson: &Lesson, first: usize, last: usize) -> Result<Vec<Scene>, String> {
     let mut playground = Playground::new(1, 1);
-    let played = Rehearsal::on(lesson, &mut playground).whole().map_err(|why| sentence(&why))?;
-    let scene = |(step, played): (_, &PlayedStep)| Scene {
+    let played_steps =
+        Rehearsal::on(lesson, &mut playground).whole().map_err(|error| sentence(&error))?;
+
+    let to_scene = |(step, played): (_, &PlayedStep)| Scene {
         film: playground.film(played.span, STEP_SECS * FRAMES_PER_SECOND),
         caption: Some(caption_of(step, played)),
     };
-    Ok(lesson.steps.iter().zip(&played).take(last + 1).skip(first).map(scene).collect())
+    let chosen_steps = lesson.steps.iter().zip(&played_steps).take(last + 1).skip(first);
+    Ok(chosen_steps.map(to_scene).collect())
 }
 
-fn step_choice(name: &'static str, count: usize, chosen: &UseStateHandle<usize>) -> Html {
-    let onchange = set_state(chosen).reform(selected_index);
-    let option = |place: usize| {
-        html! { <option key={place} selected={place == **chosen}>{ place + 1 }</option> }
+/// Renders a drop-down list of step numbers. They count from 1, whereas `selected` is an index.
+fn step_select(
+    aria_label: &'static str,
+    step_count: usize,
+    selected: &UseStateHandle<usize>,
+) -> Html {
+    let onchange = set_state(selected).reform(selected_index);
+    let option = |index: usize| {
+        html! { <option key={index} selected={index == **selected}>{ index + 1 }</option> }
     };
+
     html! {
-        <select class="compact" aria-label={name} {onchange}>{ for (0..count).map(option) }</select>
+        <select class="compact" aria-label={aria_label} {onchange}>
+            { for (0..step_count).map(option) }
+        </select>
     }
 }

@@ -1,4 +1,7 @@
-//! Carries out the page's effects on saved runs, with the database and the backup.
+//! Connects the app's model to the database of saved runs.
+//!
+//! The model asks for work through effects. [`Storage`] does that work in the background, and
+//! reports the results as [`StorageEvent`]s.
 
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
@@ -16,71 +19,91 @@ use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
+/// How often to check whether the database has finished opening.
+const OPEN_POLL_INTERVAL_MS: u32 = 100;
+
+/// A handle to the saved runs. Clones share one database connection.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Storage {
     session: Session,
-    /// Set once the attempt to open the database has ended.
+    /// Empty while the database is opening, and `None` if it couldn't be opened.
     store: RcByPointer<OnceCell<Option<RunStore>>>,
-    /// The run whose write has begun last.
-    latest: RcByPointer<RefCell<Option<Rc<StoredRun>>>>,
+    /// The run that was most recently passed to `save`.
+    latest_run: RcByPointer<RefCell<Option<Rc<StoredRun>>>>,
 }
 
 impl Storage {
     pub(crate) fn new(session: Session) -> Self {
-        Self { session, store: RcByPointer::default(), latest: RcByPointer::default() }
+        Self { session, store: RcByPointer::default(), latest_run: RcByPointer::default() }
     }
 
+    /// Returns the database, or `None` if it's still opening or couldn't be opened.
     fn store(&self) -> Option<RunStore> {
         self.store.get()?.clone()
     }
 
-    /// Opens the database, and looks the tab's run up.
+    /// Opens the database in the background. If the tab has a run to restore, this looks it up too.
     #[inline(never)]
-    pub(crate) fn open(self, lookup: Option<TabRun>) {
+    pub(crate) fn open(self, run_to_restore: Option<TabRun>) {
         spawn_local(async move {
             task::yield_to_browser().await;
             let store = RunStore::open().await.ok();
             if let Some(store) = &store {
                 backup::move_into(store).await;
             }
+
             let store = self.store.get_or_init(|| store).clone();
             self.session.send(StorageEvent::Opened { is_usable: store.is_some() });
-            match (lookup, store) {
-                (Some(TabRun { id, .. }), None) => {
-                    let run = backup::read().into_iter().find(|run| run.id == id);
-                    self.session.send(StorageEvent::Found(run));
-                }
-                (Some(run), Some(_)) => {
-                    self.session.send(StorageEvent::Found(self.find(run).await))
-                }
-                (None, Some(store)) => {
-                    // The browser compiles functions on their first call, so a cold first save
-                    // would block a slow phone.
-                    task::yield_to_browser().await;
-                    std::hint::black_box(self.session.playground().archive().to_string());
-                    task::yield_to_browser().await;
-                    store.warm_up().await;
-                }
-                (None, None) => {}
+
+            if let Some(tab_run) = run_to_restore {
+                let found = if store.is_some() {
+                    self.find(tab_run).await
+                } else {
+                    backup::read().into_iter().find(|run| run.id == tab_run.id)
+                };
+                self.session.send(StorageEvent::Found(found));
+            } else if let Some(store) = store {
+                self.warm_up(&store).await;
             }
         });
     }
 
-    async fn find(&self, TabRun { id, line }: TabRun) -> Option<StoredRun> {
-        let found = self.store()?.find(&id, &line).await;
-        found.inspect_err(|_| self.session.show_problem("Couldn't read the saved run.")).ok()?
+    /// Rehearses a save without storing anything. The browser compiles each function on its first
+    /// call, so the first real save would otherwise freeze a slow phone.
+    async fn warm_up(&self, store: &RunStore) {
+        task::yield_to_browser().await;
+        std::hint::black_box(self.session.playground().archive().to_string());
+
+        task::yield_to_browser().await;
+        store.warm_up().await;
     }
 
+    /// Looks up a saved run, and tells the user if the database can't be read.
+    async fn find(&self, TabRun { id, line }: TabRun) -> Option<StoredRun> {
+        let store = self.store()?;
+        let result = store.find(&id, &line).await;
+        if result.is_err() {
+            self.session.show_problem("Couldn't read the saved run.");
+        }
+        result.unwrap_or_default()
+    }
+
+    /// Saves a run, retrying once if that fails, and reports the result to the model.
     #[inline(never)]
     pub(crate) fn save(self, run: Rc<StoredRun>) {
-        self.latest.replace(Some(Rc::clone(&run)));
-        // This starts the write, before anything is awaited.
-        let written = self
-            .store()
-            .ok_or(StorageError)
-            .and_then(|store| store.save(&run, js_sys::Date::now()));
+        self.latest_run.replace(Some(Rc::clone(&run)));
+
+        // Start the write right away, because a closing tab may never run the task below.
+        let pending_write = match self.store() {
+            Some(store) => store.save(&run, js_sys::Date::now()),
+            None => Err(StorageError),
+        };
+
         spawn_local(async move {
-            let mut is_saved = async { written?.await }.await.is_ok();
+            let mut is_saved = match pending_write {
+                Ok(write) => write.await.is_ok(),
+                Err(StorageError) => false,
+            };
             if !is_saved {
                 is_saved = self.save_again(&run).await.is_ok();
             }
@@ -88,40 +111,48 @@ impl Storage {
         });
     }
 
-    /// Repeats a failed write on a new connection. An older state of a run must not overwrite a
-    /// newer one.
+    /// Retries a failed write on a new connection.
     async fn save_again(&self, run: &StoredRun) -> Result<(), StorageError> {
         let store = self.store().ok_or(StorageError)?;
         store.reconnect().await?;
-        let newer = self.latest.borrow().clone().filter(|latest| latest.id == run.id);
-        store.save(newer.as_deref().unwrap_or(run), js_sys::Date::now())?.await
+
+        // If the run has been saved again since, don't overwrite it with the older version.
+        let latest_version = self.latest_run.borrow().clone().filter(|latest| latest.id == run.id);
+        let run = latest_version.as_deref().unwrap_or(run);
+        store.save(run, js_sys::Date::now())?.await
     }
 
+    /// Deletes old and idle runs in the background, to make room for the run with `new_run_id`.
     #[inline(never)]
-    pub(crate) fn tidy(self, new: String) {
-        if let Some(store) = self.store() {
-            // If tidying fails, it is done again when the next run is saved.
-            spawn_local(async move { store.tidy(&new).await.unwrap_or_default() });
-        }
+    pub(crate) fn tidy(self, new_run_id: String) {
+        let Some(store) = self.store() else { return };
+        spawn_local(async move {
+            // A failure is harmless, because saving the next run prunes the database again.
+            let _ = store.prune(&new_run_id).await;
+        });
     }
 
-    /// Opens a saved run, unless something else was opened or begun meanwhile.
+    /// Opens a saved run, unless the user opens or starts another run while it's being read.
     pub(super) async fn reopen(&self, run: TabRun) {
-        let ids_before = self.session.state().run_ids();
-        let found = self.find(run).await.filter(|_| self.session.state().run_ids() == ids_before);
-        if let Some(run) = found {
-            self.session.send(Event::open_saved(&run.text, RunSource::Stored(run.entry())));
+        let run_ids_before = self.session.state().run_ids();
+        let Some(run) = self.find(run).await else { return };
+        if self.session.state().run_ids() != run_ids_before {
+            return;
         }
+
+        self.session.send(Event::open_saved(&run.text, RunSource::Stored(run.entry())));
     }
 
-    /// All stored entries, the newest first; `None` if storage is unavailable.
+    /// Waits for the database to open, and returns its entries from newest to oldest. Returns
+    /// `None` if the database is unavailable.
     pub(super) async fn list(&self) -> Option<Vec<StoreEntry>> {
         while self.store.get().is_none() {
-            TimeoutFuture::new(100).await;
+            TimeoutFuture::new(OPEN_POLL_INTERVAL_MS).await;
         }
         self.store()?.list().await.ok()
     }
 
+    /// Deletes an entry, and tells the user if that fails.
     pub(super) async fn delete(&self, key: &JsValue) {
         if let Some(store) = self.store()
             && store.delete(key).await.is_err()

@@ -1,0 +1,25 @@
+//! Helpers for the rows in the lists of saved runs and export formats.
+
+use web_sys::MouseEvent;
+use yew::{Callback, Html, html};
+
+use crate::browser::download::saved_status;
+
+/// Renders a button at the end of a row. Many rows have the same `text`, so `aria_label` tells
+/// screen reader users what this button acts on.
+pub(super) fn row_button(
+    text: &'static str,
+    aria_label: String,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <button type="button" class="button compact" {onclick} aria-label={aria_label}>
+            { text }
+        </button>
+    }
+}
+
+/// The status message to show after downloading `file`.
+pub(super) fn saved_as_status(file: &str) -> String {
+    saved_status(format!("Saved as {file}."))
+}
