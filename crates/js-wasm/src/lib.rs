@@ -18,7 +18,7 @@ thread_local! {
     static CALLEE: RefCell<Callee> = RefCell::default();
 }
 
-/// Gives the buffer this length, and returns its address.
+/// Resizes the buffer to `length` bytes and returns its address.
 #[unsafe(no_mangle)]
 pub extern "C" fn buffer(length: usize) -> *mut u8 {
     BUFFER.with_borrow_mut(|buffer| {
@@ -27,12 +27,12 @@ pub extern "C" fn buffer(length: usize) -> *mut u8 {
     })
 }
 
-/// Replaces the call in the buffer by its answer, and returns the answer's length.
+/// Handles the request in the buffer, replaces it with the response, and returns the new length.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer() -> usize {
     BUFFER.with_borrow_mut(|buffer| {
-        let answer = CALLEE.with_borrow_mut(|callee| callee.answer(&JavaScript, buffer));
-        *buffer = answer.unwrap_or_default();
+        let response = CALLEE.with_borrow_mut(|callee| callee.answer(&JavaScript, buffer));
+        *buffer = response.unwrap_or_default();
         buffer.len()
     })
 }

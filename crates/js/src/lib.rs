@@ -38,19 +38,20 @@ use crate::program::Program;
 #[derive(Clone, Copy, Debug)]
 pub struct JavaScript;
 
-/// How many programs a thread caches: those of a mixed cluster, and a few that are being compared.
+/// How many programs each thread caches. This is enough for a mixed cluster, or for comparing a few
+/// programs.
 const MAX_CACHED_PROGRAMS: usize = 4;
 
 thread_local! {
-    /// This thread's programs, the most recently used last. They are leaked when the thread ends,
-    /// because the engine's heap may already be gone by then.
+    /// This thread's programs, with the most recently used one last. They're leaked when the thread
+    /// ends, because Boa's heap may already be gone by then.
     static PROGRAMS: ManuallyDrop<RefCell<Vec<Program>>> =
         const { ManuallyDrop::new(RefCell::new(Vec::new())) };
 }
 
 impl Engine for JavaScript {
     fn check(&self, source: &Source) -> Result<(), Failure> {
-        with(source, Program::check)
+        with_program(source, Program::check)
     }
 
     fn step(
@@ -60,7 +61,7 @@ impl Engine for JavaScript {
         context: &Context,
         event: &Event,
     ) -> StepOutput {
-        with(source, |program| program.step(&Step { memory, context, event }))
+        with_program(source, |program| program.step(&Step { memory, context, event }))
     }
 
     fn follow(
@@ -70,7 +71,7 @@ impl Engine for JavaScript {
         context: &Context,
         event: &Event,
     ) -> StepTrace {
-        with(source, |program| program.follow(&Step { memory, context, event }))
+        with_program(source, |program| program.trace_step(&Step { memory, context, event }))
     }
 
     fn evaluations(
@@ -80,27 +81,30 @@ impl Engine for JavaScript {
         context: &Context,
         event: &Event,
     ) -> Vec<Evaluation> {
-        with(source, |program| program.evaluations(&Step { memory, context, event }))
+        with_program(source, |program| program.evaluations(&Step { memory, context, event }))
     }
 
     fn begin_counting(&self, source: &Source) {
-        with(source, Program::begin_counting);
+        with_program(source, Program::begin_counting);
     }
 
     fn end_counting(&self, source: &Source) -> Vec<LineCount> {
-        with(source, Program::end_counting)
+        with_program(source, Program::end_counting)
     }
 }
 
-/// Calls `work` with the cached program of a source, parsing it first if it is new.
-fn with<T>(source: &Source, work: impl FnOnce(&mut Program) -> T) -> T {
+/// Calls `action` with the program for `source`, which is parsed only if it isn't in the cache.
+fn with_program<T>(source: &Source, action: impl FnOnce(&mut Program) -> T) -> T {
     PROGRAMS.with(|programs| {
         let mut programs = programs.borrow_mut();
         let mut program = match programs.iter().position(|program| program.source == *source) {
-            Some(place) => programs.remove(place),
+            Some(index) => programs.remove(index),
             None => Program::new(source.clone()),
         };
-        let result = work(&mut program);
+
+        let result = action(&mut program);
+
+        // Make room by evicting the least recently used program.
         if programs.len() == MAX_CACHED_PROGRAMS {
             programs.remove(0);
         }

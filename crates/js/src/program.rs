@@ -1,4 +1,7 @@
-//! A program with the machines that run it.
+//! Decides which machine runs each of a program's steps, and with what budget.
+//!
+//! Most steps share one machine, which is replaced when its instructions run low. Fresh machines
+//! are used to retry a failed step, to find where it failed, and to trace a step.
 
 use std::mem;
 
@@ -10,195 +13,257 @@ use crate::machine::sandbox::MAX_LOOP_ITERATIONS;
 use crate::machine::tracing::line_counts::LineCounter;
 use crate::machine::{Budget, Machine, Step};
 
-/// The maximum number of instructions for one step plus the top-level code: a few hundredths of a
-/// second.
+/// The instruction limit for one step, including the program's top-level code. Reaching it takes a
+/// few hundredths of a second.
 const MAX_STEP_INSTRUCTIONS: usize = 2_000_000;
 
-/// For the machine that is reused across steps. The engine can only count down, so an endless step
-/// uses up all that is left.
+/// The budget for a machine that's reused across steps. Boa's instruction counter can't be reset,
+/// so a runaway step uses up everything that's left.
 const REUSED_BUDGET: Budget = Budget {
-    machine: 3 * MAX_STEP_INSTRUCTIONS,
-    step: MAX_STEP_INSTRUCTIONS,
-    rounds: MAX_LOOP_ITERATIONS,
+    machine_instructions: 3 * MAX_STEP_INSTRUCTIONS,
+    step_instructions: MAX_STEP_INSTRUCTIONS,
+    loop_iterations: MAX_LOOP_ITERATIONS,
 };
 
-/// A smaller budget for a program that is new or has just failed, whose next step is more likely to
-/// be endless.
-const CAUTIOUS_BUDGET: Budget =
-    Budget { machine: MAX_STEP_INSTRUCTIONS + MAX_STEP_INSTRUCTIONS / 4, ..REUSED_BUDGET };
-
-/// For a machine that runs one step.
-const SINGLE_STEP_BUDGET: Budget = Budget { machine: MAX_STEP_INSTRUCTIONS, ..REUSED_BUDGET };
-
-/// For an instrumented step, whose probes cost extra instructions.
-const TRACING_BUDGET: Budget = Budget { step: REUSED_BUDGET.machine, ..REUSED_BUDGET };
-
-/// For a step that is known to be endless: just enough to see where it is stuck.
-const ENDLESS_STEP_BUDGET: Budget = Budget {
-    machine: MAX_STEP_INSTRUCTIONS / 8,
-    step: MAX_STEP_INSTRUCTIONS / 8,
-    rounds: MAX_LOOP_ITERATIONS / 20,
+/// A smaller budget for a program that's new or has just failed, because its next step is more
+/// likely to run away.
+const CAUTIOUS_BUDGET: Budget = Budget {
+    machine_instructions: MAX_STEP_INSTRUCTIONS + MAX_STEP_INSTRUCTIONS / 4,
+    ..REUSED_BUDGET
 };
 
-/// The most lines of `node.log` that a failed step reports.
+const SINGLE_STEP_BUDGET: Budget =
+    Budget { machine_instructions: MAX_STEP_INSTRUCTIONS, ..REUSED_BUDGET };
+
+/// A larger budget for an instrumented step, whose probes cost extra instructions.
+const TRACING_BUDGET: Budget =
+    Budget { step_instructions: REUSED_BUDGET.machine_instructions, ..REUSED_BUDGET };
+
+/// Just enough to find out where a runaway step is stuck.
+const RUNAWAY_STEP_BUDGET: Budget = Budget {
+    machine_instructions: MAX_STEP_INSTRUCTIONS / 8,
+    step_instructions: MAX_STEP_INSTRUCTIONS / 8,
+    loop_iterations: MAX_LOOP_ITERATIONS / 20,
+};
+
+/// The maximum number of `node.log` lines that a failed step reports.
 const MAX_LOG_LINES: usize = 100;
 
+/// A parsed program and the machines that run it.
 pub(crate) struct Program {
     pub(crate) source: Source,
     outline: Result<Outline, Failure>,
+    /// The machine that's reused across steps.
     machine: Option<Machine>,
-    counter: Counter,
+    counter: CounterState,
     is_counting: bool,
 }
 
-/// The counter of a program's lines, which is made on first use.
-enum Counter {
-    NotYet,
+/// The state of a program's line counter, which is created on first use.
+enum CounterState {
+    NotCreated,
     Ready(Box<LineCounter>),
-    /// The program does not run with probes as it does without them.
-    Impossible,
+    /// The program can't be instrumented, or it behaves differently with probes.
+    Unsupported,
 }
 
 impl Program {
     pub(crate) fn new(source: Source) -> Self {
         let outline = analysis::read(source.text());
-        Self { source, outline, machine: None, counter: Counter::NotYet, is_counting: false }
+        let counter = CounterState::NotCreated;
+        Self { source, outline, machine: None, counter, is_counting: false }
     }
 
+    /// Checks that the program loads, and that the analysis found no mistake in it.
     pub(crate) fn check(&mut self) -> Result<(), Failure> {
-        self.ready()?;
-        self.outline.as_ref().ok().and_then(|outline| outline.flaw.clone()).map_or(Ok(()), Err)
+        self.reusable_machine()?;
+
+        if let Ok(outline) = &self.outline
+            && let Some(flaw) = &outline.flaw
+        {
+            return Err(flaw.clone());
+        }
+        Ok(())
     }
 
+    /// Runs a step on the reusable machine, and retries it on a fresh one if it fails.
     pub(crate) fn step(&mut self, step: &Step) -> StepOutput {
         if self.is_counting {
             return self.step_and_count(step);
         }
-        let failure = match self.ready().and_then(|machine| machine.run(step)) {
+
+        let failure = match self.reusable_machine().and_then(|machine| machine.run(step)) {
             Ok(output) => return output,
             Err(failure) => failure,
         };
-        // An endless step is endless on every machine, and too expensive to repeat.
-        match self.machine.take_if(|machine| machine.endless().is_some()) {
-            Some(machine) => self.failed(step, failure, machine),
-            None => self.step_anew(step),
+
+        // A runaway step would fail on any machine, and it's too expensive to repeat.
+        match self.machine.take_if(|machine| machine.runaway_limit().is_some()) {
+            Some(machine) => self.failed_step_output(step, failure, machine),
+            None => self.retry_on_fresh_machine(step),
         }
     }
 
+    /// Starts counting how often each line runs, unless the program can't run with probes.
     pub(crate) fn begin_counting(&mut self) {
-        if let (Counter::NotYet, Ok(outline)) = (&self.counter, &self.outline) {
-            let counter = LineCounter::new(outline, REUSED_BUDGET).map(Box::new);
-            self.counter = counter.map_or(Counter::Impossible, Counter::Ready);
+        if let (CounterState::NotCreated, Ok(outline)) = (&self.counter, &self.outline) {
+            self.counter = match LineCounter::new(outline, REUSED_BUDGET) {
+                Some(counter) => CounterState::Ready(Box::new(counter)),
+                None => CounterState::Unsupported,
+            };
         }
-        self.is_counting = matches!(self.counter, Counter::Ready(_));
+        self.is_counting = matches!(self.counter, CounterState::Ready(_));
     }
 
+    /// Stops counting and returns the counts, which are empty if counting wasn't possible.
     pub(crate) fn end_counting(&mut self) -> Vec<LineCount> {
-        match (mem::take(&mut self.is_counting), &mut self.counter) {
-            (true, Counter::Ready(counter)) => counter.take(),
+        let was_counting = mem::take(&mut self.is_counting);
+        match &mut self.counter {
+            CounterState::Ready(counter) if was_counting => counter.take_counts(),
             _ => Vec::new(),
         }
     }
 
+    /// Runs a step and counts its lines. If it fails, it's retried without probes, so that counting
+    /// can't change its result.
     fn step_and_count(&mut self, step: &Step) -> StepOutput {
-        let counted = |program: &mut Self| match (&mut program.counter, &program.outline) {
-            (Counter::Ready(counter), Ok(outline)) => counter.step(outline, step),
+        if let Some(output) = self.run_on_counter(step) {
+            return output;
+        }
+
+        let output = self.retry_on_fresh_machine(step);
+        if output.failed.is_some() {
+            return output;
+        }
+
+        // If the cache caused the failure, the step will now succeed on the counter's new machine.
+        // Otherwise, the probes are to blame, so give up on counting.
+        if self.run_on_counter(step).is_none() {
+            self.counter = CounterState::Unsupported;
+            self.is_counting = false;
+        }
+        output
+    }
+
+    /// Runs a step on the line counter's machine. Returns `None` if there's none or the step fails.
+    fn run_on_counter(&mut self, step: &Step) -> Option<StepOutput> {
+        match (&mut self.counter, &self.outline) {
+            (CounterState::Ready(counter), Ok(outline)) => counter.step(outline, step),
             _ => None,
-        };
-        counted(self).unwrap_or_else(|| {
-            let output = self.step_anew(step);
-            // A step that failed only because of the cache succeeds on the counter's fresh machine.
-            if output.failed.is_none() && counted(self).is_none() {
-                (self.counter, self.is_counting) = (Counter::Impossible, false);
-            }
-            output
-        })
+        }
     }
 
-    /// Repeats a step with instrumentation and returns its trace, which is empty if that fails.
-    pub(crate) fn follow(&self, step: &Step) -> StepTrace {
-        self.traced(TRACING_BUDGET).and_then(|mut traced| traced.follow(step)).unwrap_or_default()
+    /// Repeats a step with probes and returns its trace, which is empty if that fails.
+    pub(crate) fn trace_step(&self, step: &Step) -> StepTrace {
+        let machine = self.machine_with_probes(TRACING_BUDGET);
+        machine.and_then(|mut machine| machine.trace_step(step)).unwrap_or_default()
     }
 
-    /// Repeats a step, and lists its evaluations. The list is empty if the program can't be
-    /// instrumented.
+    /// Repeats a step and lists the expressions that it evaluates. The list is empty if the program
+    /// can't be instrumented.
     pub(crate) fn evaluations(&self, step: &Step) -> Vec<Evaluation> {
-        let listed = |outline: &Outline| {
-            let (text, sites) = mark_sites(&outline.text)?;
-            let source = InstrumentedSource { text, probes: Vec::new() };
-            let mut machine = Machine::new(outline, Some(source), TRACING_BUDGET).ok()?;
-            Some(machine.evaluations(step, sites))
-        };
-        self.outline.as_ref().ok().and_then(listed).unwrap_or_default()
+        let Ok(outline) = &self.outline else { return Vec::new() };
+        let Some((text, sites)) = mark_sites(&outline.text) else { return Vec::new() };
+
+        let source = InstrumentedSource { text, probes: Vec::new() };
+        match Machine::new(outline, Some(source), TRACING_BUDGET) {
+            Ok(mut machine) => machine.evaluations(step, sites),
+            Err(_) => Vec::new(),
+        }
     }
 
-    /// A fresh machine with the instrumented program.
-    fn traced(&self, budget: Budget) -> Option<Machine> {
-        let outline = self.outline.as_ref().ok()?;
-        Machine::new(outline, Some(trace(&outline.text)?), budget).ok()
-    }
-
-    /// Repeats a failed step on a fresh machine, whose result counts. It succeeds if the failure
-    /// was caused only by the frozen objects in the previous machine's cache.
-    fn step_anew(&mut self, step: &Step) -> StepOutput {
-        let mut machine = match self.machine(SINGLE_STEP_BUDGET) {
+    /// Repeats a failed step on a fresh machine. The step succeeds there if it failed only because
+    /// it changed an object that the previous machine's cache had frozen.
+    fn retry_on_fresh_machine(&mut self, step: &Step) -> StepOutput {
+        let mut machine = match self.fresh_machine(SINGLE_STEP_BUDGET) {
             Ok(machine) => machine,
             Err(failure) => {
                 let memory = step.memory.cloned().unwrap_or_default();
                 return StepOutput { memory, effects: Vec::new(), failed: Some(failure) };
             }
         };
+
         match machine.run(step) {
             Ok(output) => {
+                // Stop freezing this program's lists, or later steps would fail in the same way.
                 if let Ok(outline) = &mut self.outline {
                     outline.caches_lists = false;
                 }
                 self.machine = None;
                 output
             }
-            Err(failure) => self.failed(step, failure, machine),
+            Err(failure) => self.failed_step_output(step, failure, machine),
         }
     }
 
-    /// The result of a step that has failed in this machine.
-    fn failed(&self, step: &Step, mut failure: Failure, mut machine: Machine) -> StepOutput {
+    /// Builds the output of a step that failed on `machine`. The node's memory stays as it was, and
+    /// the only effects that are kept are log lines.
+    fn failed_step_output(
+        &self,
+        step: &Step,
+        mut failure: Failure,
+        mut machine: Machine,
+    ) -> StepOutput {
         if let Ok(outline) = &self.outline {
             if outline.is_vague(failure.place) {
-                failure = self.placed(step, &failure, &machine).unwrap_or(failure);
+                failure = self.locate_failure(step, &failure, &machine).unwrap_or(failure);
             }
+            // Report the failure in terms of the user's source rather than the instrumented one.
             failure = restore(&failure, &outline.text);
         }
+
         let mut effects = machine.take_effects();
         effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
         effects.truncate(MAX_LOG_LINES);
-        let memory = step.memory.cloned().unwrap_or(machine.first_memory);
+
+        let memory = step.memory.cloned().unwrap_or(machine.initial_memory);
         StepOutput { memory, effects, failed: Some(failure) }
     }
 
-    /// A machine with enough budget left for one step.
-    fn ready(&mut self) -> Result<&mut Machine, Failure> {
+    /// Repeats a failed step with probes, and returns the failure with its exact position. Returns
+    /// `None` if the failure can't be reproduced.
+    fn locate_failure(
+        &self,
+        step: &Step,
+        failure: &Failure,
+        failed_machine: &Machine,
+    ) -> Option<Failure> {
+        let ran_too_long = matches!(
+            failed_machine.runaway_limit(),
+            Some(Limit::Instructions | Limit::LoopIterations)
+        );
+        let budget = if ran_too_long { RUNAWAY_STEP_BUDGET } else { TRACING_BUDGET };
+        let mut machine = self.machine_with_probes(budget)?;
+        let located = machine.run(step).err()?;
+
+        // With the smaller budget, the step may hit a different limit, so take only the position.
+        if ran_too_long {
+            return Some(Failure { place: located.place, ..failure.clone() });
+        }
+
+        let is_same_error = machine.last_error_message == failed_machine.last_error_message;
+        is_same_error.then_some(located)
+    }
+
+    /// Returns the machine that's reused across steps, replacing it if it can't afford a full step.
+    fn reusable_machine(&mut self) -> Result<&mut Machine, Failure> {
         let machine = match self.machine.take() {
-            Some(machine) if machine.left() >= MAX_STEP_INSTRUCTIONS => machine,
-            Some(_) => self.machine(REUSED_BUDGET)?,
-            None => self.machine(CAUTIOUS_BUDGET)?,
+            Some(machine) if machine.instructions_left() >= MAX_STEP_INSTRUCTIONS => machine,
+            Some(_) => self.fresh_machine(REUSED_BUDGET)?,
+            None => self.fresh_machine(CAUTIOUS_BUDGET)?,
         };
         Ok(self.machine.insert(machine))
     }
 
-    /// Adds the exact position to a failure, if the instrumented step fails in the same way.
-    fn placed(&self, step: &Step, failure: &Failure, failed: &Machine) -> Option<Failure> {
-        let is_slow = matches!(failed.endless(), Some(Limit::Long | Limit::Rounds));
-        let mut machine =
-            self.traced(if is_slow { ENDLESS_STEP_BUDGET } else { TRACING_BUDGET })?;
-        let placed = machine.run(step).err()?;
-        if is_slow {
-            return Some(Failure { place: placed.place, ..failure.clone() });
-        }
-        (machine.problem == failed.problem).then_some(placed)
-    }
-
-    fn machine(&self, budget: Budget) -> Result<Machine, Failure> {
+    fn fresh_machine(&self, budget: Budget) -> Result<Machine, Failure> {
         let outline = self.outline.as_ref().map_err(Clone::clone)?;
         Machine::new(outline, None, budget).map_err(|failure| restore(&failure, &outline.text))
+    }
+
+    /// Creates a machine whose program has probes, or returns `None` if that program won't load.
+    fn machine_with_probes(&self, budget: Budget) -> Option<Machine> {
+        let outline = self.outline.as_ref().ok()?;
+        let source = trace(&outline.text)?;
+        Machine::new(outline, Some(source), budget).ok()
     }
 }

@@ -9,14 +9,16 @@ use kvorum_program::STACK_BYTES;
 use kvorum_program::remote::{Callee, read_frame, write_frame};
 
 fn main() -> io::Result<()> {
-    let engine = thread::Builder::new().stack_size(STACK_BYTES).spawn(answer_calls)?;
+    let engine = thread::Builder::new().stack_size(STACK_BYTES).spawn(serve_calls)?;
     engine.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-fn answer_calls() -> io::Result<()> {
+/// Responds to calls until no more can be read from standard input.
+fn serve_calls() -> io::Result<()> {
     let mut callee = Callee::default();
     while let Ok(call) = read_frame(&mut io::stdin()) {
-        write_frame(&mut io::stdout(), &callee.answer(&JavaScript, &call).unwrap_or_default())?;
+        let response = callee.answer(&JavaScript, &call).unwrap_or_default();
+        write_frame(&mut io::stdout(), &response)?;
     }
     Ok(())
 }

@@ -13,7 +13,7 @@ pub(crate) mod tracing;
 use std::rc::Rc;
 
 use boa_engine::property::PropertyDescriptor;
-use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, Source, js_string};
+use boa_engine::{Context as Engine, JsError, JsObject, JsResult, JsValue, Source, js_string};
 use kvorum_program::{
     Context, Effect, Evaluation, Event, Failure, ProgramValue, Site, StepOutput, StepTrace,
 };
@@ -26,7 +26,7 @@ use self::tracing::{evaluations, steps};
 use crate::analysis;
 use crate::analysis::{InstrumentedSource, Outline, Probe};
 
-/// How many memories a machine caches: more than a cluster has nodes.
+/// How many memories a machine caches. This is more than the number of nodes in a cluster.
 const MAX_CACHED_MEMORIES: usize = 32;
 
 /// The names of a program's event handlers.
@@ -42,109 +42,91 @@ pub(crate) struct Step<'a> {
 /// The execution limits of a machine.
 #[derive(Clone, Copy)]
 pub(crate) struct Budget {
-    /// The instructions for the machine's whole life, and for one step plus the program's top-level
-    /// code.
-    pub(crate) machine: usize,
-    pub(crate) step: usize,
-    /// The loop iterations per function call.
-    pub(crate) rounds: u64,
+    /// The instruction limit for the machine's whole life.
+    pub(crate) machine_instructions: usize,
+    /// The instruction limit for one step, including the program's top-level code.
+    pub(crate) step_instructions: usize,
+    /// The limit on loop iterations in each function call.
+    pub(crate) loop_iterations: u64,
 }
 
+/// A Boa context with a program loaded into it.
 pub(crate) struct Machine {
     engine: Engine,
     text: Rc<str>,
     caches_lists: bool,
     /// The source positions of the probes in an instrumented program.
     probes: Rc<[Probe]>,
-    /// The engine's own message for the last error.
-    pub(crate) problem: String,
+    /// Boa's own message for the last error, before we reworded it.
+    pub(crate) last_error_message: String,
     /// The `node` object that is passed to the handlers.
     node: JsValue,
     prototypes: Rc<Prototypes>,
     /// A node's memory before its first step.
-    pub(crate) first_memory: ProgramValue,
-    /// The memories that recent steps have left, the newest last.
-    memories: Vec<CachedMemory>,
-    /// The maximum number of instructions per step.
-    max_instructions: usize,
+    pub(crate) initial_memory: ProgramValue,
+    /// The memories that recent steps produced, with the newest last.
+    cached_memories: Vec<CachedMemory>,
+    /// A step's instruction limit, after subtracting what it took to load the program.
+    max_step_instructions: usize,
     /// The limit that has interrupted the engine, if any.
-    stopped: Option<Limit>,
+    exceeded_limit: Option<Limit>,
 }
 
 impl Machine {
-    /// Evaluates the source, which creates the program's object.
+    /// Loads a program into a new sandbox. If `instrumented` is given, it runs in place of the
+    /// outline's source.
     pub(crate) fn new(
         outline: &Outline,
-        traced: Option<InstrumentedSource>,
+        instrumented: Option<InstrumentedSource>,
         budget: Budget,
     ) -> Result<Self, Failure> {
-        let text = &*outline.text;
-        let unready = |error| failure::unready(&error);
-        let (mut engine, node) = sandbox::new(budget.machine, budget.rounds).map_err(unready)?;
-        if traced.is_some() {
-            sandbox::register_probe(&mut engine).map_err(unready)?;
-            evaluations::register(&mut engine).map_err(unready)?;
-        }
-        let source = Source::from_bytes(traced.as_ref().map_or(text, |traced| &traced.text));
-        let object = engine
-            .eval(source)
-            .map_err(|error| failure::explain(&error, text, None, &mut engine))?;
-        let object = object.as_object().ok_or_else(analysis::no_object)?;
-        let program = if outline.is_class {
-            object.get(js_string!("prototype"), &mut engine).map_err(unready)?.as_object()
-        } else {
-            Some(separate(&object, &mut engine).map_err(unready)?)
-        };
-        let program = program.ok_or_else(analysis::no_object)?;
-        let prototypes = Rc::new(Prototypes::new(&engine, program.clone()));
-        let constants = sandbox::constants(&mut engine, outline).map_err(unready)?;
-        let outside = [program.into(), constants, engine.global_object().into()];
-        freeze(outside, &mut engine).map_err(unready)?;
-        engine.insert_data(Rc::clone(&prototypes));
-        let object = if outline.is_class {
-            object
-                .construct(&[], None, &mut engine)
-                .map_err(|error| failure::explain(&error, text, None, &mut engine))?
-        } else {
-            object
-        };
-        let (read, _) = read_value(&object.into(), &prototypes, SizeLimit::Memory, &mut engine);
-        let first_memory = read.map_err(|error| failure::memory(&error, text))?;
-        if let Some(name) = HANDLERS.iter().find(|name| first_memory.get(name).is_some()) {
-            let why = format!("`{name}` must be a function: {name}(node) {{ … }}");
-            return Err(analysis::at(None, why));
+        let setup_failed = |error| failure::setup_failed(&error);
+        let (mut engine, node) = sandbox::new(budget.machine_instructions, budget.loop_iterations)
+            .map_err(setup_failed)?;
+        if instrumented.is_some() {
+            sandbox::register_probe(&mut engine).map_err(setup_failed)?;
+            evaluations::register(&mut engine).map_err(setup_failed)?;
         }
 
-        let probes: Rc<[Probe]> = traced.map(|traced| traced.probes).unwrap_or_default().into();
+        let code = instrumented.as_ref().map_or(&*outline.text, |source| &source.text);
+        let (prototypes, instance) = load_program(outline, code, &mut engine)?;
+        let initial_memory = read_initial_memory(instance, &prototypes, outline, &mut engine)?;
+
+        let probes = instrumented.map(|source| source.probes).unwrap_or_default();
+        let probes: Rc<[Probe]> = probes.into();
         engine.insert_data(Rc::clone(&probes));
 
-        let used = budget.machine - engine.instructions_remaining();
-        let max_instructions =
-            budget.step.checked_sub(used).ok_or_else(|| Limit::Long.failure(None))?;
+        // Loading counts toward every step, so a step has the same limit on every machine.
+        let used_by_loading = budget.machine_instructions - engine.instructions_remaining();
+        let Some(max_step_instructions) = budget.step_instructions.checked_sub(used_by_loading)
+        else {
+            return Err(Limit::Instructions.failure(None));
+        };
+
         Ok(Self {
             engine,
             text: Rc::clone(&outline.text),
             caches_lists: outline.caches_lists,
             probes,
-            problem: String::new(),
+            last_error_message: String::new(),
             node,
             prototypes,
-            first_memory,
-            memories: Vec::new(),
-            max_instructions,
-            stopped: None,
+            initial_memory,
+            cached_memories: Vec::new(),
+            max_step_instructions,
+            exceeded_limit: None,
         })
     }
 
-    /// The instructions that are left; 0 if the machine can't go on.
-    pub(crate) fn left(&self) -> usize {
-        if self.stopped.is_some() { 0 } else { self.engine.instructions_remaining() }
+    /// Returns how many more instructions the machine can run, which is 0 once it has hit a limit.
+    pub(crate) fn instructions_left(&self) -> usize {
+        if self.exceeded_limit.is_some() { 0 } else { self.engine.instructions_remaining() }
     }
 
-    /// The limit that stopped the machine, unless it was the recursion limit, which is cheap to
-    /// reach.
-    pub(crate) fn endless(&self) -> Option<Limit> {
-        self.stopped.filter(|limit| *limit != Limit::Depth)
+    /// Returns the limit that stopped a runaway step. The call depth doesn't count, because a step
+    /// that exceeds it is cheap to repeat.
+    pub(crate) fn runaway_limit(&self) -> Option<Limit> {
+        self.exceeded_limit.filter(|limit| *limit != Limit::CallDepth)
     }
 
     /// Takes the effects of the last step, even if it failed.
@@ -157,70 +139,88 @@ impl Machine {
         sandbox::take_passed_probes(&mut self.engine)
     }
 
+    /// Runs the handler for a step's event, and returns the node's new memory and effects.
     pub(crate) fn run(&mut self, step: &Step) -> Result<StepOutput, Failure> {
-        self.run_and(step, |_, _| ())
+        self.run_with_hook(step, |_, _| ())
     }
 
-    /// Runs a step, and first passes its memory object to `begin`.
-    fn run_and(
+    /// Runs a step, passing the node's memory object to `before_handler` first.
+    fn run_with_hook(
         &mut self,
         step: &Step,
-        begin: fn(&JsObject, &mut Engine),
+        before_handler: fn(&JsObject, &mut Engine),
     ) -> Result<StepOutput, Failure> {
-        let before = step.memory.unwrap_or(&self.first_memory).clone();
-        let (name, args) = self.call(step).map_err(|error| self.explain(&error))?;
-        let handler = self.prototypes.program.get(js_string!(name), &mut self.engine);
-        let Some(handler) = handler.map_err(|error| self.explain(&error))?.as_callable() else {
-            return Ok(StepOutput { memory: before, effects: Vec::new(), failed: None });
-        };
-        let mut cached = self.memory(before).map_err(|error| self.explain(&error))?;
-        begin(&cached.object, &mut self.engine);
+        let old_memory = step.memory.unwrap_or(&self.initial_memory).clone();
+        let (name, args) = self.begin_step(step).map_err(|error| self.record_error(&error))?;
 
-        cached.lend_lists(&mut self.engine);
-        let left = self.engine.instructions_remaining();
-        let result = handler.call(&cached.object.clone().into(), &args, &mut self.engine);
-        let result = result.map_err(|error| self.explain(&error));
-        // Where an overlong step stops depends on the machine's remaining budget. So only an
-        // instrumented machine, which is always fresh, reports the position.
-        let used = left - self.engine.instructions_remaining();
-        if self.probes.is_empty() && used >= self.max_instructions {
-            self.stopped = Some(Limit::Long);
-            return Err(Limit::Long.failure(None));
-        }
-        result?;
+        let handler = self.prototypes.program.get(js_string!(name), &mut self.engine);
+        let handler = handler.map_err(|error| self.record_error(&error))?;
+        let Some(handler) = handler.as_callable() else {
+            // Handlers are optional, so ignore the event.
+            return Ok(StepOutput { memory: old_memory, effects: Vec::new(), failed: None });
+        };
+
+        let mut cached = self.take_memory(old_memory).map_err(|error| self.record_error(&error))?;
+        before_handler(&cached.object, &mut self.engine);
+        cached.lend_cache(&mut self.engine);
+        self.call_handler(&handler, &cached.object, &args)?;
 
         let is_reusable = cached
             .read(&self.prototypes, self.caches_lists, &mut self.engine)
-            .map_err(|error| failure::memory(&error, &self.text))?;
+            .map_err(|error| failure::invalid_memory(&error, &self.text))?;
         let memory = cached.plain.clone();
         if is_reusable {
-            if self.memories.len() == MAX_CACHED_MEMORIES {
-                self.memories.remove(0);
+            if self.cached_memories.len() == MAX_CACHED_MEMORIES {
+                self.cached_memories.remove(0);
             }
-            self.memories.push(cached);
+            self.cached_memories.push(cached);
         }
         Ok(StepOutput { memory, effects: self.take_effects(), failed: None })
     }
 
-    /// Runs a step of an instrumented program, and returns only its trace.
-    pub(crate) fn follow(&mut self, step: &Step) -> Option<StepTrace> {
-        self.run_and(step, steps::begin).ok()?;
+    /// Calls a handler with `memory` as `this`, and enforces the step's instruction limit.
+    fn call_handler(
+        &mut self,
+        handler: &JsObject,
+        memory: &JsObject,
+        args: &[JsValue],
+    ) -> Result<(), Failure> {
+        let instructions_before = self.engine.instructions_remaining();
+        let result = handler.call(&memory.clone().into(), args, &mut self.engine);
+        let result = result.map_err(|error| self.record_error(&error));
+
+        // Where a runaway step stops depends on how many instructions the machine had left. For
+        // that reason, only a machine with probes, which is always fresh, reports the position.
+        let used = instructions_before - self.engine.instructions_remaining();
+        if self.probes.is_empty() && used >= self.max_step_instructions {
+            self.exceeded_limit = Some(Limit::Instructions);
+            return Err(Limit::Instructions.failure(None));
+        }
+        result.map(drop)
+    }
+
+    /// Runs a step of a program that has probes, and returns its trace, or `None` if it fails.
+    pub(crate) fn trace_step(&mut self, step: &Step) -> Option<StepTrace> {
+        self.run_with_hook(step, steps::begin).ok()?;
         steps::end(&mut self.engine)
     }
 
-    /// Runs a step of a program with these instrumented sites, and returns its evaluations up to
-    /// its end or its error.
+    /// Runs a step of a program that was instrumented at `sites`, and returns the expressions that
+    /// it evaluated before it finished or failed.
     pub(crate) fn evaluations(&mut self, step: &Step, sites: Vec<Site>) -> Vec<Evaluation> {
         evaluations::begin(sites, &mut self.engine);
         let _ = self.run(step);
         evaluations::end(&mut self.engine)
     }
 
-    /// The name and the arguments of the handler for an event.
-    fn call(&mut self, step: &Step) -> JsResult<(&'static str, Vec<JsValue>)> {
+    /// Sets up the state behind the `node` object, and returns the name and arguments of the
+    /// handler for the step's event.
+    fn begin_step(&mut self, step: &Step) -> JsResult<(&'static str, Vec<JsValue>)> {
         let engine = &mut self.engine;
-        let end = engine.instructions_remaining().saturating_sub(self.max_instructions);
-        let mut state = StepState::new(step.context, end);
+        let instruction_floor =
+            engine.instructions_remaining().saturating_sub(self.max_step_instructions);
+        let mut state = StepState::new(step.context, instruction_floor);
+
         let mut args = vec![self.node.clone()];
         let name = match step.event {
             Event::Start { saved } => {
@@ -237,50 +237,107 @@ impl Machine {
                 "receive"
             }
             Event::Request { id, wanted } => {
-                args.push(node_api::number(*id));
-                args.push(write(&node_api::operation(wanted), engine)?);
+                args.push(node_api::js_integer(*id));
+                args.push(write(&node_api::request_value(wanted), engine)?);
                 "request"
             }
         };
+
         engine.insert_data(state);
         Ok((name, args))
     }
 
-    /// The memory as an object: the cached one from the previous step, or a new one.
-    fn memory(&mut self, plain: ProgramValue) -> JsResult<CachedMemory> {
-        match self.memories.iter().rposition(|cached| cached.is_of(&plain)) {
-            Some(place) => Ok(self.memories.remove(place)),
-            None => CachedMemory::new(plain, &self.prototypes, &mut self.engine),
+    /// Takes the JavaScript objects for a memory out of the cache, or builds them if it has none.
+    fn take_memory(&mut self, memory: ProgramValue) -> JsResult<CachedMemory> {
+        match self.cached_memories.iter().rposition(|cached| cached.represents(&memory)) {
+            Some(index) => Ok(self.cached_memories.remove(index)),
+            None => CachedMemory::new(memory, &self.prototypes, &mut self.engine),
         }
     }
 
-    fn explain(&mut self, error: &boa_engine::JsError) -> Failure {
-        self.stopped = Limit::of(error, &self.engine);
-        self.problem = match error.as_native() {
+    /// Remembers an error's message and the limit behind it, and explains it for the user.
+    fn record_error(&mut self, error: &JsError) -> Failure {
+        self.exceeded_limit = Limit::from_error(error, &self.engine);
+        self.last_error_message = match error.as_native() {
             Some(native) => native.message().to_owned(),
             None => error.to_string().lines().next().unwrap_or_default().to_owned(),
         };
-        let probe = sandbox::last_probe(&self.engine).and_then(|note| self.probes.get(note));
-        failure::explain(error, &self.text, probe, &mut self.engine)
+
+        let last_probe = sandbox::last_probe(&self.engine).and_then(|id| self.probes.get(id));
+        failure::explain(error, &self.text, last_probe, &mut self.engine)
     }
+}
+
+/// Runs a program's top-level `code` and freezes everything that it defines. Returns the prototypes
+/// and the object that holds a node's initial fields.
+fn load_program(
+    outline: &Outline,
+    code: &str,
+    engine: &mut Engine,
+) -> Result<(Rc<Prototypes>, JsObject), Failure> {
+    let setup_failed = |error| failure::setup_failed(&error);
+    let value = engine
+        .eval(Source::from_bytes(code))
+        .map_err(|error| failure::explain(&error, &outline.text, None, engine))?;
+    let definition = value.as_object().ok_or_else(analysis::no_object)?;
+
+    let methods = if outline.is_class {
+        let prototype = definition.get(js_string!("prototype"), engine).map_err(setup_failed)?;
+        prototype.as_object().ok_or_else(analysis::no_object)?
+    } else {
+        extract_methods(&definition, engine).map_err(setup_failed)?
+    };
+    let prototypes = Rc::new(Prototypes::new(engine, methods.clone()));
+
+    // Nodes share a machine, so a program must not be able to keep state outside its memory.
+    let constants = sandbox::constants(engine, outline).map_err(setup_failed)?;
+    let shared = [methods.into(), constants, engine.global_object().into()];
+    freeze(shared, engine).map_err(setup_failed)?;
+    engine.insert_data(Rc::clone(&prototypes));
+
+    let instance = if outline.is_class {
+        definition
+            .construct(&[], None, engine)
+            .map_err(|error| failure::explain(&error, &outline.text, None, engine))?
+    } else {
+        definition
+    };
+    Ok((prototypes, instance))
+}
+
+/// Reads a node's initial fields, and checks that none of them has the name of a handler.
+fn read_initial_memory(
+    instance: JsObject,
+    prototypes: &Prototypes,
+    outline: &Outline,
+    engine: &mut Engine,
+) -> Result<ProgramValue, Failure> {
+    let (result, _size) = read_value(&instance.into(), prototypes, SizeLimit::Memory, engine);
+    let memory = result.map_err(|error| failure::invalid_memory(&error, &outline.text))?;
+
+    if let Some(name) = HANDLERS.iter().find(|name| memory.get(name).is_some()) {
+        let message = format!("`{name}` must be a function: {name}(node) {{ … }}");
+        return Err(analysis::at(None, message));
+    }
+    Ok(memory)
 }
 
 /// Moves the functions and accessors from `object` to a new object, so that only data remains in
 /// `object`.
-fn separate(object: &JsObject, engine: &mut Engine) -> JsResult<JsObject> {
-    let program = JsObject::with_object_proto(engine.intrinsics());
+fn extract_methods(object: &JsObject, engine: &mut Engine) -> JsResult<JsObject> {
+    let methods = JsObject::with_object_proto(engine.intrinsics());
     for key in object.own_property_keys(engine)? {
-        let is_function =
-            |property: &PropertyDescriptor| property.value().is_none_or(JsValue::is_callable);
-        let property = object.borrow().properties().get(&key);
-        let Some(property) = property.filter(is_function) else { continue };
+        let Some(property) = object.borrow().properties().get(&key) else { continue };
+
         let hidden = PropertyDescriptor::builder().enumerable(false).configurable(false);
-        let own = match (property.value(), property.get()) {
-            (Some(function), _) => hidden.value(function.clone()).writable(false),
-            (None, get) => hidden.maybe_get(get.cloned()).maybe_set(property.set().cloned()),
+        let descriptor = match property.value() {
+            Some(value) if value.is_callable() => hidden.value(value.clone()).writable(false),
+            Some(_) => continue,
+            None => hidden.maybe_get(property.get().cloned()).maybe_set(property.set().cloned()),
         };
-        program.define_property_or_throw(key.clone(), own, engine)?;
+
+        methods.define_property_or_throw(key.clone(), descriptor, engine)?;
         object.delete_property_or_throw(key, engine)?;
     }
-    Ok(program)
+    Ok(methods)
 }

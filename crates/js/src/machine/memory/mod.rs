@@ -1,7 +1,7 @@
 //! Converts between the simulation's plain data and JavaScript objects.
 //!
 //! A JavaScript value can be more than plain data: it can be referenced twice, have a prototype, or
-//! contain functions. Such values are either refused, or read as the next step will see them: as
+//! contain functions. Such values are either rejected, or read as the next step will see them: as
 //! plain data without shared references.
 
 mod cache;
@@ -60,7 +60,8 @@ impl SizeLimit {
     }
 }
 
-/// Reads a value without changing it. Also returns its size, as far as it was read.
+/// Copies a JavaScript value into plain data without changing it. Also returns the number of bytes
+/// that were read, even after an error, so that the caller can charge for the work.
 pub(crate) fn read_value(
     value: &JsValue,
     prototypes: &Prototypes,
@@ -68,11 +69,11 @@ pub(crate) fn read_value(
     engine: &mut Engine,
 ) -> (Result<ProgramValue, ValueError>, usize) {
     let mut reader = Reader::new(prototypes, limit, engine);
-    let read = reader.value(value, None);
-    (read, reader.size.min(limit.bytes()))
+    let result = reader.read_value(value, None);
+    (result, reader.size.min(limit.bytes()))
 }
 
 /// Converts a JavaScript string to UTF-8. Fails if it contains an unpaired surrogate.
-pub(crate) fn text_of(text: &JsString) -> Result<std::sync::Arc<str>, &'static str> {
+pub(crate) fn to_utf8(text: &JsString) -> Result<std::sync::Arc<str>, &'static str> {
     text.to_std_string().map(Into::into).map_err(|_| "a text has half of a letter in it")
 }

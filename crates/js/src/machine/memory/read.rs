@@ -1,4 +1,8 @@
 //! Reads JavaScript values into plain data.
+//!
+//! Most of a node's memory stays the same from one step to the next. The functions here therefore
+//! take the `previous` version of what they're reading, and reuse its allocations for the parts
+//! that haven't changed.
 
 use std::sync::Arc;
 
@@ -9,7 +13,7 @@ use boa_engine::property::PropertyKey;
 use boa_engine::{Context as Engine, JsObject, JsString, JsValue, JsVariant, js_string};
 use kvorum_program::ProgramValue;
 
-use super::cache::Lists;
+use super::cache::CollectionCache;
 use super::error::ValueErrorKind;
 use super::{Prototypes, SizeLimit, ValueError};
 
@@ -19,6 +23,9 @@ const MAX_DEPTH: usize = 100;
 /// The size charged for an empty list or object. It costs far more memory and time than its two
 /// brackets in JSON.
 const OBJECT_BYTES: usize = 64;
+
+/// The size charged for every value and every field name, in addition to its contents.
+const VALUE_BYTES: usize = 4;
 
 type ReadResult<T = ProgramValue> = Result<T, ValueError>;
 
@@ -31,15 +38,15 @@ pub(super) struct Reader<'a> {
     prototypes: &'a Prototypes,
     limit: SizeLimit,
     pub(super) depth: usize,
-    /// About as many bytes as JSON would take.
+    /// The size of what has been read so far, roughly in bytes of JSON.
     pub(super) size: usize,
-    /// The cached lists from the previous read; `None` unless the value is a memory that will be
-    /// cached.
-    pub(super) lists: Option<&'a mut Lists>,
+    /// The long lists and maps from the previous read. This is set only when reading a node's
+    /// memory after a step.
+    pub(super) cache: Option<&'a mut CollectionCache>,
     /// The addresses of the objects seen so far, to detect shared references.
     addresses: Vec<usize>,
     /// Whether some object would behave differently if the value were rebuilt from plain data.
-    is_special: bool,
+    differs_if_rebuilt: bool,
 }
 
 impl<'a> Reader<'a> {
@@ -48,325 +55,401 @@ impl<'a> Reader<'a> {
         limit: SizeLimit,
         engine: &'a mut Engine,
     ) -> Self {
-        let (addresses, is_special) = (Vec::new(), false);
-        Self { engine, prototypes, limit, depth: 0, size: 0, lists: None, addresses, is_special }
+        Self {
+            engine,
+            prototypes,
+            limit,
+            depth: 0,
+            size: 0,
+            cache: None,
+            addresses: Vec::new(),
+            differs_if_rebuilt: false,
+        }
     }
 
-    /// Whether the value behaves exactly like one that is rebuilt from the data that was read.
-    pub(super) fn was_plain(mut self) -> bool {
+    /// Whether the next step can reuse the objects that were read. It can only if they behave
+    /// exactly like objects that are rebuilt from the plain data.
+    pub(super) fn is_reusable(&mut self) -> bool {
         self.addresses.sort_unstable();
-        !self.is_special && self.addresses.windows(2).all(|pair| pair[0] != pair[1])
+        let has_shared_objects = self.addresses.windows(2).any(|pair| pair[0] == pair[1]);
+        !self.differs_if_rebuilt && !has_shared_objects
     }
 
-    pub(super) fn value(&mut self, value: &JsValue, before: Option<&ProgramValue>) -> ReadResult {
-        self.count(4)?;
+    /// Reads any value. Fails if it isn't plain data, or if it exceeds the size or depth limit.
+    pub(super) fn read_value(
+        &mut self,
+        value: &JsValue,
+        previous: Option<&ProgramValue>,
+    ) -> ReadResult {
+        self.add_size(VALUE_BYTES)?;
         Ok(match value.variant() {
             JsVariant::Null => ProgramValue::Null,
             JsVariant::Undefined => return Err(ValueErrorKind::Undefined.into()),
-            JsVariant::Boolean(is) => ProgramValue::Bool(is),
-            JsVariant::Integer32(whole) => ProgramValue::Number(f64::from(whole)),
-            // Normalize NaN: its bit pattern differs between platforms.
-            JsVariant::Float64(number) if number.is_nan() => ProgramValue::Number(f64::NAN),
-            JsVariant::Float64(number) => ProgramValue::Number(number),
+            JsVariant::Boolean(boolean) => ProgramValue::Bool(boolean),
+            JsVariant::Integer32(integer) => ProgramValue::Number(f64::from(integer)),
+            JsVariant::Float64(number) => ProgramValue::Number(normalize_nan(number)),
             JsVariant::String(text) => {
-                self.count(text.len())?;
-                ProgramValue::Text(share(&text, before.and_then(text_in))?)
+                self.add_size(text.len())?;
+                ProgramValue::Text(share_text(&text, previous.and_then(as_text))?)
             }
-            JsVariant::Symbol(_) => return Err(ValueErrorKind::Is("a symbol").into()),
-            JsVariant::BigInt(_) => return Err(ValueErrorKind::Is("a BigInt").into()),
+            JsVariant::Symbol(_) => return Err(ValueErrorKind::Unsupported("a symbol").into()),
+            JsVariant::BigInt(_) => return Err(ValueErrorKind::Unsupported("a BigInt").into()),
             JsVariant::Object(object) => {
-                self.count(OBJECT_BYTES)?;
+                self.add_size(OBJECT_BYTES)?;
                 self.depth += 1;
                 if self.depth > MAX_DEPTH {
-                    return Err(ValueErrorKind::Deep.into());
+                    return Err(ValueErrorKind::TooDeep.into());
                 }
-                let read = self.object(&object, before);
+                let result = self.read_object(&object, previous);
                 self.depth -= 1;
-                return read;
+                return result;
             }
         })
     }
 
-    pub(super) fn count(&mut self, bytes: usize) -> ReadResult<()> {
+    /// Adds to the size that has been read, and fails if that exceeds the limit.
+    pub(super) fn add_size(&mut self, bytes: usize) -> ReadResult<()> {
         self.size += bytes;
         if self.size > self.limit.bytes() {
-            return Err(ValueErrorKind::Large(self.limit).into());
+            return Err(ValueErrorKind::TooLarge(self.limit).into());
         }
         Ok(())
     }
 
-    fn object(&mut self, object: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
-        if self.lists.is_some() {
-            self.note_address(object);
+    /// Reads a list, plain object, map, or set. Instances of other classes are rejected, because
+    /// plain data has no way to record their prototype.
+    fn read_object(&mut self, object: &JsObject, previous: Option<&ProgramValue>) -> ReadResult {
+        if self.cache.is_some() {
+            self.track_identity(object);
         }
-        let parent = object.prototype();
-        let is =
-            |kind: &JsObject| parent.as_ref().is_some_and(|parent| JsObject::equals(parent, kind));
-        if object.is_array() && is(&self.prototypes.list) {
-            return self.list(object, before);
+
+        let prototype = object.prototype();
+        let has_prototype = |expected: &JsObject| {
+            prototype.as_ref().is_some_and(|actual| JsObject::equals(actual, expected))
+        };
+
+        if object.is_array() && has_prototype(&self.prototypes.list) {
+            return self.read_list(object, previous);
         }
-        if object.is_ordinary() && (is(&self.prototypes.object) || is(&self.prototypes.program)) {
-            return self.record(object, before);
+        if object.is_ordinary()
+            && (has_prototype(&self.prototypes.object) || has_prototype(&self.prototypes.program))
+        {
+            return self.read_record(object, previous);
         }
-        if object.is_ordinary() && parent.is_none() {
-            self.is_special = true;
-            return self.record(object, before);
+        if object.is_ordinary() && prototype.is_none() {
+            // A rebuilt object would inherit from `Object.prototype`.
+            self.differs_if_rebuilt = true;
+            return self.read_record(object, previous);
         }
-        if is(&self.prototypes.map)
+        if has_prototype(&self.prototypes.map)
             && let Some(map) = object.downcast_ref::<OrderedMap<JsValue>>()
         {
-            return self.map(object, &map, before);
+            return self.read_map(object, &map, previous);
         }
-        if is(&self.prototypes.set)
+        if has_prototype(&self.prototypes.set)
             && let Some(set) = object.downcast_ref::<OrderedSet>()
         {
-            return self.set(&set, before);
+            return self.read_set(&set, previous);
         }
-        Err(ValueErrorKind::Is(if object.is_callable() { "a function" } else { "no plain data" })
-            .into())
+
+        let kind = if object.is_callable() { "a function" } else { "no plain data" };
+        Err(ValueErrorKind::Unsupported(kind).into())
     }
 
-    /// Records an object's address, to detect shared references.
-    fn note_address(&mut self, object: &JsObject) {
-        // A frozen object is a constant of the program, or was an element of a cached list.
-        self.is_special |= !object.is_extensible(self.engine).unwrap_or_default();
+    /// Records what `is_reusable` needs to know about an object: its address, and whether it's
+    /// frozen.
+    fn track_identity(&mut self, object: &JsObject) {
+        // A frozen object is one of the program's constants, or it came from a cached list.
+        let is_frozen = !object.is_extensible(self.engine).unwrap_or_default();
+        if is_frozen {
+            self.differs_if_rebuilt = true;
+        }
         self.addresses.push(address(object));
     }
 
-    fn record(&mut self, object: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
-        let before =
-            if let Some(ProgramValue::Record(fields)) = before { Some(fields) } else { None };
-        let has_indexes = object.borrow().properties().index_property_keys().next().is_some();
-        let keys = if has_indexes {
-            object.own_property_keys(self.engine).unwrap_or_default()
-        } else {
-            object.borrow().shape().keys()
-        };
+    /// Reads a plain object's fields in order, leaving out those that are `undefined`.
+    fn read_record(&mut self, object: &JsObject, previous: Option<&ProgramValue>) -> ReadResult {
+        let old_fields =
+            if let Some(ProgramValue::Record(fields)) = previous { Some(fields) } else { None };
+
+        let keys = self.own_keys(object);
         let mut fields = Vec::with_capacity(keys.len());
         for key in keys {
-            let property = object.borrow().properties().get(&key);
-            let name = match &key {
-                PropertyKey::String(name) => name.clone(),
-                PropertyKey::Index(index) => js_string!(index.get().to_string()),
-                PropertyKey::Symbol(_) => {
-                    return Err(ValueErrorKind::Is("an object with symbols").into());
-                }
-            };
-            let within =
+            let name = field_name(&key)?;
+            let add_to_path =
                 |error: ValueError| error.within(format!(".{}", name.to_std_string_lossy()));
+
+            let property = object.borrow().properties().get(&key);
             let Some(value) = property.as_ref().and_then(|property| property.value()) else {
-                return Err(within(ValueErrorKind::Is("calculated by a function").into()));
+                let accessor = ValueErrorKind::Unsupported("calculated by a function");
+                return Err(add_to_path(accessor.into()));
             };
             if value.is_undefined() {
                 self.delete_undefined(object, key);
                 continue;
             }
-            let old = before.and_then(|before| before.get(fields.len()));
-            self.count(name.len() + 4)?;
-            let shared = share(&name, old.map(|(name, _)| name))?;
-            let old = old.filter(|(name, _)| Arc::ptr_eq(name, &shared));
-            let value = self.value(value, old.map(|(_, value)| value)).map_err(within)?;
-            fields.push((shared, value));
+
+            // Compare with the old field at the same position, provided that it has the same name.
+            let old_field = old_fields.and_then(|old_fields| old_fields.get(fields.len()));
+            self.add_size(name.len() + VALUE_BYTES)?;
+            let shared_name = share_text(&name, old_field.map(|(name, _)| name))?;
+            let old_value = old_field
+                .filter(|(old_name, _)| Arc::ptr_eq(old_name, &shared_name))
+                .map(|(_, value)| value);
+
+            let value = self.read_value(value, old_value).map_err(add_to_path)?;
+            fields.push((shared_name, value));
         }
-        let same =
-            |old: &Field, new: &Field| Arc::ptr_eq(&old.0, &new.0) && is_same(&old.1, &new.1);
-        Ok(ProgramValue::Record(share_all(fields, before, same)))
+
+        let is_same_field = |(old_name, old_value): &Field, (name, value): &Field| {
+            Arc::ptr_eq(old_name, name) && is_same(old_value, value)
+        };
+        Ok(ProgramValue::Record(share_items(fields, old_fields, is_same_field)))
     }
 
-    /// Deletes an `undefined` field, as JSON does. Reading a missing field gives the same value.
+    /// Lists an object's own keys. Its shape has all of them unless some are integers.
+    fn own_keys(&mut self, object: &JsObject) -> Vec<PropertyKey> {
+        let has_integer_keys = object.borrow().properties().index_property_keys().next().is_some();
+        if has_integer_keys {
+            object.own_property_keys(self.engine).unwrap_or_default()
+        } else {
+            object.borrow().shape().keys()
+        }
+    }
+
+    /// Deletes an `undefined` field from a node's memory, so that the cached object matches the
+    /// plain data, which omits such fields as JSON does.
     fn delete_undefined(&mut self, object: &JsObject, key: PropertyKey) {
-        if self.lists.is_some() && object.delete_property_or_throw(key, self.engine).is_err() {
-            self.is_special = true;
+        if self.cache.is_some() && object.delete_property_or_throw(key, self.engine).is_err() {
+            self.differs_if_rebuilt = true;
         }
     }
 
-    fn list(&mut self, list: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
+    /// Reads an array directly from Boa's storage, which differs by the type of its elements.
+    fn read_list(&mut self, list: &JsObject, previous: Option<&ProgramValue>) -> ReadResult {
         let borrowed = list.borrow();
         let properties = borrowed.properties();
-        let length = length(properties);
-        let check_shape = |items: usize| {
+        let length = list_length(properties);
+        let check_shape = |stored_items: usize| {
+            // The only named property that a list may have is `length`.
             if borrowed.shape().keys().len() > 1 {
-                Err(ValueErrorKind::HasFields)
-            } else if items != length {
-                Err(ValueErrorKind::Gap)
+                Err(ValueErrorKind::ListWithFields)
+            } else if stored_items != length {
+                Err(ValueErrorKind::ListWithGaps)
             } else {
                 Ok(())
             }
         };
-        let numbers =
+
+        let to_values =
             |numbers: &mut dyn Iterator<Item = f64>| numbers.map(ProgramValue::Number).collect();
-        let items: Vec<ProgramValue> = match properties.index_property_values() {
+        let numbers: Vec<ProgramValue> = match properties.index_property_values() {
             IndexPropertyValues::DenseI32(items) => {
-                numbers(&mut items.as_slice().iter().copied().map(f64::from))
+                to_values(&mut items.as_slice().iter().copied().map(f64::from))
             }
             IndexPropertyValues::DenseF64(items) => {
-                let plain = |number: &f64| if number.is_nan() { f64::NAN } else { *number };
-                numbers(&mut items.as_slice().iter().map(plain))
+                to_values(&mut items.as_slice().iter().copied().map(normalize_nan))
             }
             IndexPropertyValues::DenseElement(items) => {
                 check_shape(items.as_slice().len())?;
-                return self.elements(items.as_slice(), before);
+                return self.read_elements(items.as_slice(), previous);
             }
-            // A frozen list, or one with gaps.
-            _ => return self.slow_list(list, length, before),
+            _ => return self.read_sparse_list(list, length, previous),
         };
-        check_shape(items.len())?;
-        self.count(4 * items.len())?;
-        Ok(shared_list(items, before))
+
+        check_shape(numbers.len())?;
+        self.add_size(VALUE_BYTES * numbers.len())?;
+        Ok(share_list(numbers, previous))
     }
 
-    fn slow_list(
+    /// Reads an array that Boa doesn't store densely, because it's frozen or has gaps.
+    fn read_sparse_list(
         &mut self,
         list: &JsObject,
         length: usize,
-        before: Option<&ProgramValue>,
+        previous: Option<&ProgramValue>,
     ) -> ReadResult {
         let keys = list.own_property_keys(self.engine).unwrap_or_default();
         let is_index = |key: &&PropertyKey| matches!(key, PropertyKey::Index(_));
-        let indices = keys.iter().take_while(is_index).count();
-        if length != indices {
-            return Err(ValueErrorKind::Gap.into());
+        let item_count = keys.iter().take_while(is_index).count();
+        if length != item_count {
+            return Err(ValueErrorKind::ListWithGaps.into());
         }
-        if keys.len() > indices + 1 {
-            return Err(ValueErrorKind::HasFields.into());
+        // The only named property that a list may have is `length`.
+        if keys.len() > item_count + 1 {
+            return Err(ValueErrorKind::ListWithFields.into());
         }
-        let values = keys[..indices].iter().map(|key| {
+
+        let values = keys[..item_count].iter().map(|key| {
             let property = list.borrow().properties().get(key);
             property.and_then(|property| property.value().cloned()).unwrap_or_default()
         });
         let values: Vec<JsValue> = values.collect();
-        self.elements(&values, before)
+        self.read_elements(&values, previous)
     }
 
-    fn elements(&mut self, items: &[JsValue], before: Option<&ProgramValue>) -> ReadResult {
-        if self.lists.as_ref().is_some_and(|lists| lists.caches(items)) {
-            return self.long_list(items);
+    /// Reads a list's elements, using the cache if the list qualifies for it.
+    fn read_elements(&mut self, items: &[JsValue], previous: Option<&ProgramValue>) -> ReadResult {
+        if self.cache.as_ref().is_some_and(|cache| cache.should_cache(items)) {
+            return self.read_cached_list(items);
         }
-        if self.lists.is_none() && before.is_none() && Lists::is_worth_caching(items) {
-            return self.lent_list(items);
+
+        // A list that's passed to a `node` function may match one that's cached with the memory.
+        let is_argument = self.cache.is_none() && previous.is_none();
+        if is_argument && CollectionCache::is_worth_caching(items) {
+            return self.read_list_argument(items);
         }
-        let old = before.and_then(ProgramValue::as_list).unwrap_or_default();
-        let mut read = Vec::with_capacity(items.len());
-        for (place, item) in items.iter().enumerate() {
-            read.push(self.item(place, item, old.get(place))?);
+
+        let old_values = previous.and_then(ProgramValue::as_list).unwrap_or_default();
+        let mut values = Vec::with_capacity(items.len());
+        for (index, item) in items.iter().enumerate() {
+            values.push(self.read_item(index, item, old_values.get(index))?);
         }
-        Ok(shared_list(read, before))
+        Ok(share_list(values, previous))
     }
 
-    pub(super) fn item(
+    /// Reads one element of a list, adding its index to the path of any error.
+    pub(super) fn read_item(
         &mut self,
-        place: usize,
+        index: usize,
         item: &JsValue,
         old: Option<&ProgramValue>,
     ) -> ReadResult {
-        self.value(item, old).map_err(|error| error.within(format!("[{place}]")))
+        self.read_value(item, old).map_err(|error| error.within(format!("[{index}]")))
     }
 
-    fn map(
+    /// Reads a map's entries in order, using the cache for a long map in a node's memory.
+    fn read_map(
         &mut self,
         object: &JsObject,
         map: &OrderedMap<JsValue>,
-        before: Option<&ProgramValue>,
+        previous: Option<&ProgramValue>,
     ) -> ReadResult {
-        if self.lists.is_some() && Lists::is_long(map.len()) {
-            return self.long_map(object, map);
+        if self.cache.is_some() && CollectionCache::is_long(map.len()) {
+            return self.read_cached_map(object, map);
         }
-        let before =
-            if let Some(ProgramValue::Map(entries)) = before { Some(entries) } else { None };
+
+        let old_entries =
+            if let Some(ProgramValue::Map(entries)) = previous { Some(entries) } else { None };
         let mut entries = Vec::with_capacity(map.len());
         for (key, value) in map.iter() {
-            entries.push(self.entry(
-                key,
-                value,
-                before.and_then(|earlier| earlier.get(entries.len())),
-            )?);
+            let old_entry = old_entries.and_then(|old_entries| old_entries.get(entries.len()));
+            entries.push(self.read_entry(key, value, old_entry)?);
         }
-        let same = |old: &Entry, new: &Entry| is_same(&old.0, &new.0) && is_same(&old.1, &new.1);
-        Ok(ProgramValue::Map(share_all(entries, before, same)))
+
+        let is_same_entry = |(old_key, old_value): &Entry, (key, value): &Entry| {
+            is_same(old_key, key) && is_same(old_value, value)
+        };
+        Ok(ProgramValue::Map(share_items(entries, old_entries, is_same_entry)))
     }
 
-    pub(super) fn entry(
+    /// Reads one entry of a map, adding its key to the path of any error.
+    pub(super) fn read_entry(
         &mut self,
         key: &JsValue,
         value: &JsValue,
-        old: Option<&Entry>,
+        previous: Option<&Entry>,
     ) -> ReadResult<Entry> {
-        let name = || match key.as_string() {
-            Some(name) => format!(".get({:?})", name.to_std_string_lossy()),
-            None => ".get(…)".to_owned(),
+        let add_to_path = |error: ValueError| match key.as_string() {
+            Some(name) => error.within(format!(".get({:?})", name.to_std_string_lossy())),
+            None => error.within(".get(…)".to_owned()),
         };
-        let within = |error: ValueError| error.within(name());
-        let plain = self.value(key, old.map(|(key, _)| key)).map_err(within)?;
-        let value = self.value(value, old.map(|(_, value)| value)).map_err(within)?;
-        Ok((plain, value))
+
+        let old_key = previous.map(|(key, _)| key);
+        let old_value = previous.map(|(_, value)| value);
+        let plain_key = self.read_value(key, old_key).map_err(add_to_path)?;
+        let plain_value = self.read_value(value, old_value).map_err(add_to_path)?;
+        Ok((plain_key, plain_value))
     }
 
-    fn set(&mut self, set: &OrderedSet, before: Option<&ProgramValue>) -> ReadResult {
-        let before = if let Some(ProgramValue::Set(items)) = before { Some(items) } else { None };
+    fn read_set(&mut self, set: &OrderedSet, previous: Option<&ProgramValue>) -> ReadResult {
+        let previous =
+            if let Some(ProgramValue::Set(items)) = previous { Some(items) } else { None };
         let mut items = Vec::with_capacity(set.len());
         for item in set.iter() {
-            items.push(self.value(item, before.and_then(|earlier| earlier.get(items.len())))?);
+            let old_item = previous.and_then(|old_items| old_items.get(items.len()));
+            items.push(self.read_value(item, old_item)?);
         }
-        Ok(ProgramValue::Set(share_all(items, before, is_same)))
+        Ok(ProgramValue::Set(share_items(items, previous, is_same)))
     }
 }
 
-/// The value of a list's `length` property.
-fn length(list: &PropertyMap) -> usize {
-    let length = list.get(&js_string!("length").into());
-    let length = length.and_then(|length| length.value().and_then(JsValue::as_number));
-    let length = length.and_then(|length| ProgramValue::Number(length).as_whole());
-    length.and_then(|length| usize::try_from(length).ok()).unwrap_or_default()
+/// Gives every NaN the same bit pattern, which would otherwise differ between platforms.
+fn normalize_nan(number: f64) -> f64 {
+    if number.is_nan() { f64::NAN } else { number }
+}
+
+fn field_name(key: &PropertyKey) -> ReadResult<JsString> {
+    match key {
+        PropertyKey::String(name) => Ok(name.clone()),
+        PropertyKey::Index(index) => Ok(js_string!(index.get().to_string())),
+        PropertyKey::Symbol(_) => Err(ValueErrorKind::Unsupported("an object with symbols").into()),
+    }
+}
+
+/// Reads an array's `length` property, which counts gaps as well as elements.
+fn list_length(properties: &PropertyMap) -> usize {
+    properties
+        .get(&js_string!("length").into())
+        .and_then(|property| property.value().and_then(JsValue::as_number))
+        .and_then(|number| ProgramValue::Number(number).as_whole())
+        .and_then(|length| usize::try_from(length).ok())
+        .unwrap_or_default()
 }
 
 /// An object's address, which serves as its identity.
 pub(crate) fn address(object: &JsObject) -> usize {
-    let place: *const _ = object.as_ref();
-    place.cast::<()>() as usize
+    let pointer: *const _ = object.as_ref();
+    pointer.cast::<()>() as usize
 }
 
-fn text_in(plain: &ProgramValue) -> Option<&Arc<str>> {
+fn as_text(plain: &ProgramValue) -> Option<&Arc<str>> {
     match plain {
         ProgramValue::Text(text) => Some(text),
         _ => None,
     }
 }
 
-/// Converts a string, reusing the allocation of `before` if it is equal.
-fn share(text: &JsString, before: Option<&Arc<str>>) -> ReadResult<Arc<str>> {
-    if let Some(latin) = text.as_str().as_latin1()
-        && latin.is_ascii()
+/// Converts a string, reusing the allocation of `previous` if it is equal.
+fn share_text(text: &JsString, previous: Option<&Arc<str>>) -> ReadResult<Arc<str>> {
+    // ASCII is already valid UTF-8, so it can be compared without converting it first.
+    if let Some(bytes) = text.as_str().as_latin1()
+        && bytes.is_ascii()
     {
-        return Ok(match before {
-            Some(before) if before.as_bytes() == latin => Arc::clone(before),
-            _ => String::from_utf8_lossy(latin).into(),
+        return Ok(match previous {
+            Some(previous) if previous.as_bytes() == bytes => Arc::clone(previous),
+            _ => String::from_utf8_lossy(bytes).into(),
         });
     }
-    let text = text.to_std_string().map_err(|_| ValueError::from(ValueErrorKind::HalfLetter))?;
-    Ok(match before {
-        Some(before) if **before == *text => Arc::clone(before),
+
+    let text =
+        text.to_std_string().map_err(|_| ValueError::from(ValueErrorKind::UnpairedSurrogate))?;
+    Ok(match previous {
+        Some(previous) if **previous == *text => Arc::clone(previous),
         _ => text.into(),
     })
 }
 
-fn shared_list(items: Vec<ProgramValue>, before: Option<&ProgramValue>) -> ProgramValue {
-    let before = if let Some(ProgramValue::List(items)) = before { Some(items) } else { None };
-    ProgramValue::List(share_all(items, before, is_same))
+/// Builds a list, reusing the allocation of `previous` if it has the same items.
+fn share_list(items: Vec<ProgramValue>, previous: Option<&ProgramValue>) -> ProgramValue {
+    let previous = if let Some(ProgramValue::List(items)) = previous { Some(items) } else { None };
+    ProgramValue::List(share_items(items, previous, is_same))
 }
 
-/// Reuses the allocation of `before` if it has the same items.
-fn share_all<T>(
+/// Reuses the allocation of `previous` if it has the same items.
+fn share_items<T>(
     items: Vec<T>,
-    before: Option<&Arc<[T]>>,
-    same: impl Fn(&T, &T) -> bool,
+    previous: Option<&Arc<[T]>>,
+    is_same_item: impl Fn(&T, &T) -> bool,
 ) -> Arc<[T]> {
     let is_unchanged = |old: &&Arc<[T]>| {
-        old.len() == items.len() && old.iter().zip(&items).all(|(old, new)| same(old, new))
+        old.len() == items.len() && old.iter().zip(&items).all(|(old, new)| is_same_item(old, new))
     };
-    before.filter(is_unchanged).cloned().unwrap_or_else(|| items.into())
+    previous.filter(is_unchanged).cloned().unwrap_or_else(|| items.into())
 }
 
-/// Shallow equality. That is enough, because equal parts already share their allocations.
+/// Whether a value is unchanged. Comparing pointers is enough, because unchanged parts already
+/// share their allocations.
 fn is_same(old: &ProgramValue, new: &ProgramValue) -> bool {
     match (old, new) {
         (ProgramValue::Text(old), ProgramValue::Text(new)) => Arc::ptr_eq(old, new),

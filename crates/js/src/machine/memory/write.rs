@@ -5,18 +5,18 @@ use boa_engine::object::builtins::{JsArray, JsMap, JsSet};
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
 use kvorum_program::ProgramValue;
 
-/// Makes a value that shares nothing with any other.
+/// Builds a JavaScript value from plain data. The result shares no objects with any other value.
 pub(crate) fn write(plain: &ProgramValue, engine: &mut Engine) -> JsResult<JsValue> {
     Ok(match plain {
         ProgramValue::Null => JsValue::null(),
-        ProgramValue::Bool(is) => JsValue::new(*is),
+        ProgramValue::Bool(boolean) => JsValue::new(*boolean),
         ProgramValue::Number(number) => write_number(*number),
         ProgramValue::Text(text) => js_string!(&**text).into(),
         ProgramValue::List(items) => JsArray::from_iter(write_all(items, engine)?, engine).into(),
         ProgramValue::Set(items) => JsSet::from_iter(write_all(items, engine)?, engine).into(),
         ProgramValue::Record(_) => {
-            let object = engine.intrinsics().constructors().object().prototype();
-            write_fields(plain, object, engine)?.into()
+            let prototype = engine.intrinsics().constructors().object().prototype();
+            write_fields(plain, prototype, engine)?.into()
         }
         ProgramValue::Map(entries) => {
             let map = JsMap::new(engine);
@@ -32,13 +32,13 @@ fn write_all(items: &[ProgramValue], engine: &mut Engine) -> JsResult<Vec<JsValu
     items.iter().map(|item| write(item, engine)).collect()
 }
 
-/// Makes an object with the fields of a record, and with `parent` as its prototype.
+/// Builds an object that has a record's fields and inherits from `prototype`.
 pub(super) fn write_fields(
     record: &ProgramValue,
-    parent: JsObject,
+    prototype: JsObject,
     engine: &mut Engine,
 ) -> JsResult<JsObject> {
-    let object = JsObject::new(engine.root_shape(), parent, OrdinaryObject).upcast();
+    let object = JsObject::new(engine.root_shape(), prototype, OrdinaryObject).upcast();
     if let ProgramValue::Record(fields) = record {
         for (name, value) in fields.iter() {
             let value = write(value, engine)?;
@@ -48,11 +48,12 @@ pub(super) fn write_fields(
     Ok(object)
 }
 
-/// Uses the engine's integer representation where possible, which is faster.
+/// Converts a number, using Boa's faster integer representation if that loses nothing.
 fn write_number(number: f64) -> JsValue {
-    let whole = number as i32;
-    if f64::from(whole).to_bits() == number.to_bits() {
-        JsValue::new(whole)
+    let integer = number as i32;
+    // Comparing the bits keeps -0 from turning into 0.
+    if f64::from(integer).to_bits() == number.to_bits() {
+        JsValue::new(integer)
     } else {
         JsValue::new(number)
     }

@@ -1,8 +1,9 @@
-//! Converts the arguments of a built-in before its guard measures them.
+//! Converts a built-in's arguments before its guard estimates their cost.
 //!
-//! JavaScript takes almost anything as a count, a string or a list: `"1e9"`, `[1e9]`, an object
-//! with a `valueOf`, or with a getter for its `length`. Each is converted once, and the built-in
-//! gets the result. So a value can't be small for the guard and large for the built-in.
+//! JavaScript accepts almost anything as a count, a string, or a list, including `"1e9"`, `[1e9]`,
+//! and objects with a `valueOf` method or a getter for `length`. We convert each value once and
+//! pass the result to the built-in, so a value can't look small to the guard and large to the
+//! built-in.
 
 use std::borrow::Cow;
 
@@ -13,9 +14,9 @@ use boa_engine::{
     js_string,
 };
 
-use super::costs::{length, length_property, spend};
+use super::costs::{charge_work, length_cost, length_property};
 
-/// A call of a built-in. Most calls need no conversion, and so no copy.
+/// The operands of a call to a built-in. They're copied only if a conversion changes them.
 pub(super) struct Call<'a> {
     pub(super) this: Cow<'a, JsValue>,
     pub(super) args: Cow<'a, [JsValue]>,
@@ -23,11 +24,12 @@ pub(super) struct Call<'a> {
 
 pub(super) type Conversion = fn(&mut Call<'_>, &mut Engine) -> JsResult<()>;
 
-/// Returns the value that replaces an object, if one does. Other values can be measured as they
-/// are.
+/// Returns the replacement for an object, or `None` to keep it. Primitives never need converting,
+/// because they can be measured as they are.
 type Converter = fn(&JsObject, &mut Engine) -> JsResult<Option<JsValue>>;
 
 impl Call<'_> {
+    /// Applies `convert` to `this` if it's an object.
     fn convert_this(&mut self, convert: Converter, engine: &mut Engine) -> JsResult<()> {
         if let Some(object) = self.this.as_object()
             && let Some(converted) = convert(&object, engine)?
@@ -37,111 +39,128 @@ impl Call<'_> {
         Ok(())
     }
 
-    fn convert(&mut self, place: usize, convert: Converter, engine: &mut Engine) -> JsResult<()> {
-        if let Some(object) = self.args.get(place).and_then(JsValue::as_object)
+    /// Applies `convert` to the argument at `index` if it's an object.
+    fn convert_arg(
+        &mut self,
+        index: usize,
+        convert: Converter,
+        engine: &mut Engine,
+    ) -> JsResult<()> {
+        if let Some(object) = self.args.get(index).and_then(JsValue::as_object)
             && let Some(converted) = convert(&object, engine)?
         {
-            self.args.to_mut()[place] = converted;
+            self.args.to_mut()[index] = converted;
         }
         Ok(())
     }
 }
 
-pub(super) fn this_text(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    call.convert_this(to_text, engine)
+pub(super) fn this_to_string(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+    call.convert_this(stringify, engine)
 }
 
-pub(super) fn text<const PLACE: usize>(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    call.convert(PLACE, to_text, engine)
+pub(super) fn arg_to_string<const INDEX: usize>(
+    call: &mut Call<'_>,
+    engine: &mut Engine,
+) -> JsResult<()> {
+    call.convert_arg(INDEX, stringify, engine)
 }
 
-pub(super) fn texts(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    (0..call.args.len()).try_for_each(|place| call.convert(place, to_text, engine))
+pub(super) fn args_to_strings(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+    (0..call.args.len()).try_for_each(|index| call.convert_arg(index, stringify, engine))
 }
 
-/// The arguments of `String.raw` after its template.
-pub(super) fn substitutions(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    (1..call.args.len()).try_for_each(|place| call.convert(place, to_text, engine))
+/// Converts the arguments that follow the template of `String.raw` to strings.
+pub(super) fn raw_substitutions(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+    (1..call.args.len()).try_for_each(|index| call.convert_arg(index, stringify, engine))
 }
 
-pub(super) fn count(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+/// Converts the first argument of `repeat`, `padStart`, or `padEnd` to a number.
+pub(super) fn count_to_number(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
     let to_number: Converter =
         |object, engine| Ok(Some(JsValue::from(object.clone()).to_number(engine)?.into()));
-    call.convert(0, to_number, engine)
+    call.convert_arg(0, to_number, engine)
 }
 
-pub(super) fn this_list(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    call.convert_this(to_list, engine)
+pub(super) fn this_to_list(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+    call.convert_this(with_fixed_length, engine)
 }
 
-/// For methods that change `this`, which they could not do through the wrapper from [`to_list`].
-pub(super) fn this_changed_list(call: &mut Call<'_>, _: &mut Engine) -> JsResult<()> {
+/// Rejects `this` if its length is calculated. Methods that change a list need this check, because
+/// they can't change it through the wrapper from [`with_fixed_length`].
+pub(super) fn reject_calculated_length(call: &mut Call<'_>, _: &mut Engine) -> JsResult<()> {
     if call.this.as_object().is_some_and(|object| has_calculated_length(&object)) {
-        let why = "a list with a calculated `length` can't be changed";
-        return Err(JsNativeError::typ().with_message(why).into());
+        let message = "a list with a calculated `length` can't be changed";
+        return Err(JsNativeError::typ().with_message(message).into());
     }
     Ok(())
 }
 
-pub(super) fn list<const PLACE: usize>(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    call.convert(PLACE, to_list, engine)
+pub(super) fn arg_to_list<const INDEX: usize>(
+    call: &mut Call<'_>,
+    engine: &mut Engine,
+) -> JsResult<()> {
+    call.convert_arg(INDEX, with_fixed_length, engine)
 }
 
-/// The objects that `concat` takes as lists, and not as elements.
-pub(super) fn spread_lists(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+/// Fixes the length of each operand that `concat` will spread, rather than add as one element.
+pub(super) fn concat_operands(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
     let to_spread_list: Converter = |object, engine| {
-        let is_converted = has_calculated_length(object)
+        let needs_wrapper = has_calculated_length(object)
             && object.get(JsSymbol::is_concat_spreadable(), engine)?.to_boolean();
-        if is_converted { to_list(object, engine) } else { Ok(None) }
+        if needs_wrapper { with_fixed_length(object, engine) } else { Ok(None) }
     };
     call.convert_this(to_spread_list, engine)?;
-    (0..call.args.len()).try_for_each(|place| call.convert(place, to_spread_list, engine))
+    (0..call.args.len()).try_for_each(|index| call.convert_arg(index, to_spread_list, engine))
 }
 
-/// The first argument of `String.raw`, whose field `raw` is a list.
-pub(super) fn template(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+/// Replaces the template of `String.raw` with a copy, so that its `raw` list is fetched only once
+/// and has a fixed length.
+pub(super) fn raw_template(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
     let to_template: Converter = |template, engine| {
         let raw = template.get(js_string!("raw"), engine)?;
-        let list = raw.as_object().map(|raw| to_list(&raw, engine)).transpose()?.flatten();
+        let list =
+            raw.as_object().map(|raw| with_fixed_length(&raw, engine)).transpose()?.flatten();
         let converted = JsObject::with_null_proto();
         converted.create_data_property_or_throw(js_string!("raw"), list.unwrap_or(raw), engine)?;
         Ok(Some(converted.into()))
     };
-    call.convert(0, to_template, engine)
+    call.convert_arg(0, to_template, engine)
 }
 
-/// The second argument of `replace` and `replaceAll`: a string, or a function that returns one.
+/// Converts the second argument of `replace` or `replaceAll` to a string. If it's a function, its
+/// results are converted and charged for instead.
 pub(super) fn replacement(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
     let to_replacement: Converter = |object, engine| {
-        if object.is_callable() {
-            Ok(charging(object, |result, engine| Ok(result.to_string(engine)?.into()), engine))
-        } else {
-            to_text(object, engine)
+        if !object.is_callable() {
+            return stringify(object, engine);
         }
+        Ok(wrap_callback(object, |result, engine| Ok(result.to_string(engine)?.into()), engine))
     };
-    call.convert(1, to_replacement, engine)
+    call.convert_arg(1, to_replacement, engine)
 }
 
-/// The function of `flatMap`.
-pub(super) fn list_mapper(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    call.convert(0, to_charging, engine)
+/// Charges the step for each result of `flatMap`'s callback.
+pub(super) fn flat_map_callback(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
+    call.convert_arg(0, charge_for_results, engine)
 }
 
-/// The function of `JSON.stringify`.
+/// Charges the step for each result of `JSON.stringify`'s replacer function.
 pub(super) fn json_replacer(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    call.convert(1, to_charging, engine)
+    call.convert_arg(1, charge_for_results, engine)
 }
 
-fn to_text(object: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> {
+fn stringify(object: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> {
     Ok(Some(JsValue::from(object.clone()).to_string(engine)?.into()))
 }
 
-/// Wraps an object whose length is calculated. The wrapper inherits the elements, and its own
-/// length is a number.
-fn to_list(object: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> {
+/// Evaluates a calculated `length` once, and returns a wrapper that has that length and inherits
+/// the object's elements. Returns `None` if the length isn't calculated.
+fn with_fixed_length(object: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> {
     if !has_calculated_length(object) {
         return Ok(None);
     }
+
     let length = object.get(js_string!("length"), engine)?.to_number(engine)?;
     let list = JsObject::from_proto_and_data(object.clone(), OrdinaryObject);
     let length = PropertyDescriptor::builder().value(length);
@@ -156,26 +175,30 @@ fn has_calculated_length(object: &JsObject) -> bool {
             .is_some_and(|length| length.value().is_none_or(JsValue::is_object))
 }
 
-fn to_charging(function: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> {
-    Ok(charging(function, |result, _| Ok(result), engine))
+/// Wraps a callback so that the step is charged for its results, which are passed on unchanged.
+fn charge_for_results(function: &JsObject, engine: &mut Engine) -> JsResult<Option<JsValue>> {
+    Ok(wrap_callback(function, |result, _| Ok(result), engine))
 }
 
-/// Wraps a callback whose results the built-in copies, so that each result is converted and
-/// charged. `None` if the object is no function.
-fn charging(
-    function: &JsObject,
+/// Wraps a callback whose results a built-in will copy, so that each result goes through `convert`
+/// and is charged to the step. Returns `None` if `callback` isn't a function.
+fn wrap_callback(
+    callback: &JsObject,
     convert: fn(JsValue, &mut Engine) -> JsResult<JsValue>,
     engine: &mut Engine,
 ) -> Option<JsValue> {
-    let call = move |this: &JsValue, args: &[JsValue], function: &JsObject, engine: &mut Engine| {
-        let result = convert(function.call(this, args, engine)?, engine)?;
-        if result.is_string() || result.as_object().is_some_and(|object| object.is_array()) {
-            spend(length(&result), engine)?;
-        }
-        Ok(result)
-    };
-    function.is_callable().then(|| {
-        let native = NativeFunction::from_copy_closure_with_captures(call, function.clone());
-        native.to_js_function(engine.realm()).into()
-    })
+    if !callback.is_callable() {
+        return None;
+    }
+
+    let wrapper =
+        move |this: &JsValue, args: &[JsValue], callback: &JsObject, engine: &mut Engine| {
+            let result = convert(callback.call(this, args, engine)?, engine)?;
+            if result.is_string() || result.as_object().is_some_and(|object| object.is_array()) {
+                charge_work(length_cost(&result), engine)?;
+            }
+            Ok(result)
+        };
+    let native = NativeFunction::from_copy_closure_with_captures(wrapper, callback.clone());
+    Some(native.to_js_function(engine.realm()).into())
 }

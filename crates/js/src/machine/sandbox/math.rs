@@ -30,6 +30,7 @@ const UNARY: [(&str, UnaryFn); 18] = [
 const BINARY: [(&str, BinaryFn); 3] =
     [("atan2", libm::atan2), ("hypot", libm::hypot), ("pow", power)];
 
+/// Returns each replacement with its name in `Math`.
 pub(super) fn functions() -> impl Iterator<Item = (&'static str, NativeFunction)> {
     let unary = UNARY.into_iter().map(|(name, function)| {
         let native = NativeFunction::from_copy_closure(move |_, args, engine| {
@@ -37,16 +38,21 @@ pub(super) fn functions() -> impl Iterator<Item = (&'static str, NativeFunction)
         });
         (name, native)
     });
-    unary.chain(BINARY.into_iter().map(|(name, function)| {
+
+    let binary = BINARY.into_iter().map(|(name, function)| {
         let native = NativeFunction::from_copy_closure(move |_, args, engine| {
-            let one = args.get_or_undefined(0).to_number(engine)?;
-            Ok(JsValue::new(function(one, args.get_or_undefined(1).to_number(engine)?)))
+            let first = args.get_or_undefined(0).to_number(engine)?;
+            let second = args.get_or_undefined(1).to_number(engine)?;
+            Ok(JsValue::new(function(first, second)))
         });
         (name, native)
-    }))
+    });
+
+    unary.chain(binary)
 }
 
-/// Follows JavaScript, where 1 to the power of infinity is NaN.
+/// Implements `Math.pow`. Unlike C's `pow`, it returns NaN for 1 to the power of NaN, and for 1 or
+/// -1 to an infinite power.
 fn power(base: f64, exponent: f64) -> f64 {
     if exponent.is_nan() || (exponent.is_infinite() && base.abs().to_bits() == 1.0_f64.to_bits()) {
         f64::NAN

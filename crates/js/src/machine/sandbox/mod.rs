@@ -26,7 +26,7 @@ use crate::analysis::{NOTE, Outline, Probe};
 use crate::machine::node_api;
 use crate::machine::tracing::steps;
 
-pub(crate) use self::costs::spend;
+pub(crate) use self::costs::charge_work;
 pub(crate) use self::freeze::freeze;
 
 /// The maximum number of loop iterations in one function call.
@@ -35,9 +35,9 @@ pub(crate) const MAX_LOOP_ITERATIONS: u64 = 100_000;
 /// The maximum call depth. Each level also uses the native stack.
 pub(crate) const MAX_CALL_DEPTH: usize = 200;
 
-/// Creates a context with these limits on instructions and loop iterations, and the `node` object
-/// for programs. The caller must freeze the globals after the program's top-level code has run.
-pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue)> {
+/// Creates a sandboxed context with the given limits, and returns it with the `node` object. The
+/// caller must freeze the globals after the program's top-level code has run.
+pub(crate) fn new(instructions: usize, loop_iterations: u64) -> JsResult<(Engine, JsValue)> {
     let mut engine = Engine::builder()
         .instructions_remaining(instructions)
         .clock(Rc::new(FixedClock::from_millis(0)))
@@ -46,24 +46,28 @@ pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue
         .build()?;
     engine.strict(true);
     let limits = engine.runtime_limits_mut();
-    limits.set_loop_iteration_limit(rounds);
+    limits.set_loop_iteration_limit(loop_iterations);
     limits.set_recursion_limit(MAX_CALL_DEPTH);
 
     guards::install_guards(&mut engine)?;
-    let math = object_of(math::functions(), &mut engine)?;
-    let node = object_of(node_api::functions(), &mut engine)?;
+    let math = object_with_functions(math::functions(), &mut engine)?;
+    let host = object_with_functions(node_api::functions(), &mut engine)?;
+
+    // The prelude evaluates to a function, which builds `node` from these native functions.
     let prelude = Source::from_bytes(include_str!("prelude.js"));
     let prelude = engine.eval(prelude.with_path(Path::new("prelude.js")))?;
     let prelude = prelude.as_callable().ok_or_else(JsNativeError::typ)?;
-    let made = prelude.call(&JsValue::undefined(), &[node.into(), math.into()], &mut engine)?;
-    let made = made.as_object().ok_or_else(JsNativeError::typ)?;
-    let node = made.get(js_string!("node"), &mut engine)?;
-    guards::measure_joins(&mut engine)?;
-    freeze([made.into()], &mut engine)?;
+    let exports = prelude.call(&JsValue::undefined(), &[host.into(), math.into()], &mut engine)?;
+    let exports = exports.as_object().ok_or_else(JsNativeError::typ)?;
+    let node = exports.get(js_string!("node"), &mut engine)?;
+
+    // This must follow the prelude, which deletes every global that it doesn't know.
+    guards::install_concatenation_guard(&mut engine)?;
+    freeze([exports.into()], &mut engine)?;
     Ok((engine, node))
 }
 
-fn object_of(
+fn object_with_functions(
     functions: impl Iterator<Item = (&'static str, NativeFunction)>,
     engine: &mut Engine,
 ) -> JsResult<JsObject> {
@@ -75,25 +79,27 @@ fn object_of(
     Ok(object)
 }
 
-/// The probes that an instrumented program has passed, in their order.
+/// The IDs of the probes that an instrumented program has passed, in order.
 struct PassedProbes(Vec<usize>);
 
-/// Registers the probe function. It returns its second argument, which is evaluated before the
-/// probe.
+/// Registers the global function that probes call. It records the probe's ID, which is its first
+/// argument, and returns its second argument so that a probe can wrap an expression.
 pub(crate) fn register_probe(engine: &mut Engine) -> JsResult<()> {
-    let note = NativeFunction::from_fn_ptr(|_, args, engine| {
-        let note = args.get_or_undefined(0).to_u32(engine)? as usize;
+    let function = NativeFunction::from_fn_ptr(|_, args, engine| {
+        let probe_id = args.get_or_undefined(0).to_u32(engine)? as usize;
         if let Some(passed) = engine.host_defined_mut().get_mut::<PassedProbes>() {
-            passed.0.push(note);
+            passed.0.push(probe_id);
         }
-        let probe = engine.get_data::<Rc<[Probe]>>().and_then(|probes| probes.get(note));
+
+        let probe = engine.get_data::<Rc<[Probe]>>().and_then(|probes| probes.get(probe_id));
         if let Some((line, _)) = probe.map(|probe| probe.place) {
-            steps::pass(line, engine);
+            steps::on_probe(line, engine);
         }
         Ok(args.get_or_undefined(1).clone())
     });
+
     engine.insert_data(PassedProbes(Vec::new()));
-    engine.register_global_callable(js_string!(NOTE), 2, note)
+    engine.register_global_callable(js_string!(NOTE), 2, function)
 }
 
 pub(crate) fn last_probe(engine: &Engine) -> Option<usize> {
@@ -105,7 +111,7 @@ pub(crate) fn take_passed_probes(engine: &mut Engine) -> Vec<usize> {
     passed.map(|passed| std::mem::take(&mut passed.0)).unwrap_or_default()
 }
 
-/// The values of a program's constants, as a list.
+/// Returns an array with the values of the program's top-level constants.
 pub(crate) fn constants(engine: &mut Engine, outline: &Outline) -> JsResult<JsValue> {
     let names = outline.constants.join(", ");
     engine.eval(Source::from_bytes(&format!("[{names}]")))
@@ -123,7 +129,7 @@ impl HostHooks for NoEval {
         _direct: bool,
         _engine: &mut Engine,
     ) -> JsResult<()> {
-        let why = "a text can't be run as a program";
-        Err(JsNativeError::eval().with_message(why).into())
+        let message = "a text can't be run as a program";
+        Err(JsNativeError::eval().with_message(message).into())
     }
 }

@@ -1,5 +1,5 @@
-//! Records the evaluations of a step, whose program has reports around each site
-//! (`analysis/sites.rs`).
+//! Records the expressions that a step evaluates, and their values. The program is instrumented to
+//! report when it enters and leaves each site (see `analysis/sites.rs`).
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use kvorum_program::{Evaluation, Site, SiteKind};
 
 use crate::analysis::{BEGIN, END};
 
-/// The most evaluations that are recorded of one step.
+/// The maximum number of evaluations that are recorded for one step.
 const MAX_EVALUATIONS: usize = 20_000;
 
 /// The longest string whose value is recorded.
@@ -18,45 +18,49 @@ const MAX_TEXT_CHARS: usize = 40;
 struct Recorder {
     sites: Vec<Arc<Site>>,
     evaluations: Vec<Evaluation>,
-    /// The evaluations that have begun and not ended, the innermost last.
-    open: Vec<usize>,
+    /// The indexes of the evaluations that haven't finished yet, with the innermost last.
+    in_progress: Vec<usize>,
 }
 
 /// Registers the function and the setter that an instrumented program calls. They do nothing before
 /// [`begin`].
 pub(crate) fn register(engine: &mut Engine) -> JsResult<()> {
-    let begin = NativeFunction::from_fn_ptr(|_, args, engine| {
+    let enter_site = NativeFunction::from_fn_ptr(|_, args, engine| {
         let id = args.get_or_undefined(0).to_u32(engine)? as usize;
         if let Some(recorder) = recorder(engine)
             && let Some(site) = recorder.sites.get(id).cloned()
         {
-            let parent = recorder.open.last().copied();
-            recorder.open.push(recorder.evaluations.len());
+            let parent = recorder.in_progress.last().copied();
+            recorder.in_progress.push(recorder.evaluations.len());
             recorder.evaluations.push(Evaluation { site, parent, value: None });
         }
         Ok(JsValue::undefined())
     });
-    let end = NativeFunction::from_fn_ptr(|_, args, engine| {
+
+    let leave_site = NativeFunction::from_fn_ptr(|_, args, engine| {
         if let Some(recorder) = recorder(engine)
-            && let Some(index) = recorder.open.pop()
+            && let Some(index) = recorder.in_progress.pop()
         {
             let evaluation = &mut recorder.evaluations[index];
-            evaluation.value = in_words(args.get_or_undefined(0), evaluation.site.kind);
+            evaluation.value = format_value(args.get_or_undefined(0), evaluation.site.kind);
         }
         Ok(JsValue::undefined())
     });
-    engine.register_global_callable(js_string!(BEGIN), 1, begin)?;
-    let setter = PropertyDescriptor::builder().set(end.to_js_function(engine.realm()));
+
+    engine.register_global_callable(js_string!(BEGIN), 1, enter_site)?;
+    let setter = PropertyDescriptor::builder().set(leave_site.to_js_function(engine.realm()));
     engine.global_object().define_property_or_throw(js_string!(END), setter, engine).map(drop)
 }
 
-/// The recorder, while it has room.
+/// Returns the recorder, unless recording is off or it's full.
 fn recorder(engine: &mut Engine) -> Option<&mut Recorder> {
     let recorder = engine.host_defined_mut().get_mut::<Recorder>();
     recorder.filter(|recorder| recorder.evaluations.len() < MAX_EVALUATIONS)
 }
 
-fn in_words(value: &JsValue, kind: SiteKind) -> Option<String> {
+/// Formats the value of an expression for display. A condition is shown as `true` or `false`.
+/// Otherwise, objects, long strings, BigInts, and symbols are left out.
+fn format_value(value: &JsValue, kind: SiteKind) -> Option<String> {
     if kind == SiteKind::Condition {
         return Some(value.to_boolean().to_string());
     }
@@ -65,11 +69,13 @@ fn in_words(value: &JsValue, kind: SiteKind) -> Option<String> {
     is_simple.then(|| value.display().to_string())
 }
 
+/// Starts recording for a program that was instrumented at `sites`.
 pub(crate) fn begin(sites: Vec<Site>, engine: &mut Engine) {
     let sites = sites.into_iter().map(Arc::new).collect();
-    engine.insert_data(Recorder { sites, evaluations: Vec::new(), open: Vec::new() });
+    engine.insert_data(Recorder { sites, evaluations: Vec::new(), in_progress: Vec::new() });
 }
 
+/// Stops recording, and returns the evaluations in the order in which they began.
 pub(crate) fn end(engine: &mut Engine) -> Vec<Evaluation> {
     engine.remove_data::<Recorder>().map(|recorder| recorder.evaluations).unwrap_or_default()
 }

@@ -1,7 +1,7 @@
-//! Counts how often the statements of a program run, for a search that steers by them.
+//! Counts how often each statement of a program runs, which guides the search for bugs.
 //!
-//! While the counter is on, steps run on a machine with probes (`analysis/probes.rs`). A step that
-//! fails there is repeated without probes (`program.rs`), so counting changes no result.
+//! While the counter is on, steps run on a machine with probes (see `analysis/probes.rs`). If a
+//! step fails there, `program.rs` repeats it without probes, so counting never changes a result.
 
 use kvorum_program::{LineCount, StepOutput};
 
@@ -13,46 +13,53 @@ pub(crate) struct LineCounter {
     text: String,
     /// One count for each probe.
     counts: Vec<LineCount>,
-    /// The probes of the top-level code. They count once in every result, however often a machine
-    /// is replaced.
-    top_level: Vec<usize>,
+    /// The probes that the top-level code passes. They're counted once in every result, no matter
+    /// how often the machine is replaced.
+    top_level_probes: Vec<usize>,
     machine: Option<Machine>,
     budget: Budget,
 }
 
 impl LineCounter {
-    /// `None` if the program does not start with probes.
+    /// Creates a counter, or returns `None` if the program can't be loaded with probes.
     pub(crate) fn new(outline: &Outline, budget: Budget) -> Option<Self> {
         let InstrumentedSource { text, probes } = analysis::trace_branches(&outline.text)?;
         let counts =
             probes.iter().map(|probe| LineCount { line: probe.place.0, count: 0 }).collect();
-        let mut counter = Self { text, counts, top_level: Vec::new(), machine: None, budget };
-        counter.machine = Some(counter.start(outline)?);
+        let mut counter =
+            Self { text, counts, top_level_probes: Vec::new(), machine: None, budget };
+        counter.machine = Some(counter.start_machine(outline)?);
         Some(counter)
     }
 
-    fn start(&mut self, outline: &Outline) -> Option<Machine> {
+    /// Loads the program into a new machine, and records which probes its top-level code passes.
+    fn start_machine(&mut self, outline: &Outline) -> Option<Machine> {
         // A machine without a list of probes applies the limits of an ordinary step.
         let source = InstrumentedSource { text: self.text.clone(), probes: Vec::new() };
         let mut machine = Machine::new(outline, Some(source), self.budget).ok()?;
-        self.top_level = machine.take_passed_probes();
+        self.top_level_probes = machine.take_passed_probes();
         Some(machine)
     }
 
-    /// Runs and counts a step; `None` if it fails. The next step then gets a fresh machine.
+    /// Runs a step and counts its lines. If the step fails, this returns `None` and discards the
+    /// machine.
     pub(crate) fn step(&mut self, outline: &Outline, step: &Step) -> Option<StepOutput> {
-        let usable = self.machine.take().filter(|machine| machine.left() >= self.budget.step);
-        let mut machine = usable.or_else(|| self.start(outline))?;
+        let reusable = self
+            .machine
+            .take()
+            .filter(|machine| machine.instructions_left() >= self.budget.step_instructions);
+        let mut machine = reusable.or_else(|| self.start_machine(outline))?;
+
         let output = machine.run(step).ok()?;
-        add(&mut self.counts, &machine.take_passed_probes());
+        count_probes(&mut self.counts, &machine.take_passed_probes());
         self.machine = Some(machine);
         Some(output)
     }
 
-    /// The counts since the last call.
-    pub(crate) fn take(&mut self) -> Vec<LineCount> {
+    /// Returns the counts since the last call, and resets them.
+    pub(crate) fn take_counts(&mut self) -> Vec<LineCount> {
         let mut counts = self.counts.clone();
-        add(&mut counts, &self.top_level);
+        count_probes(&mut counts, &self.top_level_probes);
         for line in &mut self.counts {
             line.count = 0;
         }
@@ -60,7 +67,8 @@ impl LineCounter {
     }
 }
 
-fn add(counts: &mut [LineCount], probes: &[usize]) {
+/// Increments the count for each probe that was passed.
+fn count_probes(counts: &mut [LineCount], probes: &[usize]) {
     for probe in probes {
         if let Some(line) = counts.get_mut(*probe) {
             line.count += 1;

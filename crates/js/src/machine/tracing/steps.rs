@@ -12,50 +12,58 @@ use kvorum_program::StepTrace;
 
 use crate::machine::node_api;
 
-/// How deep fields are traced, and the most fields of an object inside the memory. A larger one
-/// holds data, such as a store.
+/// How many levels of nested fields are traced.
 const MAX_DEPTH: usize = 3;
+
+/// A nested object with more fields than this is assumed to hold data, such as a key-value store,
+/// so its fields aren't traced.
 const MAX_INNER_FIELDS: usize = 64;
 
-/// Each field by its name: its value, followed by its contents if it is a list, a map or a set.
+/// A snapshot of a memory. It maps each field's path, such as `log` or `votes.n2`, to the field's
+/// value, followed by its contents if it's a list, map, or set.
 type Fields = BTreeMap<String, Vec<JsValue>>;
 
 /// The state of tracing one step.
 pub(crate) struct StepTracer {
     memory: JsObject,
     /// The memory at the last probe.
-    seen: Fields,
+    last_fields: Fields,
     /// The call stack at the last probe, as line numbers.
-    stack: Vec<u32>,
+    last_stack: Vec<u32>,
     trace: StepTrace,
 }
 
-/// Starts tracing a step with this memory.
+/// Starts tracing a step that has `memory` as `this`.
 pub(crate) fn begin(memory: &JsObject, engine: &mut Engine) {
-    let seen = fields_of(memory);
-    let (stack, trace) = (Vec::new(), StepTrace::default());
-    engine.insert_data(StepTracer { memory: memory.clone(), seen, stack, trace });
+    engine.insert_data(StepTracer {
+        memory: memory.clone(),
+        last_fields: snapshot_fields(memory),
+        last_stack: Vec::new(),
+        trace: StepTrace::default(),
+    });
 }
 
-/// Called by the probe in this line.
-pub(crate) fn pass(line: u32, engine: &mut Engine) {
+/// Handles a probe on `line`, attributing any changes so far to the previous probe's statement.
+pub(crate) fn on_probe(line: u32, engine: &mut Engine) {
     let Some(mut tracer) = engine.remove_data::<StepTracer>() else { return };
-    let mut lines = lines(engine);
-    match lines.first_mut() {
-        Some(first) => *first = line,
-        None => lines.push(line),
-    }
     tracer.record_changes();
-    tracer.stack = lines;
+
+    let mut stack = stack_lines(engine);
+    match stack.first_mut() {
+        Some(innermost) => *innermost = line,
+        None => stack.push(line),
+    }
+    tracer.last_stack = stack;
+
     engine.insert_data(*tracer);
 }
 
-/// Records the call stack of an effect.
+/// Records the call stack of the effect that was just added, if the step is being traced.
 pub(crate) fn record_effect_lines(engine: &mut Engine) {
     if engine.get_data::<StepTracer>().is_none() {
         return;
     }
-    let lines = lines(engine);
+    let lines = stack_lines(engine);
     if let Some(tracer) = engine.host_defined_mut().get_mut::<StepTracer>() {
         tracer.trace.effects.push(lines);
     }
@@ -69,77 +77,99 @@ pub(crate) fn end(engine: &mut Engine) -> Option<StepTrace> {
 }
 
 impl StepTracer {
-    /// Records the fields that have changed since the last probe.
+    /// Attributes the fields that have changed since the last probe to that probe's call stack.
     fn record_changes(&mut self) {
-        let is = fields_of(&self.memory);
-        let was = std::mem::replace(&mut self.seen, is);
-        let gone = was.keys().filter(|name| !self.seen.contains_key(*name));
-        let mut changed: Vec<String> = gone.cloned().collect();
-        for (name, is) in &self.seen {
-            let was = was.get(name).map_or(&[][..], Vec::as_slice);
-            let begins_with = |from: usize| {
-                let mut pairs = was.iter().zip(is).skip(from);
-                was.len() <= is.len() && pairs.all(|(was, is)| JsValue::same_value(was, is))
-            };
-            if was.len() != is.len() || !begins_with(0) {
-                changed.push(name.clone());
-                if !begins_with(1) {
-                    changed.push(format!("{name}.length"));
-                }
-            }
+        let fields = snapshot_fields(&self.memory);
+        for name in changed_fields(&self.last_fields, &fields) {
+            // Keep only the latest change to each field.
+            self.trace.changes.retain(|(recorded, _)| **recorded != *name);
+            self.trace.changes.push((name.into(), self.last_stack.clone()));
         }
-        for name in changed {
-            self.trace.changes.retain(|(known, _)| **known != *name);
-            self.trace.changes.push((name.into(), self.stack.clone()));
-        }
+        self.last_fields = fields;
     }
 }
 
-fn fields_of(memory: &JsObject) -> Fields {
-    let mut all = Fields::new();
-    let mut objects = vec![(String::new(), memory.clone(), 1)];
-    while let Some((prefix, object, depth)) = objects.pop() {
+/// Lists the fields that were removed, added, or changed. If a collection has lost or replaced an
+/// element, rather than just grown, `NAME.length` is listed as well.
+fn changed_fields(old_fields: &Fields, new_fields: &Fields) -> Vec<String> {
+    let removed = old_fields.keys().filter(|name| !new_fields.contains_key(*name));
+    let mut changed: Vec<String> = removed.cloned().collect();
+
+    for (name, new) in new_fields {
+        let old = old_fields.get(name).map_or(&[][..], Vec::as_slice);
+        let keeps_old_values_from = |start: usize| {
+            let mut pairs = old.iter().zip(new).skip(start);
+            old.len() <= new.len() && pairs.all(|(old, new)| JsValue::same_value(old, new))
+        };
+        if old.len() == new.len() && keeps_old_values_from(0) {
+            continue;
+        }
+
+        changed.push(name.clone());
+        // The first value is the field itself, and the others are its contents.
+        if !keeps_old_values_from(1) {
+            changed.push(format!("{name}.length"));
+        }
+    }
+    changed
+}
+
+/// Takes a snapshot of a memory's fields, including those of small nested objects.
+fn snapshot_fields(memory: &JsObject) -> Fields {
+    let mut fields = Fields::new();
+    let mut pending = vec![(String::new(), memory.clone(), 1)];
+    while let Some((prefix, object, depth)) = pending.pop() {
         let keys = object.borrow().shape().keys();
         if depth > 1 && keys.len() > MAX_INNER_FIELDS {
             continue;
         }
+
         for key in keys {
-            let field = object.borrow().properties().get(&key);
-            // The end of the step deletes an `undefined` field, which is no further change.
-            let value = field
-                .and_then(|field| field.value().cloned())
-                .filter(|value| !value.is_undefined());
-            let Some(value) = value else { continue };
-            let (name, mut values) = (format!("{prefix}{key}"), vec![value.clone()]);
-            match value.as_object() {
-                Some(list) if list.is_array() => {
-                    let list = list.borrow();
-                    let elements = list.properties().index_property_values();
-                    values.extend(elements.filter_map(|element| element.value().cloned()));
-                }
-                Some(map) if map.is::<OrderedMap<JsValue>>() => {
-                    let map = map.downcast_ref::<OrderedMap<JsValue>>();
-                    let entries = map.iter().flat_map(|map| map.iter());
-                    values.extend(entries.flat_map(|(key, value)| [key.clone(), value.clone()]));
-                }
-                Some(set) if set.is::<OrderedSet>() => {
-                    let set = set.downcast_ref::<OrderedSet>();
-                    values.extend(set.iter().flat_map(|set| set.iter()).cloned());
-                }
-                Some(inner) if depth < MAX_DEPTH => {
-                    objects.push((format!("{name}."), inner, depth + 1));
-                }
-                _ => {}
+            let property = object.borrow().properties().get(&key);
+            let Some(value) = property.and_then(|property| property.value().cloned()) else {
+                continue;
+            };
+            // An `undefined` field is deleted after the step, which shouldn't count as a change.
+            if value.is_undefined() {
+                continue;
             }
-            all.insert(name, values);
+
+            let name = format!("{prefix}{key}");
+            let mut values = vec![value.clone()];
+            if let Some(inner) = value.as_object() {
+                let is_collection = append_contents(&inner, &mut values);
+                if !is_collection && depth < MAX_DEPTH {
+                    pending.push((format!("{name}."), inner, depth + 1));
+                }
+            }
+            fields.insert(name, values);
         }
     }
-    all
+    fields
+}
+
+/// Appends the contents of a list, map, or set to `values`. Returns false for any other object.
+fn append_contents(object: &JsObject, values: &mut Vec<JsValue>) -> bool {
+    if object.is_array() {
+        let list = object.borrow();
+        let elements = list.properties().index_property_values();
+        values.extend(elements.filter_map(|element| element.value().cloned()));
+        return true;
+    }
+    if let Some(map) = object.downcast_ref::<OrderedMap<JsValue>>() {
+        values.extend(map.iter().flat_map(|(key, value)| [key.clone(), value.clone()]));
+        return true;
+    }
+    if let Some(set) = object.downcast_ref::<OrderedSet>() {
+        values.extend(set.iter().cloned());
+        return true;
+    }
+    false
 }
 
 /// The program's call stack as line numbers, innermost first.
-fn lines(engine: &Engine) -> Vec<u32> {
-    let mut lines: Vec<u32> = node_api::places(engine).map(|(line, _)| line).collect();
+fn stack_lines(engine: &Engine) -> Vec<u32> {
+    let mut lines: Vec<u32> = node_api::stack_positions(engine).map(|(line, _)| line).collect();
     lines.dedup();
     lines
 }
