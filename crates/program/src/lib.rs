@@ -58,24 +58,27 @@ struct SourceData {
 }
 
 impl Source {
-    /// A program for the [installed](install) engine.
+    /// Creates a program that runs on the [installed](install) engine.
     pub fn new(text: impl Into<Arc<str>>) -> Self {
         let text = text.into();
-        let (digest, layout) = (Digest::of(text.as_bytes()), OnceLock::new());
-        let module = ModuleRef::parse(&text);
-        Self(Arc::new(SourceData { text, digest, engine: None, module, layout }))
+        Self(Arc::new(SourceData {
+            digest: Digest::of(text.as_bytes()),
+            module: ModuleRef::parse(&text),
+            text,
+            engine: None,
+            layout: OnceLock::new(),
+        }))
     }
 
-    /// A program that `engine` runs. Scripts, links and recordings hold only the text, so they
-    /// can't name an engine.
+    /// Creates a program that runs on its own `engine`. Scripts, links, and recordings hold only a
+    /// program's text, so they can't preserve the engine.
     pub fn with_engine(text: &str, engine: Arc<dyn Engine + Send + RefUnwindSafe>) -> Self {
-        let (digest, layout) = (Digest::of(text.as_bytes()), OnceLock::new());
         Self(Arc::new(SourceData {
-            text: text.into(),
-            digest,
-            engine: Some(engine),
+            digest: Digest::of(text.as_bytes()),
             module: None,
-            layout,
+            text: text.into(),
+            engine: Some(engine),
+            layout: OnceLock::new(),
         }))
     }
 
@@ -90,23 +93,26 @@ impl Source {
 
     /// Where the program keeps Raft's state. The first call runs the program to find out.
     pub fn layout(&self) -> &Layout {
-        let find = || self.module().map_or_else(|| layout::discover(self), Layout::of_module);
-        self.0.layout.get_or_init(|| Box::new(find()))
+        self.0.layout.get_or_init(|| match self.module() {
+            Some(module) => Box::new(Layout::for_module(module)),
+            None => Box::new(layout::discover(self)),
+        })
     }
 
-    /// Calls `work`, and counts the lines of the program that run meanwhile
-    /// ([`Engine::end_counting`]).
+    /// Calls `work`, and returns its result along with how often each line of the program ran.
     pub fn count_lines<T>(&self, work: impl FnOnce() -> T) -> (T, Vec<LineCount>) {
-        // The experiments that find the layout belong to no run.
+        // Finding the layout runs the program too, so do that before we start counting.
         self.layout();
+
         if let Some(engine) = self.engine() {
             engine.begin_counting(self);
         }
         let result = work();
-        (result, self.engine().map(|engine| engine.end_counting(self)).unwrap_or_default())
+        let counts = self.engine().map(|engine| engine.end_counting(self)).unwrap_or_default();
+        (result, counts)
     }
 
-    /// The expressions that a step evaluates ([`Engine::evaluations`]).
+    /// Reruns a step and lists the expressions that it evaluates (see [`Engine::evaluations`]).
     pub fn evaluations(
         &self,
         memory: Option<&ProgramValue>,
@@ -118,16 +124,16 @@ impl Source {
             .unwrap_or_default()
     }
 
-    /// Whether a copy of a run can go on. The processes of a program with its own engine can't be
-    /// copied.
+    /// Whether a copy of a run that uses this program can continue. It can't if the program has its
+    /// own engine, because that engine's processes can't be copied.
     pub fn can_be_copied(&self) -> bool {
         self.0.engine.is_none()
     }
 
-    /// The program's own engine, or else the one that is installed for its kind.
+    /// Returns the program's own engine, or otherwise the installed engine for its kind of program.
     pub fn engine(&self) -> Option<&dyn Engine> {
         match &self.0.engine {
-            Some(own) => Some(&**own),
+            Some(own_engine) => Some(&**own_engine),
             None if self.module().is_some() => module::engine(),
             None => engine(),
         }
@@ -156,7 +162,7 @@ pub struct Context {
     pub id: NodeId,
     /// The other nodes of the cluster.
     pub peers: Vec<NodeId>,
-    /// The time by the node's own clock.
+    /// The time according to the node's own clock.
     pub now: Time,
     /// The seed for this step's random numbers.
     pub seed: u64,
@@ -167,11 +173,11 @@ pub struct Context {
 pub enum Event {
     /// The node has started; `saved` is the data on its disk.
     Start { saved: Option<ProgramValue> },
-    /// The timer of this name has run out.
+    /// The named timer has expired.
     Timer { name: Arc<str> },
-    /// A message of another node has arrived.
+    /// A message from another node has arrived.
     Receive { from: NodeId, message: ProgramValue },
-    /// A client's request. The client may retry with the same `id` if it gets no answer.
+    /// A client's request. The client may retry with the same `id` if it gets no response.
     Request { id: u64, wanted: ClientOp },
 }
 
@@ -192,7 +198,7 @@ pub struct Effect {
 /// The kinds of effects that a program can request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum EffectKind {
-    /// Sends a message to a node, also to itself.
+    /// Sends a message to a node, which may be the sender itself.
     Send {
         to: NodeId,
         message: ProgramValue,
@@ -208,12 +214,12 @@ pub enum EffectKind {
     StopTimer {
         name: Arc<str>,
     },
-    /// Answers a client with the value that the key had before; `None` for no such key.
+    /// Responds to a client with the key's previous value, or `None` if the key didn't exist.
     Reply {
         id: u64,
         before: Option<Value>,
     },
-    /// Redirects a client; `to` is `None` if the program knows no node to name.
+    /// Redirects a client. `to` is `None` if the program has no node to suggest.
     Redirect {
         id: u64,
         to: Option<NodeId>,
@@ -234,14 +240,14 @@ pub struct StepOutput {
 }
 
 impl StepOutput {
-    /// A step that has failed for this reason.
+    /// Returns the output of a step that failed without a location in the source.
     pub fn failed(why: &str) -> Self {
         let failed = Some(Failure { place: None, why: why.into() });
         Self { memory: ProgramValue::Null, effects: Vec::new(), failed }
     }
 }
 
-/// Why a program was stopped, or can't be started, in a sentence without a full stop.
+/// Why a program was stopped or can't be started, as a sentence without a final period.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
     /// The line and the column, counted from 1; `None` if the failure has no single location.
@@ -249,7 +255,7 @@ pub struct Failure {
     pub why: Arc<str>,
 }
 
-/// `line 7: x is not defined`.
+/// For example, `line 7: x is not defined`.
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.place {
@@ -280,8 +286,8 @@ pub struct LineCount {
     pub count: u64,
 }
 
-/// The stack of a thread that calls an engine. In a debug build, the JavaScript parser needs more
-/// than 8 MB for the 100 levels of brackets that a program may have. Unused stack costs only
+/// The stack size for a thread that calls an engine. In a debug build, the JavaScript parser needs
+/// more than 8 MB for the 100 levels of brackets that a program may have. Unused stack costs only
 /// address space.
 pub const STACK_BYTES: usize = 32 << 20;
 
@@ -324,12 +330,12 @@ pub trait Engine: Sync {
         Vec::new()
     }
 
-    /// Begins to count the lines that this thread's steps of a program run. Counting changes no
-    /// step's result.
+    /// Starts counting the lines of a program that run on this thread. Counting doesn't affect the
+    /// result of any step.
     fn begin_counting(&self, _source: &Source) {}
 
-    /// Ends the counting, and returns all counts, in the same order each time. An engine that can't
-    /// count returns none.
+    /// Stops counting and returns the counts, in the same order every time. An engine that can't
+    /// count returns an empty list.
     fn end_counting(&self, _source: &Source) -> Vec<LineCount> {
         Vec::new()
     }
@@ -339,14 +345,14 @@ pub trait Engine: Sync {
         None
     }
 
-    /// The names and values of a module's own fields, where its memory has only Kvorum's view of
-    /// them. May be empty.
+    /// Returns the names and values of a compiled program's own fields, since its `memory` shows
+    /// only Kvorum's view of them. The list may be empty.
     fn own_fields(&self, _source: &Source, _memory: &ProgramValue) -> Vec<(String, String)> {
         Vec::new()
     }
 
-    /// The real time that steps have taken since the last call, if the engine has a clock. It only
-    /// decides how a page divides its work into pieces, never how a run plays.
+    /// Returns the real time spent in steps since the last call, if the engine has a clock. The app
+    /// uses this only to divide its work into pieces, so it never affects a run.
     fn take_time(&self) -> RealTime {
         RealTime::ZERO
     }
@@ -372,15 +378,23 @@ pub fn take_time() -> RealTime {
     [engine(), module::engine()].into_iter().flatten().map(Engine::take_time).sum()
 }
 
-/// Runs a step that belongs to no run. `None` if it fails, or unless the program is in JavaScript:
-/// a process would remember the step, and a module's messages can't be made up.
+/// Runs a hypothetical step that isn't part of any run. Returns `None` if the step fails or the
+/// program isn't written in JavaScript.
 pub fn try_step(
     source: &Source,
     memory: Option<&ProgramValue>,
     context: &Context,
     event: &Event,
 ) -> Option<StepOutput> {
-    let engine = engine().filter(|_| source.0.engine.is_none() && source.module().is_none())?;
-    let output = engine.step(source, memory, context, event);
+    // A separate process would remember the step.
+    if source.0.engine.is_some() {
+        return None;
+    }
+    // We can't make up messages for a compiled program.
+    if source.module().is_some() {
+        return None;
+    }
+
+    let output = engine()?.step(source, memory, context, event);
     output.failed.is_none().then_some(output)
 }

@@ -1,4 +1,4 @@
-//! Reads a program's messages as those of Raft.
+//! Interprets a program's messages as Raft's, whatever the program calls their fields.
 
 use std::mem::discriminant;
 
@@ -29,6 +29,10 @@ impl MessageField {
         Self::LeaderCommit,
     ];
 
+    pub(super) const fn is_term(self) -> bool {
+        matches!(self, Self::Term | Self::LastLogTerm | Self::PrevLogTerm)
+    }
+
     pub(super) const fn paper_name(self) -> &'static str {
         match self {
             Self::Term => "term",
@@ -41,16 +45,24 @@ impl MessageField {
     }
 }
 
-/// A condition by which a kind of message is recognized.
+/// A test that helps to recognize one kind of message.
 #[derive(Clone, Debug)]
-pub(super) enum Mark {
+pub(super) enum Condition {
     Equals(Path, ProgramValue),
     Has(Path),
     Lacks(Path),
 }
 
-impl Mark {
-    pub(super) fn is_on(&self, message: &ProgramValue) -> bool {
+impl Condition {
+    /// Returns the field whose value this condition tests, unless it only tests for presence.
+    pub(super) fn tag_path(&self) -> Option<&Path> {
+        match self {
+            Self::Equals(path, _) => Some(path),
+            Self::Has(_) | Self::Lacks(_) => None,
+        }
+    }
+
+    pub(super) fn holds_for(&self, message: &ProgramValue) -> bool {
         match self {
             Self::Equals(path, value) => path.get(message) == Some(value),
             Self::Has(path) => path.get(message).is_some(),
@@ -61,29 +73,35 @@ impl Mark {
 
 /// How a program writes one kind of message.
 #[derive(Clone, Debug)]
-pub(super) struct MessageForm {
+pub(super) struct MessageFormat {
     pub(super) kind: MessageKind,
-    pub(super) marks: Vec<Mark>,
-    /// The path and the offset of each [`MessageField`].
+    pub(super) conditions: Vec<Condition>,
+    /// The path of each [`MessageField`], and the offset that converts it to the paper's numbering.
     pub(super) numbers: [(Path, i64); 6],
     pub(super) entries: Path,
-    /// Whether that field has one entry or nothing, instead of a list.
+    /// Whether the `entries` field holds one entry or nothing, rather than a list.
     pub(super) has_single_entry: bool,
-    /// The values by which a response says yes. Without any, the kind itself does.
-    pub(super) consent: Vec<(Path, ProgramValue)>,
+    /// The values with which a response says yes. If there are none, every response of this kind
+    /// does.
+    pub(super) success_values: Vec<(Path, ProgramValue)>,
 }
 
-impl MessageForm {
-    pub(super) fn of_paper(kind: MessageKind) -> Self {
-        let is_append = kind == MessageKind::AppendEntriesResponse;
-        let consent = Path::new(if is_append { "success" } else { "voteGranted" });
+impl MessageFormat {
+    pub(super) fn matches(&self, message: &ProgramValue) -> bool {
+        self.conditions.iter().all(|condition| condition.holds_for(message))
+    }
+
+    /// Returns the format that uses the paper's names, with the message's kind in `type`.
+    pub(super) fn from_paper(kind: MessageKind) -> Self {
+        let is_append_response = kind == MessageKind::AppendEntriesResponse;
+        let success_flag = Path::new(if is_append_response { "success" } else { "voteGranted" });
         Self {
             kind,
-            marks: vec![Mark::Equals(Path::new("type"), ProgramValue::text(kind.name()))],
+            conditions: vec![Condition::Equals(Path::new("type"), ProgramValue::text(kind.name()))],
             numbers: MessageField::ALL.map(|field| (Path::new(field.paper_name()), 0)),
             entries: Path::new("entries"),
             has_single_entry: false,
-            consent: vec![(consent, ProgramValue::Bool(true))],
+            success_values: vec![(success_flag, ProgramValue::Bool(true))],
         }
     }
 }
@@ -91,65 +109,68 @@ impl MessageForm {
 /// How a program writes its messages.
 #[derive(Clone, Debug)]
 pub struct MessageLayout {
-    /// The first form that fits a message applies.
-    pub(super) forms: Vec<MessageForm>,
+    /// The first format that matches a message applies.
+    pub(super) formats: Vec<MessageFormat>,
 }
 
 impl Default for MessageLayout {
     fn default() -> Self {
-        Self { forms: MessageKind::ALL.map(MessageForm::of_paper).into() }
+        Self { formats: MessageKind::ALL.map(MessageFormat::from_paper).into() }
     }
 }
 
 impl MessageLayout {
-    /// A response is one to a call, so its caller knows the term of the request, whatever term the
-    /// response has.
-    pub(super) fn of_module(numbering: Numbering) -> Self {
+    /// Returns the layout of a compiled program, whose engine reports messages under the paper's
+    /// names but with the program's own `numbering`.
+    pub(super) fn for_module(numbering: Numbering) -> Self {
         use MessageField::{LastLogIndex, LeaderCommit, PrevLogIndex, Term};
+
         let mut layout = Self::default();
-        for form in &mut layout.forms {
-            if form.kind.name().ends_with("Response") {
-                form.numbers[Term as usize].0 = Path::new("requestTerm");
+        for format in &mut layout.formats {
+            // A response is the result of a call, so the caller knows the term of its request no
+            // matter which term the response carries.
+            if format.kind.name().ends_with("Response") {
+                format.numbers[Term as usize].0 = Path::new("requestTerm");
             }
-            for (index, offset) in [
+
+            for (field, offset) in [
                 (LastLogIndex, numbering.last_log_index),
                 (PrevLogIndex, numbering.prev_log_index),
                 (LeaderCommit, numbering.leader_commit),
             ] {
-                let name = offset.map_or("", |_| index.paper_name());
-                form.numbers[index as usize] = (Path::new(name), offset.unwrap_or(0).into());
+                format.numbers[field as usize] = match offset {
+                    Some(offset) => (Path::new(field.paper_name()), offset.into()),
+                    // We can't interpret this index, so use a path that finds nothing.
+                    None => (Path::new(""), 0),
+                };
             }
         }
         layout
     }
 
-    fn form(&self, message: &ProgramValue) -> Option<&MessageForm> {
-        self.forms.iter().find(|form| form.marks.iter().all(|mark| mark.is_on(message)))
+    fn format_of(&self, message: &ProgramValue) -> Option<&MessageFormat> {
+        self.formats.iter().find(|format| format.matches(message))
     }
 
     pub fn kind(&self, message: &ProgramValue) -> Option<MessageKind> {
-        self.form(message).map(|form| form.kind)
+        self.format_of(message).map(|format| format.kind)
     }
 
-    /// The names of the fields whose values tell the message's kind.
+    /// Returns the names of the fields whose values identify the message's kind.
     pub fn tags(&self, message: &ProgramValue) -> Vec<String> {
-        let marks = self.form(message).into_iter().flat_map(|form| &form.marks);
-        let name = |mark: &Mark| match mark {
-            Mark::Equals(path, _) => Some(path.to_string()),
-            Mark::Has(_) | Mark::Lacks(_) => None,
-        };
-        marks.filter_map(name).collect()
+        let conditions = self.format_of(message).into_iter().flat_map(|format| &format.conditions);
+        conditions.filter_map(Condition::tag_path).map(Path::to_string).collect()
     }
 
-    /// A number as the paper counts it.
+    /// Reads a term or an index from a message, in the paper's numbering.
     pub fn number(&self, message: &ProgramValue, field: MessageField) -> Option<u64> {
-        let (path, offset) = &self.form(message)?.numbers[field as usize];
-        path.count(message, *offset)
+        let (path, offset) = &self.format_of(message)?.numbers[field as usize];
+        path.paper_number(message, *offset)
     }
 
-    /// The name that a number has in this message, with dots if it is nested.
+    /// Returns the program's name for `field`, with dots if it's nested, if `message` has it.
     pub fn name_of(&self, message: &ProgramValue, field: MessageField) -> Option<String> {
-        let (path, _) = &self.form(message)?.numbers[field as usize];
+        let (path, _) = &self.format_of(message)?.numbers[field as usize];
         path.get(message).map(|_| path.to_string())
     }
 
@@ -157,39 +178,47 @@ impl MessageLayout {
         self.number(message, MessageField::Term).map(Term)
     }
 
-    /// The entries after [`MessageField::PrevLogIndex`], without a dummy entry at index 0.
+    /// Returns the entries that a message carries, without a dummy entry at index 0.
     pub fn entries<'m>(&self, message: &'m ProgramValue) -> Option<&'m [ProgramValue]> {
-        let form = self.form(message)?;
-        let entries = match form.entries.get(message) {
-            Some(entry @ ProgramValue::Record(_)) if form.has_single_entry => {
-                Some(std::slice::from_ref(entry))
+        let format = self.format_of(message)?;
+        let entries: &[ProgramValue] = match format.entries.get(message) {
+            Some(entry @ ProgramValue::Record(_)) if format.has_single_entry => {
+                std::slice::from_ref(entry)
             }
-            None | Some(ProgramValue::Null) if form.has_single_entry => Some(&[][..]),
-            list => list?.as_list(),
-        }?;
-        // A previous index of -1 may also mean that entry 1 comes first. Only a dummy has a term
-        // below 1.
-        let (previous, offset) = &form.numbers[MessageField::PrevLogIndex as usize];
-        let is_dummy = |entry: &ProgramValue| match entry.get("term") {
+            None | Some(ProgramValue::Null) if format.has_single_entry => &[],
+            list => list?.as_list()?,
+        };
+
+        // A previous index of -1 can mean that either a dummy or entry 1 comes first. Only a dummy
+        // has a term below 1.
+        let (prev_index, offset) = &format.numbers[MessageField::PrevLogIndex as usize];
+        let has_dummy_term = |entry: &ProgramValue| match entry.get("term") {
             Some(ProgramValue::Number(term)) => *term < 1.0,
             _ => false,
         };
-        let has_dummy = entries.first().is_some_and(is_dummy)
-            && previous.integer(message).is_some_and(|index| index + offset < 0);
-        Some(&entries[usize::from(has_dummy)..])
+        let starts_with_dummy = entries.first().is_some_and(has_dummy_term)
+            && prev_index.integer(message).is_some_and(|index| index + offset < 0);
+        Some(if starts_with_dummy { &entries[1..] } else { entries })
     }
 
-    /// Whether a response grants the vote or accepts the entries; `None` if it does not say.
+    /// Whether a response grants the vote or accepts the entries. Returns `None` if a field that
+    /// would tell us is missing or has the wrong type.
     pub fn consents(&self, message: &ProgramValue) -> Option<bool> {
-        self.form(message)?.consent.iter().try_fold(true, |all, (path, yes)| {
-            let value =
-                path.get(message).filter(|value| discriminant(*value) == discriminant(yes))?;
-            Some(all && value == yes)
-        })
+        let mut is_success = true;
+        for (path, success_value) in &self.format_of(message)?.success_values {
+            let value = path.get(message)?;
+            if discriminant(value) != discriminant(success_value) {
+                return None;
+            }
+            if value != success_value {
+                is_success = false;
+            }
+        }
+        Some(is_success)
     }
 
-    /// The term and candidate of the vote that a message promises: the receiver for a granted vote,
-    /// the sender for a RequestVote.
+    /// Returns the term and the candidate of the vote that the sender has cast, according to this
+    /// message. A RequestVote implies a vote for its sender, and a response for its receiver.
     pub fn promised_vote(
         &self,
         (from, to): (NodeId, NodeId),
@@ -219,7 +248,7 @@ mod tests {
             (0, 0.0, 0.0, 2),
         ] {
             let numbering = Numbering { prev_log_index: Some(offset), ..Numbering::default() };
-            let layout = MessageLayout::of_module(numbering);
+            let layout = MessageLayout::for_module(numbering);
             let message = ProgramValue::record([
                 ("type", ProgramValue::text("AppendEntries")),
                 ("prevLogIndex", ProgramValue::Number(previous)),

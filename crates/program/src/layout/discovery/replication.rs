@@ -1,281 +1,168 @@
-//! Finds the log and the commit index: the leader n1 gets a few writes, of which n3 receives only
-//! the first.
+//! The replication experiment, which sends a few writes to the leader n1.
+//!
+//! We keep a copy of the cluster at each stage of each write, for `log.rs` to compare. n3 receives
+//! only the first write, so later we can use it to see how a lagging follower rejects entries.
 
 use std::cell::Cell;
 
-use kvorum_raft::NodeId;
-
-use super::compaction::Growth;
-use super::rig::{Mail, N1, N2, N3, Rig};
-use super::{Discovery, MAX_STEPS, prefer, saved_copy};
+use super::compaction::WriteHistory;
+use super::sandbox::{N1, N2, N3, Sandbox, SentMessage};
+use super::{Discovery, MAX_STEPS};
 use crate::ProgramValue;
-use crate::layout::path::Path;
-use crate::layout::{RoleKind, StateField};
+use crate::layout::RoleKind;
 
-/// The ids of the writes, which are far from any term or index.
-const WRITES: [u64; 3] = [9_001, 9_002, 9_003];
-const LATER_WRITES: [u64; 2] = [9_004, 9_005];
-const READ: u64 = 9_006;
+/// The request IDs are large so that they can't be confused with a term or an index.
+pub(super) const WRITE_IDS: [u64; 3] = [9_001, 9_002, 9_003];
+const SECOND_TERM_WRITE_IDS: [u64; 2] = [9_004, 9_005];
+const READ_ID: u64 = 9_006;
 
-/// How many entries a leader may still have to commit after two heartbeats.
+/// How many entries may still be uncommitted after two heartbeats.
 const MAX_COMMIT_LAG: u64 = 1;
 
-/// The rig at three moments of a write.
-struct Write<'a> {
-    before: Rig<'a>,
-    /// The leader has the request, and nobody else.
-    requested: Rig<'a>,
-    /// The followers have answered, and have had a heartbeat since.
-    done: Rig<'a>,
+/// The cluster at three stages of a write.
+pub(super) struct WriteStages<'a> {
+    pub(super) before: Sandbox<'a>,
+    /// The leader has received the request, but no follower knows about it yet.
+    pub(super) requested: Sandbox<'a>,
+    /// The followers have responded, and have received another heartbeat since.
+    pub(super) replicated: Sandbox<'a>,
 }
 
 impl Discovery {
-    /// Continues with n1 as the leader. `None` if the program keeps no log as Raft does.
-    pub(super) fn watch_replication(&mut self, rig: &mut Rig) -> Option<()> {
-        let mut writes = Vec::new();
-        for id in WRITES {
-            let (before, deaf) = (rig.clone(), (id != WRITES[0]).then_some(N3));
-            rig.request(N1, id)?;
-            let requested = rig.clone();
-            replicate(rig, deaf)?;
-            writes.push(Write { before, requested, done: rig.clone() });
-        }
+    /// Runs the replication and compaction experiments on a cluster whose leader is n1. Returns
+    /// `None` if the program doesn't keep a log the way Raft does.
+    pub(super) fn observe_replication(&mut self, cluster: &mut Sandbox) -> Option<()> {
+        let writes = perform_writes(cluster)?;
         if self.find_log(&writes).is_none() {
-            // A list with the paper's name may lose each entry as soon as it is applied.
-            let (state, leader) = (&self.layout.memory, rig.memory(N1));
-            let is_short = state.commit(&leader) > state.log(&leader).map(|log| log.len() as u64);
-            if is_short && state.log(&leader).is_some() && self.saves_more(&rig.saved(N1)) {
-                self.give_up_log();
+            if self.deletes_applied_entries(cluster) {
+                self.give_up_on_log();
             }
             return None;
         }
         self.find_saved_log(&writes);
-        let earlier = self.layout.memory.log(&writes[0].before.memory(N1))?.len();
-        let mut growth = Growth::new(&writes[0].before, earlier);
-        for (id, write) in WRITES.iter().zip(&writes) {
-            growth.add([*id], &write.done);
+
+        let initial_entries = self.layout.memory.log(&writes[0].before.memory(N1))?.len();
+        let mut history = WriteHistory::new(&writes[0].before, initial_entries);
+        for (id, write) in WRITE_IDS.iter().zip(&writes) {
+            history.record([*id], &write.replicated);
         }
-        let compacted =
-            rig.with_budget(&Cell::new(MAX_STEPS), |rig| self.watch_compaction(rig, growth));
-        self.find_commit(&writes[0]);
-        self.collect_samples(&writes, rig);
-        self.collect_second_term(rig.clone());
-        self.layout.reads_without_log = self.reads_without_log(rig.clone()) == Some(true);
-        // The commit index must count the entries of the snapshot too.
-        let state = &self.layout.memory;
-        let is_followed = compacted.is_some_and(|(leader, length)| {
-            let is_near = |commit: u64| commit <= length && length - commit <= MAX_COMMIT_LAG;
-            state.compacts() && state.commit(&leader).is_some_and(is_near)
-        });
-        if self.layout.snapshot_interval.is_some() && !is_followed {
-            self.give_up_log();
+        let budget = Cell::new(MAX_STEPS);
+        let compacted = cluster.with_budget(&budget, |fork| self.observe_compaction(fork, history));
+
+        self.find_commit_index(&writes[0]);
+        self.collect_first_term_samples(&writes, cluster);
+        self.collect_second_term_samples(cluster.clone());
+        self.layout.reads_without_log = self.reads_without_log(cluster.clone()) == Some(true);
+
+        let takes_snapshots = self.layout.snapshot_interval.is_some();
+        let indexes_are_usable = compacted
+            .is_some_and(|(leader, last_index)| self.understands_compacted(&leader, last_index));
+        if takes_snapshots && !indexes_are_usable {
+            self.give_up_on_log();
         }
         Some(())
     }
 
-    /// The list that gets an item with the leader's term for each write, and that a follower
-    /// copies.
-    fn find_log(&mut self, writes: &[Write]) -> Option<()> {
-        let (last, state) = (&writes.last()?.done, &self.layout.memory);
-        let term = state.get(StateField::Term, &last.memory(N1))?.clone();
-        let list = |path: &Path, rig: &Rig, node: NodeId| {
-            Some(path.get(&rig.memory(node))?.as_list()?.to_vec())
-        };
-        let new_entries = |path: &Path| -> Option<Vec<ProgramValue>> {
-            let entry = |write: &Write, rig: &Rig| {
-                let (had, mut has) = (list(path, &write.before, N1)?, list(path, rig, N1)?);
-                (has.len() == had.len() + 1).then(|| has.pop())?
-            };
-            // A snapshot may take an entry as soon as it is committed. A list of waiting requests
-            // loses every one.
-            writes.iter().find_map(|write| entry(write, &write.done))?;
-            writes
-                .iter()
-                .map(|write| entry(write, &write.done).or_else(|| entry(write, &write.requested)))
-                .collect()
-        };
-        let term_in = |entries: &[ProgramValue]| {
-            let is_term = |path: &Path| entries.iter().all(|entry| path.get(entry) == Some(&term));
-            prefer(Path::all_in(&entries[0]).into_iter().filter(is_term), "term")
-        };
-        let mut logs = self.candidates(StateField::Log, &last.memory(N1));
-        logs.retain(|path| new_entries(path).is_some_and(|entries| term_in(&entries).is_some()));
-        let is_copied = |path: &Path| {
-            list(path, last, N2).map(|items| items.len())
-                == list(path, last, N1).map(|items| items.len())
-        };
-        // A list of applied entries grows too, but later.
-        let is_early =
-            |path: &Path| list(path, &writes[0].requested, N1) != list(path, &writes[0].before, N1);
-        let rank = |path: &Path| (is_early(path), is_copied(path));
-        let best = logs.iter().map(rank).max()?;
-        let log = prefer(logs.iter().filter(|path| rank(path) == best).cloned(), "log")?;
-        let entries = new_entries(&log)?;
-        let (first, place) = (&entries[0], list(&log, &writes[0].before, N1)?.len());
-        let is_id =
-            |path: &Path| path.get(first).and_then(ProgramValue::as_whole) == Some(WRITES[0]);
-        let is_whole = list(&log, last, N1)?.len() == place + writes.len();
-        let later = if is_whole { last } else { &writes[0].done };
-        let copies = [(&writes[0].requested, N1), (later, N1), (later, N2)]
-            .map(|(rig, node)| list(&log, rig, node)?.get(place).cloned());
-
-        let state = &mut self.layout.memory;
-        state.entry_term = term_in(&entries)?;
-        if let Some(id) = prefer(Path::all_in(first).into_iter().filter(is_id), "id") {
-            state.entry_id = id;
-        }
-        state.dummies = log.get(&self.fresh).and_then(ProgramValue::as_list).map_or(0, <[_]>::len);
-        for copy in copies.iter().flatten() {
-            for (one, other) in [(first, copy), (copy, first)] {
-                let ProgramValue::Record(fields) = one else { continue };
-                let differing =
-                    fields.iter().filter(|(name, value)| other.get(name) != Some(value));
-                // A follower that loses the request or its id, or has another in its place, has
-                // made a mistake, not a note.
-                let is_note = |value: &ProgramValue| {
-                    WRITES.iter().all(|write| !value.to_string().contains(&write.to_string()))
-                };
-                let notes = differing.filter(|(_, value)| is_note(value));
-                state.entry_notes.extend(notes.map(|(name, _)| name.clone()));
-            }
-        }
-        self.take(StateField::Log, log);
-        Some(())
+    /// Whether the leader appears to move entries into a snapshot as soon as it applies them. We
+    /// can't watch such a log grow, but it's shorter than the commit index.
+    fn deletes_applied_entries(&self, cluster: &Sandbox) -> bool {
+        let layout = &self.layout.memory;
+        let leader = cluster.memory(N1);
+        let Some(log) = layout.log(&leader) else { return false };
+        layout.commit(&leader) > Some(log.len() as u64)
+            && self.may_hold_snapshot(&cluster.saved(N1))
     }
 
-    /// The number that rises with a write, but only if the followers answer, and that the leader's
-    /// heartbeats depend on. The number of applied entries does only the former.
-    fn find_commit(&mut self, write: &Write) -> Option<()> {
-        let (before, done) = (write.before.memory(N1), write.done.memory(N1));
-        let rises = |path: &Path| {
-            let rise = path.integer(&done).map(|is| is - path.integer(&before).unwrap_or(is - 1));
-            rise == Some(1) && path.get(&before).is_some()
-        };
-        let mut paths = self.candidates(StateField::Commit, &done);
-        // Heartbeats may also carry a count of rounds, which rises without any write.
-        let mut idle = write.done.clone();
-        replicate(&mut idle, None)?;
-        paths.retain(|path| path.get(&idle.memory(N1)) == path.get(&done) && rises(path));
-        if self.stated(StateField::Commit).is_none() {
-            let influential = |rig: &Rig, other: &ProgramValue| -> Vec<Path> {
-                let usual = heartbeats(rig, rig.memory(N1));
-                let is_influential = |path: &&Path| {
-                    let changed =
-                        path.get(other).map(|value| path.replaced(&rig.memory(N1), value));
-                    changed.is_some_and(|memory| heartbeats(rig, memory) != usual)
-                };
-                paths.iter().filter(is_influential).cloned().collect()
-            };
-            // A leader that counts the copies before each heartbeat corrects a number that is too
-            // low, but not one that is too high.
-            let too_low = influential(&write.done, &before);
-            paths = if too_low.is_empty() { influential(&write.requested, &done) } else { too_low };
-        }
-        let mut unanswered = write.requested.clone();
-        unanswered.time_out(N1)?;
-        let waits = |path: &&Path| path.get(&unanswered.memory(N1)) == path.get(&before);
-        // A leader may commit too early. Unlike the length of its log, the number is then lost in a
-        // crash.
-        let is_lost = |path: &&Path| {
-            let restarted = write.done.restarted(N1).unwrap_or_default();
-            path.get(&restarted) == path.get(&self.fresh)
-                && path.get(&write.done.memory(N2)) == path.get(&done)
-        };
-        let path = prefer(paths.iter().filter(waits).cloned(), "commitIndex")
-            .or_else(|| prefer(paths.iter().filter(is_lost).cloned(), "commitIndex"))?;
-        let state = &mut self.layout.memory;
-        let by_log = i64::try_from(state.last_index(&done)?).ok()? - path.integer(&done)?;
-        state.commit_offset = path.integer(&self.fresh).map_or(by_log, |first| by_log.min(-first));
-        self.take(StateField::Commit, path);
-        Some(())
+    /// Whether we can read the indexes of a leader that has compacted its log. We need to know how
+    /// many entries it has deleted, and its commit index must include them.
+    fn understands_compacted(&self, leader: &ProgramValue, last_index: u64) -> bool {
+        let layout = &self.layout.memory;
+        let is_near_end =
+            |commit: u64| commit <= last_index && last_index - commit <= MAX_COMMIT_LAG;
+        layout.compacts() && layout.commit(leader).is_some_and(is_near_end)
     }
 
-    fn find_saved_log(&mut self, writes: &[Write]) {
-        let (memory, saved) = (&self.layout.memory, &mut self.layout.saved);
-        let of_leader: Vec<_> = writes
-            .iter()
-            .map(|write| (write.requested.saved(N1), write.requested.memory(N1)))
-            .collect();
-        let of_follower: Vec<_> =
-            writes.iter().map(|write| (write.done.saved(N2), write.done.memory(N2))).collect();
-        let copy = saved_copy(memory, StateField::Log, &of_leader)
-            .or_else(|| saved_copy(memory, StateField::Log, &of_follower));
-        if copy.is_some() {
-            saved.set(StateField::Log, copy);
-            saved.dummies = memory.dummies;
-        }
-        saved.entry_term = memory.entry_term.clone();
-    }
+    /// Collects the messages that replicated `writes`, and provokes two kinds that we haven't seen
+    /// yet: rejections of entries, and vote requests from a candidate whose log isn't empty.
+    fn collect_first_term_samples(&mut self, writes: &[WriteStages], cluster: &Sandbox) {
+        let layout = &self.layout.memory;
+        self.samples.add_replication(layout, N1, &cluster.history);
 
-    /// Collects the messages of the writes, and provokes refusals and the requests of a candidate
-    /// that has entries.
-    fn collect_samples(&mut self, writes: &[Write], rig: &Rig) {
-        let state = &self.layout.memory;
-        self.samples.add_replication(state, N1, &rig.history);
-        let is_last_append = |mail: &&Mail| mail.from == N1 && mail.to == N2;
-        let sent = &rig.history[writes[WRITES.len() - 1].before.history.len()..];
-        let append = sent.iter().find(is_last_append);
-        let behind = append.and_then(|append| rig.after(append, N3)?.mail_to(N1));
-        self.samples.refused_entries.extend(behind);
+        let last_write_start = writes[WRITE_IDS.len() - 1].before.history.len();
+        let since_last_write = &cluster.history[last_write_start..];
+        let last_append = since_last_write.iter().find(|sent| sent.from == N1 && sent.to == N2);
+        let response_to_last_append = |cluster: &Sandbox, follower| {
+            cluster.fork_and_deliver(last_append?, follower)?.first_in_flight_to(N1)
+        };
 
-        // In the first of these, n2 has an entry that it does not know to be committed.
-        let mut early = writes[1].requested.clone();
-        let _ = early.round(None);
-        for mut rig in [early, rig.clone()] {
+        // n3 rejects the last write because it has missed the one before.
+        self.samples.rejected_appends.extend(response_to_last_append(cluster, N3));
+
+        // Here, n2 has an entry that it doesn't know is committed, so its last index and its commit
+        // index can't be confused.
+        let mut uncommitted = writes[1].requested.clone();
+        let _ = uncommitted.deliver_round(None);
+
+        for mut fork in [uncommitted, cluster.clone()] {
             for _ in 0..2 {
-                if rig.campaign_of_n2(|memory| state.term(memory)).is_some() {
-                    self.samples.vote_requests.extend(rig.mail_to(N3));
-                    let outdated = append.and_then(|append| rig.after(append, N2)?.mail_to(N1));
-                    self.samples.refused_entries.extend(outdated);
+                if fork.start_election_on_n2(|memory| layout.term(memory)).is_some() {
+                    self.samples.vote_requests.extend(fork.first_in_flight_to(N3));
+                    // n2 now rejects n1's entries because their term is out of date.
+                    self.samples.rejected_appends.extend(response_to_last_append(&fork, N2));
                 }
             }
         }
     }
 
-    /// Lets n2 lead and get writes. In the messages of one term, a constant could pass for a term.
-    fn collect_second_term(&mut self, mut rig: Rig) -> Option<()> {
-        let state = &self.layout.memory;
-        rig.campaign_of_n2(|memory| state.term(memory))?;
-        rig.round(None)?;
-        let is_vote = |mail: &&Mail| mail.to == N2 && state.vote(&mail.after) == Some(N2);
-        let votes: Vec<Mail> = rig.mail.iter().filter(is_vote).cloned().collect();
-        rig.history.clear();
-        rig.settle(None)?;
-        state.role(&rig.memory(N2), N2).filter(|role| *role == RoleKind::Leader)?;
-        for id in LATER_WRITES {
-            rig.request(N2, id)?;
-            rig.time_out(N2)?;
-            rig.settle(None)?;
+    /// Elects n2 and collects the messages for a few more writes. If all samples came from one
+    /// term, a constant could be mistaken for the term.
+    fn collect_second_term_samples(&mut self, mut cluster: Sandbox) -> Option<()> {
+        let layout = &self.layout.memory;
+        cluster.start_election_on_n2(|memory| layout.term(memory))?;
+        cluster.deliver_round(None)?;
+        let grants_vote =
+            |sent: &&SentMessage| sent.to == N2 && layout.vote(&sent.sender_after) == Some(N2);
+        let votes: Vec<_> = cluster.in_flight.iter().filter(grants_vote).cloned().collect();
+
+        // From here on, the history holds only what is sent once n2 has its votes.
+        cluster.history.clear();
+        cluster.settle(None)?;
+        if layout.role(&cluster.memory(N2), N2) != Some(RoleKind::Leader) {
+            return None;
         }
-        self.samples.votes.extend(votes);
-        self.samples.add_replication(state, N2, &rig.history);
+
+        for id in SECOND_TERM_WRITE_IDS {
+            cluster.request_write(N2, id)?;
+            cluster.fire_timers(N2)?;
+            cluster.settle(None)?;
+        }
+        self.samples.granted_votes.extend(votes);
+        self.samples.add_replication(layout, N2, &cluster.history);
         Some(())
     }
 
-    /// Whether a read leaves the leader's log as it is.
-    fn reads_without_log(&self, mut rig: Rig) -> Option<bool> {
-        let length = |rig: &Rig| self.layout.memory.last_index(&rig.memory(N1));
-        let before = length(&rig)?;
-        rig.read(N1, READ)?;
-        rig.time_out(N1)?;
-        Some(length(&rig)? == before)
+    /// Whether the leader n1 handles a read without appending an entry.
+    fn reads_without_log(&self, mut cluster: Sandbox) -> Option<bool> {
+        let last_index = |cluster: &Sandbox| self.layout.memory.last_index(&cluster.memory(N1));
+        let index_before = last_index(&cluster)?;
+
+        cluster.request_read(N1, READ_ID)?;
+        cluster.fire_timers(N1)?;
+        Some(last_index(&cluster)? == index_before)
     }
 }
 
-/// The messages that n1 would send next with this memory.
-fn heartbeats(rig: &Rig, memory: ProgramValue) -> Option<Vec<ProgramValue>> {
-    let mut rig = rig.with_memory(N1, memory);
-    rig.time_out(N1)?;
-    Some(rig.mail.into_iter().map(|mail| mail.message).collect())
-}
+/// Sends the writes to n1 one at a time. n2 receives all of them, but n3 only the first.
+fn perform_writes<'a>(cluster: &mut Sandbox<'a>) -> Option<Vec<WriteStages<'a>>> {
+    let mut writes = Vec::new();
+    for id in WRITE_IDS {
+        let before = cluster.clone();
+        cluster.request_write(N1, id)?;
+        let requested = cluster.clone();
 
-/// Delivers all messages, and two heartbeats: some leaders send entries only with the first, and
-/// the second carries the commit.
-pub(super) fn replicate(rig: &mut Rig, deaf: Option<NodeId>) -> Option<()> {
-    rig.settle(deaf)?;
-    for _ in 0..2 {
-        rig.time_out(N1)?;
-        rig.settle(deaf)?;
+        let unreachable = if id == WRITE_IDS[0] { None } else { Some(N3) };
+        cluster.replicate(unreachable)?;
+        writes.push(WriteStages { before, requested, replicated: cluster.clone() });
     }
-    Some(())
+    Some(writes)
 }
