@@ -1,14 +1,15 @@
-//! The expressions that a step has evaluated. A report finds the causes of a wrong step among them.
+//! A record of the expressions that a step evaluated, which reports search for the causes of a
+//! wrong step.
 
 use std::sync::Arc;
 
-/// The part that an expression has in its function.
+/// The role that an expression plays in its function.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SiteKind {
     /// The condition of an `if` or of a loop.
     Condition,
-    /// The first value of a variable, the list of a loop, or a field of an object that has its own
-    /// line.
+    /// A variable's initial value, the list that a loop iterates over, or an object field that's on
+    /// a line of its own.
     Value,
     Return,
     /// A statement that is run for its effect.
@@ -20,15 +21,14 @@ pub enum SiteKind {
 /// it have their own sites.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Site {
-    /// The number of the site in its program.
+    /// Identifies the site within its program.
     pub id: usize,
     pub first_line: u32,
     pub last_line: u32,
     pub kind: SiteKind,
-    /// The numbers of the functions around it, the innermost last.
+    /// The IDs of the enclosing functions, with the innermost last.
     pub functions: Vec<usize>,
-    /// The conditions of its function on which it depends whether it runs, in the order of the
-    /// source.
+    /// The conditions in the same function that decide whether it runs, in source order.
     pub guards: Vec<usize>,
     /// The variables and the fields that it reads.
     pub variables: Vec<String>,
@@ -37,15 +37,16 @@ pub struct Site {
     pub texts: Vec<String>,
     /// The fields of the objects that it creates.
     pub keys: Vec<String>,
-    /// The variables that it gives a value.
+    /// The variables that it assigns to.
     pub assigns: Vec<String>,
     /// The fields and collections that it changes, each by its last name: `this.disk.log.push(…)`
     /// changes `log`.
     pub mutates: Vec<String>,
-    /// For a condition: all that its branches assign or mutate.
+    /// For a condition, everything that its branches assign to or mutate.
     pub controls: Vec<String>,
-    /// Whether it has a comparison, and whether it has any operator that decides or calculates.
+    /// Whether it contains a comparison.
     pub compares: bool,
+    /// Whether it contains any operator that makes a decision or calculates a value.
     pub computes: bool,
     /// Whether its function is short, and several other sites use it.
     pub is_in_helper: bool,
@@ -57,7 +58,7 @@ pub struct Evaluation {
     pub site: Arc<Site>,
     /// The index of the evaluation during which this one happens, such as the call of its function.
     pub parent: Option<usize>,
-    /// The result as JavaScript writes it, unless it is an object. A condition has `true` or
-    /// `false`.
+    /// The result as JavaScript would print it, or `None` for an object. A condition's result is
+    /// `true` or `false`.
     pub value: Option<String>,
 }

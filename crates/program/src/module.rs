@@ -11,23 +11,25 @@ use serde::{Deserialize, Serialize};
 
 use super::{Engine, ProgramValue, Source};
 
-/// The name of the last field of a memory, a message or saved data, if its engine keeps something
-/// there that is not shown.
+/// The field in which an engine can keep data that isn't displayed. It must be the last field of a
+/// memory, a message, or saved data.
 pub const HIDDEN: &str = "kvorum:hidden";
 
-/// Fields of a memory's [`HIDDEN`] record, for the judges: the list of applied commands, whether
-/// the visible fields are out of date, a forbidden step that only the engine can see, as a list of
-/// its line and its words, and the number of entries that the program has replaced with a snapshot.
+/// In a memory's [`HIDDEN`] record, the list of applied commands.
 pub const APPLIED: &str = "applied";
+/// In a memory's [`HIDDEN`] record, whether the visible fields are out of date.
 pub const STALE: &str = "stale";
+/// In a memory's [`HIDDEN`] record, a forbidden step that only the engine can see, as a list of its
+/// line and its description.
 pub const MISTAKE: &str = "mistake";
+/// In a memory's [`HIDDEN`] record, the number of entries that a snapshot has replaced.
 pub const SNAPSHOT_END: &str = "snapshotEnd";
 
 /// In a [`StepTrace`](super::StepTrace), the name under which the step's first statement is listed.
 pub const HANDLER: &str = "handler";
 
-/// The scope of the tests of a module: the parts of the lab up to one of them, or Maelstrom's
-/// `lin-kv`.
+/// What a module is tested on: the lab up to and including one of its parts, or Maelstrom's
+/// `lin-kv` workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     Elections,
@@ -61,7 +63,7 @@ impl Part {
     }
 }
 
-/// `part B (the log)`.
+/// For example, `part B (the log)`.
 impl fmt::Display for Part {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let subject = match self {
@@ -75,21 +77,22 @@ impl fmt::Display for Part {
     }
 }
 
-/// Names a module, and says how it is run.
+/// Identifies a module and says how to run it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ModuleRef {
     pub digest: Digest,
     pub part: Part,
     pub numbering: Numbering,
-    /// Whether a busy loop ends its node. Otherwise the loop is made to sleep.
+    /// Whether a busy loop stops its node. Otherwise, the loop is made to sleep.
     pub is_strict: bool,
-    /// The `--node-count` of a program for Maelstrom, which then knows the last node as `n0`.
+    /// The `--node-count` of a Maelstrom program. If it's set, the program knows the last node as
+    /// `n0`.
     pub node_count: Option<u32>,
 }
 
-/// How a program numbers its entries: for each kind of index, the number to add to get the paper's.
-/// Some count from 0, and some name the entry after the last. An index without a number is not
-/// understood, and so is not judged.
+/// How a program numbers its entries. Each offset is what to add to that index to get the paper's,
+/// since some programs count from 0 and some refer to the entry after the last. An index whose
+/// offset is unknown isn't checked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Numbering {
     pub commit_index: Option<i8>,
@@ -101,14 +104,16 @@ pub struct Numbering {
 }
 
 impl Numbering {
-    /// That of a program which is judged without its log.
+    /// Returns the numbering for a program that's checked without its log.
     pub fn without_log() -> Self {
         Self { has_no_log: true, ..Self::default() }
     }
 
+    /// Parses four offsets and an optional suffix, as in `0,0,1,?,no-log`.
     fn parse(word: &str) -> Option<Self> {
-        let (offsets, has_no_log) =
-            word.strip_suffix(NO_LOG).map_or((word, false), |rest| (rest, true));
+        let has_no_log = word.ends_with(NO_LOG);
+        let offsets = word.strip_suffix(NO_LOG).unwrap_or(word);
+
         let offsets: Vec<_> = offsets.split(',').map(|offset| offset.parse().ok()).collect();
         let [commit_index, leader_commit, prev_log_index, last_log_index] =
             offsets.try_into().ok()?;
@@ -116,12 +121,14 @@ impl Numbering {
     }
 }
 
-/// `0,0,1,?`.
+/// For example, `0,0,1,?`, where `?` is an unknown offset.
 impl fmt::Display for Numbering {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let all = [self.commit_index, self.leader_commit, self.prev_log_index, self.last_log_index];
-        let all = all.map(|offset| offset.map_or("?".to_owned(), |offset| offset.to_string()));
-        write!(f, "{}{}", all.join(","), if self.has_no_log { NO_LOG } else { "" })
+        let offsets =
+            [self.commit_index, self.leader_commit, self.prev_log_index, self.last_log_index];
+        let offsets =
+            offsets.map(|offset| offset.map_or("?".to_owned(), |offset| offset.to_string()));
+        write!(f, "{}{}", offsets.join(","), if self.has_no_log { NO_LOG } else { "" })
     }
 }
 
@@ -131,15 +138,19 @@ const NODE_COUNT: &str = "node-count=";
 const STRICT: &str = " strict";
 
 impl ModuleRef {
-    /// Parses the output of [`Display`](fmt::Display).
+    /// Parses the output of [`Display`](fmt::Display): a comment that lists the digest, the part,
+    /// the numbering, and any options. Returns `None` for any other text.
     pub fn parse(text: &str) -> Option<Self> {
         let mut words = text.strip_prefix(PREFIX)?.split(' ');
         let digest = Digest(u64::from_str_radix(words.next()?, 16).ok()?);
-        let name = words.next()?;
+        let part_name = words.next()?;
         let part =
-            Part::OF_LAB.into_iter().chain([Part::LinKv]).find(|part| part.name() == name)?;
-        let (numbering, is_strict) = (Numbering::parse(words.next()?)?, text.ends_with(STRICT));
+            Part::OF_LAB.into_iter().chain([Part::LinKv]).find(|part| part.name() == part_name)?;
+        let numbering = Numbering::parse(words.next()?)?;
+        let is_strict = text.ends_with(STRICT);
         let node_count = words.next().and_then(|word| word.strip_prefix(NODE_COUNT)?.parse().ok());
+
+        // The steps above are lenient, so make sure that they've accounted for the whole text.
         let parsed = Self { digest, part, numbering, is_strict, node_count };
         (parsed.to_string() == text).then_some(parsed)
     }
@@ -153,13 +164,18 @@ impl fmt::Display for ModuleRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { digest, part, numbering, is_strict, node_count } = self;
         write!(f, "{PREFIX}{digest} {} {numbering}", part.name())?;
-        node_count.iter().try_for_each(|count| write!(f, " {NODE_COUNT}{count}"))?;
-        f.write_str(if *is_strict { STRICT } else { "" })
+        if let Some(count) = node_count {
+            write!(f, " {NODE_COUNT}{count}")?;
+        }
+        if *is_strict {
+            f.write_str(STRICT)?;
+        }
+        Ok(())
     }
 }
 
-/// The files from which a module was built. The lines of effects, failures and wrong steps count
-/// through all of them.
+/// The files from which a module was built. Effects, failures, and wrong steps number their lines
+/// as if these files were concatenated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
     pub files: Vec<ListedFile>,
@@ -177,22 +193,23 @@ pub struct ListedFile {
 impl Listing {
     /// Numbers the lines of these files, given by name and text.
     pub fn new(files: impl IntoIterator<Item = (String, String)>) -> Self {
-        let mut next: u32 = 0;
-        let numbered = |(name, text): (String, String)| {
-            let lines = u32::try_from(text.lines().count()).unwrap_or(u32::MAX);
-            let end = next.saturating_add(lines);
-            ListedFile { name, text, offset: std::mem::replace(&mut next, end) }
+        let mut lines_so_far: u32 = 0;
+        let to_listed_file = |(name, text): (String, String)| {
+            let offset = lines_so_far;
+            let line_count = u32::try_from(text.lines().count()).unwrap_or(u32::MAX);
+            lines_so_far = offset.saturating_add(line_count);
+            ListedFile { name, text, offset }
         };
-        Self { files: files.into_iter().map(numbered).collect() }
+        Self { files: files.into_iter().map(to_listed_file).collect() }
     }
 
-    /// The file of a line, and the line's number in it.
+    /// Converts a line number in the whole listing to a file and a line number in that file.
     pub fn locate(&self, line: u32) -> Option<(&ListedFile, u32)> {
         let file = self.files.iter().rfind(|file| file.offset < line)?;
         Some((file, line - file.offset))
     }
 
-    /// `raft.go:12`.
+    /// Formats a line's location, as in `raft.go:12`.
     pub fn place(&self, line: u32) -> Option<String> {
         self.locate(line).map(|(file, line)| format!("{}:{line}", file.name))
     }
@@ -220,9 +237,9 @@ impl Source {
         self.0.module
     }
 
-    /// The files of its module; `None` if it has none, or if the module is not loaded.
+    /// Returns the files of a compiled program, if its module is loaded.
     pub fn listing(&self) -> Option<Arc<Listing>> {
-        self.module().and(self.engine())?.listing(self)
+        self.module().and_then(|_| self.engine()?.listing(self))
     }
 
     /// The text of a line of the program, without its indentation.
@@ -230,30 +247,31 @@ impl Source {
         let listing = self.listing();
         let text = match &listing {
             Some(listing) => listing.text_of(line),
+            // Lines count from 1, so line 0 wraps around and finds nothing.
             None => self.text().lines().nth((line as usize).wrapping_sub(1)),
         };
         text.unwrap_or_default().trim().to_owned()
     }
 
-    /// A line as people find it: `12`, or `raft.go:12` in a module.
+    /// Formats a line's location for a reader: `12`, or `raft.go:12` in a compiled program.
     pub fn place(&self, line: u32) -> String {
         self.listing().and_then(|listing| listing.place(line)).unwrap_or_else(|| line.to_string())
     }
 }
 
-/// A lab's message, with the number of its call.
+/// Whether a lab's message is a call or a reply, along with the ID of the call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rpc {
     Call(u64),
     Reply(u64),
 }
 
-/// The text that a message hides for its receiver.
+/// Returns the text that the receiver's harness gets, which is hidden inside the message.
 pub fn wire(message: &ProgramValue) -> Option<&str> {
     message.get(HIDDEN)?.as_list()?.first()?.as_str()
 }
 
-/// Reads the beginning of a lab's [`wire`]: `call 7 …` or `reply 7 …`.
+/// Identifies a lab's message by the start of its [`wire`] text: `call 7 …` or `reply 7 …`.
 pub fn rpc_of(message: &ProgramValue) -> Option<Rpc> {
     let mut words = wire(message)?.split(' ');
     match (words.next()?, words.next()?.parse().ok()?) {
@@ -266,36 +284,41 @@ pub fn rpc_of(message: &ProgramValue) -> Option<Rpc> {
 /// The type of a [`loss_notice`].
 const LOSS_NOTICE: &str = "no reply";
 
-/// Why a lab's call gets no reply. That decides when the call returns.
+/// Why a lab's call gets no reply, which determines when the call returns.
 #[derive(Clone, Copy)]
 pub enum CallLoss {
     Dropped,
     Unreachable,
-    /// The peer has got the call, and was then killed or cut off.
+    /// The peer received the call, and was then killed or cut off.
     Interrupted,
 }
 
-/// Whether a message comes from a harness that knows [`CallLoss::Interrupted`]. The runs of older
-/// modules must keep their timing.
+/// Whether a message comes from a harness that understands [`CallLoss::Interrupted`], which it
+/// signals with a second `true` after the [`wire`] text. Older modules must keep their timing.
 pub fn is_interruptible(message: &ProgramValue) -> bool {
     let hidden = message.get(HIDDEN).and_then(ProgramValue::as_list);
     matches!(hidden, Some([_, _, ProgramValue::Bool(true)]))
 }
 
-/// The message by which a lab's caller learns that this call or reply is lost. `None` unless the
-/// message asks for that with a `true` after its [`wire`]. Those of the first harness don't: its
-/// calls time out by themselves.
+/// Builds the message that tells a lab's caller that its call, or the reply to it, was lost.
+/// Returns `None` unless `message` asks for this with a `true` after its [`wire`] text. The oldest
+/// harness doesn't ask, because its calls time out by themselves.
 pub fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, ProgramValue)> {
     let [_, ProgramValue::Bool(true), ..] = message.get(HIDDEN)?.as_list()? else { return None };
     let rpc @ (Rpc::Call(id) | Rpc::Reply(id)) = rpc_of(message)?;
+
     let cause = match loss {
         CallLoss::Dropped => "dropped",
         CallLoss::Interrupted if is_interruptible(message) => "interrupted",
         CallLoss::Interrupted | CallLoss::Unreachable => "unreachable",
     };
     let wire = ProgramValue::List([ProgramValue::text(&format!("lost {id} {cause}"))].into());
-    let (kind, cause) = (ProgramValue::text(LOSS_NOTICE), ProgramValue::text(cause));
-    Some((rpc, ProgramValue::record([("type", kind), ("cause", cause), (HIDDEN, wire)])))
+    let notice = ProgramValue::record([
+        ("type", ProgramValue::text(LOSS_NOTICE)),
+        ("cause", ProgramValue::text(cause)),
+        (HIDDEN, wire),
+    ]);
+    Some((rpc, notice))
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! The difference between two versions of plain data. A step changes little of a large memory, so
-//! its patch is small.
+//! Patches, which describe the difference between two values. A step usually changes only a little
+//! of a large memory, so a patch is much cheaper to send than the memory itself.
 
 use std::sync::Arc;
 
@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use super::ProgramValue;
 
-/// How to make new data from old data. The result shares the unchanged parts with the old data.
+/// How to turn an old value into a new one. The result shares its unchanged parts with the old one.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Patch {
     Same,
     New(ProgramValue),
-    /// A list or a set keeps this many of its first items, and gets these after them.
+    /// Keeps this many items at the start of a list or set, and appends the given ones.
     Items(usize, Vec<ProgramValue>),
-    /// The same for a map.
+    /// Keeps this many entries at the start of a map, and appends the given ones.
     Entries(usize, Vec<(ProgramValue, ProgramValue)>),
     /// An object's fields in their new order.
     Fields(Vec<Field>),
@@ -27,8 +27,8 @@ pub(super) enum Field {
     New(Arc<str>, ProgramValue),
 }
 
-/// Fields are looked for by name only in objects up to this size, which keeps the work linear.
-const SMALL_OBJECT: usize = 64;
+/// How many fields we search for one that has moved. The limit keeps the work linear.
+const MAX_SEARCHED_FIELDS: usize = 64;
 
 impl Patch {
     pub(super) fn between(old: &ProgramValue, new: &ProgramValue) -> Self {
@@ -36,62 +36,72 @@ impl Patch {
             _ if old == new => Self::Same,
             (ProgramValue::List(old), ProgramValue::List(new))
             | (ProgramValue::Set(old), ProgramValue::Set(new)) => {
-                let kept = common(old, new);
+                let kept = common_prefix_len(old, new);
                 Self::Items(kept, new[kept..].to_vec())
             }
             (ProgramValue::Map(old), ProgramValue::Map(new)) => {
-                let kept = common(old, new);
+                let kept = common_prefix_len(old, new);
                 Self::Entries(kept, new[kept..].to_vec())
             }
             (ProgramValue::Record(old), ProgramValue::Record(new)) => {
-                let field = |(place, (name, value)): (usize, &(Arc<str>, ProgramValue))| {
-                    let mut places = [place].into_iter().chain(0..old.len().min(SMALL_OBJECT));
-                    match places.find(|at| old.get(*at).is_some_and(|(own, _)| own == name)) {
-                        Some(at) => Field::Old(at, Self::between(&old[at].1, value)),
+                let fields = new.iter().enumerate();
+                let patches =
+                    fields.map(|(index, (name, value))| match find_field(old, name, index) {
+                        Some(old_index) => {
+                            Field::Old(old_index, Self::between(&old[old_index].1, value))
+                        }
                         None => Field::New(Arc::clone(name), value.clone()),
-                    }
-                };
-                Self::Fields(new.iter().enumerate().map(field).collect())
+                    });
+                Self::Fields(patches.collect())
             }
             _ => Self::New(new.clone()),
         }
     }
 
-    /// The new data; `None` if the patch was made for other old data.
+    /// Returns the new value, or `None` if the patch doesn't fit `old`.
     pub(super) fn apply(self, old: &ProgramValue) -> Option<ProgramValue> {
         Some(match (self, old) {
             (Self::Same, _) => old.clone(),
             (Self::New(new), _) => new,
             (Self::Items(kept, rest), ProgramValue::List(old)) => {
-                ProgramValue::List(joined(old, kept, rest)?)
+                ProgramValue::List(keep_and_append(old, kept, rest)?)
             }
             (Self::Items(kept, rest), ProgramValue::Set(old)) => {
-                ProgramValue::Set(joined(old, kept, rest)?)
+                ProgramValue::Set(keep_and_append(old, kept, rest)?)
             }
             (Self::Entries(kept, rest), ProgramValue::Map(old)) => {
-                ProgramValue::Map(joined(old, kept, rest)?)
+                ProgramValue::Map(keep_and_append(old, kept, rest)?)
             }
             (Self::Fields(fields), ProgramValue::Record(old)) => {
-                let field = |field| match field {
-                    Field::Old(place, patch) => {
-                        let (name, value): &(Arc<str>, ProgramValue) = old.get(place)?;
+                let apply_to_field = |field| match field {
+                    Field::Old(index, patch) => {
+                        let (name, value): &(Arc<str>, ProgramValue) = old.get(index)?;
                         Some((Arc::clone(name), patch.apply(value)?))
                     }
                     Field::New(name, value) => Some((name, value)),
                 };
-                ProgramValue::Record(fields.into_iter().map(field).collect::<Option<_>>()?)
+                ProgramValue::Record(fields.into_iter().map(apply_to_field).collect::<Option<_>>()?)
             }
             _ => return None,
         })
     }
 }
 
-/// The length of the common prefix.
-fn common<T: PartialEq>(old: &[T], new: &[T]) -> usize {
+/// Returns the index of the named field. Fields rarely move, so we try `likely_index` first.
+fn find_field(
+    fields: &[(Arc<str>, ProgramValue)],
+    name: &Arc<str>,
+    likely_index: usize,
+) -> Option<usize> {
+    let mut indexes = [likely_index].into_iter().chain(0..fields.len().min(MAX_SEARCHED_FIELDS));
+    indexes.find(|index| fields.get(*index).is_some_and(|(field_name, _)| field_name == name))
+}
+
+fn common_prefix_len<T: PartialEq>(old: &[T], new: &[T]) -> usize {
     old.iter().zip(new).take_while(|(old, new)| old == new).count()
 }
 
-fn joined<T: Clone>(old: &[T], kept: usize, rest: Vec<T>) -> Option<Arc<[T]>> {
+fn keep_and_append<T: Clone>(old: &[T], kept: usize, rest: Vec<T>) -> Option<Arc<[T]>> {
     Some(old.get(..kept)?.iter().cloned().chain(rest).collect())
 }
 

@@ -1,9 +1,9 @@
 //! Calls an engine in another address space by exchanging bytes. In a browser, the engine is a
-//! separate WebAssembly module. For the hub of `cargo xtask serve` it is a process.
+//! separate WebAssembly module. For the server that `cargo xtask serve` starts, it's a process.
 //!
-//! The [`Caller`] encodes the calls, and the [`Callee`] answers them. Both cache the last source
-//! and each node's last memory, so only differences are sent. After a call without an answer, both
-//! must be replaced.
+//! The [`Caller`] encodes calls, and the [`Callee`] responds to them. Both cache the last source
+//! and each node's last memory, so only differences are sent. If a call gets no response, their
+//! caches may disagree, so both must be replaced.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -20,9 +20,9 @@ use super::{
     StepTrace,
 };
 
-/// A call. `text` is the source if it differs from that of the last call.
 #[derive(Serialize, Deserialize)]
 struct Call {
+    /// The program's text, or `None` if it's the same as in the previous call.
     text: Option<Arc<str>>,
     function: Function,
 }
@@ -35,8 +35,8 @@ enum Function {
     Follow(Option<ProgramValue>, Context, Event),
 }
 
-/// The answer to [`Function::Step`]: the memory, the effects with their lines, and the failure.
-type Answer = (Patch, Vec<(u32, EncodedEffect)>, Option<Failure>);
+/// The response to [`Function::Step`]: the memory, the effects with their lines, and the failure.
+type StepResponse = (Patch, Vec<(u32, EncodedEffect)>, Option<Failure>);
 
 /// An encoded effect. Saved data is usually part of the new memory, so it is sent as a patch
 /// against that.
@@ -46,8 +46,25 @@ enum EncodedEffect {
     Other(EffectKind),
 }
 
-/// Calls an engine through `F`. If the engine has crashed, `F` returns `None`, and so does each
-/// method.
+impl EncodedEffect {
+    /// Encodes an effect of the step that resulted in `memory`.
+    fn encode(effect: EffectKind, memory: &ProgramValue) -> Self {
+        match effect {
+            EffectKind::Save(data) => Self::Save(Patch::between(memory, &data)),
+            other => Self::Other(other),
+        }
+    }
+
+    fn decode(self, memory: &ProgramValue) -> Option<EffectKind> {
+        match self {
+            Self::Save(patch) => patch.apply(memory).map(EffectKind::Save),
+            Self::Other(effect) => Some(effect),
+        }
+    }
+}
+
+/// Calls an engine through `F`, which sends bytes and returns the response. If the engine has
+/// crashed, `F` returns `None`, and so does every method.
 pub struct Caller<F> {
     exchange: F,
     source: Option<Source>,
@@ -77,18 +94,18 @@ impl<F: FnMut(&[u8]) -> Option<Vec<u8>>> Caller<F> {
         context: &Context,
         event: &Event,
     ) -> Option<StepOutput> {
-        let known = self.memories.get(&context.id).unwrap_or(&ProgramValue::Null);
-        let patch = memory.map(|memory| Patch::between(known, memory));
-        let (patch, effects, failed): Answer =
-            self.call(source, Function::Step(patch, context.clone(), event.clone()))?;
-        let memory = patch.apply(memory.unwrap_or(&ProgramValue::Null))?;
-        let effect = |(line, sent)| match sent {
-            EncodedEffect::Save(patch) => {
-                Some(Effect { line, does: EffectKind::Save(patch.apply(&memory)?) })
-            }
-            EncodedEffect::Other(does) => Some(Effect { line, does }),
+        // The callee has the same cached memory, so send only what differs from it.
+        let cached = self.memories.get(&context.id).unwrap_or(&ProgramValue::Null);
+        let input_patch = memory.map(|memory| Patch::between(cached, memory));
+        let (output_patch, effects, failed): StepResponse =
+            self.call(source, Function::Step(input_patch, context.clone(), event.clone()))?;
+
+        let memory = output_patch.apply(memory.unwrap_or(&ProgramValue::Null))?;
+        let decode = |(line, effect): (u32, EncodedEffect)| {
+            Some(Effect { line, does: effect.decode(&memory)? })
         };
-        let effects = effects.into_iter().map(effect).collect::<Option<_>>()?;
+        let effects = effects.into_iter().map(decode).collect::<Option<_>>()?;
+
         self.memories.insert(context.id, memory.clone());
         Some(StepOutput { memory, effects, failed })
     }
@@ -104,15 +121,19 @@ impl<F: FnMut(&[u8]) -> Option<Vec<u8>>> Caller<F> {
         self.call(source, Function::Follow(memory.cloned(), context.clone(), event.clone()))
     }
 
+    /// Sends a call and decodes its response. The program's text is sent only if it has changed.
     fn call<T: DeserializeOwned>(&mut self, source: &Source, function: Function) -> Option<T> {
-        let known = self.source.replace(source.clone());
-        let text = (known.as_ref() != Some(source)).then(|| Arc::clone(&source.0.text));
-        let call = postcard::to_allocvec(&Call { text, function }).ok()?;
-        postcard::from_bytes(&(self.exchange)(&call)?).ok()
+        let previous_source = self.source.replace(source.clone());
+        let is_new_source = previous_source.as_ref() != Some(source);
+        let text = is_new_source.then(|| Arc::clone(&source.0.text));
+
+        let request = postcard::to_allocvec(&Call { text, function }).ok()?;
+        let response = (self.exchange)(&request)?;
+        postcard::from_bytes(&response).ok()
     }
 }
 
-/// Answers the calls of one [`Caller`].
+/// Responds to the calls from one [`Caller`].
 #[derive(Default)]
 pub struct Callee {
     source: Option<Source>,
@@ -120,49 +141,50 @@ pub struct Callee {
 }
 
 impl Callee {
-    /// Answers a call; `None` if the bytes are not a valid call.
+    /// Runs a call on `engine` and returns the encoded response, or `None` if the call is invalid.
     pub fn answer(&mut self, engine: &impl Engine, call: &[u8]) -> Option<Vec<u8>> {
         let Call { text, function } = postcard::from_bytes(call).ok()?;
-        self.source = text.map(Source::new).or(self.source.take());
+        if let Some(text) = text {
+            self.source = Some(Source::new(text));
+        }
         let source = self.source.as_ref()?;
-        match function {
+
+        let response = match function {
             Function::Check => postcard::to_allocvec(&engine.check(source)),
             Function::Listing => postcard::to_allocvec(&engine.listing(source)),
             Function::Follow(memory, context, event) => {
                 postcard::to_allocvec(&engine.follow(source, memory.as_ref(), &context, &event))
             }
             Function::Step(patch, context, event) => {
-                let known = self.memories.get(&context.id).unwrap_or(&ProgramValue::Null);
+                let cached = self.memories.get(&context.id).unwrap_or(&ProgramValue::Null);
                 let before = match patch {
-                    Some(patch) => Some(patch.apply(known)?),
+                    Some(patch) => Some(patch.apply(cached)?),
                     None => None,
                 };
                 let StepOutput { memory, effects, failed } =
                     engine.step(source, before.as_ref(), &context, &event);
-                let sent = |Effect { line, does }| match does {
-                    EffectKind::Save(data) => {
-                        (line, EncodedEffect::Save(Patch::between(&memory, &data)))
-                    }
-                    does => (line, EncodedEffect::Other(does)),
-                };
-                let patch = Patch::between(&before.unwrap_or_default(), &memory);
-                let answer: Answer = (patch, effects.into_iter().map(sent).collect(), failed);
+
+                let encode = |Effect { line, does }| (line, EncodedEffect::encode(does, &memory));
+                let effects = effects.into_iter().map(encode).collect();
+                let output_patch = Patch::between(&before.unwrap_or_default(), &memory);
+                let response: StepResponse = (output_patch, effects, failed);
+
                 self.memories.insert(context.id, memory);
-                postcard::to_allocvec(&answer)
+                postcard::to_allocvec(&response)
             }
-        }
-        .ok()
+        };
+        response.ok()
     }
 }
 
-/// Writes a call or an answer to a pipe, after its length.
+/// Writes a call or a response to a pipe, prefixed with its length.
 pub fn write_frame(pipe: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
     let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
     pipe.write_all(&[&length.to_le_bytes(), bytes].concat())?;
     pipe.flush()
 }
 
-/// Reads the bytes of one [`write_frame`].
+/// Reads one call or response that [`write_frame`] wrote.
 pub fn read_frame(pipe: &mut impl Read) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     pipe.read_exact(&mut length)?;

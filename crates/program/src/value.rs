@@ -18,11 +18,11 @@ pub enum ProgramValue {
     Number(f64),
     Text(Arc<str>),
     List(Arc<[ProgramValue]>),
-    /// An object: its fields in their order.
+    /// A JavaScript object, with its fields in order.
     Record(Arc<[(Arc<str>, ProgramValue)]>),
-    /// A `Map`: its entries in their order.
+    /// A JavaScript `Map`, with its entries in order.
     Map(Arc<[(ProgramValue, ProgramValue)]>),
-    /// A `Set`: its elements in their order.
+    /// A JavaScript `Set`, with its elements in order.
     Set(Arc<[ProgramValue]>),
 }
 
@@ -36,13 +36,13 @@ impl ProgramValue {
         Self::Record(fields.into_iter().map(|(name, value)| (name.into(), value)).collect())
     }
 
-    /// A field of an object.
+    /// Returns the named field, if this is an object that has it.
     pub fn get(&self, name: &str) -> Option<&Self> {
         let Self::Record(fields) = self else { return None };
-        fields.iter().find(|(own, _)| **own == *name).map(|(_, value)| value)
+        fields.iter().find(|(field_name, _)| **field_name == *name).map(|(_, value)| value)
     }
 
-    /// The fields of an object, without its [`HIDDEN`] one. Other data has none.
+    /// Returns an object's fields without the trailing [`HIDDEN`] one. Other values have no fields.
     pub fn visible_fields(&self) -> &[(Arc<str>, Self)] {
         let Self::Record(fields) = self else { return &[] };
         match fields.split_last() {
@@ -51,8 +51,8 @@ impl ProgramValue {
         }
     }
 
-    /// The visible fields, followed by those of the objects directly in them, such as a message's
-    /// body.
+    /// Returns the visible fields, followed by the fields one level down, such as those in a
+    /// message's body.
     pub fn nested_fields(&self) -> impl Iterator<Item = (&str, &Self)> {
         let fields = self.visible_fields();
         let nested = fields.iter().flat_map(|(_, value)| value.visible_fields());
@@ -100,15 +100,15 @@ impl ProgramValue {
         digester.finish()
     }
 
-    /// Hashes each part with its kind and length, so that different values never have the same
-    /// encoding.
+    /// Feeds the value to `digester`. Each part starts with a number for its type, and each
+    /// collection with its length, so that different values never have the same encoding.
     pub fn add_to(&self, digester: &mut Digester) {
         match self {
             Self::Null => {
                 digester.number(0);
             }
-            Self::Bool(is) => {
-                digester.number(1 + u64::from(*is));
+            Self::Bool(value) => {
+                digester.number(if *value { 2 } else { 1 });
             }
             Self::Number(number) => {
                 digester.number(3).number(number.to_bits());
@@ -161,52 +161,56 @@ impl PartialEq for ProgramValue {
 
 impl Eq for ProgramValue {}
 
-/// As JavaScript writes it: `{ term: 2, votes: Set(1) { "n1" } }`.
+/// Formats the value like a JavaScript console: `{ term: 2, votes: Set(1) { "n1" } }`.
 impl fmt::Display for ProgramValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Null => f.write_str("null"),
-            Self::Bool(is) => is.fmt(f),
+            Self::Bool(value) => value.fmt(f),
             Self::Number(number) => number.fmt(f),
             Self::Text(text) => write!(f, "{}", Quoted(text)),
-            Self::List(items) => write_all(f, ("[", "]"), items, |f, item| item.fmt(f)),
+            Self::List(items) => write_collection(f, ("[", "]"), items, |f, item| item.fmt(f)),
             Self::Set(items) => {
                 write!(f, "Set({}) ", items.len())?;
-                write_all(f, ("{ ", " }"), items, |f, item| item.fmt(f))
+                write_collection(f, ("{ ", " }"), items, |f, item| item.fmt(f))
             }
             Self::Record(_) => {
-                write_all(f, ("{ ", " }"), self.visible_fields(), |f, (name, value)| {
+                write_collection(f, ("{ ", " }"), self.visible_fields(), |f, (name, value)| {
                     write!(f, "{name}: {value}")
                 })
             }
             Self::Map(entries) => {
                 write!(f, "Map({}) ", entries.len())?;
-                write_all(f, ("{ ", " }"), entries, |f, (key, value)| write!(f, "{key} => {value}"))
+                write_collection(f, ("{ ", " }"), entries, |f, (key, value)| {
+                    write!(f, "{key} => {value}")
+                })
             }
         }
     }
 }
 
-fn write_all<T>(
+/// Writes comma-separated items between brackets, whose padding is dropped if there are no items.
+fn write_collection<T>(
     f: &mut fmt::Formatter<'_>,
-    (begin, end): (&str, &str),
+    (open, close): (&str, &str),
     items: &[T],
-    write: impl Fn(&mut fmt::Formatter<'_>, &T) -> fmt::Result,
+    write_item: impl Fn(&mut fmt::Formatter<'_>, &T) -> fmt::Result,
 ) -> fmt::Result {
     if items.is_empty() {
-        return write!(f, "{}{}", begin.trim_end(), end.trim_start());
+        return write!(f, "{}{}", open.trim_end(), close.trim_start());
     }
-    f.write_str(begin)?;
-    for (place, item) in items.iter().enumerate() {
-        if place > 0 {
+
+    f.write_str(open)?;
+    for (index, item) in items.iter().enumerate() {
+        if index > 0 {
             f.write_str(", ")?;
         }
-        write(f, item)?;
+        write_item(f, item)?;
     }
-    f.write_str(end)
+    f.write_str(close)
 }
 
-/// A write as the `op` of a program.
+/// Converts a write to the `op` that a program receives, such as `{ type: "delete", key: "a" }`.
 impl From<&Command> for ProgramValue {
     fn from(command: &Command) -> Self {
         let (kind, values) = match command {
