@@ -1,4 +1,4 @@
-//! `cargo xtask class`: the release page and the hub, for everybody in this room.
+//! `cargo xtask class` builds the app for release and serves it to a class on the local network.
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
@@ -10,18 +10,21 @@ use crate::tasks::serve;
 use crate::tools::{exec, prerequisites};
 
 pub(crate) fn run(root: &Path, listen: SocketAddr) -> Result<()> {
-    let free = TcpListener::bind(listen).with_context(|| {
-        let other = if listen.port() == 8090 { 8080 } else { 8090 };
+    // Check the address now, so that the user doesn't wait for the build only to see it fail.
+    let listener = TcpListener::bind(listen).with_context(|| {
+        let other_port = if listen.port() == 8090 { 8080 } else { 8090 };
         format!(
             "Couldn't listen on {listen}. Try another port: cargo xtask class --listen {}",
-            SocketAddr::new(listen.ip(), other)
+            SocketAddr::new(listen.ip(), other_port)
         )
     })?;
-    drop(free);
+    drop(listener);
+
     let toolbox = prerequisites::to_build(root)?;
     println!("building the app for your class (this takes a few minutes the first time)");
     release_page(&toolbox)?;
-    let mut hub = serve::hub(&toolbox)?;
-    hub.arg("--class").arg(root.join("dist")).args(["--listen", &listen.to_string()]);
-    exec(&mut hub)
+
+    let mut server = serve::hub(&toolbox)?;
+    server.arg("--class").arg(root.join("dist")).args(["--listen", &listen.to_string()]);
+    exec(&mut server)
 }

@@ -1,4 +1,4 @@
-//! `cargo xtask etcd`: the release page, and a real etcd cluster on its stage.
+//! `cargo xtask etcd` builds the app for release and shows a real etcd cluster in it.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
@@ -28,21 +28,25 @@ pub(crate) struct Options {
 
 pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let Options { members, fast, new, port } = options;
-    let free = TcpListener::bind((Ipv4Addr::LOCALHOST, *port));
-    let other = if *port == 8080 { 8090 } else { 8080 };
+
+    // Check the port now, so that the user doesn't wait for the build only to see it fail.
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, *port));
+    let other_port = if *port == 8080 { 8090 } else { 8080 };
     ensure!(
-        free.is_ok(),
+        listener.is_ok(),
         "Port {port} is in use by another program. Try another port: cargo xtask etcd --port \
-         {other}"
+         {other_port}"
     );
-    drop(free);
+    drop(listener);
+
     let toolbox = prerequisites::to_watch_etcd(root)?;
     println!("building the app (this takes a few minutes the first time)");
     release_page(&toolbox)?;
-    let mut hub = serve::hub(&toolbox)?;
-    hub.arg("--etcd").arg(toolbox.file("etcd")?).arg("--page").arg(root.join("dist"));
-    hub.arg("--data").arg(root.join("target/etcd"));
-    hub.args(["--members", &members.to_string(), "--listen", &format!("127.0.0.1:{port}")]);
-    hub.args(fast.then_some("--fast")).args(new.then_some("--new"));
-    exec(&mut hub)
+
+    let mut server = serve::hub(&toolbox)?;
+    server.arg("--etcd").arg(toolbox.file("etcd")?).arg("--page").arg(root.join("dist"));
+    server.arg("--data").arg(root.join("target/etcd"));
+    server.args(["--members", &members.to_string(), "--listen", &format!("127.0.0.1:{port}")]);
+    server.args(fast.then_some("--fast")).args(new.then_some("--new"));
+    exec(&mut server)
 }

@@ -1,5 +1,5 @@
-//! `cargo xtask fuzz [SECONDS]`: runs every fuzz target for a bounded time. It is not part of
-//! `cargo xtask test`, since a fuzzer's finds depend on chance; each find becomes a test.
+//! `cargo xtask fuzz [SECONDS]` runs each fuzz target for a fixed time. It isn't part of
+//! `cargo xtask test`, because its results depend on chance. Each bug it finds becomes a test.
 
 use std::path::Path;
 
@@ -8,26 +8,19 @@ use anyhow::Result;
 use crate::output::steps::Steps;
 use crate::tools::{prerequisites, run as run_command};
 
-/// The targets of xtask/fuzz/Cargo.toml.
+/// The fuzz targets declared in `xtask/fuzz/Cargo.toml`.
 const TARGETS: [&str; 8] =
     ["parser", "recording", "entry", "snapshot", "record", "course", "class", "wire"];
 
 pub(crate) fn run(root: &Path, seconds: u32) -> Result<()> {
     let steps = Steps::new(1 + TARGETS.len());
     let toolbox = steps.run("set up tools", || prerequisites::to_fuzz(root))?;
+
     for target in TARGETS {
         steps.run(&format!("fuzz `{target}` for {seconds} s"), || {
-            // No sanitizer: sanitizers need a nightly compiler, and there is no unsafe code.
-            let mut command = toolbox.cargo(&[
-                "fuzz",
-                "run",
-                "--fuzz-dir",
-                "xtask/fuzz",
-                "--sanitizer",
-                "none",
-                target,
-                "--",
-            ])?;
+            let mut command = toolbox.cargo(&["fuzz", "run", "--fuzz-dir", "xtask/fuzz"])?;
+            // Sanitizers need a nightly compiler, and the workspace has no unsafe code anyway.
+            command.args(["--sanitizer", "none", target, "--"]);
             command.arg(format!("-max_total_time={seconds}")).arg("-verbosity=0");
             run_command(&mut command)
         })?;

@@ -1,56 +1,63 @@
-//! `cargo xtask monkey`: random input to the release page for a long time, or a replay of the steps
-//! of a file.
+//! `cargo xtask monkey` sends random input to a release build of the app, or replays the steps
+//! saved in a file. The test itself is in `tests/bench/monkey`.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::Result;
 
 use crate::app::build::release_page;
 use crate::output::steps::Steps;
-use crate::tasks::test::commands::{driven, measurement};
+use crate::tasks::test::commands::{chromium_test, measurement_arguments};
 use crate::tools::{prerequisites, run as run_command};
 
-/// The seeds or the file to play.
+/// Where the monkey test's input comes from.
 pub(crate) enum Play {
     Seeds { first: u64, seeds: u64, limit: Limit },
     File(PathBuf),
 }
 
-/// How long to play with each seed.
+/// How long to run each seed.
 #[derive(Clone, Copy)]
 pub(crate) enum Limit {
-    /// Continue after a finding.
+    /// Run for this many minutes, even after finding a problem.
     Minutes(u64),
-    /// Stop at the first finding.
+    /// Run for this many steps, but stop at the first problem.
     Steps(u64),
 }
 
-pub(crate) fn run(root: &Path, no_build: bool, play: &Play) -> Result<()> {
+pub(crate) fn run(root: &Path, no_build: bool, input: &Play) -> Result<()> {
     let steps = Steps::new(if no_build { 2 } else { 3 });
     let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
     if !no_build {
         steps.run("build the app for release in dist/", || release_page(&toolbox))?;
     }
+
     steps.run("run the monkey test", || {
-        let mut command = driven(&toolbox, &browser)?;
-        command.args(measurement("monkey"));
-        match play {
-            Play::Seeds { first, seeds, limit } => {
-                command.env("KVORUM_MONKEY_SEED", first.to_string());
-                command.env("KVORUM_MONKEY_SEEDS", seeds.to_string());
-                match limit {
-                    Limit::Minutes(minutes) => {
-                        command.env("KVORUM_MONKEY_SECONDS", (minutes * 60).to_string())
-                    }
-                    Limit::Steps(steps) => command.env("KVORUM_MONKEY_STEPS", steps.to_string()),
-                };
-            }
-            Play::File(file) => {
-                command.env("KVORUM_MONKEY_REPLAY", std::path::absolute(file)?);
-            }
-        }
+        let mut command = chromium_test(&toolbox, &browser)?;
+        command.args(measurement_arguments("monkey"));
+        set_input_variables(&mut command, input)?;
         run_command(&mut command)
     })?;
     steps.finish();
+    Ok(())
+}
+
+/// Sets the environment variables that tell the monkey test what to run.
+fn set_input_variables(command: &mut Command, input: &Play) -> Result<()> {
+    match input {
+        Play::Seeds { first, seeds, limit } => {
+            command.env("KVORUM_MONKEY_SEED", first.to_string());
+            command.env("KVORUM_MONKEY_SEEDS", seeds.to_string());
+            let (variable, value) = match *limit {
+                Limit::Minutes(minutes) => ("KVORUM_MONKEY_SECONDS", minutes * 60),
+                Limit::Steps(steps) => ("KVORUM_MONKEY_STEPS", steps),
+            };
+            command.env(variable, value.to_string());
+        }
+        Play::File(file) => {
+            command.env("KVORUM_MONKEY_REPLAY", std::path::absolute(file)?);
+        }
+    }
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! `cargo xtask mutations`: runs the benchmark in `crates/js/benches/mutations`, which reads the
-//! arguments. It takes hours, and so is not part of `cargo xtask test`.
+//! `cargo xtask mutations` passes its arguments to the benchmark in `crates/js/benches/mutations`.
+//! It isn't part of `cargo xtask test`, because it takes hours.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use crate::tools::{Toolbox, run as run_command};
 
 pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
     let toolbox = Toolbox::of(root, [].iter())?;
-    // The tests' profile optimizes the simulator and the engine, and the tests have often compiled
-    // them already.
+    // Use `cargo test` rather than `cargo bench`. Its profile already optimizes the simulator and
+    // the JavaScript engine, and they've often been compiled in it before.
     run_command(test_extended(&toolbox)?.args(["--bench", "mutations", "--"]).args(arguments))
 }

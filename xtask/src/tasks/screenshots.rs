@@ -1,6 +1,6 @@
-//! `cargo xtask screenshots`: takes pictures of the release page in known states, in
-//! target/screenshots/, and those for the documents, in docs/. With `--accept` it instead updates
-//! those in tests/data/pictures/, with which the end-to-end tests compare the page.
+//! `cargo xtask screenshots` saves screenshots of a release build to `target/screenshots/`, and
+//! copies the ones that the manual uses to `docs/`. With `--accept`, it instead updates the
+//! reference screenshots in `tests/data/pictures/`, which the end-to-end tests compare against.
 
 use std::fs;
 use std::path::Path;
@@ -9,11 +9,11 @@ use anyhow::{Context, Result};
 
 use crate::app::build::release_page;
 use crate::output::steps::Steps;
-use crate::tasks::test::commands::{driven, measurement};
+use crate::tasks::test::commands::{chromium_test, measurement_arguments};
 use crate::tools::{prerequisites, run as run_command};
 
-/// The documents' pictures: their names in target/screenshots/ and in docs/.
-const DOCUMENTS: [(&str, &str); 12] = [
+/// The screenshots that the manual uses, by their names in `target/screenshots/` and in `docs/`.
+const DOCS_SCREENSHOTS: [(&str, &str); 12] = [
     ("film.gif", "kvorum.gif"),
     ("first-screen-1440x900-light.png", "kvorum-light.png"),
     ("etcd-1280x720-light.png", "etcd-light.png"),
@@ -34,31 +34,32 @@ pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
     if !no_build {
         steps.run("build the app for release in dist/", || release_page(&toolbox))?;
     }
+
     if accept {
         steps.run("update the reference screenshots in tests/data/pictures/", || {
-            let mut command = driven(&toolbox, &browser)?;
+            let mut command = chromium_test(&toolbox, &browser)?;
             command.args(["--test", "e2e", "--", "known_states_look", "--nocapture"]);
             run_command(command.env("KVORUM_ACCEPT", "yes"))
         })?;
     } else {
         let folder = root.join("target/screenshots");
         steps.run("save screenshots to target/screenshots/ and docs/", || {
-            let mut command = driven(&toolbox, &browser)?;
-            command.args(measurement("screenshots")).env("KVORUM_PICTURES", &folder);
+            let mut command = chromium_test(&toolbox, &browser)?;
+            command.args(measurement_arguments("screenshots")).env("KVORUM_PICTURES", &folder);
             run_command(command.env("ETCD", toolbox.file("etcd")?))?;
-            publish(&folder, &root.join("docs"))
+            copy_to_docs(&folder, &root.join("docs"))
         })?;
     }
     steps.finish();
     Ok(())
 }
 
-fn publish(folder: &Path, docs: &Path) -> Result<()> {
+fn copy_to_docs(folder: &Path, docs: &Path) -> Result<()> {
     fs::create_dir_all(docs).context("Couldn't create docs/.")?;
-    for (from, to) in DOCUMENTS {
-        let size = fs::copy(folder.join(from), docs.join(to))
+    for (from, to) in DOCS_SCREENSHOTS {
+        let bytes = fs::copy(folder.join(from), docs.join(to))
             .with_context(|| format!("Couldn't copy {from} to docs/{to}."))?;
-        println!("{:>4} kB docs/{to}", size / 1_000);
+        println!("{:>4} kB docs/{to}", bytes / 1_000);
     }
     Ok(())
 }

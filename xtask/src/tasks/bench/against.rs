@@ -1,82 +1,117 @@
-//! `cargo xtask bench --against REVISION`: this version and another one, measured in turns on the
-//! same machine.
+//! `cargo xtask bench --against REVISION` compares the current version with another one, by
+//! measuring them alternately on the same machine.
 //!
-//! An absolute figure says as much about the machine as about the version: machines differ by a
-//! factor of two, and so does a shared one from minute to minute. The ratio between two versions
-//! varies less; `docs/dev/benchmarks.md` says how to check one that surprises.
+//! An absolute result says as much about the machine as about the code. Machines differ by a factor
+//! of two, and a shared machine varies that much from minute to minute. The ratio between two
+//! versions is more stable. If one surprises you, see `docs/dev/benchmarks.md` for how to check it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-use super::{COMPRESSED, Report, objects, on_page, optimized, payload, simulation_speed};
+use super::{
+    COMPRESSED_FOLDER, Report, browser_measurement, download_size, optimized_cargo, run_benchmark,
+    simulation_speed,
+};
 use crate::output::steps::Steps;
-use crate::tasks::test::commands::driven;
+use crate::tasks::test::commands::chromium_test;
 use crate::tools::browser::Browser;
 use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 
-/// How often each version is measured; the median counts.
+/// How many times each version is measured. The median is reported.
 const ROUNDS: usize = 3;
 
-/// The cases of `tests/bench/frames`, each with its number of rounds. The start is already a
-/// median of three visits.
-const CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starting", 1)];
+/// The cases in `tests/bench/frames`, and how many rounds to run each for. `starting` needs only
+/// one, because it already reports the median of three page loads.
+const FRAME_CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starting", 1)];
 
-/// Measures both versions, prints how they compare, and writes it to target/against.json. With
-/// `is_only_page`, the driver of this version measures both pages.
-pub(crate) fn run(root: &Path, revision: &str, is_only_page: bool) -> Result<()> {
+/// One of the two versions being compared.
+struct Version<'a> {
+    /// Runs commands in this version's checkout.
+    toolbox: &'a Toolbox,
+    /// Runs commands in the checkout whose tests drive the browser.
+    driver: &'a Toolbox,
+    /// The results so far. A name can appear in several reports, once for each round.
+    reports: Vec<Report>,
+}
+
+/// Measures both versions, prints the comparison, and saves it to `target/against.json`. With
+/// `is_app_only`, native speed is skipped and the current version's tests drive both apps.
+pub(crate) fn run(root: &Path, revision: &str, is_app_only: bool) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
-    let (here, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
-    let there =
-        here.beside(steps.run(&format!("check out {revision}"), || check_out(&here, revision))?);
-    let versions = [&there, &here];
+    let (current, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+    let checkout = steps.run(&format!("check out {revision}"), || check_out(&current, revision))?;
+    let baseline = current.beside(checkout);
+
+    let mut versions = [&baseline, &current].map(|toolbox| {
+        let driver = if is_app_only { &current } else { toolbox };
+        Version { toolbox, driver, reports: Vec::new() }
+    });
     let mut sizes = Vec::new();
-    for (version, title) in versions.into_iter().zip([revision, "the current version"]) {
-        sizes.push(steps.run(&format!("build {title}"), || build(&here, version))?);
+    for (version, title) in versions.iter().zip([revision, "the current version"]) {
+        sizes.push(steps.run(&format!("build {title}"), || build_app(&current, version.toolbox))?);
     }
-    let mut rounds = [Vec::new(), Vec::new()];
+
     for round in 1..=ROUNDS {
         steps.run(&format!("benchmark both versions, round {round} of {ROUNDS}"), || {
-            let mut seen = versions.map(|_| Report::new());
-            for (version, seen) in versions.into_iter().zip(&mut seen).filter(|_| !is_only_page) {
-                seen.extend(native(version)?);
-            }
-            for (case, _) in CASES.into_iter().filter(|(_, rounds)| round <= *rounds) {
-                for (version, seen) in versions.into_iter().zip(&mut seen) {
-                    let driver = if is_only_page { &here } else { version };
-                    seen.extend(frames(version, driver, &browser, case)?);
-                }
-            }
-            for (rounds, seen) in rounds.iter_mut().zip(seen) {
-                rounds.push(seen);
-            }
-            Ok(())
+            measure_round(&mut versions, &browser, round, is_app_only)
         })?;
     }
     steps.finish();
-    for (rounds, size) in rounds.iter_mut().zip(sizes) {
-        rounds.push(size);
+
+    for (version, size) in versions.iter_mut().zip(sizes) {
+        version.reports.push(size);
     }
-    let [then, now] = rounds;
-    let text = serde_json::to_string_pretty(&compared(&then, &now))?;
+    let [then, now] = versions;
+    let text = serde_json::to_string_pretty(&compare_medians(&then.reports, &now.reports))?;
     fs::write(root.join("target/against.json"), format!("{text}\n"))
         .context("Couldn't write target/against.json.")?;
     println!("{text}");
     Ok(())
 }
 
-/// Checks out a revision, and returns its folder. Each commit has its own, so that its build serves
-/// the next comparison too.
+/// Adds one round's report to each version. The versions take turns at each measurement, so that a
+/// change in the machine's speed affects them both.
+fn measure_round(
+    versions: &mut [Version; 2],
+    browser: &Browser,
+    round: usize,
+    is_app_only: bool,
+) -> Result<()> {
+    let mut reports = [Report::new(), Report::new()];
+    if !is_app_only {
+        for (version, report) in versions.iter().zip(&mut reports) {
+            report.extend(native_speed(version.toolbox)?);
+        }
+    }
+
+    for (case, _) in FRAME_CASES.into_iter().filter(|(_, rounds)| round <= *rounds) {
+        for (version, report) in versions.iter().zip(&mut reports) {
+            report.extend(measure_frames(version, browser, case)?);
+        }
+    }
+
+    for (version, report) in versions.iter_mut().zip(reports) {
+        version.reports.push(report);
+    }
+    Ok(())
+}
+
+/// Checks out a revision and returns its folder. Each commit gets its own folder, so that later
+/// comparisons can reuse its build.
 fn check_out(toolbox: &Toolbox, revision: &str) -> Result<PathBuf> {
-    let git = |words: &[&str]| -> Result<String> {
+    let git = |arguments: &[&str]| -> Result<String> {
         let mut command = toolbox.command("git")?;
-        output(command.args(words))
+        output(command.args(arguments))
     };
+
     let commit = git(&["rev-parse", "--verify", &format!("{revision}^{{commit}}")])?;
     let folder = toolbox.root().join("target/against").join(commit.trim());
     let path = folder.to_string_lossy();
+
     if !folder.join(".git").exists() {
         git(&["clone", "--quiet", "--no-checkout", ".", &path])?;
     }
@@ -84,59 +119,72 @@ fn check_out(toolbox: &Toolbox, revision: &str) -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// Builds the release page as that version does, and measures its size.
-fn build(here: &Toolbox, version: &Toolbox) -> Result<Report> {
+/// Builds a version's app with that version's own xtask, and measures its size with the current
+/// version's tools.
+fn build_app(current: &Toolbox, version: &Toolbox) -> Result<Report> {
     run_command(&mut version.cargo(&["xtask", "build"])?)?;
-    payload(here, version.root())
+    download_size(current, version.root())
 }
 
-fn native(version: &Toolbox) -> Result<Report> {
+fn native_speed(version: &Toolbox) -> Result<Report> {
     // Every version has this binary, though not in the same package.
-    let mut command = optimized(version, "run")?;
+    let mut command = optimized_cargo(version, "run")?;
     command.args(["--bin", "headless", "--"]);
     simulation_speed(command)
 }
 
-/// Measures a case on the compressed page of `version`, with the tests of the version `driver`.
-fn frames(version: &Toolbox, driver: &Toolbox, browser: &Browser, case: &str) -> Result<Report> {
-    // Version 0.6.0 and earlier call the folder `tests/measure`.
-    let has_single_program =
-        ["tests/bench", "tests/measure"].iter().any(|folder| driver.root().join(folder).exists());
-    let manifest = fs::read_to_string(driver.root().join("Cargo.toml"))?;
-    let mut command = if manifest.contains("name = \"measure\"") {
-        // In these versions, the `bench` target still has its old name.
-        let mut command = driven(driver, browser)?;
-        command.args(["--quiet", "--test", "measure", "--", "frames"]);
-        command
-    } else if has_single_program {
-        on_page(driver, browser, "frames")?
-    } else {
-        // Older versions have a test program for each measurement.
-        let mut command = driver.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
-        // Their driver would end only Debian's script, and the browser would disturb all later
-        // measurements.
-        command.env("CHROMIUM", browser.without_script()).env("CHROMEDRIVER", &browser.driver);
-        command
-    };
-    command.env("KVORUM_DIST", version.root().join(COMPRESSED));
-    objects(&output(command.env("KVORUM_CASE", case))?)
+/// Runs one of [`FRAME_CASES`] on a version's compressed app.
+fn measure_frames(version: &Version, browser: &Browser, case: &str) -> Result<Report> {
+    let mut command = frames_command(version.driver, browser)?;
+    command.env("KVORUM_DIST", version.toolbox.root().join(COMPRESSED_FOLDER));
+    run_benchmark(command.env("KVORUM_CASE", case))
 }
 
-/// The medians of each figure that both versions have, and their ratio.
-fn compared(then: &[Report], now: &[Report]) -> Value {
+/// Returns the command that runs the `frames` measurement in a checkout. The measurement has moved
+/// over time, so the command depends on the checkout's layout.
+fn frames_command(checkout: &Toolbox, browser: &Browser) -> Result<Command> {
+    // In some versions, the `bench` target is called `measure`.
+    let manifest = fs::read_to_string(checkout.root().join("Cargo.toml"))?;
+    if manifest.contains("name = \"measure\"") {
+        let mut command = chromium_test(checkout, browser)?;
+        command.args(["--quiet", "--test", "measure", "--", "frames"]);
+        return Ok(command);
+    }
+
+    // Version 0.6.0 and earlier call the folder `tests/measure`.
+    let has_bench_target =
+        ["tests/bench", "tests/measure"].iter().any(|folder| checkout.root().join(folder).exists());
+    if has_bench_target {
+        return browser_measurement(checkout, browser, "frames");
+    }
+
+    // The oldest versions have a separate test target for each measurement.
+    let mut command = checkout.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
+    // Their tests would kill only Debian's wrapper script, leaving the browser running to disturb
+    // all later measurements.
+    command.env("CHROMIUM", browser.without_script()).env("CHROMEDRIVER", &browser.driver);
+    Ok(command)
+}
+
+/// For each result that both versions have, returns the two medians and their ratio, which is
+/// rounded to two decimal places.
+fn compare_medians(then: &[Report], now: &[Report]) -> Value {
     let names = then.iter().flat_map(Report::keys);
-    let figures = names.filter_map(|name| {
-        let (then, now) = (median(then, name)?, median(now, name)?);
+    let comparisons = names.filter_map(|name| {
+        let then = median(then, name)?;
+        let now = median(now, name)?;
         let ratio = (now / then * 100.0).round() / 100.0;
         Some((name.clone(), json!({ "then": then, "now": now, "ratio": ratio })))
     });
-    Value::Object(figures.collect())
+    Value::Object(comparisons.collect())
 }
 
-fn median(rounds: &[Report], name: &str) -> Option<f64> {
-    let mut seen: Vec<f64> = rounds.iter().filter_map(|round| round.get(name)?.as_f64()).collect();
-    seen.sort_unstable_by(f64::total_cmp);
-    seen.get(seen.len() / 2).copied()
+/// The median of the result called `name`, among the reports that have it.
+fn median(reports: &[Report], name: &str) -> Option<f64> {
+    let mut values: Vec<f64> =
+        reports.iter().filter_map(|report| report.get(name)?.as_f64()).collect();
+    values.sort_unstable_by(f64::total_cmp);
+    values.get(values.len() / 2).copied()
 }
 
 #[cfg(test)]
@@ -149,6 +197,6 @@ mod tests {
         let then = [r#"{"a": 1, "gone": 5}"#, r#"{"a": 90}"#, r#"{"a": 2}"#].map(report);
         let now = [r#"{"a": 3, "new": 5}"#, r#"{"a": 3}"#, r#"{"a": 0}"#].map(report);
         let expected = json!({ "a": { "then": 2.0, "now": 3.0, "ratio": 1.5 } });
-        assert_eq!(compared(&then, &now), expected);
+        assert_eq!(compare_medians(&then, &now), expected);
     }
 }

@@ -1,5 +1,6 @@
-//! `cargo xtask bench`: writes speeds, sizes and durations to target/bench.json as one flat JSON
-//! object, and prints what the search in the page finds without each rule. It has no thresholds.
+//! `cargo xtask bench` measures speeds, sizes, and durations, and saves them to `target/bench.json`
+//! as one flat JSON object. It also prints what the app's counterexample search finds with each
+//! rule disabled. There are no thresholds, so a slow result doesn't fail the command.
 
 pub(crate) mod against;
 pub(crate) mod first_test;
@@ -14,19 +15,22 @@ use serde_json::{Map, Value};
 
 use crate::app::build::{RELEASE_PROFILE, is_outdated, release_page};
 use crate::output::steps::Steps;
-use crate::tasks::test::commands::{driven, examples, in_browser, measurement, test_extended};
+use crate::tasks::test::commands::{
+    build_examples, chromium_test, measurement_arguments, test_extended, wasm_bindgen_test,
+};
 use crate::tools::browser::Browser;
 use crate::tools::workspace_tools::OwnTool;
 use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 
 pub(crate) use against::run as against;
 
-/// The folder with the page and its precompressed files.
-const COMPRESSED: &str = "target/compressed";
+/// The folder that holds the release build of the app along with its precompressed files.
+const COMPRESSED_FOLDER: &str = "target/compressed";
 
+/// Benchmark results by name.
 type Report = Map<String, Value>;
 
-type Work<'a> = &'a dyn Fn(&Toolbox, &Browser) -> Result<Report>;
+type MeasureFn<'a> = &'a dyn Fn(&Toolbox, &Browser) -> Result<Report>;
 
 /// One step of the benchmark.
 #[derive(Clone, Copy)]
@@ -34,80 +38,89 @@ struct Measurement<'a> {
     title: &'a str,
     /// Whether it uses the release build of the app, which [`SIZE`] creates.
     needs_app: bool,
-    work: Work<'a>,
+    measure: MeasureFn<'a>,
 }
 
 impl<'a> Measurement<'a> {
-    const fn new(title: &'a str, work: Work<'a>) -> Self {
-        Self { title, needs_app: false, work }
+    const fn new(title: &'a str, measure: MeasureFn<'a>) -> Self {
+        Self { title, needs_app: false, measure }
     }
 
-    const fn with_app(title: &'a str, work: Work<'a>) -> Self {
-        Self { title, needs_app: true, work }
+    const fn with_app(title: &'a str, measure: MeasureFn<'a>) -> Self {
+        Self { title, needs_app: true, measure }
     }
 }
 
 const SIZE: Measurement =
-    Measurement::new("app: size of the release build", &|toolbox, _| size(toolbox));
+    Measurement::new("app: size of the release build", &|toolbox, _| release_size(toolbox));
 const FIRST_SERVE: Measurement =
-    Measurement::new("serve: startup time in a fresh clone with empty caches", &serve);
+    Measurement::new("serve: startup time in a fresh clone with empty caches", &serve_startup);
 const LAB_TITLE: &str = "Go lab: speed on the command line and in the app";
 
 /// Every step, in the order in which they run. Those that need the app must come after [`SIZE`].
-const ALL: [Measurement; 16] = [
-    Measurement::new("native: events per second", &|toolbox, _| native(toolbox)),
+const MEASUREMENTS: [Measurement; 16] = [
+    Measurement::new("native: events per second", &|toolbox, _| native_speed(toolbox)),
     Measurement::new(
         "native: commits per second, compared with the `raft` crate",
-        &|toolbox, _| commits(toolbox),
+        &|toolbox, _| commit_throughput(toolbox),
     ),
-    Measurement::new("wasm: simulation speed in Chromium", &|toolbox, _| wasm(toolbox)),
+    Measurement::new("wasm: simulation speed in Chromium", &|toolbox, _| wasm_speed(toolbox)),
     SIZE,
     Measurement::with_app(LAB_TITLE, &|toolbox, browser| {
-        lab(toolbox, browser, &toolbox.root().join("tests/labs/fixed-leader"))
+        lab_speed(toolbox, browser, &toolbox.root().join("tests/labs/fixed-leader"))
     }),
     Measurement::with_app("app: script time per frame", &|toolbox, browser| {
-        page(toolbox, browser, "frames")
+        measure_compressed_app(toolbox, browser, "frames")
     }),
     Measurement::with_app("app: standalone HTML file", &|toolbox, browser| {
-        page(toolbox, browser, "handout")
+        measure_compressed_app(toolbox, browser, "handout")
     }),
     Measurement::with_app("app: grading 200 practice submissions", &|toolbox, browser| {
-        page(toolbox, browser, "grading")
+        measure_compressed_app(toolbox, browser, "grading")
     }),
-    Measurement::with_app("app: responsiveness to random input, and memory use over time", &monkey),
+    Measurement::with_app(
+        "app: responsiveness to random input, and memory use over time",
+        &monkey_responsiveness,
+    ),
     Measurement::with_app(
         "app: counterexample search with each rule disabled in turn",
-        &|toolbox, browser| page(toolbox, browser, "searches"),
+        &|toolbox, browser| measure_compressed_app(toolbox, browser, "searches"),
     ),
     Measurement::new("native: etcd latency with and without Kvorum's proxy", &|toolbox, _| {
-        etcd(toolbox)
+        etcd_proxy_overhead(toolbox)
     }),
     Measurement::new("native: five-minute load test with 60 participants", &|toolbox, _| {
-        class(toolbox)
+        class_load(toolbox)
     }),
     Measurement::new(
         "native: persistent storage, including recovery from 200 crashes",
-        &|toolbox, _| data(toolbox),
+        &|toolbox, _| persistent_storage(toolbox),
     ),
-    Measurement::with_app("store: performance in the app and compared with etcd", &store),
+    Measurement::with_app(
+        "store: performance in the app and compared with etcd",
+        &store_performance,
+    ),
     FIRST_SERVE,
     Measurement::new("test: running time in a fresh clone with empty caches", &|toolbox, _| {
         first_test::measure(toolbox)
     }),
 ];
 
+/// Runs every benchmark, and replaces the saved report.
 pub(crate) fn run(root: &Path) -> Result<()> {
-    measure(root, Report::new(), &ALL)
+    run_measurements(root, Report::new(), &MEASUREMENTS)
 }
 
-/// Runs only the steps whose titles contain one of these texts, and updates their figures in
+/// Runs only the steps whose titles contain one of these texts, and updates their results in
 /// target/bench.json.
 pub(crate) fn only(root: &Path, texts: &[String]) -> Result<()> {
-    measure(root, read(root), &select(texts)?)
+    run_measurements(root, load_report(root), &select_by_title(texts)?)
 }
 
-fn select(texts: &[String]) -> Result<Vec<Measurement<'static>>> {
-    let titles = ALL.map(|step| step.title);
+/// Returns the measurements whose titles contain one of `texts`. If any of them needs the app,
+/// [`SIZE`] is included too, because it builds the app.
+fn select_by_title(texts: &[String]) -> Result<Vec<Measurement<'static>>> {
+    let titles = MEASUREMENTS.map(|step| step.title);
     for text in texts {
         ensure!(
             titles.iter().any(|title| title.contains(text)),
@@ -117,33 +130,35 @@ fn select(texts: &[String]) -> Result<Vec<Measurement<'static>>> {
     }
 
     let is_named = |step: &Measurement| texts.iter().any(|text| step.title.contains(text));
-    let needs_app = ALL.iter().any(|step| is_named(step) && step.needs_app);
+    let needs_app = MEASUREMENTS.iter().any(|step| is_named(step) && step.needs_app);
     let is_selected =
         |step: &Measurement| is_named(step) || (needs_app && step.title == SIZE.title);
-    Ok(ALL.into_iter().filter(is_selected).collect())
+    Ok(MEASUREMENTS.into_iter().filter(is_selected).collect())
 }
 
-/// Adds the figures of each measurement to the report. The whole bench takes hours, so a step
-/// that fails costs only its own figures.
-fn measure(root: &Path, mut report: Report, measurements: &[Measurement]) -> Result<()> {
+/// Runs the measurements, and saves `report` with the new results after each one. A full run takes
+/// hours, so a failure doesn't stop the remaining measurements.
+fn run_measurements(root: &Path, mut report: Report, measurements: &[Measurement]) -> Result<()> {
     let steps = Steps::new(1 + measurements.len());
     let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+
     let mut failures = Vec::new();
-    for Measurement { title, work, .. } in measurements {
-        match steps.run(title, || work(&toolbox, &browser)) {
-            Ok(figures) => add(root, &mut report, figures)?,
+    for Measurement { title, measure, .. } in measurements {
+        match steps.run(title, || measure(&toolbox, &browser)) {
+            Ok(results) => print_and_save(root, &mut report, results)?,
             Err(error) => {
                 eprintln!("{error:#}");
                 failures.push(error.to_string());
             }
         }
     }
+
     ensure!(failures.is_empty(), "{}", failures.join("\n"));
     steps.finish();
     Ok(())
 }
 
-/// The figures of [`start`], for the help of the command.
+/// The help text that explains the results of [`start`].
 pub(crate) const FIGURES_OF_START: &str = "\
 The --start option reports the following results. Each time is the median of three page loads.
 
@@ -163,79 +178,82 @@ at Auto speed and the rest of the app loads.
 Download size is measured after Brotli compression.
   payload_first_brotli_bytes  bytes needed to render the first cards";
 
-/// Measures only the start of the page, and updates its figures in target/bench.json.
+/// Measures only the app's startup, and updates those results in the saved report.
 pub(crate) fn start(root: &Path) -> Result<()> {
     let title = "app: startup time and performance on a low-end phone";
-    measure(root, read(root), &[SIZE, Measurement::with_app(title, &page_start)])
+    run_measurements(root, load_report(root), &[SIZE, Measurement::with_app(title, &app_startup)])
 }
 
-/// Measures only the first `cargo xtask serve`, and updates its figures in target/bench.json.
+/// Times only the first `cargo xtask serve`, and updates those results in the saved report.
 pub(crate) fn first_serve(root: &Path) -> Result<()> {
-    measure(root, read(root), &[FIRST_SERVE])
+    run_measurements(root, load_report(root), &[FIRST_SERVE])
 }
 
-/// Measures only `cargo xtask test`, and updates its figures in target/bench.json. It needs no more
-/// than that command does, and git.
+/// Times only `cargo xtask test`, and updates those results in the saved report. It skips the usual
+/// tool setup, because it needs only Git and whatever that command needs.
 pub(crate) fn first_test(root: &Path) -> Result<()> {
-    let figures = first_test::measure(&Toolbox::of(root, [].iter())?)?;
-    add(root, &mut read(root), figures)
+    let results = first_test::measure(&Toolbox::of(root, [].iter())?)?;
+    print_and_save(root, &mut load_report(root), results)
 }
 
-/// Measures only the Go lab in a folder, and updates its figures in target/bench.json.
+/// Measures only the Go lab in `folder`, and updates those results in the saved report.
 pub(crate) fn one_lab(root: &Path, folder: &Path) -> Result<()> {
     let folder = std::path::absolute(folder)?;
-    let work = |toolbox: &Toolbox, browser: &Browser| lab(toolbox, browser, &folder);
-    measure(root, read(root), &[SIZE, Measurement::with_app(LAB_TITLE, &work)])
+    let measure = |toolbox: &Toolbox, browser: &Browser| lab_speed(toolbox, browser, &folder);
+    run_measurements(root, load_report(root), &[SIZE, Measurement::with_app(LAB_TITLE, &measure)])
 }
 
-const REPORT: &str = "target/bench.json";
+const REPORT_FILE: &str = "target/bench.json";
 
-fn read(root: &Path) -> Report {
-    let known = fs::read_to_string(root.join(REPORT)).unwrap_or_default();
-    serde_json::from_str(&known).unwrap_or_default()
+/// Loads the saved report, or returns an empty one if the file is missing or invalid.
+fn load_report(root: &Path) -> Report {
+    let json = fs::read_to_string(root.join(REPORT_FILE)).unwrap_or_default();
+    serde_json::from_str(&json).unwrap_or_default()
 }
 
-/// Prints the figures, and saves the report with them.
-fn add(root: &Path, report: &mut Report, figures: Report) -> Result<()> {
-    println!("{}", serde_json::to_string_pretty(&figures)?);
-    report.extend(figures);
+/// Prints new results, adds them to the report, and saves it.
+fn print_and_save(root: &Path, report: &mut Report, results: Report) -> Result<()> {
+    println!("{}", serde_json::to_string_pretty(&results)?);
+
+    report.extend(results);
     let text = serde_json::to_string_pretty(report)?;
     fs::create_dir_all(root.join("target")).context("Couldn't create target/.")?;
-    fs::write(root.join(REPORT), format!("{text}\n"))
-        .with_context(|| format!("Couldn't write {REPORT}."))
+    fs::write(root.join(REPORT_FILE), format!("{text}\n"))
+        .with_context(|| format!("Couldn't write {REPORT_FILE}."))
 }
 
-/// A cargo command with the profile of the archives. In a version without that profile, `release`
-/// had its settings.
-fn optimized(toolbox: &Toolbox, verb: &str) -> Result<Command> {
+/// Returns a Cargo command that uses the profile of the release archives. Older versions have no
+/// `archive` profile, and keep those settings in `release`.
+fn optimized_cargo(toolbox: &Toolbox, verb: &str) -> Result<Command> {
     let manifest = fs::read_to_string(toolbox.root().join("Cargo.toml"))?;
     let profile = if manifest.contains("[profile.archive]") { "archive" } else { "release" };
     toolbox.cargo(&[verb, "--locked", "--quiet", "--profile", profile])
 }
 
-/// The output of `tests/bench/serve.rs`.
-fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
-    objects(&output(&mut on_page(toolbox, browser, "serve")?)?)
+/// Measures how long `cargo xtask serve` takes to start (see `tests/bench/serve.rs`).
+fn serve_startup(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
+    run_benchmark(&mut browser_measurement(toolbox, browser, "serve")?)
 }
 
-/// Builds the optimized binary, which all native measurements share; their clients have the tests'
-/// profile. It serves `dist`, and needs no page inside.
+/// Builds the optimized binary that the native measurements share, and returns its path. It serves
+/// `dist/`, so the app isn't embedded in it. The measurements' clients use the test profile.
 ///
 /// If `KVORUM_PROGRAM` names a binary, such as the one in a release archive, that's used instead.
-fn binary(toolbox: &Toolbox) -> Result<PathBuf> {
+fn optimized_binary(toolbox: &Toolbox) -> Result<PathBuf> {
     if let Some(file) = env::var_os("KVORUM_PROGRAM") {
         return Ok(std::path::absolute(file)?);
     }
 
-    output(optimized(toolbox, "build")?.args(["--bin", "kvorum"]).env("KVORUM_PAGE_ARCHIVE", ""))?;
+    let mut build = optimized_cargo(toolbox, "build")?;
+    output(build.args(["--bin", "kvorum"]).env("KVORUM_PAGE_ARCHIVE", ""))?;
     Ok(toolbox.target()?.join(format!("archive/kvorum{EXE_SUFFIX}")))
 }
 
-fn native(toolbox: &Toolbox) -> Result<Report> {
-    simulation_speed(Command::new(binary(toolbox)?))
+fn native_speed(toolbox: &Toolbox) -> Result<Report> {
+    simulation_speed(Command::new(optimized_binary(toolbox)?))
 }
 
-/// The output of the CLI's command `bench`.
+/// Runs the `bench` subcommand of `cli`, and parses its results.
 fn simulation_speed(mut cli: Command) -> Result<Report> {
     let text = output(cli.args(["bench", "--json"]))?;
     serde_json::from_str(&text).with_context(|| {
@@ -243,59 +261,65 @@ fn simulation_speed(mut cli: Command) -> Result<Report> {
     })
 }
 
-fn size(toolbox: &Toolbox) -> Result<Report> {
+/// Rebuilds the app if it's out of date, and measures its download size.
+fn release_size(toolbox: &Toolbox) -> Result<Report> {
     if is_outdated(toolbox)? {
         release_page(toolbox)?;
     }
-    payload(toolbox, toolbox.root())
+    download_size(toolbox, toolbox.root())
 }
 
-/// Compresses the page of a checkout, and measures its size.
-fn payload(toolbox: &Toolbox, checkout: &Path) -> Result<Report> {
-    let folders = ["dist", COMPRESSED].map(|name| checkout.join(name));
-    objects(&output(OwnTool::Release.command(toolbox)?.arg("payload").args(folders))?)
+/// Compresses the app that was built in `checkout` into [`COMPRESSED_FOLDER`], and measures it.
+fn download_size(toolbox: &Toolbox, checkout: &Path) -> Result<Report> {
+    let folders = ["dist", COMPRESSED_FOLDER].map(|name| checkout.join(name));
+    run_benchmark(OwnTool::Release.command(toolbox)?.arg("payload").args(folders))
 }
 
-fn page_start(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
-    let mut command = on_page(toolbox, browser, "frames")?;
-    command.env("KVORUM_DIST", toolbox.root().join(COMPRESSED)).env("KVORUM_CASE", "starting");
-    objects(&output(&mut command)?)
+fn app_startup(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
+    let mut command = browser_measurement(toolbox, browser, "frames")?;
+    command.env("KVORUM_DIST", toolbox.root().join(COMPRESSED_FOLDER));
+    run_benchmark(command.env("KVORUM_CASE", "starting"))
 }
 
-/// Runs the hub's tests with these names, one by one, against the optimized binary.
-fn hub_tests(toolbox: &Toolbox, names: &[&str]) -> Result<Command> {
-    // The binary takes the hub's flags if it has the hub's name.
-    let binary = binary(toolbox)?;
+/// Returns a command that runs the server tests that match `names`, one at a time, against the
+/// optimized binary.
+fn server_tests(toolbox: &Toolbox, names: &[&str]) -> Result<Command> {
+    // The tests pass the server's flags, which the binary accepts when it's named `hub`.
+    let binary = optimized_binary(toolbox)?;
     let folder = toolbox.target()?.join("archive");
     let hub = folder.join(format!("hub{EXE_SUFFIX}"));
     fs::create_dir_all(folder)?;
     fs::copy(&binary, &hub)?;
+
     let mut command = test_extended(toolbox)?;
     command.args(["--test", "hub", "--", "--nocapture", "--test-threads", "1"]).args(names);
     command.env("KVORUM_HUB_PROGRAM", hub);
     Ok(command)
 }
 
-/// The output of `tests/bench/commits`: proposals committed per second by this project and by the crate
-/// `raft`.
-fn commits(toolbox: &Toolbox) -> Result<Report> {
-    let mut command = optimized(toolbox, "bench")?;
-    objects(&output(command.args(["--package", "commits-bench", "--bench", "commits"]))?)
+/// Measures how many proposals Kvorum and the `raft` crate each commit per second (see
+/// `tests/bench/commits`).
+fn commit_throughput(toolbox: &Toolbox) -> Result<Report> {
+    let mut command = optimized_cargo(toolbox, "bench")?;
+    run_benchmark(command.args(["--package", "commits-bench", "--bench", "commits"]))
 }
 
-/// The output of `crates/lab/examples/measure.rs` and `tests/bench/lab.rs`. They have the tests'
-/// profile, since the time is spent in the lab's own code.
-fn lab(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
-    run_command(examples(toolbox)?.arg("--quiet"))?;
-    let mut native =
-        toolbox.command(&toolbox.target()?.join("debug/examples/measure").to_string_lossy())?;
-    let mut figures = objects(&output(native.arg(folder))?)?;
-    figures.extend(objects(&output(on_page(toolbox, browser, "lab")?.env("KVORUM_LAB", folder))?)?);
-    Ok(figures.into_iter().map(|(name, value)| (format!("lab_{name}"), value)).collect())
+/// Measures the Go lab in `folder`, both natively (`crates/lab/examples/measure.rs`) and in the app
+/// (`tests/bench/lab.rs`). The test profile is enough, because the time is spent in the lab's code.
+fn lab_speed(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
+    run_command(build_examples(toolbox)?.arg("--quiet"))?;
+    let example = toolbox.target()?.join("debug/examples/measure");
+    let mut native = toolbox.command(&example.to_string_lossy())?;
+    let mut results = run_benchmark(native.arg(folder))?;
+
+    let mut in_app = browser_measurement(toolbox, browser, "lab")?;
+    results.extend(run_benchmark(in_app.env("KVORUM_LAB", folder))?);
+
+    Ok(results.into_iter().map(|(name, value)| (format!("lab_{name}"), value)).collect())
 }
 
-/// The measurements of `src/tests/browser/speed.rs`.
-const IN_WASM: [&str; 7] = [
+/// The names of the measurements in `src/tests/browser/speed.rs`.
+const WASM_MEASUREMENTS: [&str; 7] = [
     "events_per_second",
     "the_blackboard",
     "next_practice_problem",
@@ -305,87 +329,100 @@ const IN_WASM: [&str; 7] = [
     "finds_made_small",
 ];
 
-fn wasm(toolbox: &Toolbox) -> Result<Report> {
+fn wasm_speed(toolbox: &Toolbox) -> Result<Report> {
     let mut report = Report::new();
-    for name in IN_WASM {
-        let mut command = in_browser(toolbox, RELEASE_PROFILE)?;
+    for name in WASM_MEASUREMENTS {
+        let mut command = wasm_bindgen_test(toolbox, RELEASE_PROFILE)?;
         command.args(["--features", "speed", "--", "--nocapture", name]);
-        report.extend(objects(&output(&mut command)?)?);
+        report.extend(run_benchmark(&mut command)?);
     }
     Ok(report)
 }
 
-/// A measurement of `tests/bench` that drives a browser.
-fn on_page(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Command> {
-    let mut command = driven(toolbox, browser)?;
-    command.args(measurement(name));
+/// Returns the command that runs one of the browser measurements in `tests/bench`.
+fn browser_measurement(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Command> {
+    let mut command = chromium_test(toolbox, browser)?;
+    command.args(measurement_arguments(name));
     Ok(command)
 }
 
-/// Runs a browser measurement on the precompressed page.
-fn page(toolbox: &Toolbox, browser: &Browser, measurement: &str) -> Result<Report> {
-    let mut command = on_page(toolbox, browser, measurement)?;
-    command.env("KVORUM_DIST", toolbox.root().join(COMPRESSED));
-    objects(&output(command.env("ETCD", toolbox.file("etcd")?))?)
+/// Runs a browser measurement on the precompressed app.
+fn measure_compressed_app(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Report> {
+    let mut command = browser_measurement(toolbox, browser, name)?;
+    command.env("KVORUM_DIST", toolbox.root().join(COMPRESSED_FOLDER));
+    run_benchmark(command.env("ETCD", toolbox.file("etcd")?))
 }
 
-/// The output of `tests/bench/monkey`: its longest task, and the memory that the page needs.
-fn monkey(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
-    objects(&output(on_page(toolbox, browser, "monkey")?.env("KVORUM_MONKEY_BENCH", "yes"))?)
+/// Measures the app's longest task and memory use under random input (see `tests/bench/monkey`).
+fn monkey_responsiveness(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
+    let mut command = browser_measurement(toolbox, browser, "monkey")?;
+    run_benchmark(command.env("KVORUM_MONKEY_BENCH", "yes"))
 }
 
-/// The output of the hub's test with real processes: the overhead of going through the hub. That
-/// runs within the test, unoptimized, so the figure is an upper bound.
-fn etcd(toolbox: &Toolbox) -> Result<Report> {
+/// Measures the latency that Kvorum's server adds in front of a real etcd cluster. The server runs
+/// unoptimized inside the test, so the result is an upper bound.
+fn etcd_proxy_overhead(toolbox: &Toolbox) -> Result<Report> {
     let mut command = test_extended(toolbox)?;
     command.args(["--test", "etcd"]);
     command.args(["measured", "--", "--nocapture", "--test-threads", "1"]);
     command.env("ETCD", toolbox.file("etcd")?);
-    objects(&output(&mut command)?)
+    run_benchmark(&mut command)
 }
 
-/// The output of the hub's load test: the delay until participants see the host's actions, and the
-/// load on the hub.
-fn class(toolbox: &Toolbox) -> Result<Report> {
-    let mut command = hub_tests(toolbox, &["sixty"])?;
+/// Runs the class load test, which measures the load on the server and how long participants wait
+/// to see the host's actions.
+fn class_load(toolbox: &Toolbox) -> Result<Report> {
+    let mut command = server_tests(toolbox, &["sixty"])?;
     command.env("KVORUM_CLASS_SECONDS", "300");
-    objects(&output(&mut command)?)
+    run_benchmark(&mut command)
 }
 
-/// The output of the hub's tests of `--data`: the judged history across kills, writes per second,
-/// and starts.
-fn data(toolbox: &Toolbox) -> Result<Report> {
-    let mut command = hub_tests(toolbox, &["crashes", "data_speed"])?;
+/// Runs the server's `--data` tests, which check the history across crashes and measure write
+/// throughput and startup time.
+fn persistent_storage(toolbox: &Toolbox) -> Result<Report> {
+    let mut command = server_tests(toolbox, &["crashes", "data_speed"])?;
     let sizes = [
         ("KVORUM_KILLS", "200"),
         ("KVORUM_REQUESTS", "100000"),
         ("KVORUM_KEYS", "10000"),
         ("KVORUM_IDLE_MINUTES", "1440"),
     ];
-    objects(&output(command.envs(sizes))?)
+    run_benchmark(command.envs(sizes))
 }
 
-/// The output of `tests/bench/store.rs`, `tests/bench/catch_up.rs`, and `tests/store/speed.rs`.
-fn store(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
-    let program = binary(toolbox)?;
-    let mut text = output(on_page(toolbox, browser, "store")?.env("KVORUM_PROGRAM", &program))?;
+/// Combines the results of `tests/bench/store.rs`, `tests/bench/catch_up.rs`, and
+/// `tests/store/speed.rs`.
+fn store_performance(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
+    let program = optimized_binary(toolbox)?;
+    let mut text =
+        output(browser_measurement(toolbox, browser, "store")?.env("KVORUM_PROGRAM", &program))?;
     if cfg!(target_os = "linux") {
-        text += &output(on_page(toolbox, browser, "catch-up")?.env("KVORUM_PROGRAM", &program))?;
+        text += &output(
+            browser_measurement(toolbox, browser, "catch-up")?.env("KVORUM_PROGRAM", &program),
+        )?;
     }
+
     let mut command = test_extended(toolbox)?;
     command.args(["--test", "store", "speed::", "--", "--nocapture", "--test-threads", "1"]);
     command.env("KVORUM_PROGRAM", program).env("KVORUM_REQUESTS", "100000");
     text += &output(command.env("ETCD", toolbox.file("etcd")?))?;
-    objects(&text)
+    parse_results(&text)
 }
 
-/// Merges the JSON objects that a benchmark prints between other lines.
-fn objects(text: &str) -> Result<Report> {
-    let object = |line: &str| {
-        let (start, end) = (line.find('{')?, line.rfind('}')?);
+/// Runs a benchmark, and returns the results that it prints.
+fn run_benchmark(command: &mut Command) -> Result<Report> {
+    parse_results(&output(command)?)
+}
+
+/// Merges the JSON objects in a benchmark's output, one per line, and ignores all other text.
+fn parse_results(text: &str) -> Result<Report> {
+    let parse_object = |line: &str| {
+        let start = line.find('{')?;
+        let end = line.rfind('}')?;
         serde_json::from_str::<Report>(line.get(start..=end)?).ok()
     };
-    let report: Report = text.lines().filter_map(object).flatten().collect();
+
+    let report: Report = text.lines().filter_map(parse_object).flatten().collect();
     ensure!(!report.is_empty(), "The benchmark did not print a JSON object:\n{text}");
     Ok(report)
 }
@@ -395,7 +432,7 @@ mod tests {
     use super::*;
 
     fn selected_titles(text: &str) -> Result<Vec<&'static str>> {
-        Ok(select(&[text.to_owned()])?.into_iter().map(|step| step.title).collect())
+        Ok(select_by_title(&[text.to_owned()])?.into_iter().map(|step| step.title).collect())
     }
 
     #[test]
@@ -413,8 +450,8 @@ mod tests {
     #[test]
     fn objects_are_found_between_other_lines() {
         let text = "running 2 tests\nlog: {\"a\": 1}\n{ no object }\n    {\"b\": 2, \"c\": 3}\n";
-        let report = objects(text).unwrap();
+        let report = parse_results(text).unwrap();
         assert_eq!(Value::Object(report).to_string(), r#"{"a":1,"b":2,"c":3}"#);
-        assert!(objects("ok").is_err());
+        assert!(parse_results("ok").is_err());
     }
 }

@@ -1,5 +1,5 @@
-//! Reads the failed tests and their messages from the output of `cargo test`, natively and with
-//! `wasm-bindgen-test`.
+//! Extracts the failed tests and their messages from the output of `cargo test`. It understands
+//! both the native test harness and `wasm-bindgen-test`.
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Failure {
@@ -7,63 +7,72 @@ pub(super) struct Failure {
     pub(super) message: Vec<String>,
 }
 
-/// The test in `test a::b ... FAILED`. `wasm-bindgen-test` writes `FAIL`.
-pub(super) fn failed_test(line: &str) -> Option<&str> {
+/// Extracts the test's name from a line such as `test a::b ... FAILED`. `wasm-bindgen-test` writes
+/// `FAIL` instead.
+pub(super) fn parse_failed_test(line: &str) -> Option<&str> {
     let (name, result) = line.strip_prefix("test ")?.rsplit_once(" ... ")?;
     matches!(result, "FAILED" | "FAIL").then(|| name.trim_end_matches(" - should panic"))
 }
 
-/// The failed tests, and the test programs that have crashed.
-pub(super) fn read(output: &[String]) -> Vec<Failure> {
+/// Finds every test that failed and every test binary that crashed.
+pub(super) fn parse(output: &[String]) -> Vec<Failure> {
     let mut failures = Vec::new();
-    let mut program_start = 0;
+    // The line where the current test binary's output begins.
+    let mut binary_start = 0;
     for (index, line) in output.iter().enumerate() {
         if line.starts_with("     Running ") {
-            program_start = index;
-        } else if let Some(test) = failed_test(line) {
-            let message = message_of(test, &output[index..]);
+            binary_start = index;
+        } else if let Some(test) = parse_failed_test(line) {
+            let message = failure_message(test, &output[index..]);
             failures.push(Failure { test: test.to_owned(), message });
         } else if line.starts_with("error: test failed") {
-            failures.extend(crash(&output[program_start..index]));
+            failures.extend(parse_crash(&output[binary_start..index]));
         }
     }
     failures
 }
 
-/// The lines below `---- a::b stdout ----`, without call stacks.
-fn message_of(test: &str, output: &[String]) -> Vec<String> {
+/// Returns what a failed test printed under its `---- a::b stdout ----` heading, except for
+/// backtraces.
+fn failure_message(test: &str, output: &[String]) -> Vec<String> {
     let headings = ["stdout", "output"].map(|word| format!("---- {test} {word} ----"));
     let section = output.iter().skip_while(|line| !headings.contains(line)).skip(1);
+    let section = section.take_while(|line| !line.starts_with("---- ") && *line != "failures:");
+
     let mut message = Vec::new();
-    let mut is_in_stack = false;
-    for line in section.take_while(|line| !line.starts_with("---- ") && *line != "failures:") {
+    let mut is_in_backtrace = false;
+    for line in section {
         match line.trim() {
-            // In a browser, a panic's stack follows, and then the trap that it ends in.
+            // In a browser, all that follows is the panic's stack and the resulting trap.
             "Stack:" => break,
-            "stack backtrace:" => is_in_stack = true,
+            "stack backtrace:" => is_in_backtrace = true,
+            // A native backtrace ends with a note about this variable.
             note if note.starts_with("note: ") && note.contains("RUST_BACKTRACE") => {
-                is_in_stack = false
+                is_in_backtrace = false
             }
             "" | "error output:" => {}
-            _ if is_in_stack => {}
+            _ if is_in_backtrace => {}
             _ => message.push(line.clone()),
         }
     }
     message
 }
 
-/// The failure of a test program that has ended without a result, as after a stack overflow.
-fn crash(output: &[String]) -> Option<Failure> {
+/// Returns a failure if a test binary's output ends without a result, as it does after a stack
+/// overflow.
+fn parse_crash(output: &[String]) -> Option<Failure> {
     if output.iter().any(|line| line.starts_with("test result: ")) {
         return None;
     }
-    let program = output.first()?.trim().trim_start_matches("Running ");
-    Some(Failure { test: format!("{program} exited unexpectedly"), message: diagnostics(output) })
+
+    let binary = output.first()?.trim().trim_start_matches("Running ");
+    Some(Failure { test: format!("{binary} exited unexpectedly"), message: diagnostics(output) })
 }
 
-/// The output without the lines that a successful run has too.
+/// Returns the lines that might explain a failure, by dropping those that a successful run also
+/// prints.
 pub(super) fn diagnostics(output: &[String]) -> Vec<String> {
-    const ROUTINE: [&str; 11] = [
+    const ROUTINE_PREFIXES: [&str; 11] = [
         "Blocking ",
         "Checking ",
         "Compiling ",
@@ -79,7 +88,7 @@ pub(super) fn diagnostics(output: &[String]) -> Vec<String> {
     let is_routine = |line: &str| {
         line.is_empty()
             || line.ends_with(" ... ok")
-            || ROUTINE.iter().any(|start| line.starts_with(start))
+            || ROUTINE_PREFIXES.iter().any(|prefix| line.starts_with(prefix))
     };
     output.iter().filter(|line| !is_routine(line.trim())).cloned().collect()
 }
@@ -95,7 +104,7 @@ mod tests {
             let lines: Vec<_> = message.iter().map(|line| line.trim()).collect();
             format!("{test}: {}", lines.join(" | "))
         };
-        read(&output).into_iter().map(in_one_line).collect()
+        parse(&output).into_iter().map(in_one_line).collect()
     }
 
     const NATIVE: &str = "     Running unittests src/lib.rs (target/debug/deps/a-01)

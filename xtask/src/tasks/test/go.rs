@@ -1,7 +1,7 @@
-//! Lints the Go of the repository: the harness of labs, and the small labs of the tests.
+//! Lints the repository's Go code: the lab harness and the small labs that the tests use.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 
@@ -11,34 +11,47 @@ use crate::tools::{Toolbox, output};
 const HARNESS: &str = "crates/lab/harness";
 const LABS: &str = "tests/labs";
 
+/// Checks the Go code with `gofmt` and `go vet`.
 pub(super) fn lint(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
-    let untidy = output(toolbox.command("gofmt")?.args(["-l", HARNESS, LABS]))?;
-    ensure!(untidy.trim().is_empty(), "Run `gofmt -w` on these files:\n{untidy}");
-    // The labs import the harness's packages as their own, so one module gets them all.
-    let (root, module) = (toolbox.root(), toolbox.target()?.join("go-vet"));
-    if module.exists() {
-        fs::remove_dir_all(&module)?;
-    }
-    let labs = root.join(LABS);
-    for folder in [root.join(HARNESS), labs.join("elections"), labs.join("fixed-leader")] {
-        copy(&folder, &module).context("Couldn't copy the Go files.")?;
-    }
-    copy(&labs.join("maelstrom"), &module.join("program"))?;
-    fs::write(module.join("go.mod"), "module 6.5840\n\ngo 1.24\n")?;
+    let unformatted = output(toolbox.command("gofmt")?.args(["-l", HARNESS, LABS]))?;
+    ensure!(unformatted.trim().is_empty(), "Run `gofmt -w` on these files:\n{unformatted}");
+
+    let module = assemble_module(toolbox)?;
     let mut vet = toolbox.command("go")?;
     vet.current_dir(module).envs([("GOOS", "wasip1"), ("GOARCH", "wasm"), ("CGO_ENABLED", "0")]);
     log.run(vet.args(["vet", "-trimpath", "./..."]))
 }
 
-fn copy(from: &Path, to: &Path) -> Result<()> {
+/// Copies the harness and the labs into a new Go module, and returns its folder. They have to share
+/// a module because the labs import the harness's packages as if they were their own.
+fn assemble_module(toolbox: &Toolbox) -> Result<PathBuf> {
+    let module = toolbox.target()?.join("go-vet");
+    if module.exists() {
+        fs::remove_dir_all(&module)?;
+    }
+
+    let root = toolbox.root();
+    let labs = root.join(LABS);
+    for folder in [root.join(HARNESS), labs.join("elections"), labs.join("fixed-leader")] {
+        copy_go_files(&folder, &module).context("Couldn't copy the Go files.")?;
+    }
+    copy_go_files(&labs.join("maelstrom"), &module.join("program"))?;
+    fs::write(module.join("go.mod"), "module 6.5840\n\ngo 1.24\n")?;
+    Ok(module)
+}
+
+/// Copies a folder's Go files recursively, changing imports from the `lab` module to `6.5840`.
+fn copy_go_files(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (path, copied) = (entry.path(), to.join(entry.file_name()));
-        if path.is_dir() {
-            copy(&path, &copied)?;
-        } else if path.extension().is_some_and(|it| it == "go") {
-            fs::write(copied, fs::read_to_string(path)?.replace("\"lab/", "\"6.5840/"))?;
+        let source = entry.path();
+        let destination = to.join(entry.file_name());
+        if source.is_dir() {
+            copy_go_files(&source, &destination)?;
+        } else if source.extension().is_some_and(|extension| extension == "go") {
+            let code = fs::read_to_string(source)?;
+            fs::write(destination, code.replace("\"lab/", "\"6.5840/"))?;
         }
     }
     Ok(())

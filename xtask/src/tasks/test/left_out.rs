@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use test_support::folder::entries;
 
-use super::step::{IGNORED, Step};
+use super::step::{IGNORED_TESTS, Step};
 use super::targets;
 use crate::tools::Toolbox;
 
@@ -44,9 +44,10 @@ fn left_out_files(root: &Path, metadata: &Value) -> Vec<PathBuf> {
 
 fn is_run_by_a_set(package: &Value, target: &Value) -> bool {
     let metadata = json!({ "packages": [{ "name": package["name"], "targets": [target] }] });
-    let runs_only_ignored_tests = |step: Step| IGNORED.iter().any(|tests| tests.step == step);
+    let runs_only_ignored_tests = |step: Step| IGNORED_TESTS.iter().any(|tests| tests.step == step);
 
-    let mut steps = targets::all(&metadata.to_string()).unwrap().into_iter().flat_map(|it| it.step);
+    let mut steps =
+        targets::from_metadata(&metadata.to_string()).unwrap().into_iter().flat_map(|it| it.step);
     steps.any(|step| step.set().is_some() && !runs_only_ignored_tests(step))
 }
 

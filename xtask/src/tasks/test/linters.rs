@@ -8,6 +8,7 @@ use crate::tools::{Toolbox, stylelint_rules};
 
 const STYLESHEETS: &str = "styles/**/*.css";
 
+/// Each linter's program and arguments.
 const CHECKS: [(&str, &[&str]); 5] = [
     ("eslint", &["--config", "xtask/lint/eslint.config.cjs", "--max-warnings=0", "."]),
     ("tsc", &["--project", "xtask/lint"]),
@@ -16,7 +17,7 @@ const CHECKS: [(&str, &[&str]); 5] = [
     ("prettier", &["--config", "xtask/lint/prettier.json", "--check", STYLESHEETS]),
 ];
 
-/// Continues after a failed check, so that one run prints all findings.
+/// Runs every linter, even after one fails, so that a single run reports all the problems.
 pub(super) fn check(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
     let results =
         CHECKS.map(|(program, arguments)| log.run(toolbox.command(program)?.args(arguments)));

@@ -1,5 +1,5 @@
-//! The output of a step. All of it goes into a file; the terminal gets the progress, and the
-//! failures.
+//! Captures a step's output. All of it goes to a log file, while the terminal shows only progress
+//! and failures.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -9,15 +9,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, Result};
 
-use super::failures::{self, Failure, failed_test};
+use super::failures::{self, Failure, parse_failed_test};
 use super::step::Step;
 use crate::output::prefix::{ask_for_progress, for_each_line, progress, visible_text};
 
 /// The minimum time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
-/// A longer message is shown without its middle.
+/// The middle of a longer message is omitted.
 const MAX_MESSAGE_LINES: usize = 40;
-const MAX_LINE_LETTERS: usize = 500;
+const MAX_LINE_CHARS: usize = 500;
 
 pub(super) struct StepLog {
     step: Step,
@@ -25,7 +25,7 @@ pub(super) struct StepLog {
     file: File,
     lines: Vec<String>,
     passed_tests: u64,
-    last_progress: Instant,
+    progress_shown_at: Instant,
 }
 
 impl StepLog {
@@ -40,17 +40,18 @@ impl StepLog {
             file,
             lines: Vec::new(),
             passed_tests: 0,
-            last_progress: Instant::now(),
+            progress_shown_at: Instant::now(),
         })
     }
 
-    pub(super) fn say(&self, line: &str) {
+    /// Prints a line to the terminal, labeled with the step's name.
+    pub(super) fn print(&self, line: &str) {
         println!("[{}] {line}", self.step.name());
     }
 
-    /// Runs a command to its end.
+    /// Runs a command to completion and logs its output.
     pub(super) fn run(&mut self, command: &mut Command) -> Result<()> {
-        // The user's settings could hide or color cargo's lines.
+        // We parse Cargo's output, so the user's settings mustn't hide or color any of it.
         command
             .env("CARGO_TERM_COLOR", "never")
             .env("CARGO_TERM_QUIET", "false")
@@ -58,42 +59,47 @@ impl StepLog {
         for_each_line(ask_for_progress(command), |line| self.record(line))
     }
 
-    /// Runs a command to its end, and returns the lines of its standard output and error.
+    /// Like [`Self::run`], but also returns the lines that the command wrote to stdout and stderr.
     pub(super) fn output(&mut self, command: &mut Command) -> Result<&[String]> {
         let start = self.lines.len();
         self.run(command)?;
         Ok(&self.lines[start..])
     }
 
+    /// Logs a line of output, and tells the user about any progress, failure, or slow test in it.
     fn record(&mut self, line: &str) {
         if let Some((done, total)) = progress(line) {
             self.show_progress(&format!("compiled {done} of {total}"));
         }
+
         let line = visible_text(line);
-        if let Some(test) = failed_test(line) {
-            self.say(&format!("FAILED {test}"));
+        if let Some(test) = parse_failed_test(line) {
+            self.print(&format!("FAILED {test}"));
         } else if line.ends_with(" ... ok") {
             self.passed_tests += 1;
             self.show_progress(&format!("tests passed: {}", self.passed_tests));
         } else if line.starts_with("test ") && line.contains(" has been running for ") {
-            self.say(line);
+            self.print(line);
         }
-        // The result of the step does not depend on the file.
+
+        // A problem with the log file shouldn't fail the step.
         let _ = writeln!(self.file, "{line}");
         self.lines.push(line.to_owned());
     }
 
+    /// Prints `text` unless progress was shown recently.
     fn show_progress(&mut self, text: &str) {
-        if self.last_progress.elapsed() >= PROGRESS_INTERVAL {
-            self.last_progress = Instant::now();
-            self.say(text);
+        if self.progress_shown_at.elapsed() >= PROGRESS_INTERVAL {
+            self.progress_shown_at = Instant::now();
+            self.print(text);
         }
     }
 
-    /// Explains the error that has ended the step: each failed test with its message, or else the
-    /// complaints of its tools.
-    pub(super) fn report(&self, error: &Error) -> String {
-        let failures = failures::read(&self.lines);
+    /// Explains why the step failed by quoting each failed test's message. If no test failed, it
+    /// quotes `error` and the tools' diagnostics instead.
+    pub(super) fn failure_report(&self, error: &Error) -> String {
+        let failures = failures::parse(&self.lines);
+
         let mut report = Vec::new();
         if failures.is_empty() {
             report.push(format!("{error:#}"));
@@ -103,6 +109,7 @@ impl StepLog {
             report.push(test);
             report.extend(excerpt(&message));
         }
+
         if !self.lines.is_empty() {
             report.push(format!("The full output is in {}", self.path.display()));
         }
@@ -112,11 +119,12 @@ impl StepLog {
 
 /// Indents a message, and shortens it to fit a screen.
 fn excerpt(message: &[String]) -> Vec<String> {
-    let shorten = |line: &String| match line.char_indices().nth(MAX_LINE_LETTERS) {
+    let indent_and_truncate = |line: &String| match line.char_indices().nth(MAX_LINE_CHARS) {
         Some((end, _)) => format!("    {}…", &line[..end]),
         None => format!("    {line}"),
     };
-    let mut lines: Vec<_> = message.iter().map(shorten).collect();
+    let mut lines: Vec<_> = message.iter().map(indent_and_truncate).collect();
+
     if lines.len() > MAX_MESSAGE_LINES {
         let middle = MAX_MESSAGE_LINES / 2..lines.len() - MAX_MESSAGE_LINES / 2;
         let gap = format!("    … lines omitted: {}", middle.len());
@@ -135,7 +143,7 @@ mod tests {
         message.push("é".repeat(2_000));
         let lines = excerpt(&message);
         assert_eq!(lines[19..22], ["    20", "    … lines omitted: 60", "    81"]);
-        assert_eq!(lines[40..], [format!("    {}…", "é".repeat(MAX_LINE_LETTERS))]);
+        assert_eq!(lines[40..], [format!("    {}…", "é".repeat(MAX_LINE_CHARS))]);
     }
 
     #[cfg(unix)]
@@ -145,7 +153,7 @@ mod tests {
         let mut log = StepLog::create(Step::Clippy, folder.path()).unwrap();
         let script = "echo '   Compiling yew'; echo 'error: no such field' >&2; exit 1";
         let error = log.run(Command::new("sh").args(["-c", script])).unwrap_err();
-        assert_eq!(log.report(&error).lines().nth(1), Some("    error: no such field"));
+        assert_eq!(log.failure_report(&error).lines().nth(1), Some("    error: no such field"));
         let file = fs::read_to_string(folder.path().join("clippy.log")).unwrap();
         assert_eq!(file, "   Compiling yew\nerror: no such field\n");
     }

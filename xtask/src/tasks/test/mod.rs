@@ -1,18 +1,19 @@
-//! `cargo xtask test` tests the playground with only Rust and Chrome, and
-//! `cargo xtask test extended` has all other checks. With other words it runs only some steps and
-//! tests (`selection.rs`), and installs and builds only what these need.
+//! `cargo xtask test` runs the playground tests, which need only Rust and Chrome, and
+//! `cargo xtask test extended` runs the other checks. Other arguments select individual steps and
+//! tests (see `selection.rs`), in which case only what they need is installed and built.
 //!
 //! # Design
 //!
-//! A step that fails, or lacks a tool, stops no other step. The page is built while everything
-//! native runs, and the end-to-end tests come last, because they need both. Clippy compiles the
-//! packages for the extended tests, so that one compilation also lints. A target fails if some of
-//! its tests did not run (`tally.rs`). A step's output goes into a file, from which the last lines
-//! quote each failure (`log.rs`).
+//! * A step that fails or lacks a tool doesn't stop the others.
+//! * The app is built while the native tests run. The end-to-end tests come afterward, because they
+//!   need both builds.
+//! * The extended tests are compiled with Clippy, so that one compilation also lints the code.
+//! * A step fails if some of its tests didn't run (see `tally.rs`).
+//! * Each step's output goes to a file, and the summary quotes only the failures (see `log.rs`).
 
 #![expect(
     clippy::disallowed_methods,
-    reason = "how long a step took is for people, and decides nothing"
+    reason = "durations are only displayed, and never affect a result"
 )]
 
 mod clippy;
@@ -41,11 +42,10 @@ use anyhow::{Result, ensure};
 
 use self::commands::Compiler;
 use self::log::StepLog;
-use self::selection::{Part, Selection};
+use self::selection::{Scope, Selection};
 use self::sets::Set;
-use self::step::{IGNORED, IgnoredTests, Step};
+use self::step::{IGNORED_TESTS, IgnoredTests, Step};
 use self::summary::{Outcome, Summary};
-use self::tally::Extent;
 use self::targets::Target;
 use crate::app::build::{is_outdated, release_page};
 use crate::output::prefix::DownloadFailed;
@@ -53,12 +53,18 @@ use crate::tasks::{serve, windows};
 use crate::tools::browser::{Browser, DOWNLOADER};
 use crate::tools::{Toolbox, etcd_3_5, prerequisites};
 
-pub(crate) use self::selection::list as list_of_steps;
+pub(crate) use self::selection::list_of_steps;
 
-pub(crate) fn run(root: &Path, words: &[String], skipped: &[String]) -> Result<()> {
+/// The tests of everything that differs between etcd versions: the API, options, and messages.
+const ETCD_VERSION_TESTS: [&str; 6] =
+    ["endpoints::a_read", "refusals::", "settings::", "api::", "hosts::", "restore::"];
+
+/// Runs the steps and tests that `words` select, except for `skipped_steps`, and prints a summary.
+pub(crate) fn run(root: &Path, words: &[String], skipped_steps: &[String]) -> Result<()> {
     let started = Instant::now();
-    let run = Run::begin(root, words, skipped)?;
-    run.all();
+    let run = TestRun::prepare(root, words, skipped_steps)?;
+    run.run_selected_steps();
+
     let summary = run.summary();
     println!("\nFinished in {:.0} s.", started.elapsed().as_secs_f64());
     if words.is_empty() {
@@ -67,8 +73,10 @@ pub(crate) fn run(root: &Path, words: &[String], skipped: &[String]) -> Result<(
         );
     }
     print!("{summary}");
-    summary.verdict(is_ci(), if run.choice.is_thorough { "test thorough" } else { "test" })?;
-    let filters = &run.choice.filters;
+
+    let task = if run.selection.is_thorough { "test thorough" } else { "test" };
+    summary.ensure_success(is_ci(), task)?;
+    let filters = &run.selection.filters;
     ensure!(
         filters.is_empty() || summary.passed_tests() > 0,
         "No test names contain `{}`.",
@@ -81,62 +89,65 @@ fn is_ci() -> bool {
     env::var("CI").is_ok_and(|value| !matches!(value.as_str(), "" | "0" | "false"))
 }
 
-/// One run of the tests.
-struct Run {
+/// One invocation of `cargo xtask test`.
+struct TestRun {
     toolbox: Toolbox,
-    choice: Selection,
+    selection: Selection,
+    /// Every target in the workspace, whether or not it's selected.
     targets: Vec<Target>,
-    /// The folder for the steps' output.
-    logs: PathBuf,
+    log_folder: PathBuf,
     summary: Mutex<Summary>,
 }
 
-impl Run {
-    /// Chooses the steps, and installs what they need.
-    fn begin(root: &Path, words: &[String], skipped: &[String]) -> Result<Self> {
-        let cargo = Toolbox::of(root, [].iter())?;
-        let targets = targets::all(&cargo.metadata()?)?;
-        let mut choice = Selection::new(words, &targets)?;
-        choice.skip(skipped)?;
-        let steps: Vec<Step> = choice.steps.keys().copied().collect();
-        if !choice.filters.is_empty() {
+impl TestRun {
+    /// Selects the steps and installs their tools. If a step's tools aren't available, it goes
+    /// straight into the summary as not run.
+    fn prepare(root: &Path, words: &[String], skipped_steps: &[String]) -> Result<Self> {
+        let rust_only = Toolbox::of(root, [].iter())?;
+        let targets = targets::from_metadata(&rust_only.metadata()?)?;
+        let mut selection = Selection::new(words, &targets)?;
+        selection.skip(skipped_steps)?;
+
+        let steps: Vec<Step> = selection.steps.keys().copied().collect();
+        if !selection.filters.is_empty() {
             let names: Vec<_> = steps.iter().map(|step| step.name()).collect();
-            let filters = choice.filters.join("` or `");
+            let filters = selection.filters.join("` or `");
             println!("Looking for tests matching `{filters}` in these steps: {}", names.join(", "));
         }
-        let needs: Vec<_> = steps.iter().map(|step| step.prerequisites()).collect();
-        let (mut toolbox, obstacles) =
-            prerequisites::meet_each(root, &needs, |index, sentences| {
-                sentences
-                    .lines()
-                    .for_each(|line| println!("[{}] can't run. {line}", steps[index].name()));
-            })?;
-        if choice.is_thorough {
+
+        let (mut toolbox, obstacles) = install_prerequisites(root, &steps)?;
+        if selection.is_thorough {
             toolbox.set_variable("KVORUM_SWEEPS", "full");
         }
-        let not_run = steps
-            .iter()
-            .zip(obstacles)
-            .filter_map(|(step, why)| Some((*step, Outcome::NotRun(why?))));
-        let summary = Summary(not_run.collect());
-        if steps.iter().any(|step| step.needs_page() && !summary.0.contains_key(step))
-            && is_outdated(&cargo)?
-        {
-            choice.steps.insert(Step::Page, Part::All);
+
+        let mut summary = Summary::default();
+        for (&step, obstacle) in steps.iter().zip(obstacles) {
+            if let Some(reason) = obstacle {
+                summary.outcomes.insert(step, Outcome::NotRun(reason));
+            }
         }
-        let logs = toolbox.target()?.join("test-logs");
-        Ok(Self { toolbox, choice, targets, logs, summary: summary.into() })
+
+        // Rebuild `dist/` even if the user didn't ask, or we'd test an old version of the app.
+        let needs_bundle =
+            steps.iter().any(|step| step.needs_bundle() && !summary.outcomes.contains_key(step));
+        if needs_bundle && is_outdated(&rust_only)? {
+            selection.steps.insert(Step::Bundle, Scope::All);
+        }
+
+        let log_folder = toolbox.target()?.join("test-logs");
+        Ok(Self { toolbox, selection, targets, log_folder, summary: Mutex::new(summary) })
     }
 
     fn summary(&self) -> MutexGuard<'_, Summary> {
         self.summary.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn all(&self) {
-        // One core links the page while the other compiles and runs what needs no page.
+    /// Runs every selected step, scheduled to keep two cores busy.
+    fn run_selected_steps(&self) {
         thread::scope(|scope| {
-            scope.spawn(|| self.some(&[Step::Wasm, Step::Page]));
-            self.some(&[
+            // One core builds the app while the other runs the steps that don't need it.
+            scope.spawn(|| self.run_in_order(&[Step::Wasm, Step::Bundle]));
+            self.run_in_order(&[
                 Step::Playground,
                 Step::Fmt,
                 Step::Markup,
@@ -145,213 +156,274 @@ impl Run {
                 Step::Vet,
                 Step::Clippy,
             ]);
-            // These tests mostly wait, so they need no core of their own.
-            scope.spawn(|| self.some(&[Step::Etcd, Step::SecondEtcd, Step::Chores]));
-            self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside, Step::Doc]);
+
+            // These tests mostly wait, so they don't need a core of their own.
+            scope.spawn(|| self.run_in_order(&[Step::Etcd, Step::OlderEtcd, Step::Xtask]));
+            self.run_in_order(&[
+                Step::Commands,
+                Step::Processes,
+                Step::Labs,
+                Step::Outside,
+                Step::Doc,
+            ]);
         });
-        self.some(&[Step::EndToEnd, Step::Engines, Step::Windows]);
-        self.some(&[Step::WasmPack, Step::TrunkRelease]);
+
+        self.run_in_order(&[Step::EndToEnd, Step::Engines, Step::Windows]);
+        self.run_in_order(&[Step::WasmPack, Step::TrunkRelease]);
     }
 
-    /// Runs the selected ones among `steps` that have their tools, one after another.
-    fn some(&self, steps: &[Step]) {
-        for (&step, part) in steps.iter().filter_map(|step| self.choice.steps.get_key_value(step)) {
-            if !self.summary().0.contains_key(&step) {
-                let outcome = self.outcome(step, part);
-                self.summary().0.insert(step, outcome);
+    /// Runs those of `steps` that are selected, one at a time, and records their outcomes.
+    fn run_in_order(&self, steps: &[Step]) {
+        for &step in steps {
+            let Some(scope) = self.selection.steps.get(&step) else { continue };
+            // A step already has an outcome if its tools couldn't be installed.
+            if self.summary().outcomes.contains_key(&step) {
+                continue;
             }
+
+            let outcome = self.run_and_report(step, scope);
+            self.summary().outcomes.insert(step, outcome);
         }
     }
 
-    fn outcome(&self, step: Step, part: &Part) -> Outcome {
-        if let Some(advice) = step.missing_variable() {
+    /// Runs a step unless one of its inputs is missing, and prints when it starts and ends.
+    fn run_and_report(&self, step: Step, scope: &Scope) -> Outcome {
+        if let Some(advice) = step.missing_variable_advice() {
             return Outcome::NotRun(advice);
         }
-        if step.needs_page()
-            && matches!(
-                self.summary().0.get(&Step::Page),
-                Some(Outcome::Failed(_) | Outcome::NotRun(_))
-            )
-        {
+        if step.needs_bundle() && self.has_bundle_failed() {
             return Outcome::NotRun("The `bundle` step must succeed first.".to_owned());
         }
-        let mut log = match StepLog::create(step, &self.logs) {
+
+        let mut log = match StepLog::create(step, &self.log_folder) {
             Ok(log) => log,
             Err(error) => return Outcome::Failed(format!("{error:#}")),
         };
-        log.say(step.about());
+        log.print(step.description());
+
         let started = Instant::now();
-        let result = self.step(step, part, &mut log);
+        let result = self.run_step(step, scope, &mut log);
         let seconds = started.elapsed().as_secs_f64();
+
         match result {
             Ok(tests) => {
-                log.say(&format!("passed in {seconds:.0} s"));
+                log.print(&format!("passed in {seconds:.0} s"));
                 Outcome::Passed { tests, seconds }
             }
             Err(error) if error.is::<DownloadFailed>() => Outcome::NotRun(error.to_string()),
             Err(error) => {
-                log.say(&format!("failed after {seconds:.0} s"));
-                Outcome::Failed(log.report(&error))
+                log.print(&format!("failed after {seconds:.0} s"));
+                Outcome::Failed(log.failure_report(&error))
             }
         }
     }
 
-    /// Returns the number of tests that passed.
-    fn step(&self, step: Step, part: &Part, log: &mut StepLog) -> Result<u64> {
+    /// Whether the app had to be rebuilt, but the build failed or couldn't start.
+    fn has_bundle_failed(&self) -> bool {
+        let summary = self.summary();
+        matches!(summary.outcomes.get(&Step::Bundle), Some(Outcome::Failed(_) | Outcome::NotRun(_)))
+    }
+
+    /// Runs a step's commands, and returns the number of tests that passed.
+    fn run_step(&self, step: Step, scope: &Scope, log: &mut StepLog) -> Result<u64> {
         let toolbox = &self.toolbox;
-        let targets: Vec<_> = match part {
-            Part::All => self.targets.iter().filter(|target| target.step == Some(step)).collect(),
-            Part::Only(targets) => targets.iter().collect(),
+        let targets: Vec<_> = match scope {
+            Scope::All => self.targets.iter().filter(|target| target.step == Some(step)).collect(),
+            Scope::Only(targets) => targets.iter().collect(),
         };
-        let check = |result: Result<()>| result.map(|()| 0);
-        let of_targets = |log: &mut StepLog, mut command: Command| {
-            self.tests(log, command.args(targets::arguments(targets.clone())), &targets)
-        };
+        let no_tests = |result: Result<()>| result.map(|()| 0);
+
         match step {
-            Step::Fmt => check(log.run(&mut toolbox.cargo(&["fmt", "--all", "--check"])?)),
-            Step::Markup => check(log.run(&mut commands::check_markup(toolbox)?)),
-            Step::Deny => check(log.run(&mut commands::deny(toolbox)?)),
-            Step::Linters => check(linters::check(toolbox, log)),
-            Step::Vet => check(go::lint(toolbox, log)),
-            Step::Clippy => check(clippy::lint(toolbox, &self.targets, log)),
-            Step::Doc => check(log.run(&mut commands::document(toolbox)?)),
-            Step::Page => check(release_page(toolbox)),
+            Step::Fmt => no_tests(log.run(&mut toolbox.cargo(&["fmt", "--all", "--check"])?)),
+            Step::Markup => no_tests(log.run(&mut commands::check_markup(toolbox)?)),
+            Step::Deny => no_tests(log.run(&mut commands::cargo_deny(toolbox)?)),
+            Step::Linters => no_tests(linters::check(toolbox, log)),
+            Step::Vet => no_tests(go::lint(toolbox, log)),
+            Step::Clippy => no_tests(clippy::lint(toolbox, &self.targets, log)),
+            Step::Doc => no_tests(log.run(&mut commands::cargo_doc(toolbox)?)),
+            Step::Bundle => no_tests(release_page(toolbox)),
             Step::Windows => {
-                log.run(&mut windows::check(toolbox, None)?)?;
-                // The features with which `cargo xtask class` builds its hub.
-                check(log.run(&mut windows::check(toolbox, Some("--no-default-features"))?))
+                log.run(&mut windows::clippy_command(toolbox, None)?)?;
+                // `cargo xtask class` builds its server without the default features.
+                let features = Some("--no-default-features");
+                no_tests(log.run(&mut windows::clippy_command(toolbox, features)?))
             }
             Step::Wasm => {
-                log.say(&format!("using {}", Browser::found()?.chromium.display()));
-                self.tests(log, &mut commands::in_browser(toolbox, serve::PROFILE)?, &targets)
+                log.print(&format!("using {}", Browser::found()?.chromium.display()));
+                let mut command = commands::wasm_bindgen_test(toolbox, serve::PROFILE)?;
+                self.run_and_count(log, &mut command, &targets)
             }
-            Step::Playground | Step::Commands => {
-                let set = if step == Step::Playground { Set::Playground } else { Set::Extended };
-                self.build_examples(log, set)?;
-                let mut command = self.cargo_test(set)?;
-                match part {
-                    // Without arguments, cargo takes the same targets, and adds the examples in the
-                    // documentation.
-                    Part::All => self.tests(log, command.arg("--no-fail-fast"), &targets),
-                    Part::Only(_) => of_targets(log, command),
-                }
-            }
+            Step::Playground => self.test_set(log, Set::Playground, scope, &targets),
+            Step::Commands => self.test_set(log, Set::Extended, scope, &targets),
             Step::Processes | Step::Labs | Step::Outside => {
-                let groups = IGNORED.iter().filter(|it| it.step == step);
-                groups.map(|ignored| self.ignored_tests(log, ignored, &targets)).sum()
+                let groups = IGNORED_TESTS.iter().filter(|group| group.step == step);
+                groups.map(|group| self.run_ignored_tests(log, group, &targets)).sum()
             }
-            Step::Chores => {
-                let (downloader, own): (Vec<_>, Vec<_>) =
-                    targets.iter().partition(|it| it.name == DOWNLOADER);
-                let runs = [
-                    (commands::test_chores(toolbox)?, own),
-                    (commands::test_downloader(toolbox)?, downloader),
-                ];
-                let chosen = runs.into_iter().filter(|(_, targets)| !targets.is_empty());
-                chosen
-                    .map(|(mut command, targets)| {
-                        self.tests(log, command.args(targets::arguments(targets.clone())), &targets)
-                    })
-                    .sum()
-            }
+            Step::Xtask => self.test_xtask_and_downloader(log, &targets),
             Step::Etcd => {
                 let mut command = commands::test_extended(toolbox)?;
                 command.env("ETCD", toolbox.file("etcd")?).env("ETCDCTL", toolbox.file("etcdctl")?);
-                of_targets(log, command)
+                self.test_targets(log, command, &targets)
             }
-            Step::SecondEtcd => self.tests_with_etcd_3_5(log),
-            Step::EndToEnd => of_targets(log, commands::end_to_end(toolbox)?),
-            Step::Engines => of_targets(log, commands::in_other_engines(toolbox)?),
+            Step::OlderEtcd => self.test_with_etcd_3_5(log),
+            Step::EndToEnd => self.test_targets(log, commands::end_to_end_test(toolbox)?, &targets),
+            Step::Engines => {
+                self.test_targets(log, commands::firefox_and_webkit_test(toolbox)?, &targets)
+            }
             Step::WasmPack => standard_tools::test_with_wasm_pack(toolbox, log),
             Step::TrunkRelease => standard_tools::release_with_trunk(toolbox, log),
         }
     }
+}
 
-    /// Builds the examples that the tests of a set start.
+/// The ways to run tests. Each method that runs some returns the number that passed.
+impl TestRun {
+    /// Runs the native tests of a set's packages.
+    fn test_set(
+        &self,
+        log: &mut StepLog,
+        set: Set,
+        scope: &Scope,
+        targets: &[&Target],
+    ) -> Result<u64> {
+        self.build_examples(log, set)?;
+
+        let mut command = self.cargo_test(set)?;
+        match scope {
+            // If we don't name any targets, Cargo picks the same ones and also runs the doctests.
+            Scope::All => self.run_and_count(log, command.arg("--no-fail-fast"), targets),
+            Scope::Only(_) => self.test_targets(log, command, targets),
+        }
+    }
+
+    /// Tests xtask and the driver downloader, which need different Cargo commands.
+    fn test_xtask_and_downloader(&self, log: &mut StepLog, targets: &[&Target]) -> Result<u64> {
+        let (downloader_targets, xtask_targets): (Vec<&Target>, Vec<&Target>) =
+            targets.iter().copied().partition(|target| target.name == DOWNLOADER);
+        let runs = [
+            (commands::test_xtask(&self.toolbox)?, xtask_targets),
+            (commands::test_downloader(&self.toolbox)?, downloader_targets),
+        ];
+
+        let mut passed = 0;
+        for (command, targets) in runs {
+            if !targets.is_empty() {
+                passed += self.test_targets(log, command, &targets)?;
+            }
+        }
+        Ok(passed)
+    }
+
+    /// Builds the example programs if the set's tests start any of them.
     fn build_examples(&self, log: &mut StepLog, set: Set) -> Result<()> {
         match set {
             Set::Playground => Ok(()),
-            Set::Extended => log.run(&mut commands::examples(&self.toolbox)?),
+            Set::Extended => log.run(&mut commands::build_examples(&self.toolbox)?),
         }
     }
 
+    /// Returns the `cargo test` command for a set, with the compiler that suits this run.
     fn cargo_test(&self, set: Set) -> Result<Command> {
-        // A newcomer need not wait for Clippy. In CI the extended set follows, which would have to
-        // compile the same again.
-        let is_alone =
-            !is_ci() && self.choice.steps.keys().all(|it| it.set() == Some(Set::Playground));
-        commands::test(
-            &self.toolbox,
-            set,
-            if is_alone { Compiler::Rustc } else { Compiler::Clippy },
-        )
+        // Someone who runs only the playground tests shouldn't have to wait for Clippy. In CI, the
+        // extended set comes next, and it would have to compile the same crates again.
+        let is_playground_only =
+            self.selection.steps.keys().all(|step| step.set() == Some(Set::Playground));
+        let compiler =
+            if is_playground_only && !is_ci() { Compiler::Rustc } else { Compiler::Clippy };
+        commands::test(&self.toolbox, set, compiler)
     }
 
-    /// Runs a `cargo test` with the user's filters. Without any, all tests of these targets have to
-    /// run.
-    fn tests(&self, log: &mut StepLog, command: &mut Command, targets: &[&Target]) -> Result<u64> {
-        let filters = &self.choice.filters;
-        let extent = if filters.is_empty() { Extent::All } else { Extent::Filtered };
-        tally::run(log, command.arg("--").args(filters), targets.iter().copied(), extent)
-    }
-
-    /// Runs the tests that plain `cargo test` ignores for one reason.
-    fn ignored_tests(
+    /// Restricts a `cargo test` command to `targets` and runs it.
+    fn test_targets(
         &self,
         log: &mut StepLog,
-        ignored: &IgnoredTests,
+        mut command: Command,
         targets: &[&Target],
     ) -> Result<u64> {
-        let targets: Vec<_> = targets.iter().copied().filter(|it| it.set == ignored.set).collect();
+        command.args(targets::cargo_arguments(targets.iter().copied()));
+        self.run_and_count(log, &mut command, targets)
+    }
+
+    /// Runs a `cargo test` command with the user's filters, and returns how many tests passed. If
+    /// there are no filters, every test in `targets` has to run.
+    fn run_and_count(
+        &self,
+        log: &mut StepLog,
+        command: &mut Command,
+        targets: &[&Target],
+    ) -> Result<u64> {
+        let filters = &self.selection.filters;
+        command.arg("--").args(filters);
+        if filters.is_empty() {
+            tally::run_all(log, command, targets)
+        } else {
+            tally::run(log, command)
+        }
+    }
+
+    /// Runs the tests in `targets` that are marked `#[ignore]` with the group's reason.
+    fn run_ignored_tests(
+        &self,
+        log: &mut StepLog,
+        group: &IgnoredTests,
+        targets: &[&Target],
+    ) -> Result<u64> {
+        let targets: Vec<_> =
+            targets.iter().copied().filter(|target| target.set == group.set).collect();
         if targets.is_empty() {
             return Ok(0);
         }
-        self.build_examples(log, ignored.set)?;
-        let command = || {
-            let mut command = self.cargo_test(ignored.set)?;
-            command
-                .args(targets::arguments(targets.iter().copied()))
-                .args(["--no-fail-fast", "--"]);
+
+        self.build_examples(log, group.set)?;
+        let cargo_test = || {
+            let mut command = self.cargo_test(group.set)?;
+            command.args(targets::cargo_arguments(targets.iter().copied()));
+            command.args(["--no-fail-fast", "--"]);
             Ok(command)
         };
-        let names = tally::ignored_tests(log, command, &self.choice.filters, ignored.reason)?;
+
+        // Cargo can't select ignored tests by their reason, so we have to look up their names.
+        let filters = &self.selection.filters;
+        let names = tally::list_ignored_tests(log, cargo_test, filters, group.reason)?;
         if names.is_empty() {
             ensure!(
-                !self.choice.filters.is_empty(),
+                !filters.is_empty(),
                 "No tests are ignored with the reason `{}`.",
-                ignored.reason
+                group.reason
             );
             return Ok(0);
         }
-        let passed = tally::run(
-            log,
-            command()?.args(["--ignored", "--exact"]).args(&names),
-            [],
-            Extent::Filtered,
-        )?;
+
+        let passed = tally::run(log, cargo_test()?.args(["--ignored", "--exact"]).args(&names))?;
         ensure!(passed == names.len() as u64, "Only {passed} of {} tests ran.", names.len());
         Ok(passed)
     }
 
-    /// Repeats the tests of what differs between versions of etcd: its API, its options, and its
-    /// messages.
-    fn tests_with_etcd_3_5(&self, log: &mut StepLog) -> Result<u64> {
+    /// Reruns the tests that depend on etcd's version against etcd 3.5. If the user gave filters,
+    /// those choose the tests instead.
+    fn test_with_etcd_3_5(&self, log: &mut StepLog) -> Result<u64> {
         let mut command = commands::test_extended(&self.toolbox)?;
         command.env("ETCDCTL", self.toolbox.file("etcdctl")?);
         command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--test", "store", "--"]);
-        let filters = &self.choice.filters;
-        if filters.is_empty() {
-            command.args([
-                "endpoints::a_read",
-                "refusals::",
-                "settings::",
-                "api::",
-                "hosts::",
-                "restore::",
-            ]);
+
+        let filters = &self.selection.filters;
+        if !filters.is_empty() {
+            return tally::run(log, command.args(filters));
         }
-        let passed = tally::run(log, command.args(filters), [], Extent::Filtered)?;
-        ensure!(passed > 0 || !filters.is_empty(), "No tests ran with etcd 3.5.");
+
+        let passed = tally::run(log, command.args(ETCD_VERSION_TESTS))?;
+        ensure!(passed > 0, "No tests ran with etcd 3.5.");
         Ok(passed)
     }
+}
+
+/// Installs the tools that `steps` need. Also returns, for each step, the reason it can't run, if
+/// there is one.
+fn install_prerequisites(root: &Path, steps: &[Step]) -> Result<(Toolbox, Vec<Option<String>>)> {
+    let needs: Vec<_> = steps.iter().map(|step| step.prerequisites()).collect();
+    prerequisites::meet_each(root, &needs, |index, reason| {
+        for line in reason.lines() {
+            println!("[{}] can't run. {line}", steps[index].name());
+        }
+    })
 }

@@ -1,7 +1,7 @@
-//! Which steps and tests the words behind `cargo xtask test` choose.
+//! Turns the arguments of `cargo xtask test` into the steps and tests to run.
 //!
-//! A word that is the name of a step or of a test target chooses it. Any other word is a filter for
-//! cargo: it narrows the choice to the tests whose names contain it.
+//! A word that names a set, a step, or a test target selects it. Any other word is passed to Cargo
+//! as a filter, which narrows the selection to the tests whose names contain it.
 
 use std::collections::BTreeMap;
 
@@ -13,74 +13,102 @@ use super::targets::Target;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Selection {
-    /// A step that is missing does not run.
-    pub(super) steps: BTreeMap<Step, Part>,
+    /// The steps to run.
+    pub(super) steps: BTreeMap<Step, Scope>,
     pub(super) filters: Vec<String>,
-    /// Whether the sweeps run at their full size.
+    /// Whether the sweeps run their full set of test cases.
     pub(super) is_thorough: bool,
 }
 
-/// The targets that a step runs.
+/// Which of a step's targets to run.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum Scope {
     All,
     Only(Vec<Target>),
 }
 
-/// The word that chooses the second set.
+/// The argument that selects the extended set.
 const EXTENDED: &str = "extended";
-/// The word for sweeps of the full size. Without the name of a step, it also chooses the steps that
-/// have sweeps, and those that belong to neither set.
+/// The argument that makes the sweeps run in full. Unless steps are named, it also selects the
+/// steps that have sweeps and those that belong to neither set.
 const THOROUGH: &str = "thorough";
 
+/// Shorter words are never treated as misspelled step names.
+const MIN_TYPO_LENGTH: usize = 4;
+
 impl Selection {
-    /// No word chooses the first set; filters alone apply to every step that has tests.
+    /// Parses the command's arguments. With no arguments, it selects the playground set. With only
+    /// filters, it selects every step that has tests.
     pub(super) fn new(words: &[String], targets: &[Target]) -> Result<Self> {
-        let (mut steps, mut filters, mut set) = (BTreeMap::new(), Vec::new(), None);
         let is_thorough = words.iter().any(|word| word == THOROUGH);
-        for word in words.iter().filter(|word| *word != THOROUGH) {
-            let mut named = targets.iter().filter(|target| target.name == *word).peekable();
-            if word == EXTENDED {
-                set = Some(Set::Extended);
-            } else if Step::all().any(|step| step.is_chosen_by(word)) {
-                steps.extend(
-                    Step::all().filter(|it| it.is_chosen_by(word)).map(|it| (it, Part::All)),
-                );
-            } else if named.peek().is_some() {
-                for target in named {
-                    let Some(step) = target.step else { bail!("`{word}` has no tests.") };
-                    if let Part::Only(only) = steps.entry(step).or_insert(Part::Only(Vec::new())) {
-                        only.push(target.clone());
-                    }
-                }
-            } else if word.chars().all(|c| c.is_alphanumeric() || "_:".contains(c)) {
-                filters.push(word.clone());
-            } else {
-                bail!("`{word}` doesn't match any step or test.\n{}", list());
+        let mut selection = Self { steps: BTreeMap::new(), filters: Vec::new(), is_thorough };
+        for word in words {
+            if word != EXTENDED && word != THOROUGH {
+                selection.add_word(word, targets)?;
             }
         }
-        if set.is_none() && steps.is_empty() {
-            filters.iter().try_for_each(|filter| refuse_typo(filter))?;
+
+        if words.is_empty() {
+            selection.add_steps(targets, |step| step.set() == Some(Set::Playground));
+        } else if words.iter().any(|word| word == EXTENDED) {
+            selection.add_steps(targets, |step| step.set() == Some(Set::Extended));
+        } else if selection.steps.is_empty() {
+            for filter in &selection.filters {
+                reject_misspelled_step(filter)?;
+            }
+            selection.add_steps(targets, |step| !is_thorough || step.is_thorough());
         }
-        let set = set.or(words.is_empty().then_some(Set::Playground));
-        if set.is_some() || steps.is_empty() {
-            let has_tests = |step: &Step| targets.iter().any(|target| target.step == Some(*step));
-            let all = Step::all().filter(|step| match set {
-                Some(_) => step.set() == set,
-                None => !is_thorough || step.is_thorough(),
-            });
-            steps.extend(
-                all.filter(|it| filters.is_empty() || has_tests(it)).map(|it| (it, Part::All)),
-            );
-        }
-        Ok(Self { steps, filters, is_thorough })
+        Ok(selection)
     }
 
-    /// Leaves out the steps with these names.
+    /// Adds the steps or targets that `word` names. If it names neither, it becomes a filter.
+    fn add_word(&mut self, word: &str, targets: &[Target]) -> Result<()> {
+        let named_steps: Vec<_> = Step::all().filter(|step| step.is_named(word)).collect();
+        let named_targets: Vec<_> = targets.iter().filter(|target| target.name == word).collect();
+        let could_be_test_name = word.chars().all(|c| c.is_alphanumeric() || "_:".contains(c));
+
+        if !named_steps.is_empty() {
+            self.steps.extend(named_steps.into_iter().map(|step| (step, Scope::All)));
+        } else if !named_targets.is_empty() {
+            for target in named_targets {
+                self.add_target(target)?;
+            }
+        } else if could_be_test_name {
+            self.filters.push(word.to_owned());
+        } else {
+            bail!("`{word}` doesn't match any step or test.\n{}", list_of_steps());
+        }
+        Ok(())
+    }
+
+    /// Selects one target, unless its whole step is already selected.
+    fn add_target(&mut self, target: &Target) -> Result<()> {
+        let Some(step) = target.step else { bail!("`{}` has no tests.", target.name) };
+        if let Scope::Only(targets) = self.steps.entry(step).or_insert(Scope::Only(Vec::new())) {
+            targets.push(target.clone());
+        }
+        Ok(())
+    }
+
+    /// Selects the steps that satisfy `predicate`. If there are filters, steps without tests, such
+    /// as the linters, are left out.
+    fn add_steps(&mut self, targets: &[Target], predicate: impl Fn(Step) -> bool) {
+        for step in Step::all().filter(|&step| predicate(step)) {
+            let has_tests = targets.iter().any(|target| target.step == Some(step));
+            if has_tests || self.filters.is_empty() {
+                self.steps.insert(step, Scope::All);
+            }
+        }
+    }
+
+    /// Removes the steps with these names from the selection.
     pub(super) fn skip(&mut self, names: &[String]) -> Result<()> {
         for name in names {
             let Some(step) = Step::all().find(|step| step.name() == name) else {
-                bail!("Can't skip `{name}` because there's no step with that name.\n{}", list());
+                bail!(
+                    "Can't skip `{name}` because there's no step with that name.\n{}",
+                    list_of_steps()
+                );
             };
             self.steps.remove(&step);
         }
@@ -88,13 +116,16 @@ impl Selection {
     }
 }
 
-/// Taken as a filter, a mistyped step would install and build everything, only to find no test.
-fn refuse_typo(word: &str) -> Result<()> {
-    const MIN_LETTERS: usize = 4;
-    let is_meant = |name: &&str| {
-        word.len() >= MIN_LETTERS && !name.contains(word) && strsim::osa_distance(word, name) == 1
-    };
-    match Step::all().map(Step::name).chain([EXTENDED, THOROUGH, "native"]).find(is_meant) {
+/// Fails if `word` is one typo away from the name of a step or a group of steps. Treating it as a
+/// filter would install and build everything, only to find that no test matches.
+fn reject_misspelled_step(word: &str) -> Result<()> {
+    if word.len() < MIN_TYPO_LENGTH {
+        return Ok(());
+    }
+
+    // Part of a name, such as `engine` for `engines`, is a reasonable filter rather than a typo.
+    let is_intended = |name: &&str| !name.contains(word) && strsim::osa_distance(word, name) == 1;
+    match Step::all().map(Step::name).chain([EXTENDED, THOROUGH, "native"]).find(is_intended) {
         Some(name) => bail!(
             "There's no step named `{word}`. Did you mean `{name}`? To use it as a test name \
              filter instead, put a step name before it."
@@ -103,25 +134,28 @@ fn refuse_typo(word: &str) -> Result<()> {
     }
 }
 
-/// All steps, one a line.
-pub(crate) fn list() -> String {
-    let lines = |set| {
+/// Returns the help text that lists every step, grouped by the command that runs it.
+pub(crate) fn list_of_steps() -> String {
+    let describe_steps = |set| {
         let steps = Step::all().filter(|step| step.set() == set);
-        steps.map(|step| format!("\n  {:<13} {}", step.name(), step.about())).collect::<String>()
+        steps
+            .map(|step| format!("\n  {:<13} {}", step.name(), step.description()))
+            .collect::<String>()
     };
-    let with_sweeps: Vec<_> = Step::all()
+    let steps_with_sweeps: Vec<_> = Step::all()
         .filter(|step| step.is_thorough() && step.set().is_some())
         .map(Step::name)
         .collect();
+
     format!(
         "`cargo xtask test` runs these steps, which need only Rust and Chrome:{}\n\
          `cargo xtask test {EXTENDED}` runs these steps:{}\n\
          `cargo xtask test {THOROUGH}` runs these steps with their full set of test cases: {}\n\
          It also runs:{}",
-        lines(Some(Set::Playground)),
-        lines(Some(Set::Extended)),
-        with_sweeps.join(", "),
-        lines(None)
+        describe_steps(Some(Set::Playground)),
+        describe_steps(Some(Set::Extended)),
+        steps_with_sweeps.join(", "),
+        describe_steps(None)
     )
 }
 
@@ -154,8 +188,8 @@ mod tests {
         let mut lines = Vec::new();
         for (step, part) in steps {
             match part {
-                Part::All => lines.push(step.name().to_owned()),
-                Part::Only(targets) => {
+                Scope::All => lines.push(step.name().to_owned()),
+                Scope::Only(targets) => {
                     lines.extend(targets.iter().map(|it| format!("{} in {}", it.name, step.name())))
                 }
             }

@@ -1,9 +1,9 @@
-//! The two sets of tests, and the packages that cargo selects for each.
+//! Divides the workspace's packages between the two test sets, playground and extended.
 
 use crate::tools::workspace_tools;
 
-/// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
-const PLAYGROUND: [&str; 19] = [
+/// None of these packages depends on a JavaScript engine, wasmtime, or TLS.
+const PLAYGROUND_PACKAGES: [&str; 19] = [
     "kvorum-board",
     "kvorum-course",
     "kvorum-determinism",
@@ -35,24 +35,24 @@ pub(crate) enum Set {
 
 impl Set {
     pub(super) fn of_package(name: &str) -> Self {
-        if PLAYGROUND.contains(&name) { Self::Playground } else { Self::Extended }
+        if PLAYGROUND_PACKAGES.contains(&name) { Self::Playground } else { Self::Extended }
     }
 
-    /// The arguments that select its packages. Every command of a set has the same: for a single
-    /// package, cargo would choose other features of the same libraries, and compile nearly all of
-    /// them again.
-    pub(super) fn packages(self) -> Vec<String> {
+    /// The Cargo arguments that select the set's packages. Every command uses the whole set,
+    /// because for a single package Cargo would enable different features and recompile most
+    /// dependencies.
+    pub(super) fn package_arguments(self) -> Vec<String> {
         match self {
             Self::Playground => {
-                let names = PLAYGROUND.iter().chain(&["workspace-hack"]);
+                let names = PLAYGROUND_PACKAGES.iter().chain(&["workspace-hack"]);
                 names.map(|name| format!("--package={name}")).collect()
             }
             Self::Extended => {
-                let others = PLAYGROUND
+                let exclusions = PLAYGROUND_PACKAGES
                     .iter()
                     .chain(&workspace_tools::PACKAGES)
                     .map(|name| format!("--exclude={name}"));
-                ["--workspace".to_owned()].into_iter().chain(others).collect()
+                ["--workspace".to_owned()].into_iter().chain(exclusions).collect()
             }
         }
     }
@@ -77,7 +77,7 @@ mod tests {
     fn the_first_set_and_the_hub_of_serve_compile_nothing_heavy() {
         let hub = ["--package=kvorum-server", "--edges=no-dev"].map(String::from).to_vec();
         for (arguments, spreadsheets) in
-            [(Set::Playground.packages(), None), (hub, Some("calamine "))]
+            [(Set::Playground.package_arguments(), None), (hub, Some("calamine "))]
         {
             let lines = tree(&arguments);
             assert!(lines.iter().any(|line| line.starts_with("kvorum-server ")), "{lines:?}");
@@ -110,11 +110,11 @@ mod tests {
     fn the_hub_and_both_sets_share_one_build_of_the_core() {
         let for_serve = |name| words(&format!("-p={name} -p=workspace-hack --edges=no-dev"));
         for (user, other) in [
-            ("kvorum-render", Set::Extended.packages()),
+            ("kvorum-render", Set::Extended.package_arguments()),
             ("kvorum-server", for_serve("kvorum-server")),
             ("kvorum-program", for_serve("kvorum-js")),
         ] {
-            let twice = compiled_twice(user, [&Set::Playground.packages(), &other]);
+            let twice = compiled_twice(user, [&Set::Playground.package_arguments(), &other]);
             assert!(
                 twice.is_empty(),
                 "add the features to tests/support/features/Cargo.toml: {twice:#?}"
@@ -132,7 +132,7 @@ mod tests {
     #[test]
     fn a_newcomer_compiles_nothing_that_only_a_benchmark_or_a_release_uses() {
         let tools = words("-p=xtask -p=xtask-wasm -p=bindgen-tools");
-        for line in tree(&tools).union(&tree(&Set::Playground.packages())) {
+        for line in tree(&tools).union(&tree(&Set::Playground.package_arguments())) {
             let unwanted = ["brotli ", "protobuf ", "raft ", "spdx ", "tar "];
             assert!(!unwanted.iter().any(|name| line.starts_with(name)), "{line}");
         }

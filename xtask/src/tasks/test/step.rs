@@ -1,4 +1,4 @@
-//! The steps of `cargo xtask test`, and what each needs.
+//! Defines the steps of `cargo xtask test` and the tools that each one needs.
 
 use std::env;
 
@@ -11,7 +11,7 @@ use crate::tools::{
     linters, wasm_pack, yew_fmt,
 };
 
-/// A step, in the order in which they are listed.
+/// One check that `cargo xtask test` can run. The help text lists them in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
     Playground,
@@ -27,10 +27,10 @@ pub(super) enum Step {
     Processes,
     Labs,
     Outside,
-    Chores,
+    Xtask,
     Etcd,
-    SecondEtcd,
-    Page,
+    OlderEtcd,
+    Bundle,
     Windows,
     EndToEnd,
     Engines,
@@ -38,56 +38,73 @@ pub(super) enum Step {
     TrunkRelease,
 }
 
-/// Each step with its name, its other words, and its description. Several steps may share another
-/// word.
-const TABLE: [(Step, &str, &[&str], &str); 22] = [
-    (
+/// How a step appears on the command line.
+struct StepInfo {
+    step: Step,
+    name: &'static str,
+    /// Other words that select the step. Several steps may share an alias.
+    aliases: &'static [&'static str],
+    description: &'static str,
+}
+
+const fn info(
+    step: Step,
+    name: &'static str,
+    aliases: &'static [&'static str],
+    description: &'static str,
+) -> StepInfo {
+    StepInfo { step, name, aliases, description }
+}
+
+/// This must be in the same order as the variants of [`Step`], which are used as indexes.
+const STEPS: [StepInfo; 22] = [
+    info(
         Step::Playground,
         "playground",
         &["native"],
         "test the core crates and the server, and replay the recorded runs",
     ),
-    (
+    info(
         Step::Wasm,
         "wasm",
         &[],
         "test the app and core crates in headless Chrome (wasm-bindgen-test)",
     ),
-    (Step::Fmt, "fmt", &[], "check Rust formatting"),
-    (Step::Markup, "yew-fmt", &[], "check the formatting of Yew markup"),
-    (Step::Deny, "deny", &[], "check the licenses and sources of all dependencies"),
-    (Step::Linters, "linters", &[], "lint the JavaScript, Python, and CSS"),
-    (Step::Vet, "vet", &["clippy"], "lint the Go code and check its formatting"),
-    (Step::Clippy, "clippy", &[], "lint every target while compiling the tests"),
-    (Step::Doc, "rustdoc", &[], "build the API documentation, and fail on warnings"),
-    (
+    info(Step::Fmt, "fmt", &[], "check Rust formatting"),
+    info(Step::Markup, "yew-fmt", &[], "check the formatting of Yew markup"),
+    info(Step::Deny, "deny", &[], "check the licenses and sources of all dependencies"),
+    info(Step::Linters, "linters", &[], "lint the JavaScript, Python, and CSS"),
+    info(Step::Vet, "vet", &["clippy"], "lint the Go code and check its formatting"),
+    info(Step::Clippy, "clippy", &[], "lint every target while compiling the tests"),
+    info(Step::Doc, "rustdoc", &[], "build the API documentation, and fail on warnings"),
+    info(
         Step::Commands,
         "commands",
         &["native"],
         "test the CLI, the JavaScript engine, and the app's markup",
     ),
-    (
+    info(
         Step::Processes,
         "processes",
         &["native"],
         "test nodes that run as Python or Node.js processes",
     ),
-    (Step::Labs, "labs", &["native"], "test the Go labs"),
-    (Step::Outside, "outside", &["native"], "check a trace published by another project"),
-    (Step::Chores, "xtask", &[], "test `cargo xtask` itself"),
-    (Step::Etcd, "etcd", &[], "test the Kvorum server against a real etcd cluster"),
-    (
-        Step::SecondEtcd,
+    info(Step::Labs, "labs", &["native"], "test the Go labs"),
+    info(Step::Outside, "outside", &["native"], "check a trace published by another project"),
+    info(Step::Xtask, "xtask", &[], "test `cargo xtask` itself"),
+    info(Step::Etcd, "etcd", &[], "test the Kvorum server against a real etcd cluster"),
+    info(
+        Step::OlderEtcd,
         "etcd-3.5",
         &["etcd"],
         "rerun some etcd tests against etcd 3.5 from Debian 13",
     ),
-    (Step::Page, "bundle", &["trunk"], "build the app for release in dist/"),
-    (Step::Windows, "windows", &[], "check that `kvorum` and xtask compile for Windows"),
-    (Step::EndToEnd, "e2e", &[], "test the release build end to end in Chromium"),
-    (Step::Engines, "engines", &[], "test the release build in Firefox and WebKit"),
-    (Step::WasmPack, "wasm-pack", &[], "run the app's browser tests with wasm-pack"),
-    (
+    info(Step::Bundle, "bundle", &["trunk"], "build the app for release in dist/"),
+    info(Step::Windows, "windows", &[], "check that `kvorum` and xtask compile for Windows"),
+    info(Step::EndToEnd, "e2e", &[], "test the release build end to end in Chromium"),
+    info(Step::Engines, "engines", &[], "test the release build in Firefox and WebKit"),
+    info(Step::WasmPack, "wasm-pack", &[], "run the app's browser tests with wasm-pack"),
+    info(
         Step::TrunkRelease,
         "trunk-release",
         &[],
@@ -95,17 +112,17 @@ const TABLE: [(Step, &str, &[&str], &str); 22] = [
     ),
 ];
 
-/// Tests that need more than Rust. They are marked `#[ignore = "REASON"]`, so plain `cargo test`
-/// lists them, and a step runs them.
+/// A group of tests that need more than Rust. They're marked `#[ignore = "REASON"]`, so a plain
+/// `cargo test` skips them, and `step` runs them instead.
 pub(super) struct IgnoredTests {
     pub(super) step: Step,
     pub(super) reason: &'static str,
     pub(super) set: Set,
-    /// The targets that contain some.
+    /// The names of the targets that contain such tests.
     pub(super) targets: &'static [&'static str],
 }
 
-pub(super) const IGNORED: [IgnoredTests; 4] = [
+pub(super) const IGNORED_TESTS: [IgnoredTests; 4] = [
     IgnoredTests {
         step: Step::Processes,
         reason: "needs Python and Node.js",
@@ -132,32 +149,33 @@ pub(super) const IGNORED: [IgnoredTests; 4] = [
     },
 ];
 
-/// The environment variable that has the path of the trace for [`Step::Outside`].
+/// The environment variable that holds the path of the trace for [`Step::Outside`].
 const TRACE_VARIABLE: &str = "KVORUM_ETCD_RAFT_TRACE";
 const TRACE_ORIGIN: &str = "tla/example.ndjson from https://github.com/etcd-io/raft";
 
-fn outside_trace() -> Option<String> {
+fn outside_trace_path() -> Option<String> {
     env::var(TRACE_VARIABLE).ok().filter(|path| !path.is_empty())
 }
 
 impl Step {
     pub(super) fn all() -> impl Iterator<Item = Self> {
-        TABLE.iter().map(|row| row.0)
+        STEPS.iter().map(|row| row.step)
     }
 
     pub(super) fn name(self) -> &'static str {
-        TABLE[self as usize].1
+        STEPS[self as usize].name
     }
 
-    pub(super) fn about(self) -> &'static str {
-        TABLE[self as usize].3
+    pub(super) fn description(self) -> &'static str {
+        STEPS[self as usize].description
     }
 
-    pub(super) fn is_chosen_by(self, word: &str) -> bool {
-        self.name() == word || TABLE[self as usize].2.contains(&word)
+    /// Whether `word` is the step's name or one of its aliases.
+    pub(super) fn is_named(self, word: &str) -> bool {
+        self.name() == word || STEPS[self as usize].aliases.contains(&word)
     }
 
-    /// The set that runs it; `None` if only `thorough` does.
+    /// The set that includes this step, or `None` if it's only part of `cargo xtask test thorough`.
     pub(super) fn set(self) -> Option<Set> {
         match self {
             Self::Playground | Self::Wasm => Some(Set::Playground),
@@ -166,38 +184,39 @@ impl Step {
         }
     }
 
-    /// Whether it does more under `cargo xtask test thorough`, as a sweep does
-    /// (`tests/support/common/src/sweep.rs`).
+    /// Whether `cargo xtask test thorough` selects this step, either because it belongs to neither
+    /// set or because it has sweeps (see `tests/support/common/src/sweep.rs`).
     pub(super) fn is_thorough(self) -> bool {
         use Step::{Commands, EndToEnd, Engines, Etcd, Labs, Playground, Processes};
         self.set().is_none()
             || matches!(self, Playground | Commands | Processes | Labs | Etcd | EndToEnd | Engines)
     }
 
-    /// Whether CI passes without it, because it reads a file that a clone neither contains nor
-    /// installs.
+    /// Whether CI may pass without this step. `outside` reads a file that isn't in the repository
+    /// and can't be installed automatically.
     pub(super) fn is_optional(self) -> bool {
         self == Self::Outside
     }
 
     /// Tells the user what to set, if the step needs an environment variable that's missing.
-    pub(super) fn missing_variable(self) -> Option<String> {
-        let is_missing = self == Self::Outside && outside_trace().is_none();
+    pub(super) fn missing_variable_advice(self) -> Option<String> {
+        let is_missing = self == Self::Outside && outside_trace_path().is_none();
         is_missing
             .then(|| format!("Download {TRACE_ORIGIN}, and set {TRACE_VARIABLE} to its path."))
     }
 
-    /// Whether it drives the page in `dist/`.
-    pub(super) fn needs_page(self) -> bool {
+    /// Whether the step tests the release build of the app in `dist/`.
+    pub(super) fn needs_bundle(self) -> bool {
         matches!(self, Self::EndToEnd | Self::Engines)
     }
 
+    /// Everything that has to be installed or available before the step can run.
     pub(super) fn prerequisites(self) -> Vec<Prerequisite> {
         use Prerequisite::{Bindgen, Browser, File, OtherBrowsers, Rust, System, Unix};
         let interpreters = vec![System("python3", PYTHON), System("node", NODE)];
         match self {
             Self::Playground | Self::Doc | Self::Commands => Vec::new(),
-            Self::Chores => vec![System("git", GIT)],
+            Self::Xtask => vec![System("git", GIT)],
             Self::Wasm => vec![target(WASM_TARGET), Bindgen, Browser],
             Self::Fmt => vec![Rust(RustPart::Rustfmt)],
             Self::Markup => [vec![Rust(RustPart::Rustfmt)], tools([yew_fmt()])].concat(),
@@ -206,21 +225,23 @@ impl Step {
             Self::Vet | Self::Labs => tools([go()]),
             Self::Clippy => vec![Rust(RustPart::Clippy)],
             Self::Processes => [vec![Unix], interpreters].concat(),
-            Self::Outside => Vec::from_iter(outside_trace().map(|path| File(path, TRACE_ORIGIN))),
+            Self::Outside => {
+                Vec::from_iter(outside_trace_path().map(|path| File(path, TRACE_ORIGIN)))
+            }
             Self::Etcd => {
                 [vec![Unix, System("curl", CURL)], interpreters, tools([etcd(), etcdctl()])]
                     .concat()
             }
-            Self::SecondEtcd => {
+            Self::OlderEtcd => {
                 [vec![Unix, System("curl", CURL)], tools([etcd_3_5(), etcdctl()])].concat()
             }
-            Self::Page => release_page(),
+            Self::Bundle => release_page(),
             Self::Windows => vec![Rust(RustPart::Clippy), target(WINDOWS_TARGET)],
-            // These tests also serve the page, with and without Trunk, and pack a release.
+            // These tests also serve the app, with and without Trunk, and package a release.
             Self::EndToEnd => {
-                let others = vec![Unix, Browser, System("curl", CURL)];
+                let system = vec![Unix, Browser, System("curl", CURL)];
                 [
-                    others,
+                    system,
                     release_page(),
                     trunk(),
                     interpreters,

@@ -1,5 +1,5 @@
-//! The last lines of `cargo xtask test`: which steps passed, which did not run, and why the others
-//! failed.
+//! The table at the end of `cargo xtask test`, which shows the steps that passed, the ones that
+//! couldn't run, and why the others failed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,43 +8,81 @@ use anyhow::{Result, bail};
 
 use super::step::Step;
 
+// The table's layout, in characters. A space separates each column from the next.
+const LABEL_WIDTH: usize = 8;
+const NAME_WIDTH: usize = 11;
+const DETAILS_COLUMN: usize = LABEL_WIDTH + 1 + NAME_WIDTH + 1;
+
 pub(super) enum Outcome {
     Passed {
         tests: u64,
         seconds: f64,
     },
-    /// With the failed tests and their messages.
+    /// Holds a report of the failed tests and their messages.
     Failed(String),
-    /// With the sentences that say what is missing, and how to get it.
+    /// Holds an explanation of what's missing and how to get it.
     NotRun(String),
 }
 
+impl Outcome {
+    fn label(&self) -> &'static str {
+        match self {
+            Self::Passed { .. } => "passed",
+            Self::NotRun(_) => "not run",
+            Self::Failed(_) => "FAILED",
+        }
+    }
+
+    /// The summary's sort key. Failures come last, where they're easiest to see.
+    fn severity(&self) -> u8 {
+        match self {
+            Self::Passed { .. } => 0,
+            Self::NotRun(_) => 1,
+            Self::Failed(_) => 2,
+        }
+    }
+
+    /// The text that follows the step's name in the summary, with any further lines indented.
+    fn details(&self) -> String {
+        match self {
+            Self::Passed { tests: 0, seconds } => format!("{seconds:.0} s"),
+            Self::Passed { tests, seconds } => format!("{seconds:.0} s, tests: {tests}"),
+            Self::NotRun(reason) => reason.replace('\n', &format!("\n{:DETAILS_COLUMN$}", "")),
+            Self::Failed(report) => format!("\n{report}").replace('\n', "\n  "),
+        }
+    }
+}
+
 #[derive(Default)]
-pub(super) struct Summary(pub(super) BTreeMap<Step, Outcome>);
+pub(super) struct Summary {
+    pub(super) outcomes: BTreeMap<Step, Outcome>,
+}
 
 impl Summary {
     pub(super) fn passed_tests(&self) -> u64 {
-        self.0
-            .values()
-            .map(|it| if let Outcome::Passed { tests, .. } = it { *tests } else { 0 })
-            .sum()
+        let passed_tests = |outcome: &Outcome| match outcome {
+            Outcome::Passed { tests, .. } => *tests,
+            Outcome::Failed(_) | Outcome::NotRun(_) => 0,
+        };
+        self.outcomes.values().map(passed_tests).sum()
     }
 
-    /// A step that did not run fails the command if no other step ran, and in CI unless it is
-    /// optional. `task` is the command's name, with which the user can repeat a step.
-    pub(super) fn verdict(&self, is_ci: bool, task: &str) -> Result<()> {
-        let names = |is_listed: fn(Step, &Outcome) -> bool| {
-            let steps = self.0.iter().filter(|(step, outcome)| is_listed(**step, outcome));
-            steps.map(|(step, _)| step.name()).collect::<Vec<_>>()
-        };
-        let failed = names(|_, outcome| matches!(outcome, Outcome::Failed(_)));
-        let not_run =
-            names(|step, outcome| matches!(outcome, Outcome::NotRun(_)) && !step.is_optional());
+    /// Fails if a step failed, if no step could run, or if a required step didn't run in CI. `task`
+    /// is the subcommand to suggest for rerunning the failed steps.
+    pub(super) fn ensure_success(&self, is_ci: bool, task: &str) -> Result<()> {
+        let failed = self.step_names(|_, outcome| matches!(outcome, Outcome::Failed(_)));
         if !failed.is_empty() {
             bail!("To rerun the failed steps, use: cargo xtask {task} {}", failed.join(" "));
-        } else if self.0.values().all(|outcome| matches!(outcome, Outcome::NotRun(_))) {
+        }
+
+        if self.outcomes.values().all(|outcome| matches!(outcome, Outcome::NotRun(_))) {
             bail!("None of the steps could run.");
-        } else if is_ci && !not_run.is_empty() {
+        }
+
+        let not_run = self.step_names(|step, outcome| {
+            matches!(outcome, Outcome::NotRun(_)) && !step.is_optional()
+        });
+        if is_ci && !not_run.is_empty() {
             bail!(
                 "All selected steps are required when `CI` is set, but these didn't run: {}.",
                 not_run.join(", ")
@@ -52,31 +90,25 @@ impl Summary {
         }
         Ok(())
     }
+
+    fn step_names(&self, predicate: fn(Step, &Outcome) -> bool) -> Vec<&'static str> {
+        let matching = self.outcomes.iter().filter(|(step, outcome)| predicate(**step, outcome));
+        matching.map(|(step, _)| step.name()).collect()
+    }
 }
 
 impl fmt::Display for Summary {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
-        let mut rows: Vec<_> = self
-            .0
-            .iter()
-            .map(|(step, outcome)| match outcome {
-                Outcome::Passed { tests: 0, seconds } => {
-                    (0, "passed", step, format!("{seconds:.0} s"))
-                }
-                Outcome::Passed { tests, seconds } => {
-                    (0, "passed", step, format!("{seconds:.0} s, tests: {tests}"))
-                }
-                Outcome::NotRun(why) => {
-                    (1, "not run", step, why.replace('\n', &format!("\n{:21}", "")))
-                }
-                Outcome::Failed(report) => {
-                    (2, "FAILED", step, format!("\n{report}").replace('\n', "\n  "))
-                }
-            })
-            .collect();
-        rows.sort();
-        for (_, word, step, text) in rows {
-            let row = format!("{word:<8} {:<11} {text}", step.name());
+        let mut rows: Vec<_> = self.outcomes.iter().collect();
+        rows.sort_by_key(|&(step, outcome)| (outcome.severity(), *step));
+
+        for (step, outcome) in rows {
+            let row = format!(
+                "{:<LABEL_WIDTH$} {:<NAME_WIDTH$} {}",
+                outcome.label(),
+                step.name(),
+                outcome.details()
+            );
             for line in row.lines() {
                 writeln!(out, "{}", line.trim_end())?;
             }
@@ -92,28 +124,32 @@ mod tests {
     #[test]
     fn ci_passes_without_the_file_of_another_project_but_not_if_its_test_fails() {
         let mut summary = Summary::default();
-        summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
-        summary.0.insert(Step::Outside, Outcome::NotRun("No file.".to_owned()));
-        summary.verdict(true, "test").unwrap();
+        summary.outcomes.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
+        summary.outcomes.insert(Step::Outside, Outcome::NotRun("No file.".to_owned()));
+        summary.ensure_success(true, "test").unwrap();
         assert!(summary.to_string().ends_with("not run  outside     No file.\n"));
-        summary.0.insert(Step::Outside, Outcome::Failed("a::b".to_owned()));
-        assert!(summary.verdict(true, "test").is_err());
+        summary.outcomes.insert(Step::Outside, Outcome::Failed("a::b".to_owned()));
+        assert!(summary.ensure_success(true, "test").is_err());
     }
 
     #[test]
     fn failures_are_listed_last_and_a_step_that_did_not_run_fails_only_in_ci_or_alone() {
         let mut summary = Summary::default();
-        summary.0.insert(Step::Wasm, Outcome::NotRun("No Chrome.\nNo target.".to_owned()));
-        assert!(summary.verdict(false, "test").is_err());
-        summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
-        summary.verdict(false, "test").unwrap();
-        assert!(
-            summary.verdict(true, "test").unwrap_err().to_string().ends_with("didn't run: wasm.")
-        );
-        summary.0.insert(Step::Fmt, Outcome::Failed("2 tests were skipped.".to_owned()));
+        summary.outcomes.insert(Step::Wasm, Outcome::NotRun("No Chrome.\nNo target.".to_owned()));
+        assert!(summary.ensure_success(false, "test").is_err());
+        summary.outcomes.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
+        summary.ensure_success(false, "test").unwrap();
         assert!(
             summary
-                .verdict(false, "test")
+                .ensure_success(true, "test")
+                .unwrap_err()
+                .to_string()
+                .ends_with("didn't run: wasm.")
+        );
+        summary.outcomes.insert(Step::Fmt, Outcome::Failed("2 tests were skipped.".to_owned()));
+        assert!(
+            summary
+                .ensure_success(false, "test")
                 .unwrap_err()
                 .to_string()
                 .ends_with("cargo xtask test fmt")

@@ -1,131 +1,152 @@
-//! Counts the tests that ran. A test run without any test passes in cargo; here it fails.
+//! Counts the tests that ran, by reading the output of `cargo test`. Cargo succeeds even if it runs
+//! no tests at all, so we check that none were left out.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, ensure};
 
 use super::log::StepLog;
-use super::step::IGNORED;
+use super::step::IGNORED_TESTS;
 use super::targets::Target;
 
-/// The number of passed tests by target: `scripts`, `raft_paper`, the library.
+/// The test counts from one `cargo test` command.
 #[derive(Default)]
 struct Tally {
+    /// The number of tests that passed in each target. Doctests aren't counted.
     passed: BTreeMap<String, u64>,
-    /// The target whose tests are running.
-    running: Option<String>,
-    /// The number of tests skipped by an attribute or a filter.
+    current_target: Option<String>,
+    /// The number of tests that were ignored or filtered out, including those in `deferred`.
     skipped: u64,
-    /// The number of ignored tests that another step runs, by target.
+    /// The number of ignored tests in each target that another step is responsible for.
     deferred: BTreeMap<String, u64>,
 }
 
-/// How many of its tests a target has to run.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Extent {
-    All,
-    /// The tests that were selected by name, at least one.
-    Filtered,
+/// Runs a test command, and returns how many tests passed.
+pub(super) fn run(log: &mut StepLog, command: &mut Command) -> Result<u64> {
+    Ok(Tally::from_output(log.output(command)?).total_passed())
 }
 
-/// Runs tests, and checks that each of these targets had as many as it should. Returns how many
-/// passed.
-pub(super) fn run<'t>(
+/// Like [`run`], but fails if any test was skipped or if one of `targets` had no tests.
+pub(super) fn run_all(
     log: &mut StepLog,
     command: &mut Command,
-    targets: impl IntoIterator<Item = &'t Target>,
-    extent: Extent,
+    targets: &[&Target],
 ) -> Result<u64> {
-    let mut tally = Tally::default();
-    for line in log.output(command)? {
-        tally.count(line);
-    }
-    let expected: Vec<_> = targets.into_iter().map(|target| target.name.as_str()).collect();
-    if extent == Extent::All {
-        tally.judge(&expected)?;
-    }
-    Ok(tally.total())
+    let tally = Tally::from_output(log.output(command)?);
+
+    let target_names: Vec<_> = targets.iter().map(|target| target.name.as_str()).collect();
+    tally.ensure_all_ran(&target_names)?;
+    Ok(tally.total_passed())
 }
 
-/// The names of the tests that are ignored for this reason. `cargo_test` makes a command that ends
-/// with `--`.
-pub(super) fn ignored_tests(
+/// Returns the names of the tests that match `filters` and are ignored with this `reason`.
+/// `cargo_test` must return a command that ends with `--`.
+pub(super) fn list_ignored_tests(
     log: &mut StepLog,
     cargo_test: impl Fn() -> Result<Command>,
     filters: &[String],
     reason: &str,
 ) -> Result<Vec<String>> {
-    let listed = log.output(cargo_test()?.args(["--list", "--ignored"]).args(filters))?;
-    let names: Vec<_> = listed.iter().filter_map(|line| line.strip_suffix(": test")).collect();
+    let listing = log.output(cargo_test()?.args(["--list", "--ignored"]).args(filters))?;
+    let names: Vec<_> = listing.iter().filter_map(|line| line.strip_suffix(": test")).collect();
     if names.is_empty() {
         return Ok(Vec::new());
     }
-    // Only a run that skips a test prints its reason.
+
+    // The listing doesn't include the reasons. To see them, we have to let a run skip the tests.
     let mut command = cargo_test()?;
     command.arg("--exact").args(names);
-    let skipped = log.output(&mut command)?;
-    let ignored = skipped.iter().filter_map(|line| ignored(line)).filter(|(_, its)| *its == reason);
-    Ok(ignored.map(|(name, _)| name.to_owned()).collect())
+    let output = log.output(&mut command)?;
+
+    let ignored_tests = output.iter().filter_map(|line| parse_ignored_test(line));
+    let matching_tests = ignored_tests.filter(|(_, test_reason)| *test_reason == reason);
+    Ok(matching_tests.map(|(name, _)| name.to_owned()).collect())
 }
 
-/// The name and the reason in `test a::b ... ignored, needs Go`.
-fn ignored(line: &str) -> Option<(&str, &str)> {
+/// Extracts the name and the reason from a line such as `test a::b ... ignored, needs Go`.
+fn parse_ignored_test(line: &str) -> Option<(&str, &str)> {
     line.strip_prefix("test ")?.split_once(" ... ignored, ")
 }
 
 impl Tally {
-    fn count(&mut self, line: &str) {
+    fn from_output(lines: &[String]) -> Self {
+        let mut tally = Self::default();
+        for line in lines {
+            tally.read_line(line);
+        }
+        tally
+    }
+
+    /// Updates the counts from one line of Cargo's output.
+    fn read_line(&mut self, line: &str) {
         let line = line.trim();
-        if let Some(running) = line.strip_prefix("Running ").and_then(target) {
-            self.running = Some(running);
+        if let Some(target) = parse_running_target(line) {
+            self.current_target = Some(target);
         } else if line.starts_with("Doc-tests ") {
-            self.running = None;
-        } else if let Some((_, reason)) = ignored(line) {
-            let target = self.running.as_deref().unwrap_or_default();
-            let has_step =
-                IGNORED.iter().any(|it| it.reason == reason && it.targets.contains(&target));
-            if has_step {
-                *self.deferred.entry(target.to_owned()).or_default() += 1;
-            }
-        } else if let Some(result) = line.strip_prefix("test result: ok. ") {
-            let count = |what: &str| {
-                let part = result.split("; ").find_map(|part| part.strip_suffix(what));
-                part.and_then(|number| number.trim().parse::<u64>().ok()).unwrap_or_default()
-            };
-            self.skipped += count("ignored") + count("filtered out");
-            if let Some(target) = &self.running {
-                *self.passed.entry(target.clone()).or_default() += count("passed");
-            }
+            self.current_target = None;
+        } else if let Some((_, reason)) = parse_ignored_test(line) {
+            self.add_ignored_test(reason);
+        } else if let Some(totals) = line.strip_prefix("test result: ok. ") {
+            self.add_totals(totals);
         }
     }
 
-    fn total(&self) -> u64 {
+    /// Counts an ignored test as deferred if another step runs it.
+    fn add_ignored_test(&mut self, reason: &str) {
+        let target = self.current_target.as_deref().unwrap_or_default();
+        let is_run_by_another_step = IGNORED_TESTS
+            .iter()
+            .any(|group| group.reason == reason && group.targets.contains(&target));
+        if is_run_by_another_step {
+            *self.deferred.entry(target.to_owned()).or_default() += 1;
+        }
+    }
+
+    /// Adds the current target's totals, which look like `2 passed; 0 failed; 1 ignored; ...`.
+    fn add_totals(&mut self, totals: &str) {
+        let count = |label: &str| {
+            let number = totals.split("; ").find_map(|part| part.strip_suffix(label));
+            number.and_then(|number| number.trim().parse::<u64>().ok()).unwrap_or_default()
+        };
+
+        self.skipped += count("ignored") + count("filtered out");
+        if let Some(target) = &self.current_target {
+            *self.passed.entry(target.clone()).or_default() += count("passed");
+        }
+    }
+
+    fn total_passed(&self) -> u64 {
         self.passed.values().sum()
     }
 
-    fn judge(&self, expected: &[&str]) -> Result<()> {
-        ensure!(!expected.is_empty(), "There are no tests to run.");
-        let ran = |target: &str| {
-            let target = target.replace('-', "_");
-            self.passed.get(&target).is_some_and(|it| *it > 0)
-                || self.deferred.contains_key(&target)
-        };
-        let idle: Vec<&str> = expected.iter().copied().filter(|target| !ran(target)).collect();
-        if !idle.is_empty() {
-            bail!("No tests ran in: {}.", idle.join(", "));
-        }
+    /// Checks that each of `targets` had tests, and that every skipped test runs in another step.
+    fn ensure_all_ran(&self, targets: &[&str]) -> Result<()> {
+        ensure!(!targets.is_empty(), "There are no tests to run.");
+
+        let empty_targets: Vec<&str> =
+            targets.iter().copied().filter(|target| !self.has_tests_in(target)).collect();
+        ensure!(empty_targets.is_empty(), "No tests ran in: {}.", empty_targets.join(", "));
+
         let skipped = self.skipped - self.deferred.values().sum::<u64>();
         ensure!(skipped == 0, "{skipped} tests were skipped.");
         Ok(())
     }
+
+    /// Whether at least one of a target's tests passed or was deferred to another step.
+    fn has_tests_in(&self, target: &str) -> bool {
+        // Our keys come from the names of the test binaries, where hyphens become underscores.
+        let target = target.replace('-', "_");
+        self.passed.get(&target).is_some_and(|&count| count > 0)
+            || self.deferred.contains_key(&target)
+    }
 }
 
-/// The target's name in `tests/scripts.rs (SOME/FOLDER/scripts-0123456789abcdef)`.
-fn target(running: &str) -> Option<String> {
-    let (_, file) = running.rsplit_once('(')?;
-    let stem = Path::new(file.trim_end_matches(')')).file_stem()?.to_str()?;
+/// Extracts `scripts` from a line such as `Running tests/scripts.rs (target/deps/scripts-3b0c)`.
+fn parse_running_target(line: &str) -> Option<String> {
+    let (_, binary) = line.strip_prefix("Running ")?.rsplit_once('(')?;
+    let stem = Path::new(binary.trim_end_matches(')')).file_stem()?.to_str()?;
     stem.split('-').next().map(str::to_owned)
 }
 
@@ -133,10 +154,10 @@ fn target(running: &str) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn judged(text: &str, expected: &[&str]) -> Result<()> {
+    fn check_output(text: &str, expected: &[&str]) -> Result<()> {
         let mut tally = Tally::default();
-        text.lines().for_each(|line| tally.count(line));
-        tally.judge(expected)
+        text.lines().for_each(|line| tally.read_line(line));
+        tally.ensure_all_ran(expected)
     }
 
     const SCRIPTS: &str = "     Running tests/scripts.rs (target/debug/deps/scripts-3b0c)
@@ -151,12 +172,13 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
 
     #[test]
     fn tests_that_ran_are_counted() {
-        judged(SCRIPTS, &["scripts", "e2e"]).unwrap();
+        check_output(SCRIPTS, &["scripts", "e2e"]).unwrap();
     }
 
     #[test]
     fn tests_that_did_not_run_are_reported() {
-        let of = |text: &str, expected: &[&str]| judged(text, expected).unwrap_err().to_string();
+        let of =
+            |text: &str, expected: &[&str]| check_output(text, expected).unwrap_err().to_string();
         assert_eq!(of(SCRIPTS, &["scripts", "swarm"]), "No tests ran in: swarm.");
         assert_eq!(of("", &["e2e"]), "No tests ran in: e2e.");
         assert_eq!(of("", &[]), "There are no tests to run.");
@@ -176,7 +198,7 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
                  test a::b ... ignored, {reason}\ntest result: ok. 1 passed; 0 failed; 1 ignored; \
                  0 filtered out; finished in 0.10s"
             );
-            judged(&text, &[target])
+            check_output(&text, &[target])
         };
         with("cli", "needs Go").unwrap();
         assert!(with("cli", "is flaky").is_err());
@@ -187,7 +209,7 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
     fn filtered_tests_are_not_counted() {
         let mut tally = Tally::default();
         let text = SCRIPTS.replace("0 filtered out", "5 filtered out");
-        text.lines().for_each(|line| tally.count(line));
-        assert_eq!(tally.total(), 3);
+        text.lines().for_each(|line| tally.read_line(line));
+        assert_eq!(tally.total_passed(), 3);
     }
 }

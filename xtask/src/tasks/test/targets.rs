@@ -1,4 +1,4 @@
-//! The targets with tests, and the benchmarks, as cargo lists them.
+//! Lists the workspace's Cargo targets, and decides which steps run each target's tests.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 
 use super::sets::Set;
-use super::step::{IGNORED, Step};
+use super::step::{IGNORED_TESTS, Step};
 use crate::tools::browser::DOWNLOADER;
 use crate::tools::workspace_tools;
 
@@ -14,9 +14,9 @@ use crate::tools::workspace_tools;
 pub(super) struct Target {
     pub(super) name: String,
     pub(super) kind: Kind,
-    /// The set of its package.
+    /// The set that its package belongs to.
     pub(super) set: Set,
-    /// The step that runs its tests; `None` if it measures instead of testing.
+    /// The step that runs its tests, or `None` if no step does, as for a benchmark.
     pub(super) step: Option<Step>,
 }
 
@@ -29,61 +29,97 @@ pub(super) enum Kind {
     Benchmark,
 }
 
-/// All targets of the workspace that can have tests, and the benchmarks. A target is listed once
-/// for each step that runs some of its tests.
-pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
+/// Reads the benchmarks and the targets that can have tests from the output of `cargo metadata`. A
+/// target is listed once for each step that runs some of its tests.
+pub(super) fn from_metadata(metadata: &str) -> Result<Vec<Target>> {
     let metadata: Value =
         serde_json::from_str(metadata).context("`cargo metadata` did not print valid JSON.")?;
-    let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
-    let mut all = Vec::new();
-    for package in list(&metadata["packages"]) {
-        let targets = list(&package["targets"]);
-        let package = package["name"].as_str().context("A package has no name.")?;
-        let set = Set::of_package(package);
-        let is = |target: &Value, kind: &str| list(&target["kind"]).iter().any(|it| it == kind);
-        for target in &targets {
-            let kind = match () {
-                () if is(target, "lib") => Kind::Library,
-                () if is(target, "test") => Kind::Tests,
-                () if is(target, "bench") => Kind::Benchmark,
-                () if is(target, "bin") && target["test"] == true => Kind::Binary,
-                () => continue,
-            };
-            let text = |value: &Value| value.as_str().map(str::to_owned);
-            let name = text(&target["name"]).context("A target has no name.")?;
-            let steps: &[Step] = match name.as_str() {
-                _ if workspace_tools::PACKAGES.contains(&package) || package == DOWNLOADER => {
-                    &[Step::Chores]
-                }
-                // The app's unit tests run twice: natively, and those that need a browser as
-                // WebAssembly.
-                "page" => &[Step::Wasm, Step::Commands],
-                _ if target["test"] == true && set == Set::Playground => &[Step::Playground],
-                _ if target["test"] == true => &[Step::Commands],
-                "etcd" | "store" => &[Step::Etcd, Step::SecondEtcd],
-                "e2e" => &[Step::EndToEnd],
-                "browsers" => &[Step::Engines],
-                _ => &[],
-            };
-            let ignored = IGNORED.iter().filter(|it| it.set == set && it.targets.contains(&&*name));
-            let steps = steps.iter().copied().chain(ignored.map(|it| it.step)).map(Some);
-            let steps: Vec<_> = steps.collect();
-            let steps = if steps.is_empty() { vec![None] } else { steps };
-            all.extend(steps.into_iter().map(|step| Target {
-                name: name.clone(),
-                kind,
-                set,
-                step,
-            }));
+
+    let mut targets = Vec::new();
+    for package in elements(&metadata["packages"]) {
+        let package_name = package["name"].as_str().context("A package has no name.")?;
+        let set = Set::of_package(package_name);
+
+        for target in elements(&package["targets"]) {
+            let Some(kind) = Kind::from_metadata(target) else { continue };
+            let name = target["name"].as_str().context("A target has no name.")?;
+            let with_step = |step: Option<Step>| Target { name: name.to_owned(), kind, set, step };
+
+            let is_tested_by_default = target["test"] == true;
+            let mut steps = regular_steps(package_name, name, is_tested_by_default).to_vec();
+            steps.extend(steps_for_ignored_tests(set, name));
+
+            if steps.is_empty() {
+                targets.push(with_step(None));
+            } else {
+                targets.extend(steps.into_iter().map(Some).map(with_step));
+            }
         }
     }
-    Ok(all)
+    Ok(targets)
+}
+
+/// The elements of a JSON array. Any other value is treated as an empty array.
+fn elements(array: &Value) -> &[Value] {
+    array.as_array().map(Vec::as_slice).unwrap_or_default()
+}
+
+/// The steps that run a target's tests, other than the ignored ones. `is_tested_by_default` is the
+/// target's `test` setting in its manifest.
+fn regular_steps(package: &str, target: &str, is_tested_by_default: bool) -> &'static [Step] {
+    if workspace_tools::PACKAGES.contains(&package) || package == DOWNLOADER {
+        return &[Step::Xtask];
+    }
+
+    // Some of the app's unit tests need a browser, and the others run natively.
+    if target == "page" {
+        return &[Step::Wasm, Step::Commands];
+    }
+
+    if is_tested_by_default {
+        return match Set::of_package(package) {
+            Set::Playground => &[Step::Playground],
+            Set::Extended => &[Step::Commands],
+        };
+    }
+
+    match target {
+        "etcd" | "store" => &[Step::Etcd, Step::OlderEtcd],
+        "e2e" => &[Step::EndToEnd],
+        "browsers" => &[Step::Engines],
+        _ => &[],
+    }
+}
+
+fn steps_for_ignored_tests(set: Set, target: &str) -> Vec<Step> {
+    let groups =
+        IGNORED_TESTS.iter().filter(|group| group.set == set && group.targets.contains(&target));
+    groups.map(|group| group.step).collect()
+}
+
+impl Kind {
+    /// Classifies a target from `cargo metadata`. Returns `None` for targets that we don't test,
+    /// such as examples and binaries with `test = false`.
+    fn from_metadata(target: &Value) -> Option<Self> {
+        let has_kind = |name: &str| elements(&target["kind"]).iter().any(|kind| kind == name);
+        if has_kind("lib") {
+            Some(Self::Library)
+        } else if has_kind("test") {
+            Some(Self::Tests)
+        } else if has_kind("bench") {
+            Some(Self::Benchmark)
+        } else if has_kind("bin") && target["test"] == true {
+            Some(Self::Binary)
+        } else {
+            None
+        }
+    }
 }
 
 impl Target {
-    /// The arguments with which cargo builds it. Cargo doesn't choose among the libraries of a
-    /// workspace.
-    fn arguments(&self) -> Vec<String> {
+    /// The Cargo arguments that select this target. `--lib` doesn't take a name, so it selects the
+    /// libraries of all the command's packages.
+    fn cargo_arguments(&self) -> Vec<String> {
         match self.kind {
             Kind::Library => vec!["--lib".to_owned()],
             Kind::Binary => vec!["--bin".to_owned(), self.name.clone()],
@@ -93,9 +129,9 @@ impl Target {
     }
 }
 
-/// The arguments with which cargo chooses these targets.
-pub(super) fn arguments<'t>(targets: impl IntoIterator<Item = &'t Target>) -> Vec<String> {
-    let arguments: BTreeSet<_> = targets.into_iter().map(Target::arguments).collect();
+/// The Cargo arguments that select these targets, without duplicates.
+pub(super) fn cargo_arguments<'t>(targets: impl IntoIterator<Item = &'t Target>) -> Vec<String> {
+    let arguments: BTreeSet<_> = targets.into_iter().map(Target::cargo_arguments).collect();
     arguments.into_iter().flatten().collect()
 }
 
@@ -127,7 +163,7 @@ mod tests {
             package("library-tests", &[target("test", "library", true)]),
             package("kvorum-trace", &[target("lib", "kvorum_trace", true)]),
         ];
-        let all = all(&format!(r#"{{"packages": [{}]}}"#, packages.join(","))).unwrap();
+        let all = from_metadata(&format!(r#"{{"packages": [{}]}}"#, packages.join(","))).unwrap();
         let found: Vec<_> = all.iter().map(|target| (target.name.as_str(), target.step)).collect();
         let expected = [
             ("kvorum", Some(Step::Commands)),
@@ -137,7 +173,7 @@ mod tests {
             ("page", Some(Step::Commands)),
             ("bench", None),
             ("steps", None),
-            ("xtask", Some(Step::Chores)),
+            ("xtask", Some(Step::Xtask)),
             ("library", Some(Step::Playground)),
             ("kvorum_trace", Some(Step::Playground)),
             ("kvorum_trace", Some(Step::Processes)),

@@ -1,4 +1,4 @@
-//! The commands that run on both systems, and their input files.
+//! The commands to run on both Linux and Windows, and the input files that they need.
 
 use std::fs;
 use std::path::Path;
@@ -9,12 +9,12 @@ const PASSED: &str = "exit status: 0";
 const FAILED: &str = "exit status: 1";
 const TOO_DEEP: &str = "function calls are nested 200 levels deep";
 
-/// Command lines, each with texts that its output must contain. Later ones read the files that
-/// earlier ones write.
+/// Command lines, each with the strings that its output must contain. The order matters, because
+/// later commands read the files that earlier ones write.
 ///
-/// None uses `--json`: a binary that was built with the tests has other features of `serde_json`,
-/// and orders keys differently.
-pub(super) const CASES: &[(&str, &[&str])] = &[
+/// None of them uses `--json`, because a binary that was built along with the tests enables
+/// different `serde_json` features, and so orders keys differently.
+pub(super) const COMMANDS: &[(&str, &[&str])] = &[
     ("--version", &["kvorum", PASSED]),
     ("run figure-8.kvorum --details --link --save figure-8.saved", &["1 passed", PASSED]),
     ("replay figure-8.saved", &["digest", PASSED]),
@@ -37,8 +37,8 @@ pub(super) const CASES: &[(&str, &[&str])] = &[
 
 const PATHS: &[&str] = &["/", "/styles/base.css", "/set?key=city&value=Oslo", "/get?key=city"];
 
-/// Command lines of servers, each with the paths to request and texts that the responses must
-/// contain.
+/// Command lines that start a server, each with the paths to request and the strings that the
+/// responses must contain.
 pub(super) const SERVERS: &[(&str, &[&str], &[&str])] = &[
     ("--no-open --port 0 --page page", PATHS, &[r#"content="here""#, "text/css", "Oslo"]),
     (
@@ -48,8 +48,8 @@ pub(super) const SERVERS: &[(&str, &[&str], &[&str])] = &[
     ),
 ];
 
-/// Command lines that would start processes.
-pub(super) const REFUSED: [&str; 7] = [
+/// Command lines that would start other processes, which isn't supported on Windows.
+pub(super) const UNSUPPORTED_COMMANDS: [&str; 7] = [
     "nodes raft.exe",
     "etcd",
     "run figure-8.kvorum --on etcd",
@@ -59,10 +59,10 @@ pub(super) const REFUSED: [&str; 7] = [
     "swarm --on raft.exe",
 ];
 
-/// Files of the repository, with their names in a working folder.
-const COPIED: [(&str, &str); 10] = [
+/// The files to copy from the repository, and their names in the working folder.
+const COPIED_FILES: [(&str, &str); 10] = [
     ("tests/data/scripts/figure-8.kvorum", "figure-8.kvorum"),
-    // It runs an included program, whose digest depends on the line endings of the checkout.
+    // This lesson runs a built-in program, whose digest depends on the checkout's line endings.
     ("content/lessons/paxos.kvorum", "paxos.kvorum"),
     ("content/counterexamples/step-down.kvorum", "step-down.kvorum"),
     ("content/programs/raft.js", "crlf/raft.js"),
@@ -70,7 +70,7 @@ const COPIED: [(&str, &str); 10] = [
     ("tests/library/readers/samples/etcd-json-2.log", "crlf/etcd-2.log"),
     ("tests/library/readers/samples/etcd-json-3.log", "crlf/etcd-3.log"),
     ("xtask/src/tasks/windows/answers.txt", "answers/class.txt"),
-    // The server accepts the page's source, so no page has to be built.
+    // The server accepts the app's source files, so we don't have to build the app.
     ("index.html", "page/index.html"),
     ("styles/base.css", "page/styles/base.css"),
 ];
@@ -79,21 +79,26 @@ const COPIED: [(&str, &str); 10] = [
 const SCRIPT: &str =
     "\u{feff}cluster 3 seed 7\nwait leader\nset city \"São Paulo\"\nexpect answer ok\n";
 
-/// Each call passes through a built-in function, and so uses the native stack.
-const RECURSIVE: &str = "({ start() { const f = () => [1].forEach(f); f(); } })";
+/// A program that recurses forever. Each call goes through a built-in function, so it uses the
+/// native stack.
+const RECURSIVE_PROGRAM: &str = "({ start() { const f = () => [1].forEach(f); f(); } })";
 
-/// Fills a working folder. The files below `crlf/` get the line endings of Windows.
+/// Writes the input files to a working folder. Those in `crlf/` get Windows line endings.
 pub(super) fn write_inputs(root: &Path, folder: &Path) -> Result<()> {
     let write = |name: &str, text: &str| {
         let file = folder.join(name);
-        let ending = if name.starts_with("crlf/") { "\r\n" } else { "\n" };
-        file.parent().map_or(Ok(()), fs::create_dir_all)?;
-        fs::write(file, text.replace('\n', ending))
+        let line_ending = if name.starts_with("crlf/") { "\r\n" } else { "\n" };
+        if let Some(parent) = file.parent() {
+            fs::create_dir_all(parent)?;
+        }
+        fs::write(file, text.replace('\n', line_ending))
     };
-    for (source, name) in COPIED {
-        let text = fs::read_to_string(root.join(source));
-        write(name, &text.with_context(|| format!("Couldn't read {source}."))?)?;
+
+    for (source, name) in COPIED_FILES {
+        let text = fs::read_to_string(root.join(source))
+            .with_context(|| format!("Couldn't read {source}."))?;
+        write(name, &text)?;
     }
     write("crlf/Grüße.kvorum", SCRIPT)?;
-    Ok(write("recursive.js", RECURSIVE)?)
+    Ok(write("recursive.js", RECURSIVE_PROGRAM)?)
 }
