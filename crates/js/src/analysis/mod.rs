@@ -1,8 +1,8 @@
-//! Static analysis and instrumentation of a program's source, before any of it runs.
+//! Checks and instruments a program's source before any of it runs. Start at `read`.
 //!
-//! A program is one object in parentheses, or one class (`class.rs`). Constants and functions may
-//! surround it, but nothing that could keep state between steps, or run before a node starts
-//! (`top_level.rs`). Some features of JavaScript are forbidden everywhere (`forbidden.rs`).
+//! A program is either one object in parentheses or one class (`class.rs`). It can also declare
+//! constants and functions, but nothing that could keep state between steps or run before a node
+//! starts (`top_level.rs`). Some JavaScript features are forbidden everywhere (`forbidden.rs`).
 
 mod class;
 mod concatenation;
@@ -23,13 +23,12 @@ use boa_engine::interner::{Interner, ToInternedString};
 use boa_engine::parser::{Error, Parser};
 use kvorum_program::Failure;
 
-use self::forbidden::Rules;
+use self::forbidden::FeatureChecker;
 
 pub(crate) use self::concatenation::{JOINED, restore};
 pub(crate) use self::probes::{InstrumentedSource, NOTE, Probe, trace, trace_branches};
 pub(crate) use self::sites::{BEGIN, END, mark_sites};
 
-/// The maximum size of a source, in bytes.
 const MAX_SOURCE_BYTES: usize = 200_000;
 
 /// The result of analyzing a program's source.
@@ -39,15 +38,15 @@ pub(crate) struct Outline {
     pub(crate) text: Rc<str>,
     /// Whether the text evaluates to a class instead of an object.
     pub(crate) is_class: bool,
-    /// The names of its constants.
+    /// The names of the top-level constants.
     pub(crate) constants: Vec<String>,
-    /// Whether the long lists of a memory may be frozen between two steps. Only a program that
+    /// Whether long arrays in a node's memory may be frozen between steps. Only a program that
     /// catches errors could notice.
     pub(crate) caches_lists: bool,
-    /// A mistake that keeps a new program from starting. Recorded runs with it still play.
+    /// A mistake that keeps a new program from starting, but doesn't stop a recorded run from
+    /// being replayed.
     pub(crate) flaw: Option<Failure>,
-    /// Where its functions begin.
-    functions: Vec<Place>,
+    function_starts: Vec<Place>,
 }
 
 /// A line and a column, counted from 1.
@@ -58,86 +57,117 @@ type CheckResult = ControlFlow<Failure>;
 impl Outline {
     /// Whether a position is missing or only points to the start of a function.
     pub(crate) fn is_vague(&self, place: Option<Place>) -> bool {
-        place.is_none_or(|place| self.functions.contains(&place))
+        place.is_none_or(|place| self.function_starts.contains(&place))
     }
 }
 
-/// Parses, checks and instruments a program.
+/// Parses, checks, and instruments a program, or returns the first reason to reject it.
 pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
     if text.len() > MAX_SOURCE_BYTES {
         return Err(at(None, "the program is longer than 200 KB"));
     }
-    if let Some(place) = syntax::too_deep(text) {
+    if let Some(place) = syntax::find_excessive_nesting(text) {
         return Err(at(Some(place), "brackets are nested more than 100 levels deep"));
     }
+
     let mut interner = Interner::default();
     let script = parse(text, &mut interner).map_err(|error| syntax::explain(text, &error))?;
-    let mut rules = Rules::default();
-    if let ControlFlow::Break(failure) = rules.check(&script) {
-        return Err(failure);
-    }
+    let mut features = FeatureChecker::default();
+    into_result(features.check(&script))?;
     let constants = top_level::check(&script, &interner)?;
-    let measured = concatenation::measured(text, &script, &interner);
-    // The engine's positions are not always right. Use the instrumented source only if it parses to
-    // the same program.
-    let written = script.to_interned_string(&interner);
-    let same = parse(&measured, &mut interner).ok().filter(|script| {
-        script.to_interned_string(&interner).replace(&format!("{JOINED} = "), "") == written
-    });
-    let text = same.map_or(text, |script| {
-        // The insertions may have shifted the columns of functions.
-        rules = Rules::default();
-        let _ = rules.check(&script);
-        &measured
-    });
-    let class = class::of(&script).map(|class| interner.resolve_expect(class.name().sym()));
+
+    // Boa's positions aren't always right, so an insertion can land in the wrong place. If that
+    // happens, run the original source.
+    let instrumented = concatenation::instrument(text, &script, &interner);
+    let mut runnable_text = text;
+    if let Some(reparsed) = parse_if_equivalent(&instrumented, &script, &mut interner) {
+        runnable_text = instrumented.as_str();
+
+        // Find the functions again, because the insertions may have shifted their columns.
+        features = FeatureChecker::default();
+        let _ = features.check(&reparsed);
+    }
+
+    // A class declaration has no value, so append the name to make the script evaluate to it.
+    let class = class::find(&script);
+    let text: Rc<str> = match class {
+        Some(class) => {
+            let name = interner.resolve_expect(class.name().sym());
+            format!("{runnable_text}\n;{name}").into()
+        }
+        None => runnable_text.into(),
+    };
+
     Ok(Outline {
         is_class: class.is_some(),
-        text: class.map_or_else(|| text.into(), |name| format!("{text}\n;{name}").into()),
+        text,
         constants,
-        flaw: redeclarations::declared_twice(&script, &interner),
-        caches_lists: !rules.catches,
-        functions: rules.functions,
+        flaw: redeclarations::find_first(&script, &interner),
+        caches_lists: !features.has_try,
+        function_starts: features.function_starts,
     })
 }
 
+/// Parses an instrumented source, provided that it differs from `original` only by the assignments
+/// that `concatenation.rs` inserts.
+fn parse_if_equivalent(
+    instrumented: &str,
+    original: &Script,
+    interner: &mut Interner,
+) -> Option<Script> {
+    let expected = original.to_interned_string(interner);
+    let script = parse(instrumented, interner).ok()?;
+    let actual = script.to_interned_string(interner).replace(&format!("{JOINED} = "), "");
+    if actual == expected { Some(script) } else { None }
+}
+
+/// Parses a script in strict mode.
 fn parse(text: &str, interner: &mut Interner) -> Result<Script, Error> {
     let mut parser = Parser::new(Source::from_bytes(text));
     parser.set_strict();
     parser.parse_script(&Scope::new_global(), interner)
 }
 
-fn place(position: Position) -> Place {
+fn place_of(position: Position) -> Place {
     (position.line_number(), position.column_number())
 }
 
 /// Converts a line or column, which counts from 1, to an index.
-pub(crate) fn index(from_one: u32) -> usize {
-    (from_one as usize).saturating_sub(1)
+pub(crate) fn index(line_or_column: u32) -> usize {
+    (line_or_column as usize).saturating_sub(1)
 }
 
-fn at_span(span: Span, why: &str) -> Failure {
-    at(Some(place(span.start())), why)
+fn failure_at_span(span: Span, why: &str) -> Failure {
+    at(Some(place_of(span.start())), why)
 }
 
-fn refuse(span: Span, why: &str) -> CheckResult {
-    ControlFlow::Break(at_span(span, why))
+fn into_result(result: CheckResult) -> Result<(), Failure> {
+    match result {
+        ControlFlow::Continue(()) => Ok(()),
+        ControlFlow::Break(failure) => Err(failure),
+    }
+}
+
+/// Stops a visitor with a failure that points to the start of `span`.
+fn reject(span: Span, why: &str) -> CheckResult {
+    ControlFlow::Break(failure_at_span(span, why))
 }
 
 pub(crate) fn at(place: Option<Place>, why: impl Into<std::sync::Arc<str>>) -> Failure {
     Failure { place, why: why.into() }
 }
 
-/// The program's source does not evaluate to an object.
+/// The failure for a source that doesn't evaluate to an object.
 pub(crate) fn no_object() -> Failure {
     at(None, "the program must end with an object in parentheses: ({ start(node) { … } })")
 }
 
-/// The line and column of a byte offset, counted from 1.
-pub(crate) fn position(text: &str, start: usize) -> Place {
-    let before = &text[..start];
-    let line = before.matches('\n').count();
-    let column = before.rsplit('\n').next().unwrap_or_default().chars().count();
-    let from_one = |count: usize| u32::try_from(count + 1).unwrap_or(u32::MAX);
-    (from_one(line), from_one(column))
+/// Converts a byte offset in `text` to a line and a column.
+pub(crate) fn position(text: &str, offset: usize) -> Place {
+    let before = &text[..offset];
+    let line_index = before.matches('\n').count();
+    let column_index = before.rsplit('\n').next().unwrap_or_default().chars().count();
+
+    let one_based = |index: usize| u32::try_from(index + 1).unwrap_or(u32::MAX);
+    (one_based(line_index), one_based(column_index))
 }

@@ -1,11 +1,15 @@
-//! Finds the outermost expressions of a program's functions, and instruments them so that a step
-//! can list its evaluations.
+//! Finds a program's *sites*, and instruments them so that a step can list what it evaluated.
+//!
+//! A site is an outermost expression in a function, such as the condition of an `if` or the value
+//! of a declaration. For each one, we record the names that it reads and changes, and the
+//! conditions that decide whether it runs (its *guards*). A diagnosis uses these facts to trace a
+//! failure back to a line.
 //!
 //! # Design
 //!
-//! Each such *site* gets the prefix ` $begin(7)?0:$end=`. The function `$begin` returns nothing,
-//! and `$end` is a setter (`machine/tracing/evaluations.rs`). So the expression keeps its value,
-//! and both ends are reported although the engine's spans tell only where it begins.
+//! Each site gets a prefix such as ` $begin(7)?0:$end=`. The function `$begin` returns nothing, and
+//! `$end` is a setter (`machine/tracing/evaluations.rs`). That way, the expression keeps its value
+//! and both of its ends are reported, even though Boa's spans only tell us where it starts.
 
 use std::mem;
 use std::ops::ControlFlow;
@@ -26,7 +30,7 @@ use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::interner::{Interner, Sym};
 use kvorum_program::{Site, SiteKind};
 
-use super::probes::{insert, start};
+use super::probes::{insert_snippets, start_of};
 use super::{JOINED, Place, parse};
 
 /// The names of the function and the setter that report an evaluation.
@@ -34,41 +38,48 @@ pub(crate) const BEGIN: &str = "$begin";
 pub(crate) const END: &str = "$end";
 
 /// The built-in methods that change their collection.
-const MUTATORS: [&str; 11] =
+const MUTATING_METHODS: [&str; 11] =
     ["push", "pop", "shift", "unshift", "splice", "sort", "fill", "set", "add", "delete", "clear"];
 
-/// The most sites of a helper, such as `isMajority` or `termAt`.
+/// A function with more sites than this is too long to count as a helper.
 const MAX_HELPER_SITES: usize = 5;
 
-/// The instrumented source, and its sites.
+/// Returns the instrumented source and its sites, or `None` if the source doesn't parse.
 pub(crate) fn mark_sites(text: &str) -> Option<(String, Vec<Site>)> {
     let mut interner = Interner::default();
     let script = parse(text, &mut interner).ok()?;
     let mut finder = SiteFinder {
         interner: &interner,
         sites: Vec::new(),
-        added: Vec::new(),
+        insertions: Vec::new(),
         function_names: Vec::new(),
-        next_function: None,
+        next_function_name: None,
         scope: Scope::default(),
     };
+
     // This visitor never breaks.
     let _ = script.visit_with(&mut finder);
     mark_helpers(&mut finder.sites, &finder.function_names);
-    Some((insert(text, finder.added), finder.sites))
+    Some((insert_snippets(text, finder.insertions), finder.sites))
 }
 
+/// Marks the sites in helpers, which are short functions that several other sites use, such as
+/// `isMajority` or `termAt`.
 fn mark_helpers(sites: &mut [Site], function_names: &[Option<String>]) {
     for (function, name) in function_names.iter().enumerate() {
         let Some(name) = name else { continue };
         let is_inside = |site: &Site| site.functions.contains(&function);
-        let uses = |site: &&Site| site.variables.contains(name) || site.fields.contains(name);
-        let size = sites.iter().filter(|site| is_inside(site)).count();
-        let users = sites.iter().filter(|site| !is_inside(site)).filter(uses).count();
-        // The site that declares a local function mentions its name, but is no user.
+        let mentions = |site: &&Site| site.variables.contains(name) || site.fields.contains(name);
+
+        let site_count = sites.iter().filter(|site| is_inside(site)).count();
+        let outside_mentions =
+            sites.iter().filter(|site| !is_inside(site)).filter(mentions).count();
+        // The site that declares a local function mentions its name without using it.
         let declarations =
-            sites.iter().filter(uses).filter(|site| site.assigns.contains(name)).count();
-        if size <= MAX_HELPER_SITES && users > 1 + declarations {
+            sites.iter().filter(mentions).filter(|site| site.assigns.contains(name)).count();
+        let has_several_users = outside_mentions > 1 + declarations;
+
+        if site_count <= MAX_HELPER_SITES && has_several_users {
             for site in sites.iter_mut().filter(|site| is_inside(site)) {
                 site.is_in_helper = true;
             }
@@ -79,300 +90,361 @@ fn mark_helpers(sites: &mut [Site], function_names: &[Option<String>]) {
 struct SiteFinder<'i> {
     interner: &'i Interner,
     sites: Vec<Site>,
-    added: Vec<(Place, String)>,
-    /// By the numbers of the functions. A callback has no name.
+    insertions: Vec<(Place, String)>,
+    /// Indexed by function number. A callback has no name.
     function_names: Vec<Option<String>>,
-    /// The name that a function has if its body comes next.
-    next_function: Option<Sym>,
+    /// The name that was just visited. If a function body comes next, this is the function's name.
+    next_function_name: Option<Sym>,
     scope: Scope,
 }
 
 /// The visitor's state within one function.
 #[derive(Default)]
 struct Scope {
+    /// The numbers of this function and the ones around it, outermost first.
     functions: Vec<usize>,
-    /// The site that is being visited.
-    site: Option<usize>,
+    current_site: Option<usize>,
+    /// The sites that decide whether the current statement runs.
     guards: Vec<usize>,
-    /// The number of `return`, `break`, `continue` and `throw` statements so far.
-    jumps: usize,
+    /// The number of `return`, `break`, `continue`, and `throw` statements so far.
+    jump_count: usize,
 }
 
-type Next = ControlFlow<()>;
+type Flow = ControlFlow<()>;
 
 impl SiteFinder<'_> {
-    /// Makes an expression a site, and returns its number. The top level has no sites.
-    fn add(&mut self, expression: &Expression, kind: SiteKind) -> Option<usize> {
+    /// Makes an expression a site and returns its ID, unless it's outside of all functions.
+    fn add_site(&mut self, expression: &Expression, kind: SiteKind) -> Option<usize> {
         if self.scope.functions.is_empty() {
+            // The expression may still contain functions.
             let _ = self.visit_expression(expression);
             return None;
         }
-        let (id, begin) = (self.sites.len(), start(expression));
-        let (functions, guards) = (self.scope.functions.clone(), self.scope.guards.clone());
-        let (first_line, last_line) = (begin.0, begin.0);
-        let site = Site { id, first_line, last_line, kind, functions, guards, ..Site::default() };
-        self.sites.push(site);
-        self.added.push((begin, format!(" {BEGIN}({id})?0:{END}=")));
-        self.within(Some(id), |finder| finder.visit_expression(expression));
+
+        let id = self.sites.len();
+        let (line, column) = start_of(expression);
+        self.sites.push(Site {
+            id,
+            first_line: line,
+            last_line: line,
+            kind,
+            functions: self.scope.functions.clone(),
+            guards: self.scope.guards.clone(),
+            ..Site::default()
+        });
+        self.insertions.push(((line, column), format!(" {BEGIN}({id})?0:{END}=")));
+
+        self.with_current_site(Some(id), |finder| finder.visit_expression(expression));
         Some(id)
     }
 
-    /// Gives a site the names that `visit` finds.
-    fn within(&mut self, site: Option<usize>, visit: impl FnOnce(&mut Self) -> Next) {
-        let outer = mem::replace(&mut self.scope.site, site);
+    /// Runs `visit`, and attributes the names that it finds to `site`.
+    fn with_current_site(&mut self, site: Option<usize>, visit: impl FnOnce(&mut Self) -> Flow) {
+        let outer_site = mem::replace(&mut self.scope.current_site, site);
         let _ = visit(self);
-        self.scope.site = outer;
+        self.scope.current_site = outer_site;
     }
 
-    /// Adds the value of a declaration, whose `binding` has the new variables.
-    fn declare(&mut self, binding: &impl VisitWith, value: &Expression) -> Option<usize> {
-        let id = self.add(value, SiteKind::Value)?;
-        let (read, keys) = (self.sites[id].variables.len(), self.sites[id].keys.len());
-        self.within(Some(id), |finder| binding.visit_with(finder));
+    /// Makes a declaration's value a site that assigns the variables in `binding`.
+    fn add_declaration(&mut self, binding: &impl VisitWith, value: &Expression) -> Option<usize> {
+        let id = self.add_site(value, SiteKind::Value)?;
+        let variables_in_value = self.sites[id].variables.len();
+        let keys_in_value = self.sites[id].keys.len();
+        self.with_current_site(Some(id), |finder| binding.visit_with(finder));
+
+        // The visitor records a binding as if it were an expression. In fact, its variables are
+        // being assigned, and the keys of a destructuring pattern are fields that are being read.
         let site = &mut self.sites[id];
-        site.assigns.extend(site.variables.drain(read..));
-        // The keys of a pattern are fields that it reads.
-        site.fields.extend(site.keys.drain(keys..));
+        site.assigns.extend(site.variables.drain(variables_in_value..));
+        site.fields.extend(site.keys.drain(keys_in_value..));
         Some(id)
     }
 
-    /// Visits the statements that a site controls. If they can jump, it also guards the rest of the
-    /// function.
-    fn guarded<'s>(&mut self, guard: Option<usize>, body: impl IntoIterator<Item = &'s Statement>) {
-        let (first, jumps) = (self.sites.len(), self.scope.jumps);
+    /// Visits the statements that the site `guard` controls, and records what they change.
+    fn visit_guarded<'s>(
+        &mut self,
+        guard: Option<usize>,
+        body: impl IntoIterator<Item = &'s Statement>,
+    ) {
+        let first_body_site = self.sites.len();
+        let jumps_before = self.scope.jump_count;
         self.scope.guards.extend(guard);
         for statement in body {
             let _ = self.visit_statement(statement);
         }
+
         let Some(guard) = guard else { return };
-        let inner = self.sites[first..].iter();
-        let changed = inner.flat_map(|site| site.assigns.iter().chain(&site.mutates));
-        self.sites[guard].controls = changed.cloned().collect();
-        if self.scope.jumps == jumps {
-            self.scope.guards.retain(|own| *own != guard);
+        let body_sites = self.sites[first_body_site..].iter();
+        let changed_names = body_sites.flat_map(|site| site.assigns.iter().chain(&site.mutates));
+        self.sites[guard].controls = changed_names.cloned().collect();
+
+        // A body that can jump, as in `if (isOld) return;`, also guards the rest of the function.
+        let can_jump = self.scope.jump_count > jumps_before;
+        if !can_jump {
+            self.scope.guards.retain(|id| *id != guard);
         }
     }
 
-    fn site(&mut self) -> Option<&mut Site> {
-        self.sites.get_mut(self.scope.site?)
+    fn current_site(&mut self) -> Option<&mut Site> {
+        self.sites.get_mut(self.scope.current_site?)
     }
 
-    fn name(&self, symbol: Sym) -> String {
+    fn resolve(&self, symbol: Sym) -> String {
         self.interner.resolve_expect(symbol).to_string()
     }
 
-    /// Adds a name to a list of the current site, which then reaches at least to the name's line.
-    fn note(&mut self, list: fn(&mut Site) -> &mut Vec<String>, name: Identifier) {
-        let (line, name) = (name.span().start().line_number(), self.name(name.sym()));
-        if let Some(site) = self.site().filter(|_| name != JOINED) {
-            (site.first_line, site.last_line) =
-                (site.first_line.min(line), site.last_line.max(line));
-            list(site).push(name);
+    /// Adds a name to one of the current site's lists, and extends the site to the name's line.
+    fn record_name(&mut self, list: fn(&mut Site) -> &mut Vec<String>, identifier: Identifier) {
+        let name = self.resolve(identifier.sym());
+        // This name comes from our own instrumentation, not from the user.
+        if name == JOINED {
+            return;
         }
+
+        let Some(site) = self.current_site() else { return };
+        let line = identifier.span().start().line_number();
+        site.first_line = site.first_line.min(line);
+        site.last_line = site.last_line.max(line);
+        list(site).push(name);
     }
 
-    /// The last name in a chain of fields and elements, apart from `length`.
-    fn last_name(&self, access: &PropertyAccess) -> Option<Identifier> {
+    /// Returns the last name in a property access, ignoring indexes and `length`. For example, it's
+    /// `log` in both `this.log[0]` and `this.log.length`.
+    fn last_name_in_access(&self, access: &PropertyAccess) -> Option<Identifier> {
         let PropertyAccess::Simple(access) = access else { return None };
         match access.field() {
-            PropertyAccessField::Const(name) if self.name(name.sym()) != "length" => Some(*name),
-            _ => self.name_of(access.target()),
+            PropertyAccessField::Const(name) if self.resolve(name.sym()) != "length" => Some(*name),
+            _ => self.last_name(access.target()),
         }
     }
 
-    fn name_of(&self, expression: &Expression) -> Option<Identifier> {
+    /// Returns the name of a variable, or the last name in a property access.
+    fn last_name(&self, expression: &Expression) -> Option<Identifier> {
         match expression {
             Expression::Identifier(name) => Some(*name),
-            Expression::PropertyAccess(access) => self.last_name(access),
+            Expression::PropertyAccess(access) => self.last_name_in_access(access),
             _ => None,
         }
     }
 
-    /// Notes what the outermost operator of an expression changes.
-    fn note_change(&mut self, expression: &Expression) -> Option<()> {
-        let (variable, access) = match expression {
+    /// Records the variable, field, or collection that an expression's outermost operator changes.
+    fn record_change(&mut self, expression: &Expression) {
+        match expression {
             Expression::Assign(assign) => match assign.lhs() {
-                AssignTarget::Identifier(name) => (Some(*name), None),
-                AssignTarget::Access(access) => (None, Some(access)),
-                AssignTarget::Pattern(_) => return None,
+                AssignTarget::Identifier(name) => self.record_name(|site| &mut site.assigns, *name),
+                AssignTarget::Access(access) => self.record_field_change(access),
+                AssignTarget::Pattern(_) => {}
             },
             Expression::Update(update) => match update.target() {
-                UpdateTarget::Identifier(name) => (Some(*name), None),
-                UpdateTarget::PropertyAccess(access) => (None, Some(access)),
+                UpdateTarget::Identifier(name) => self.record_name(|site| &mut site.assigns, *name),
+                UpdateTarget::PropertyAccess(access) => self.record_field_change(access),
             },
-            Expression::Unary(unary) if unary.op() == UnaryOp::Delete => match unary.target() {
-                Expression::PropertyAccess(access) => (None, Some(access)),
-                _ => return None,
-            },
-            Expression::Call(call) => {
-                let Expression::PropertyAccess(PropertyAccess::Simple(method)) = call.function()
-                else {
-                    return None;
-                };
-                let name = self.name(self.name_of(call.function())?.sym());
-                let collection = self.name_of(method.target());
-                let collection = collection.filter(|_| MUTATORS.contains(&name.as_str()))?;
-                self.note(|site| &mut site.mutates, collection);
-                return Some(());
+            Expression::Unary(unary) if unary.op() == UnaryOp::Delete => {
+                if let Expression::PropertyAccess(access) = unary.target() {
+                    self.record_field_change(access);
+                }
             }
-            _ => return None,
-        };
-        match variable {
-            Some(name) => self.note(|site| &mut site.assigns, name),
-            None => self.note(|site| &mut site.mutates, self.last_name(access?)?),
+            Expression::Call(call) => {
+                if let Some(collection) = self.mutated_collection(call.function()) {
+                    self.record_name(|site| &mut site.mutates, collection);
+                }
+            }
+            _ => {}
         }
-        Some(())
+    }
+
+    fn record_field_change(&mut self, access: &PropertyAccess) {
+        if let Some(field) = self.last_name_in_access(access) {
+            self.record_name(|site| &mut site.mutates, field);
+        }
+    }
+
+    /// Returns the collection that calling `callee` changes, such as `log` for `this.log.push`.
+    fn mutated_collection(&self, callee: &Expression) -> Option<Identifier> {
+        let Expression::PropertyAccess(PropertyAccess::Simple(access)) = callee else {
+            return None;
+        };
+        let method = self.resolve(self.last_name(callee)?.sym());
+        if !MUTATING_METHODS.contains(&method.as_str()) {
+            return None;
+        }
+        self.last_name(access.target())
+    }
+
+    /// Whether `callee` is a function that compares its arguments, such as `Math.min`.
+    fn is_comparing_function(&self, callee: &Expression) -> bool {
+        let name = self.last_name(callee).map(|name| self.resolve(name.sym()));
+        matches!(name.as_deref(), Some("min" | "max" | "has" | "includes"))
     }
 }
 
 impl<'ast> Visitor<'ast> for SiteFinder<'_> {
     type BreakTy = ();
 
-    fn visit_function_body(&mut self, node: &'ast FunctionBody) -> Next {
-        let functions = [&self.scope.functions[..], &[self.function_names.len()]].concat();
-        let name = self.next_function.take().map(|name| self.name(name));
+    /// Gives the function a number, and visits its body in a new scope.
+    fn visit_function_body(&mut self, node: &'ast FunctionBody) -> Flow {
+        let mut functions = self.scope.functions.clone();
+        functions.push(self.function_names.len());
+        let name = self.next_function_name.take().map(|name| self.resolve(name));
         self.function_names.push(name);
-        let outer = mem::replace(&mut self.scope, Scope { functions, ..Scope::default() });
-        let next = node.visit_with(self);
-        self.scope = outer;
-        next
+
+        let outer_scope = mem::replace(&mut self.scope, Scope { functions, ..Scope::default() });
+        let flow = node.visit_with(self);
+        self.scope = outer_scope;
+        flow
     }
 
-    fn visit_formal_parameter_list(&mut self, _: &'ast FormalParameterList) -> Next {
-        Next::Continue(())
+    /// Skips parameters, which would otherwise be mistaken for the function's name.
+    fn visit_formal_parameter_list(&mut self, _: &'ast FormalParameterList) -> Flow {
+        Flow::Continue(())
     }
 
-    fn visit_statement(&mut self, node: &'ast Statement) -> Next {
+    /// Makes sites of a statement's expressions, and tracks which of them guard later statements.
+    fn visit_statement(&mut self, node: &'ast Statement) -> Flow {
         match node {
             // A literal may be the directive "use strict".
             Statement::Expression(Expression::Literal(_)) => {}
-            Statement::Expression(expression) => _ = self.add(expression, SiteKind::Action),
+            Statement::Expression(expression) => _ = self.add_site(expression, SiteKind::Action),
             Statement::Return(returned) => {
-                _ = returned.target().and_then(|value| self.add(value, SiteKind::Return));
-                self.scope.jumps += 1;
+                if let Some(value) = returned.target() {
+                    self.add_site(value, SiteKind::Return);
+                }
+                self.scope.jump_count += 1;
             }
             Statement::Break(_) | Statement::Continue(_) | Statement::Throw(_) => {
-                self.scope.jumps += 1;
+                self.scope.jump_count += 1;
             }
             Statement::If(branch) => {
-                let guard = self.add(branch.cond(), SiteKind::Condition);
-                self.guarded(guard, [branch.body()].into_iter().chain(branch.else_node()));
+                let guard = self.add_site(branch.cond(), SiteKind::Condition);
+                self.visit_guarded(guard, [branch.body()].into_iter().chain(branch.else_node()));
             }
             Statement::WhileLoop(while_loop) => {
-                // `while (true)` decides nothing.
-                let test = Some(while_loop.condition())
-                    .filter(|condition| !matches!(condition, Expression::Literal(_)));
-                let guard = test.and_then(|test| self.add(test, SiteKind::Condition));
-                self.guarded(guard, [while_loop.body()]);
+                let guard = match while_loop.condition() {
+                    // `while (true)` decides nothing.
+                    Expression::Literal(_) => None,
+                    condition => self.add_site(condition, SiteKind::Condition),
+                };
+                self.visit_guarded(guard, [while_loop.body()]);
             }
             Statement::ForLoop(for_loop) => {
-                for_loop.init().map_or(Next::Continue(()), |init| init.visit_with(self))?;
+                if let Some(init) = for_loop.init() {
+                    init.visit_with(self)?;
+                }
                 let guard =
-                    for_loop.condition().and_then(|test| self.add(test, SiteKind::Condition));
-                _ = for_loop.final_expr().and_then(|step| self.add(step, SiteKind::Action));
-                self.guarded(guard, [for_loop.body()]);
+                    for_loop.condition().and_then(|test| self.add_site(test, SiteKind::Condition));
+                if let Some(update) = for_loop.final_expr() {
+                    self.add_site(update, SiteKind::Action);
+                }
+                self.visit_guarded(guard, [for_loop.body()]);
             }
             Statement::ForOfLoop(for_of) => {
-                let guard = self.declare(for_of.initializer(), for_of.iterable());
-                self.guarded(guard, [for_of.body()]);
+                let guard = self.add_declaration(for_of.initializer(), for_of.iterable());
+                self.visit_guarded(guard, [for_of.body()]);
             }
             Statement::ForInLoop(for_in) => {
-                let guard = self.declare(for_in.initializer(), for_in.target());
-                self.guarded(guard, [for_in.body()]);
+                let guard = self.add_declaration(for_in.initializer(), for_in.target());
+                self.visit_guarded(guard, [for_in.body()]);
             }
             _ => return node.visit_with(self),
         }
-        Next::Continue(())
+        Flow::Continue(())
     }
 
-    fn visit_case(&mut self, node: &'ast Case) -> Next {
-        let first = self.sites.len();
+    /// Adds a string label, as in `case "vote":`, to the texts of every site under that label.
+    fn visit_case(&mut self, node: &'ast Case) -> Flow {
+        let first_body_site = self.sites.len();
         node.body().visit_with(self)?;
+
         if let Some(Expression::Literal(label)) = node.condition()
             && let LiteralKind::String(label) = label.kind()
         {
-            let label = self.name(*label);
-            let inner = self.sites[first..].iter_mut();
-            for site in inner {
+            let label = self.resolve(*label);
+            for site in &mut self.sites[first_body_site..] {
                 site.texts.push(label.clone());
             }
         }
-        Next::Continue(())
+        Flow::Continue(())
     }
 
-    fn visit_variable(&mut self, node: &'ast Variable) -> Next {
+    fn visit_variable(&mut self, node: &'ast Variable) -> Flow {
         let Some(value) = node.init() else { return node.visit_with(self) };
-        self.declare(node.binding(), value);
-        Next::Continue(())
+        self.add_declaration(node.binding(), value);
+        Flow::Continue(())
     }
 
-    fn visit_expression(&mut self, node: &'ast Expression) -> Next {
-        self.next_function = None;
-        self.note_change(node);
-        let (compares, computes) = match node {
-            Expression::Binary(binary) => (matches!(binary.op(), BinaryOp::Relational(_)), true),
-            Expression::Assign(assignment) => (false, assignment.op() != AssignOp::Assign),
-            Expression::Conditional(_) | Expression::Update(_) => (false, true),
-            Expression::Call(call) => {
-                let name = self.name_of(call.function()).map(|name| self.name(name.sym()));
-                let is_choice = matches!(name.as_deref(), Some("min" | "max" | "has" | "includes"));
-                (is_choice, is_choice)
-            }
-            _ => (false, false),
+    /// Records what an expression changes, and whether it compares or computes anything.
+    fn visit_expression(&mut self, node: &'ast Expression) -> Flow {
+        self.next_function_name = None;
+        self.record_change(node);
+
+        let compares = match node {
+            Expression::Binary(binary) => matches!(binary.op(), BinaryOp::Relational(_)),
+            Expression::Call(call) => self.is_comparing_function(call.function()),
+            _ => false,
         };
-        if let Some(site) = self.site() {
+        let computes = match node {
+            Expression::Binary(_) | Expression::Conditional(_) | Expression::Update(_) => true,
+            Expression::Assign(assignment) => assignment.op() != AssignOp::Assign,
+            _ => compares,
+        };
+        if let Some(site) = self.current_site() {
             site.compares |= compares;
             site.computes |= computes;
         }
+
         node.visit_with(self)
     }
 
-    fn visit_property_definition(&mut self, node: &'ast PropertyDefinition) -> Next {
-        let first_line = self.site().map(|site| site.first_line);
-        match node {
-            PropertyDefinition::Property(name, value)
-                if first_line.is_some_and(|line| line < start(value).0) =>
-            {
-                let field = self.add(value, SiteKind::Value);
-                self.within(field, |finder| finder.visit_property_name(name));
-                return Next::Continue(());
+    /// Visits a field of an object literal. A value that starts below the current site's first line
+    /// becomes a site of its own, so that it's reported with its own line.
+    fn visit_property_definition(&mut self, node: &'ast PropertyDefinition) -> Flow {
+        let first_line = self.current_site().map(|site| site.first_line);
+        if let PropertyDefinition::Property(name, value) = node {
+            let (value_line, _) = start_of(value);
+            if first_line.is_some_and(|first_line| first_line < value_line) {
+                let field_site = self.add_site(value, SiteKind::Value);
+                self.with_current_site(field_site, |finder| finder.visit_property_name(name));
+                return Flow::Continue(());
             }
-            PropertyDefinition::IdentifierReference(name) => {
-                self.note(|site| &mut site.keys, *name)
-            }
-            _ => {}
+        }
+
+        // In the shorthand `{ term }`, the variable's name is also a key.
+        if let PropertyDefinition::IdentifierReference(name) = node {
+            self.record_name(|site| &mut site.keys, *name);
         }
         node.visit_with(self)
     }
 
-    fn visit_property_name(&mut self, node: &'ast PropertyName) -> Next {
+    /// Records an object's key, which is also the name of the method that may follow it.
+    fn visit_property_name(&mut self, node: &'ast PropertyName) -> Flow {
         if let PropertyName::Literal(name) = node {
-            self.next_function = Some(name.sym());
-            self.note(|site| &mut site.keys, *name);
+            self.next_function_name = Some(name.sym());
+            self.record_name(|site| &mut site.keys, *name);
         }
         node.visit_with(self)
     }
 
-    fn visit_property_access_field(&mut self, node: &'ast PropertyAccessField) -> Next {
+    fn visit_property_access_field(&mut self, node: &'ast PropertyAccessField) -> Flow {
         if let PropertyAccessField::Const(name) = node {
-            self.note(|site| &mut site.fields, *name);
+            self.record_name(|site| &mut site.fields, *name);
         }
         node.visit_with(self)
     }
 
-    fn visit_identifier(&mut self, node: &'ast Identifier) -> Next {
-        self.next_function = Some(node.sym());
-        self.note(|site| &mut site.variables, *node);
-        Next::Continue(())
+    /// Records a variable, which is also the name of the function that may follow it.
+    fn visit_identifier(&mut self, node: &'ast Identifier) -> Flow {
+        self.next_function_name = Some(node.sym());
+        self.record_name(|site| &mut site.variables, *node);
+        Flow::Continue(())
     }
 
-    fn visit_literal(&mut self, node: &'ast Literal) -> Next {
+    fn visit_literal(&mut self, node: &'ast Literal) -> Flow {
         if let LiteralKind::String(text) = node.kind() {
-            let text = self.name(*text);
-            if let Some(site) = self.site() {
+            let text = self.resolve(*text);
+            if let Some(site) = self.current_site() {
                 site.texts.push(text);
             }
         }
-        Next::Continue(())
+        Flow::Continue(())
     }
 }

@@ -1,119 +1,122 @@
 //! Explains syntax errors, and recognizes the most common mistakes behind them.
 
-use std::mem;
+use std::iter::Peekable;
+use std::str::CharIndices;
 
 use boa_engine::interner::Interner;
 use boa_engine::parser::Error;
 use boa_engine::parser::lexer::error::Error as LexError;
 use kvorum_program::Failure;
 
-use super::{Place, index, parse, place};
-use crate::analysis::{at, position};
+use super::{Place, at, index, parse, place_of, position};
 
-/// The maximum nesting depth of brackets: the parser recurses for each level.
+/// The parser recurses for each level of brackets, so their depth must be limited.
 const MAX_BRACKET_DEPTH: usize = 100;
 
+/// Turns a parser error into a failure that tells the user what to fix.
 pub(super) fn explain(text: &str, error: &Error) -> Failure {
-    if let Some(failure) = exported(text).or_else(|| bare_object(text)) {
+    if let Some(failure) = detect_module_syntax(text).or_else(|| detect_bare_object(text)) {
         return failure;
     }
-    let (at_place, why) = match error {
+
+    let (place, why) = match error {
         Error::Expected { expected, found, span, .. } => {
-            let quoted: Vec<String> = expected.iter().map(|token| quote(token)).collect();
+            let expected: Vec<String> = expected.iter().map(|token| quote(token)).collect();
             let found = quote(found);
-            let start = place(span.start());
-            let missing = match (quoted.iter().any(|token| token == "`,`"), unclosed(text, start)) {
-                (false, _) => quoted.join(" or "),
-                (true, Some(closing)) if found == "`;`" || found == "`}`" => closing.to_string(),
-                (true, Some(closing)) => format!("a comma or {closing}"),
-                (true, None) => "a comma".to_string(),
-            };
-            (Some(start), format!("{missing} is missing before {found}"))
+            let place = place_of(span.start());
+            let missing = describe_missing(&expected, &found, pending_closer(text, place));
+            (Some(place), format!("{missing} is missing before {found}"))
         }
         Error::Unexpected { found, span, .. } => (
-            Some(place(span.start())),
+            Some(place_of(span.start())),
             format!("{} is unexpected here: check the brackets before it", quote(found)),
         ),
-        Error::AbruptEnd => match brackets(text).last() {
-            Some((bracket, start)) => {
-                (Some(position(text, *start)), format!("this `{bracket}` is never closed"))
+        Error::AbruptEnd => match open_brackets(text).last() {
+            Some((bracket, offset)) => {
+                (Some(position(text, *offset)), format!("this `{bracket}` is never closed"))
             }
             None => (None, "the program is incomplete".to_owned()),
         },
         Error::Lex { err: LexError::Syntax(why, position) } => {
-            (Some(place(*position)), why.to_string())
+            (Some(place_of(*position)), why.to_string())
         }
-        Error::General { message, position } => (Some(place(*position)), message.to_string()),
+        Error::General { message, position } => (Some(place_of(*position)), message.to_string()),
         other => (None, other.to_string()),
     };
-    at(at_place, why)
+    at(place, why)
 }
 
-/// The closing `)` or `]` of the innermost bracket that is open at a position.
-fn unclosed(text: &str, (line, column): Place) -> Option<&'static str> {
+/// Describes the token that's missing before `found`. Where the parser expects a comma, the user
+/// may instead have forgotten `closer`, the bracket that ends the list. All tokens are quoted.
+fn describe_missing(expected: &[String], found: &str, closer: Option<&str>) -> String {
+    let expects_comma = expected.iter().any(|token| token == "`,`");
+    if !expects_comma {
+        return expected.join(" or ");
+    }
+
+    match closer {
+        Some(closer) if found == "`;`" || found == "`}`" => closer.to_string(),
+        Some(closer) => format!("a comma or {closer}"),
+        None => "a comma".to_string(),
+    }
+}
+
+/// Returns the quoted `)` or `]` that would close the innermost bracket that's open at a position.
+fn pending_closer(text: &str, (line, column): Place) -> Option<&'static str> {
     let mut lines = text.split_inclusive('\n');
-    let mut before: String = lines.by_ref().take(index(line)).collect();
-    before.extend(lines.next()?.chars().take(index(column)));
-    match brackets(&before).last()? {
+    let mut text_before: String = lines.by_ref().take(index(line)).collect();
+    text_before.extend(lines.next()?.chars().take(index(column)));
+
+    match open_brackets(&text_before).last()? {
         ('(', _) => Some("`)`"),
         ('[', _) => Some("`]`"),
         _ => None,
     }
 }
 
-/// `` `{` ``, without the quotes that the parser may have put.
+/// Puts a token in backticks, replacing any single quotes that the parser added.
 fn quote(token: &str) -> String {
     format!("`{}`", token.trim_matches('\''))
 }
 
 /// Detects `import` and `export`, as in `export default { … }`.
-fn exported(text: &str) -> Option<Failure> {
-    let start =
+fn detect_module_syntax(text: &str) -> Option<Failure> {
+    let line_index =
         text.lines().position(|line| line.starts_with("export ") || line.starts_with("import "))?;
-    let line = u32::try_from(start + 1).ok()?;
+    let line = u32::try_from(line_index + 1).ok()?;
     let why = "`import` and `export` aren't supported: write one file with an object in \
          parentheses, ({ … })";
     Some(at(Some((line, 1)), why))
 }
 
-/// `{ … }` instead of `({ … })`, if that is all that is wrong.
-fn bare_object(text: &str) -> Option<Failure> {
+/// Detects a program that's written as `{ … }` instead of `({ … })`, if that's its only mistake.
+fn detect_bare_object(text: &str) -> Option<Failure> {
     let start = if text.starts_with('{') { 0 } else { text.find("\n{")? + 1 };
     let (before, object) = text.split_at(start);
     let object = object.trim_end().trim_end_matches(';');
-    parse(&format!("{before}({object}\n)"), &mut Interner::default()).ok()?;
+
+    let with_parentheses = format!("{before}({object}\n)");
+    parse(&with_parentheses, &mut Interner::default()).ok()?;
     Some(at(Some(position(text, start)), "the object needs parentheses around it: ({ … })"))
 }
 
-/// The position at which brackets exceed the depth limit.
-pub(super) fn too_deep(text: &str) -> Option<Place> {
-    brackets(text).get(MAX_BRACKET_DEPTH).map(|(_, start)| position(text, *start))
+/// Returns the position of the first bracket that exceeds the depth limit.
+pub(super) fn find_excessive_nesting(text: &str) -> Option<Place> {
+    open_brackets(text).get(MAX_BRACKET_DEPTH).map(|(_, offset)| position(text, *offset))
 }
 
-/// The brackets that are open at the end of the text, or where it exceeds the depth limit.
-fn brackets(text: &str) -> Vec<(char, usize)> {
+/// Returns the brackets that are still open at the end of the text, outermost first, with their
+/// byte offsets. It skips comments and strings, and stops as soon as the depth limit is exceeded.
+fn open_brackets(text: &str) -> Vec<(char, usize)> {
     let mut open = Vec::new();
-    let mut rest = text.char_indices().peekable();
-    while let Some((start, letter)) = rest.next() {
-        match letter {
-            '(' | '[' | '{' => open.push((letter, start)),
+    let mut chars = text.char_indices().peekable();
+    while let Some((offset, character)) = chars.next() {
+        match character {
+            '(' | '[' | '{' => open.push((character, offset)),
             ')' | ']' | '}' => _ = open.pop(),
-            '/' if rest.next_if(|(_, next)| *next == '/').is_some() => {
-                while rest.next_if(|(_, next)| *next != '\n').is_some() {}
-            }
-            '/' if rest.next_if(|(_, next)| *next == '*').is_some() => {
-                let mut last = ' ';
-                rest.find(|(_, next)| (mem::replace(&mut last, *next), *next) == ('*', '/'));
-            }
-            '"' | '\'' | '`' => {
-                while let Some((_, next)) = rest.next() {
-                    if next == '\\' {
-                        rest.next();
-                    } else if next == letter {
-                        break;
-                    }
-                }
-            }
+            '/' if eat(&mut chars, '/') => skip_to_line_end(&mut chars),
+            '/' if eat(&mut chars, '*') => skip_block_comment(&mut chars),
+            '"' | '\'' | '`' => skip_string(&mut chars, character),
             _ => {}
         }
         if open.len() > MAX_BRACKET_DEPTH {
@@ -121,4 +124,33 @@ fn brackets(text: &str) -> Vec<(char, usize)> {
         }
     }
     open
+}
+
+type Chars<'a> = Peekable<CharIndices<'a>>;
+
+/// Consumes the next character if it's the expected one, and returns whether it was.
+fn eat(chars: &mut Chars<'_>, expected: char) -> bool {
+    chars.next_if(|(_, next)| *next == expected).is_some()
+}
+
+fn skip_to_line_end(chars: &mut Chars<'_>) {
+    while chars.next_if(|(_, next)| *next != '\n').is_some() {}
+}
+
+fn skip_block_comment(chars: &mut Chars<'_>) {
+    while let Some((_, character)) = chars.next() {
+        if character == '*' && eat(chars, '/') {
+            return;
+        }
+    }
+}
+
+fn skip_string(chars: &mut Chars<'_>, closing_quote: char) {
+    while let Some((_, character)) = chars.next() {
+        if character == '\\' {
+            chars.next();
+        } else if character == closing_quote {
+            return;
+        }
+    }
 }

@@ -1,5 +1,5 @@
-//! Checks the code outside of functions. It runs once for many nodes and steps, so it may neither
-//! call the program's own functions nor create anything stateful.
+//! Checks the code outside of functions. That code runs once for many nodes and steps, so it may
+//! neither call the program's own functions nor create anything that holds state.
 
 use std::ops::ControlFlow;
 
@@ -17,68 +17,93 @@ use boa_engine::ast::{Script, Spanned, Statement, StatementListItem};
 use boa_engine::interner::Interner;
 use kvorum_program::Failure;
 
-use super::forbidden::CLASS;
-use super::{CheckResult, at_span, class, place, refuse};
-use crate::analysis::{at, no_object};
+use super::forbidden::EXTRA_CLASS;
+use super::{CheckResult, at, class, failure_at_span, into_result, no_object, place_of, reject};
 
-const OUTSIDE: &str =
+const NOT_ALLOWED_AT_TOP_LEVEL: &str =
     "only constants and functions are allowed outside the program's object, ({ … })";
 
-const RUNS: &str = "this call can't run before the node starts: move it into `start`, or replace \
-     it with its result";
+const CALL_BEFORE_START: &str = "this call can't run before the node starts: move it into \
+     `start`, or replace it with its result";
 
-/// Checks the top-level statements. Returns the names of the constants.
+/// Checks that the script consists of exactly one object or class, along with any constants and
+/// functions. Returns the names of the constants.
 pub(super) fn check(script: &Script, interner: &Interner) -> Result<Vec<String>, Failure> {
-    let (mut constants, mut objects) = (Vec::new(), 0);
-    let class = class::of(script);
-    class.map_or(Ok(()), |class| class::check(class, script))?;
-    for item in script.statements().statements() {
-        let checked = match item {
-            StatementListItem::Declaration(declaration) => match &**declaration {
-                Declaration::Lexical(declaration @ LexicalDeclaration::Const(_)) => {
-                    let names = bound_names(declaration).into_iter();
-                    constants.extend(names.map(|name| interner.resolve_expect(name).to_string()));
-                    declaration.visit_with(&mut TopLevelChecker { interner, in_program: false })
-                }
-                Declaration::FunctionDeclaration(_)
-                | Declaration::GeneratorDeclaration(_)
-                | Declaration::ClassDeclaration(_) => continue,
-                Declaration::Lexical(lexical) => {
-                    return Err(variable(lexical.variable_list(), interner));
-                }
-                _ => return Err(at(None, OUTSIDE)),
-            },
-            StatementListItem::Statement(statement) => match &**statement {
-                Statement::Empty | Statement::Expression(Expression::Literal(_)) => continue,
-                Statement::Expression(expression) => {
-                    let object @ Expression::ObjectLiteral(_) = expression.flatten() else {
-                        return Err(at_span(expression.span(), OUTSIDE));
-                    };
-                    objects += 1;
-                    object.visit_with(&mut TopLevelChecker { interner, in_program: true })
-                }
-                Statement::Var(variables) => return Err(variable(&variables.0, interner)),
-                _ => return Err(at(None, OUTSIDE)),
-            },
-        };
-        checked.break_value().map_or(Ok(()), Err)?;
+    let class = class::find(script);
+    if let Some(class) = class {
+        class::check(class, script)?;
     }
-    match (class, objects) {
+
+    let mut constants = Vec::new();
+    let mut object_count = 0;
+    for item in script.statements().statements() {
+        match item {
+            StatementListItem::Declaration(declaration) => {
+                constants.extend(check_declaration(declaration, interner)?);
+            }
+            StatementListItem::Statement(statement) => match &**statement {
+                Statement::Empty | Statement::Expression(Expression::Literal(_)) => {}
+                Statement::Expression(expression) => {
+                    check_program_object(expression, interner)?;
+                    object_count += 1;
+                }
+                Statement::Var(variables) => {
+                    return Err(shared_variable_failure(&variables.0, interner));
+                }
+                _ => return Err(at(None, NOT_ALLOWED_AT_TOP_LEVEL)),
+            },
+        }
+    }
+
+    match (class, object_count) {
         (Some(_), 0) | (None, 1) => Ok(constants),
-        (Some(class), _) => Err(at_span(class.name().span(), CLASS)),
+        (Some(class), _) => Err(failure_at_span(class.name().span(), EXTRA_CLASS)),
         (None, 0) => Err(no_object()),
-        _ => {
+        (None, _) => {
             Err(at(None, "a program must have one object in parentheses, but this one has several"))
         }
     }
 }
 
-/// A variable outside of the object would be shared by all nodes, and survive their crashes.
-fn variable(variables: &VariableList, interner: &Interner) -> Failure {
+/// Checks a top-level declaration, and returns the names of any constants that it declares.
+fn check_declaration(
+    declaration: &Declaration,
+    interner: &Interner,
+) -> Result<Vec<String>, Failure> {
+    match declaration {
+        Declaration::Lexical(constants @ LexicalDeclaration::Const(_)) => {
+            let mut checker = TopLevelChecker { interner, in_program: false };
+            into_result(constants.visit_with(&mut checker))?;
+
+            let names = bound_names(constants).into_iter();
+            Ok(names.map(|name| interner.resolve_expect(name).to_string()).collect())
+        }
+        Declaration::Lexical(variables) => {
+            Err(shared_variable_failure(variables.variable_list(), interner))
+        }
+        Declaration::FunctionDeclaration(_)
+        | Declaration::GeneratorDeclaration(_)
+        | Declaration::ClassDeclaration(_) => Ok(Vec::new()),
+        _ => Err(at(None, NOT_ALLOWED_AT_TOP_LEVEL)),
+    }
+}
+
+/// Checks that a top-level expression is an object literal that can serve as the program.
+fn check_program_object(expression: &Expression, interner: &Interner) -> Result<(), Failure> {
+    let object @ Expression::ObjectLiteral(_) = expression.flatten() else {
+        return Err(failure_at_span(expression.span(), NOT_ALLOWED_AT_TOP_LEVEL));
+    };
+    into_result(object.visit_with(&mut TopLevelChecker { interner, in_program: true }))
+}
+
+/// The failure for a top-level `let` or `var`, which all nodes would share and which would survive
+/// their crashes.
+fn shared_variable_failure(variables: &VariableList, interner: &Interner) -> Failure {
     let (name, place) = match variables.as_ref().first().map(Variable::binding) {
         Some(Binding::Identifier(name)) => {
-            (interner.resolve_expect(name.sym()).to_string(), Some(place(name.span().start())))
+            (interner.resolve_expect(name.sym()).to_string(), Some(place_of(name.span().start())))
         }
+        // A destructuring pattern has no single name, so use a placeholder.
         _ => ("name".to_owned(), None),
     };
     let why = format!(
@@ -88,7 +113,8 @@ fn variable(variables: &VariableList, interner: &Interner) -> Failure {
     at(place, why)
 }
 
-/// Visits all code that is outside of functions.
+/// Checks the code that runs when the program is loaded. It skips the bodies of functions, since
+/// they don't run yet.
 struct TopLevelChecker<'a> {
     interner: &'a Interner,
     /// Whether the visitor is inside the program's object, whose functions nothing calls yet.
@@ -97,12 +123,12 @@ struct TopLevelChecker<'a> {
 
 impl TopLevelChecker<'_> {
     /// Whether `function` is a built-in that can't call back into the program.
-    fn is_harmless(&self, function: &Expression) -> bool {
+    fn is_safe_builtin(&self, function: &Expression) -> bool {
         let name = |sym| self.interner.resolve_expect(sym).to_string();
         match function {
-            Expression::Identifier(own) => {
+            Expression::Identifier(global) => {
                 ["Array", "Boolean", "Map", "Number", "Set", "String", "Symbol"]
-                    .contains(&&*name(own.sym()))
+                    .contains(&&*name(global.sym()))
             }
             Expression::PropertyAccess(PropertyAccess::Simple(access)) => {
                 let Expression::Identifier(object) = access.target() else { return false };
@@ -131,22 +157,24 @@ impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
         ControlFlow::Continue(())
     }
 
+    /// Rejects an arrow function that uses `this`, which wouldn't refer to the node's memory.
     fn visit_arrow_function(&mut self, node: &'ast ArrowFunction) -> CheckResult {
         if contains(node.body(), ContainsSymbol::This) {
             let why = "an arrow function has no `this` here: write name(node) { … }";
-            return refuse(node.span(), why);
+            return reject(node.span(), why);
         }
         ControlFlow::Continue(())
     }
 
+    /// Checks a method's name, and rejects getters and setters in constants.
     fn visit_object_method_definition(
         &mut self,
         node: &'ast ObjectMethodDefinition,
     ) -> CheckResult {
-        let calculates =
+        let is_accessor =
             matches!(node.kind(), MethodDefinitionKind::Get | MethodDefinitionKind::Set);
-        if calculates && !self.in_program {
-            return refuse(
+        if is_accessor && !self.in_program {
+            return reject(
                 node.body().span(),
                 "a constant can't have getters or setters: use a function",
             );
@@ -154,16 +182,17 @@ impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
         self.visit_property_name(node.name())
     }
 
+    /// Rejects the names that JavaScript calls implicitly, and computed names, which could be any
+    /// of them.
     fn visit_property_name(&mut self, node: &'ast PropertyName) -> CheckResult {
         let name = match node {
             PropertyName::Computed(name) => {
-                return refuse(name.span(), "computed field names aren't allowed here");
+                return reject(name.span(), "computed field names aren't allowed here");
             }
             PropertyName::Literal(name) => name,
         };
         match &*self.interner.resolve_expect(name.sym()).to_string() {
-            // JavaScript would call these implicitly.
-            "toJSON" | "toString" | "valueOf" => refuse(
+            "toJSON" | "toString" | "valueOf" => reject(
                 name.span(),
                 "this name has a special meaning in JavaScript: choose another one",
             ),
@@ -172,24 +201,25 @@ impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
     }
 
     fn visit_call(&mut self, node: &'ast Call) -> CheckResult {
-        if !self.is_harmless(node.function()) {
-            return refuse(node.span(), RUNS);
+        if !self.is_safe_builtin(node.function()) {
+            return reject(node.span(), CALL_BEFORE_START);
         }
         node.visit_with(self)
     }
 
     fn visit_new(&mut self, node: &'ast New) -> CheckResult {
-        if !self.is_harmless(node.constructor()) {
-            return refuse(node.span(), RUNS);
+        if !self.is_safe_builtin(node.constructor()) {
+            return reject(node.span(), CALL_BEFORE_START);
         }
         node.arguments().iter().try_for_each(|arg| self.visit_expression(arg))
     }
 
+    /// Rejects optional chains, which can contain a call, as in `f?.()`.
     fn visit_optional(&mut self, node: &'ast Optional) -> CheckResult {
-        refuse(node.span(), RUNS)
+        reject(node.span(), CALL_BEFORE_START)
     }
 
     fn visit_tagged_template(&mut self, node: &'ast TaggedTemplate) -> CheckResult {
-        refuse(node.span(), RUNS)
+        reject(node.span(), CALL_BEFORE_START)
     }
 }
