@@ -1,4 +1,5 @@
-//! Measures the lab in a folder, and prints one JSON object. `cargo xtask bench` runs it.
+//! Measures how fast and how reproducibly Kvorum runs the lab in a folder, and prints the results
+//! as one JSON object. `cargo xtask bench` runs this.
 
 #![expect(clippy::disallowed_methods, reason = "it measures real time")]
 
@@ -8,7 +9,7 @@ use std::{env, fs};
 
 use anyhow::{Context, Error, Result, ensure};
 use kvorum_determinism::rng::Chance;
-use kvorum_determinism::time::{Duration, Time};
+use kvorum_determinism::time::Duration;
 use kvorum_lab::{Lab, Survey};
 use kvorum_script::recording::replay::step_to_time;
 use kvorum_search::{Background, Report, Search, record_trial};
@@ -17,109 +18,148 @@ use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, FaultKind, Workloa
 use kvorum_sim::program::module::ModuleRef;
 use serde_json::json;
 
-const MINUTE: u64 = 60;
-const SEEDS: u64 = 100;
+const SECONDS_PER_MINUTE: u64 = 60;
+const SEED_COUNT: u64 = 100;
+
+/// Rewinding is timed from only one keyframe out of this many.
+const KEYFRAME_SAMPLE_STEP: usize = 7;
 
 fn main() -> Result<()> {
     let folder = env::args().nth(1).context("Name the folder of a lab.")?;
     let program = load(Path::new(&folder))?;
-    let (cluster_s_per_core_s, rewind_s) = play_a_minute(program)?;
-    let began = Instant::now();
-    let first = trials(program);
-    let trials_per_core_minute = (MINUTE * SEEDS) as f64 / began.elapsed().as_secs_f64();
-    let count = |program: ModuleRef, is_same: fn(&Report, &Report) -> bool| {
-        first.iter().zip(&trials(program)).filter(|(one, other)| is_same(one, other)).count()
-    };
+    let (cluster_s_per_core_s, rewind_s) = measure_speed(program)?;
+
+    let started_at = Instant::now();
+    let baseline = run_trials(program);
+    let trials_per_core_minute =
+        (SECONDS_PER_MINUTE * SEED_COUNT) as f64 / started_at.elapsed().as_secs_f64();
+
     let copy = tempfile::tempdir()?;
     copy_with_prints(Path::new(&folder), copy.path())?;
-    let printing = load(copy.path())?;
-    ensure!(printing.digest != program.digest, "The lab has no handler for a print.");
-    // A digest includes the program, so these runs are compared by their lengths.
-    let is_alike =
-        |one: &Report, other: &Report| (one.events, one.lasted) == (other.events, other.lasted);
-    let figures = json!({
+    let with_prints = load(copy.path())?;
+    ensure!(with_prints.digest != program.digest, "The lab has no handler for a print.");
+
+    // Repeating the trials should give the same runs, and so should adding prints. A run's digest
+    // covers its program, though, so the runs with prints are compared by their lengths.
+    let count_matching = |program: ModuleRef, is_same: fn(&Report, &Report) -> bool| {
+        baseline.iter().zip(&run_trials(program)).filter(|(a, b)| is_same(a, b)).count()
+    };
+    let equal_digests = count_matching(program, |a, b| a.digest == b.digest);
+    let equal_with_prints =
+        count_matching(with_prints, |a, b| a.events == b.events && a.lasted == b.lasted);
+
+    let results = json!({
         "cluster_s_per_core_s": cluster_s_per_core_s,
         "rewind_s": rewind_s,
         "trials_per_core_minute": trials_per_core_minute,
-        "equal_digests_of_100": count(program, |one, other| one.digest == other.digest),
-        "equal_with_prints_of_100": count(printing, is_alike),
+        "equal_digests_of_100": equal_digests,
+        "equal_with_prints_of_100": equal_with_prints,
     });
-    println!("{figures}");
+    println!("{results}");
     Ok(())
 }
 
+/// Builds, loads, and surveys the lab in a folder.
 fn load(folder: &Path) -> Result<ModuleRef> {
     let module = kvorum_lab::build(&Lab::find(folder)?)?.module;
     kvorum_lab::load(&module)?;
     Ok(Survey::of(&module)?.program)
 }
 
-/// Copies a lab, and lets each of its handlers print its argument.
+/// Copies a lab's folder, and makes each RPC handler in the copy print its arguments.
 fn copy_with_prints(from: &Path, to: &Path) -> Result<()> {
-    let is_handler = |line: &str| {
-        line.starts_with("func (rf *Raft) ")
-            && line.ends_with("Reply) {")
-            && line.contains("(args ")
-    };
-    let with_print = |line: &str| match line {
-        _ if line.starts_with("package ") => format!("{line}; import printing \"fmt\"\n"),
-        _ if is_handler(line) => format!("{line} printing.Printf(\"%+v\\n\", args)\n"),
-        _ => format!("{line}\n"),
-    };
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (from, to) = (entry.path(), to.join(entry.file_name()));
-        if from.is_dir() {
-            copy_with_prints(&from, &to)?;
-        } else if let Ok(text) = fs::read_to_string(from) {
-            let has_handler = text.lines().any(is_handler);
-            fs::write(to, if has_handler { text.lines().map(with_print).collect() } else { text })?;
+        let source = entry.path();
+        let destination = to.join(entry.file_name());
+        if source.is_dir() {
+            copy_with_prints(&source, &destination)?;
+        } else if let Ok(text) = fs::read_to_string(source) {
+            fs::write(destination, add_prints(text))?;
         }
     }
     Ok(())
 }
 
-fn on_all_nodes(program: ModuleRef) -> Action {
+/// Adds a print statement to each RPC handler in a file, without changing any line numbers.
+fn add_prints(text: String) -> String {
+    // Go would reject the unused import in a file without handlers.
+    if !text.lines().any(starts_rpc_handler) {
+        return text;
+    }
+
+    let mut output = String::new();
+    for line in text.lines() {
+        output += line;
+        if line.starts_with("package ") {
+            output += "; import printing \"fmt\"";
+        } else if starts_rpc_handler(line) {
+            output += " printing.Printf(\"%+v\\n\", args)";
+        }
+        output.push('\n');
+    }
+    output
+}
+
+fn starts_rpc_handler(line: &str) -> bool {
+    line.starts_with("func (rf *Raft) ") && line.contains("(args ") && line.ends_with("Reply) {")
+}
+
+fn install_on_all_nodes(program: ModuleRef) -> Action {
     Action::Program { nodes: Vec::new(), source: program.source() }
 }
 
-/// Five nodes, and a client with five requests a second. Returns the speed, and the time of the
-/// slowest rewind to a whole second.
-fn play_a_minute(program: ModuleRef) -> Result<(f64, f64)> {
-    let writes = Chance::from_ppm(600_000).unwrap_or_default();
-    let (every, reads) = (Duration::from_millis(200), Consistency::Linearizable);
+/// Simulates one minute of five nodes and a client that sends five requests per second. Returns the
+/// simulated seconds per real second, and the real seconds that the slowest rewind took.
+fn measure_speed(program: ModuleRef) -> Result<(f64, f64)> {
+    let workload = Workload {
+        clients: 1,
+        keys: 3,
+        writes: Chance::from_ppm(600_000).unwrap_or_default(),
+        every: Duration::from_millis(200),
+        reads: Consistency::Linearizable,
+    };
     let mut run = Run::about(ClusterConfig { nodes: 5, seed: 1 }, None);
-    for action in [
-        on_all_nodes(program),
-        Action::Clients(Some(Workload { clients: 1, keys: 3, writes, every, reads })),
-    ] {
+    for action in [install_on_all_nodes(program), Action::Clients(Some(workload))] {
         run.apply(&action).map_err(|why| Error::msg(why.to_string()))?;
     }
-    let play = |run: &mut Run, span: Duration| {
-        let until: Time = run.cluster().now() + span;
-        while step_to_time(run, until) {}
-    };
-    let (began, mut keyframes) = (Instant::now(), Vec::new());
-    for _ in 0..MINUTE {
+
+    let started_at = Instant::now();
+    let mut keyframes = Vec::new();
+    for _ in 0..SECONDS_PER_MINUTE {
         keyframes.push(run.clone());
-        play(&mut run, Duration::from_secs(1));
+        advance(&mut run, Duration::from_secs(1));
     }
-    let speed = MINUTE as f64 / began.elapsed().as_secs_f64();
-    let rewind = |mut keyframe: Run| {
-        let began = Instant::now();
-        play(&mut keyframe, Duration::from_millis(500));
-        began.elapsed().as_secs_f64()
-    };
-    Ok((speed, keyframes.into_iter().rev().step_by(7).map(rewind).fold(0.0, f64::max)))
+    let speed = SECONDS_PER_MINUTE as f64 / started_at.elapsed().as_secs_f64();
+
+    let sampled_keyframes = keyframes.into_iter().rev().step_by(KEYFRAME_SAMPLE_STEP);
+    let slowest_rewind = sampled_keyframes.map(time_rewind).fold(0.0, f64::max);
+    Ok((speed, slowest_rewind))
 }
 
-fn trials(program: ModuleRef) -> Vec<Report> {
+/// Returns how many real seconds it takes to resume from a keyframe and simulate half a second.
+fn time_rewind(mut keyframe: Run) -> f64 {
+    let started_at = Instant::now();
+    advance(&mut keyframe, Duration::from_millis(500));
+    started_at.elapsed().as_secs_f64()
+}
+
+fn advance(run: &mut Run, duration: Duration) {
+    let deadline = run.cluster().now() + duration;
+    while step_to_time(run, deadline) {}
+}
+
+/// Runs one fault-injection trial for each seed.
+fn run_trials(program: ModuleRef) -> Vec<Report> {
     let mut faults = vec![FaultKind::Partition, FaultKind::Timeout];
-    faults.extend(program.part.needs_disk().then_some(FaultKind::Kill));
+    if program.part.needs_disk() {
+        faults.push(FaultKind::Kill);
+    }
+
     let search = Search { most_nodes: 5, faults, ..Search::default() };
     let background = Background::ALL.without_duplicates();
-    (0..SEEDS)
-        .map(|seed| record_trial(&search, background, seed, &[on_all_nodes(program)]).0)
+    (0..SEED_COUNT)
+        .map(|seed| record_trial(&search, background, seed, &[install_on_all_nodes(program)]).0)
         .collect()
 }

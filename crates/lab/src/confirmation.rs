@@ -1,47 +1,69 @@
-//! Confirms a violation that was seen in a lab's fields, since Kvorum has only guessed what they
-//! mean.
+//! Double-checks a violation that was found in a lab's fields, since Kvorum only guesses what those
+//! fields mean.
 //!
-//! The run goes on in several ways, with clients that write. A log that is really wrong then leads
-//! to a wrong applied entry or answer.
+//! We continue the run in several ways while clients send requests. If a log is really wrong, that
+//! should lead to something we can observe directly: a wrong applied entry or a wrong response.
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
-use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::step_to_time;
 use kvorum_sim::check::{Run, Violation};
 use kvorum_sim::cluster::{Action, Consistency, Link, Server, Status, Workload};
 
-/// Enough for an election and some writes.
-const PHASE: Duration = Duration::from_secs(3);
+/// Long enough for an election and some writes.
+const PHASE_DURATION: Duration = Duration::from_secs(3);
 
-/// A violation that needs no guess, in this run or in a continuation of it.
+/// Looks for a violation that doesn't depend on guessing, either in this run or in a continuation.
 pub fn confirmation(run: &Run) -> Option<Violation> {
-    let nodes = || run.cluster().servers();
-    let revival = nodes().filter_map(|node| match node.status() {
+    if let Some(violation) = run.observed_violation() {
+        return Some(violation);
+    }
+
+    // Each continuation has two phases. The first either leaves the cluster as it is or isolates
+    // one node, and the second restores the whole cluster.
+    let restore = restoring_actions(run);
+    let mut first_phases = vec![Vec::new()];
+    for node in run.cluster().servers().map(Server::id) {
+        let mut isolate_node = restore.clone();
+        isolate_node.push(Action::Partition(vec![vec![node]]));
+        first_phases.push(isolate_node);
+    }
+
+    first_phases
+        .into_iter()
+        .find_map(|first_phase| continue_run(run.clone(), &[first_phase, restore.clone()]))
+}
+
+/// Returns the actions that get every node running again and heal the network.
+fn restoring_actions(run: &Run) -> Vec<Action> {
+    let revivals = run.cluster().servers().filter_map(|node| match node.status() {
         Status::Down => Some(Action::Restart(node.id())),
         Status::Paused => Some(Action::Resume(node.id())),
         Status::Running => None,
     });
-    let repair: Vec<_> = revival.chain([Action::Heal]).collect();
-    let without =
-        |node: NodeId| [repair.clone(), vec![Action::Partition(vec![vec![node]])]].concat();
-    let first_phases = [Vec::new()].into_iter().chain(nodes().map(Server::id).map(without));
-    let mut continuations = first_phases.map(|first| [first, repair.clone()]);
-    run.observed_violation().or_else(|| continuations.find_map(|phases| play(run.clone(), &phases)))
+    revivals.chain([Action::Heal]).collect()
 }
 
-/// Each phase begins with its actions.
-fn play(mut run: Run, phases: &[Vec<Action>]) -> Option<Violation> {
-    let (writes, every) = (Chance::from_ppm(700_000)?, Duration::from_millis(100));
-    let clients = Workload { clients: 3, keys: 2, writes, every, reads: Consistency::Linearizable };
-    let calm = [Action::Network(Link::default().into()), Action::Clients(Some(clients))];
+/// Continues a run with active clients and the default network, and returns any violation that's
+/// observed. Each phase applies its actions and then lets time pass.
+fn continue_run(mut run: Run, phases: &[Vec<Action>]) -> Option<Violation> {
+    let workload = Workload {
+        clients: 3,
+        keys: 2,
+        writes: Chance::from_ppm(700_000)?,
+        every: Duration::from_millis(100),
+        reads: Consistency::Linearizable,
+    };
+    let setup = [Action::Network(Link::default().into()), Action::Clients(Some(workload))];
+
     for actions in phases {
-        for action in calm.iter().chain(actions) {
-            // A node that runs already refuses its restart.
+        for action in setup.iter().chain(actions) {
+            // A node that's already running rejects a restart, which is harmless.
             let _ = run.apply(action);
         }
-        let until = run.cluster().now() + PHASE;
-        while run.observed_violation().is_none() && step_to_time(&mut run, until) {}
+
+        let deadline = run.cluster().now() + PHASE_DURATION;
+        while run.observed_violation().is_none() && step_to_time(&mut run, deadline) {}
     }
     run.observed_violation()
 }

@@ -1,18 +1,19 @@
-//! The files that a build adds to the student's, and those that it hides.
+//! Creates the overlay for a build, which adds our harness to the student's folder and hides the
+//! course's tester.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use crate::layout::{GoFile, Lab, directive, go_files};
 
-/// Paths, and the text that Go reads there; `None` for a file that it does not see.
+/// Maps each path to the text that Go should read there, or to `None` to hide the file.
 pub(crate) type Overlay = BTreeMap<PathBuf, Option<String>>;
 
 macro_rules! files {
     ($($path:literal)*) => { [$(($path, include_str!(concat!("../harness/", $path)))),*] };
 }
 
-const FILES: [(&str, &str); 22] = files![
+const HARNESS_FILES: [(&str, &str); 22] = files![
     "host/garbage.go" "host/hooks.go" "host/record.go" "host/step.go"
     "labgob/labgob.go" "labrpc/labrpc.go" "maelstrom/maelstrom.go"
     "node/codec.go" "node/disk.go" "node/fields.go" "node/form.go" "node/inspect.go" "node/log.go"
@@ -21,99 +22,125 @@ const FILES: [(&str, &str); 22] = files![
     "tester1/annotate.go" "tester1/persister.go"
 ];
 
-/// The packages that take the place of the lab's, or else get a name that nobody uses.
+/// The harness packages that stand in for the course's packages of the same name.
 const STAND_INS: [&str; 3] = ["labgob", "labrpc", "tester1"];
 
-const MAIN: &str = "kvorum_main";
+const MAIN_NAME: &str = "kvorum_main";
 
-/// From `go 1.24` in go.mod on, `rand.Seed` would do nothing.
-const HEAD: &str = "//go:build go1.22\n\n//go:debug randseednop=0\npackage main\n";
+/// The start of the generated main file. Without `randseednop=0`, `rand.Seed` would do nothing if
+/// go.mod says `go 1.24` or later.
+const MAIN_HEADER: &str = "//go:build go1.22\n\n//go:debug randseednop=0\npackage main\n";
 
+/// Returns the folder for a harness package. Unless the package is a stand-in, it gets a prefix so
+/// that it can't collide with one of the student's.
 fn folder_of(package: &str) -> String {
     if STAND_INS.contains(&package) { package.to_owned() } else { format!("kvorum_{package}") }
 }
 
 impl Lab {
-    /// The path by which the student's files import the hooks.
-    pub(crate) fn host_path(&self) -> String {
+    /// Returns the path by which the student's files import the hooks.
+    pub(crate) fn hooks_import_path(&self) -> String {
         format!("{}{}", self.prefix, folder_of("host"))
     }
 
-    /// The package that a build starts from.
+    /// Returns the folder of the `main` package. A Raft lab has none, so the overlay adds one.
     pub(crate) fn main_package(&self) -> PathBuf {
-        if self.is_for_maelstrom { self.package.clone() } else { self.root.join(MAIN) }
+        if self.is_for_maelstrom { self.package.clone() } else { self.root.join(MAIN_NAME) }
     }
 
-    /// The beginning of import paths in a package directly below the root.
+    /// Returns the prefix with which one package directly below the root imports another.
     fn sibling_prefix(&self) -> &str {
         if self.prefix.starts_with('.') { "../" } else { &self.prefix }
     }
 
-    /// Everything but the student's own files.
+    /// Returns the overlay that hides the course's tester, and adds the harness and the generated
+    /// files. It doesn't include the hooks in the student's files.
     pub(crate) fn overlay(&self) -> Overlay {
-        let replaced = ["labrpc", "tester1"]
+        let replaced_files = ["labrpc", "tester1"]
             .into_iter()
             .flat_map(|package| go_files(&self.root.join(package)));
-        let hidden = replaced.chain(self.tester_files.clone());
-        let mut overlay: Overlay = hidden.map(|file| (file.path, None)).collect();
+        let hidden_files = replaced_files.chain(self.tester_files.clone());
+        let mut overlay: Overlay = hidden_files.map(|file| (file.path, None)).collect();
+
+        // Our `labgob` is only a fallback for folders that don't have one.
         let has_labgob = !go_files(&self.root.join("labgob")).is_empty();
-        for (path, text) in FILES {
+        for (path, text) in HARNESS_FILES {
             let (package, name) = path.split_once('/').unwrap_or_default();
             if package == "labgob" && has_labgob {
                 continue;
             }
-            let imports = ["host", "labgob", "labrpc"].into_iter();
-            let text = imports.fold(text.to_owned(), |text, imported| {
-                let path = format!("\"{}{}\"", self.sibling_prefix(), folder_of(imported));
-                text.replace(&format!("\"lab/{imported}\""), &path)
-            });
-            overlay.insert(self.root.join(folder_of(package)).join(name), Some(text));
+            let destination = self.root.join(folder_of(package)).join(name);
+            overlay.insert(destination, Some(self.rewrite_imports(text)));
         }
-        overlay.insert(self.main_package().join(format!("{MAIN}.go")), Some(self.main()));
-        overlay.extend(
-            self.helpers().map(|text| (self.package.join("kvorum_helpers.go"), Some(text))),
-        );
-        overlay.extend(self.own_go_mod().map(|file| (file.path, Some(file.text))));
+
+        overlay.insert(self.main_package().join(format!("{MAIN_NAME}.go")), Some(self.main_file()));
+        if let Some(helpers) = self.helpers_file() {
+            overlay.insert(self.package.join("kvorum_helpers.go"), Some(helpers));
+        }
+        if let Some(go_mod) = self.minimal_go_mod() {
+            overlay.insert(go_mod.path, Some(go_mod.text));
+        }
         overlay
     }
 
-    fn main(&self) -> String {
+    /// Changes a harness file's imports, such as `"lab/host"`, to the paths that work in this lab.
+    fn rewrite_imports(&self, harness_file: &str) -> String {
+        let mut text = harness_file.to_owned();
+        for package in ["host", "labgob", "labrpc"] {
+            let new_path = format!("\"{}{}\"", self.sibling_prefix(), folder_of(package));
+            text = text.replace(&format!("\"lab/{package}\""), &new_path);
+        }
+        text
+    }
+
+    /// Generates the Go file that hands the student's `Make` or `main` function to the harness.
+    fn main_file(&self) -> String {
         let prefix = self.sibling_prefix();
         if self.is_for_maelstrom {
             let import = format!("import kvorum_ \"{prefix}{}\"", folder_of("maelstrom"));
-            return format!("{HEAD}{import}\nfunc init() {{ kvorum_.Serve(main) }}\n");
+            return format!("{MAIN_HEADER}{import}\nfunc init() {{ kvorum_.Serve(main) }}\n");
         }
-        let names = self.package.strip_prefix(&self.root).unwrap_or(&self.package).iter();
-        let raft = names.map(|name| name.to_string_lossy()).collect::<Vec<_>>().join("/");
-        let disk = if self.persister().is_some() { &raft } else { "tester1" };
+
+        let relative_path = self.package.strip_prefix(&self.root).unwrap_or(&self.package);
+        let segments: Vec<_> = relative_path.iter().map(|name| name.to_string_lossy()).collect();
+        let raft_package = segments.join("/");
+        let persister_package = if self.persister().is_some() { &raft_package } else { "tester1" };
         let tester = self.tester_literal();
         format!(
-            "{HEAD}import (\nnode \"{prefix}{}\"\nraft \"{prefix}{raft}\"\n\
-             disk \"{prefix}{disk}\"\n)\n\
+            "{MAIN_HEADER}import (\nnode \"{prefix}{}\"\nraft \"{prefix}{raft_package}\"\n\
+             disk \"{prefix}{persister_package}\"\n)\n\
              func init() {{ node.Serve(raft.Make, disk.MakePersister(), {tester}) }}\n\
              func main() {{}}\n",
             folder_of("node")
         )
     }
 
-    /// Until 2024, the persister is in the student's package. Some add their own code to it.
+    /// Returns the file that defines `Persister`, if it's in the student's package, as it was until
+    /// 2024. We keep that file because some students add their own code to it.
     pub(crate) fn persister(&self) -> Option<&GoFile> {
-        self.files.iter().find(|file| file.has(&["type", "Persister", "struct"]))
+        self.files.iter().find(|file| file.contains_tokens(&["type", "Persister", "struct"]))
     }
 
-    /// The student's go.mod without its requirements, if the program needs none. Go would otherwise
-    /// download the tester's.
-    pub(crate) fn own_go_mod(&self) -> Option<GoFile> {
+    /// Returns a copy of the student's go.mod without its requirements, so that Go doesn't download
+    /// the tester's dependencies. Returns `None` if the program has dependencies of its own.
+    pub(crate) fn minimal_go_mod(&self) -> Option<GoFile> {
         let go_mod = self.go_mod.as_ref()?;
         let module = directive(go_mod, "module")?;
-        let is_foreign = |path: String| {
-            !path.starts_with(&self.prefix)
-                && path.split('/').next().is_some_and(|host| host.contains('.'))
-        };
-        // The version decides what the variables of loops mean.
+
+        let mut imports = self.all_files().into_iter().flat_map(|file| file.imports());
+        if imports.any(|path| self.is_third_party(&path)) {
+            return None;
+        }
+
+        // Keep the Go version, because it determines how loop variables are scoped.
         let version = directive(go_mod, "go").unwrap_or("1.16");
         let text = format!("module {module}\ngo {version}\n");
-        let mut imports = self.all_files().into_iter().flat_map(|file| file.imports());
-        (!imports.any(is_foreign)).then(|| GoFile { path: go_mod.path.clone(), text })
+        Some(GoFile { path: go_mod.path.clone(), text })
+    }
+
+    /// Whether an import is from outside the lab and starts with a domain, such as `github.com`.
+    fn is_third_party(&self, import_path: &str) -> bool {
+        let first_segment = import_path.split('/').next().unwrap_or_default();
+        !import_path.starts_with(&self.prefix) && first_segment.contains('.')
     }
 }

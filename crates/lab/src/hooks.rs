@@ -1,17 +1,19 @@
-//! Adds calls of the harness (`harness/host/hooks.go`) to a file of Go. Every statement stays on
-//! its line.
+//! Inserts *hooks*, which are calls to the harness (`harness/host/hooks.go`), into a Go file. Every
+//! statement stays on its line. For example, `x++` on line 7 becomes
+//! `kvorum_.At(7);x++;kvorum_.Done()`.
 //!
-//! Go's own parser would have to be compiled first, which doubles the time of a first build.
-//! Finding statements takes much less than parsing: only the braces of blocks must be distinguished
-//! from those of literals and types.
+//! We don't use Go's own parser, because compiling it would double the time of a first build.
+//! Finding statements takes much less than parsing anyway. We only have to tell the braces of
+//! blocks from those of literals and types.
 
 use crate::tokens::{Token, tokens};
 
 /// The name under which a file imports the hooks.
 const HOST: &str = "kvorum_";
 
-/// After these, a statement may be the last of its function, or has changed nothing.
-const UNFOLLOWED: [&str; 11] = [
+/// A statement that starts with one of these gets no `Done` hook, because it either has to stay
+/// last in its block or function, or changes no state.
+const NO_DONE_HOOK: [&str; 11] = [
     "return",
     "goto",
     "break",
@@ -27,66 +29,94 @@ const UNFOLLOWED: [&str; 11] = [
 
 pub(crate) struct HookedFile {
     pub(crate) text: String,
-    /// The lines of the listing on which a statement begins.
+    /// The lines on which a statement starts, numbered as in the listing of all files.
     pub(crate) statements: Vec<u32>,
 }
 
-/// Hooks each statement. `host` is the import path of the hooks, and `offset` the lines of the
-/// listing before this file.
-pub(crate) fn in_statements(source: &str, host: &str, offset: u32) -> HookedFile {
-    let mut walker = Walker { tokens: tokens(source), offset, ..Walker::default() };
+/// Adds hooks to every statement. `line_offset` is the number of lines that precede this file in
+/// the listing.
+pub(crate) fn hook_statements(
+    source: &str,
+    hooks_import_path: &str,
+    line_offset: u32,
+) -> HookedFile {
+    let mut walker = Walker { tokens: tokens(source), line_offset, ..Walker::default() };
     while walker.peek().is_some() {
         walker.skip_operand();
     }
+
     let Walker { tokens, insertions, mut statements, .. } = walker;
     statements.dedup();
-    HookedFile { text: inserted(source, &tokens, host, insertions), statements }
+    HookedFile {
+        text: apply_insertions(source, &tokens, hooks_import_path, insertions),
+        statements,
+    }
 }
 
-/// Makes each method of a persister that may save tell the harness when it has returned: those
-/// whose name has `Save`, or that take bytes. A private method is left out, since its caller may
-/// hold the persister's lock.
-pub(crate) fn in_saves(source: &str, host: &str) -> String {
+/// Makes each method that saves to a persister notify the harness when it returns.
+pub(crate) fn hook_saves(source: &str, hooks_import_path: &str) -> String {
     let tokens = tokens(source);
-    let is_save = |following: &[Token<'_>]| {
-        let [kind, close, name, open, rest @ ..] = following else { return false };
-        let mut parameters = rest.iter().take_while(|token| token.text != ")");
-        [kind.text, close.text, open.text] == ["Persister", ")", "("]
-            && name.text.starts_with(char::is_uppercase)
-            && (name.text.contains("Save") || parameters.any(|token| token.text == "byte"))
-    };
-    let methods = (0..tokens.len()).filter(|at| is_save(&tokens[*at..]));
-    let bodies = methods.filter_map(|at| tokens[at..].iter().find(|token| token.text == "{"));
-    let insertions = bodies.map(|brace| (brace.end, format!("defer {HOST}.Saved();"))).collect();
-    inserted(source, &tokens, host, insertions)
+    let mut insertions = Vec::new();
+    for index in 0..tokens.len() {
+        let rest = &tokens[index..];
+        if is_save_method(rest)
+            && let Some(body_brace) = rest.iter().find(|token| token.text == "{")
+        {
+            insertions.push((body_brace.end, format!("defer {HOST}.Saved();")));
+        }
+    }
+    apply_insertions(source, &tokens, hooks_import_path, insertions)
 }
 
-fn inserted(
+/// Whether `tokens` start with `Persister) Name(` for a method that probably saves, because it has
+/// `Save` in its name or takes bytes.
+fn is_save_method(tokens: &[Token<'_>]) -> bool {
+    let [receiver_type, close, name, open, rest @ ..] = tokens else { return false };
+    if [receiver_type.text, close.text, open.text] != ["Persister", ")", "("] {
+        return false;
+    }
+
+    // The caller of an unexported method may be holding the persister's lock.
+    if !name.text.starts_with(char::is_uppercase) {
+        return false;
+    }
+
+    let mut parameters = rest.iter().take_while(|token| token.text != ")");
+    name.text.contains("Save") || parameters.any(|token| token.text == "byte")
+}
+
+/// Returns `source` with each piece of code inserted at its byte offset, and the hooks imported.
+fn apply_insertions(
     source: &str,
     tokens: &[Token<'_>],
-    host: &str,
-    mut all: Vec<(usize, String)>,
+    hooks_import_path: &str,
+    mut insertions: Vec<(usize, String)>,
 ) -> String {
-    // The package's name is the second token. Go refuses an import that is not used.
-    if let Some(name) = tokens.get(1)
-        && !all.is_empty()
+    // Go rejects an unused import, so add it only if there are hooks.
+    if let [_package_keyword, package_name, ..] = tokens
+        && !insertions.is_empty()
     {
-        all.push((name.end, format!("; import {HOST} {host:?}")));
+        insertions.push((package_name.end, format!("; import {HOST} {hooks_import_path:?}")));
     }
-    all.sort_by_key(|(at, _)| *at);
-    let (mut text, mut copied) = (String::new(), 0);
-    for (at, code) in all {
-        text += &source[std::mem::replace(&mut copied, at)..at];
-        text += &code;
+    insertions.sort_by_key(|(offset, _)| *offset);
+
+    let mut output = String::new();
+    let mut copied_up_to = 0;
+    for (offset, code) in insertions {
+        output += &source[copied_up_to..offset];
+        output += &code;
+        copied_up_to = offset;
     }
-    text + &source[copied..]
+    output + &source[copied_up_to..]
 }
 
+/// Walks through a file's tokens and collects the hooks to insert.
 #[derive(Default)]
 struct Walker<'a> {
     tokens: Vec<Token<'a>>,
+    /// The index of the next token.
     next: usize,
-    offset: u32,
+    line_offset: u32,
     insertions: Vec<(usize, String)>,
     statements: Vec<u32>,
 }
@@ -100,138 +130,177 @@ impl<'a> Walker<'a> {
         self.tokens.get(self.next.checked_sub(1)?).copied()
     }
 
-    fn is_at(&self, texts: &[&str]) -> bool {
+    /// Whether the next token is one of `texts`. The end of the file counts too, so that loops
+    /// terminate on incomplete code.
+    fn has_reached(&self, texts: &[&str]) -> bool {
         self.peek().is_none_or(|text| texts.contains(&text))
     }
 
-    /// Skips one token, a pair of brackets, or a function. The bodies of functions in it get their
-    /// hooks.
+    /// Skips one token, a pair of brackets, or a function, and hooks any function bodies inside.
     fn skip_operand(&mut self) {
-        // After these, `func` begins a type, and a brace that follows it a literal.
-        let is_type = self.previous().is_some_and(|token| matches!(token.text, "]" | "chan" | "*"));
+        let previous = self.previous();
         let first = self.peek();
         self.next += 1;
+
         match first {
-            Some("(" | "[" | "{") => {
-                while !self.is_at(&[")", "]", "}"]) {
-                    self.skip_operand();
-                }
-                self.next += 1;
-            }
+            Some("(" | "[" | "{") => self.skip_past(&[")", "]", "}"]),
+            // The braces after these keywords belong to the type.
             Some("struct" | "interface") => self.skip_operand(),
             Some("func") => {
-                while !self.is_at(&["{", "}", ")", "]", ",", ";", "=", ":"]) {
-                    match self.peek() {
-                        Some("func") => self.next += 1,
-                        _ => self.skip_operand(),
-                    }
-                }
+                self.skip_signature();
+
+                // In `[]func(){f, g}`, `func` starts a type, and the brace starts a literal.
+                let is_type =
+                    previous.is_some_and(|token| matches!(token.text, "]" | "chan" | "*"));
                 if self.peek() == Some("{") && !is_type {
-                    self.block();
+                    self.hook_block();
                 }
             }
             _ => {}
         }
     }
 
-    fn block(&mut self) {
+    /// Skips up to and including the first of `terminators` that isn't nested in brackets.
+    fn skip_past(&mut self, terminators: &[&str]) {
+        while !self.has_reached(terminators) {
+            self.skip_operand();
+        }
         self.next += 1;
-        while !self.is_at(&["}"]) {
+    }
+
+    /// Skips what follows `func`, up to the function's body or the end of the function type.
+    fn skip_signature(&mut self) {
+        while !self.has_reached(&["{", "}", ")", "]", ",", ";", "=", ":"]) {
+            match self.peek() {
+                // The result is a function type, which must not claim the body for itself.
+                Some("func") => self.next += 1,
+                _ => self.skip_operand(),
+            }
+        }
+    }
+
+    /// Consumes a block, including its braces, and puts an `At` hook before each statement.
+    fn hook_block(&mut self) {
+        self.next += 1;
+        while !self.has_reached(&["}"]) {
             match self.peek() {
                 Some(";") => self.next += 1,
-                Some("case" | "default") => {
-                    while !self.is_at(&[":"]) {
-                        self.skip_operand();
-                    }
-                    self.next += 1;
-                }
+                Some("case" | "default") => self.skip_past(&[":"]),
                 _ => {
-                    let Token { start, line, .. } = self.tokens[self.next];
-                    self.insertions.push((start, format!("{HOST}.At({});", self.offset + line)));
-                    self.statements.push(self.offset + line);
-                    self.statement();
+                    let first = self.tokens[self.next];
+                    let line = self.line_offset + first.line;
+                    self.insertions.push((first.start, format!("{HOST}.At({line});")));
+                    self.statements.push(line);
+                    self.hook_statement();
                 }
             }
         }
         self.next += 1;
     }
 
-    fn statement(&mut self) {
+    /// Consumes a statement, and adds the hooks that are specific to its kind.
+    fn hook_statement(&mut self) {
+        self.skip_labels();
+        match self.peek() {
+            // A label may be followed by no statement at all.
+            None | Some("}" | ";" | "case" | "default") => {}
+            Some("{") => self.hook_block(),
+            Some("if" | "switch" | "select") => {
+                self.skip_header();
+                self.hook_block();
+                if self.peek() == Some("else") {
+                    self.next += 1;
+                    self.hook_statement();
+                }
+            }
+            Some("for") => self.hook_loop(),
+            Some(_) => self.hook_simple_statement(),
+        }
+    }
+
+    /// Skips any labels, such as `outer:`, in front of a statement.
+    fn skip_labels(&mut self) {
         while self.tokens.get(self.next + 1).is_some_and(|token| token.text == ":")
-            && !self.is_at(&["default"])
+            && self.peek() != Some("default")
         {
             self.next += 2;
         }
-        let first = self.next;
-        match self.peek() {
-            None | Some("}" | ";" | "case" | "default") => {}
-            Some("{") => self.block(),
-            Some("if" | "switch" | "select") => {
-                self.header();
-                self.block();
-                if self.peek() == Some("else") {
-                    self.next += 1;
-                    self.statement();
-                }
-            }
-            Some("for") => {
-                let words = self.header();
-                let has_post = words.contains(&";") && words.last() != Some(&";");
-                if let Some(brace) = self.tokens.get(self.next)
-                    && !has_post
-                    && !words.contains(&"range")
-                {
-                    let line = self.offset + self.tokens[first].line;
-                    self.insertions.push((brace.end, format!("{HOST}.Round({line});")));
-                }
-                self.block();
-            }
-            Some(_) => self.simple_statement(),
-        }
     }
 
-    /// Skips up to the brace of a block, and returns the tokens outside of brackets.
-    fn header(&mut self) -> Vec<&'a str> {
-        // Here, a literal's type must begin with a bracket or a keyword.
-        let (mut words, mut is_in_type) = (Vec::new(), false);
-        while let Some(text) = self.peek().filter(|text| *text != "{" || is_in_type) {
-            let is_index = self.previous().is_some_and(Token::ends_operand);
-            is_in_type = match text {
-                "map" | "struct" => true,
-                "[" => is_in_type || !is_index,
-                "{" | "(" => false,
-                _ => is_in_type,
-            };
-            words.push(text);
-            self.skip_operand();
+    /// Consumes a `for` loop. WebAssembly has no preemption, so a loop that might spin gets a
+    /// `Round` hook, which makes it sleep now and then.
+    fn hook_loop(&mut self) {
+        let line = self.line_offset + self.tokens[self.next].line;
+        let header = self.skip_header();
+
+        let has_post_statement = header.contains(&";") && header.last() != Some(&";");
+        let might_spin = !has_post_statement && !header.contains(&"range");
+        if might_spin && let Some(brace) = self.tokens.get(self.next) {
+            self.insertions.push((brace.end, format!("{HOST}.Round({line});")));
         }
-        words
+
+        self.hook_block();
     }
 
-    fn simple_statement(&mut self) {
-        let (first, mut words) = (self.tokens[self.next], Vec::new());
-        while !self.is_at(&[";", "}"]) {
-            words.extend(self.peek());
+    /// Skips to the brace that opens the block of an `if`, `for`, `switch`, or `select`. Returns
+    /// the first token of each operand that it skipped.
+    fn skip_header(&mut self) -> Vec<&'a str> {
+        // A brace can also open a literal, as in `range []int{1, 2} {`. In a header, Go allows that
+        // only if the literal's type starts with a bracket or a keyword.
+        let mut is_in_type = false;
+        let mut skipped = Vec::new();
+        while let Some(text) = self.peek() {
+            if text == "{" && !is_in_type {
+                break;
+            }
+
+            let follows_operand = self.previous().is_some_and(Token::ends_operand);
+            match text {
+                "map" | "struct" => is_in_type = true,
+                // After an operand, a bracket starts an index instead.
+                "[" if !follows_operand => is_in_type = true,
+                "{" | "(" => is_in_type = false,
+                _ => {}
+            }
+            skipped.push(text);
             self.skip_operand();
         }
-        if UNFOLLOWED.contains(&first.text) {
+        skipped
+    }
+
+    /// Consumes a statement that has no block, and puts a `Done` hook after it. Taking a lock and
+    /// sending to the apply channel get their own hooks as well.
+    fn hook_simple_statement(&mut self) {
+        let first = self.tokens[self.next];
+        let mut operands = Vec::new();
+        while !self.has_reached(&[";", "}"]) {
+            operands.extend(self.peek());
+            self.skip_operand();
+        }
+
+        if NO_DONE_HOOK.contains(&first.text) {
             return;
         }
         let Some(last) = self.previous() else { return };
-        let line = self.offset + first.line;
-        let channel = words.iter().take_while(|word| !matches!(**word, "=" | ":=" | "("));
-        let channel = channel.clone().position(|word| *word == "<-").map(|at| &words[..at]);
-        if channel
-            .is_some_and(|channel| channel.iter().any(|word| word.to_lowercase().contains("apply")))
-        {
+        let line = self.line_offset + first.line;
+
+        if sends_to_apply_channel(&operands) {
             self.insertions.push((first.start, format!("{HOST}.Applies({line});")));
         }
-        let call = match words[..] {
-            [.., ".", "Lock" | "RLock", "("] => format!(";{HOST}.Locked({line})"),
-            _ => String::new(),
-        };
-        self.insertions.push((last.end, format!("{call};{HOST}.Done()")));
+        if matches!(operands[..], [.., ".", "Lock" | "RLock", "("]) {
+            self.insertions.push((last.end, format!(";{HOST}.Locked({line})")));
+        }
+        self.insertions.push((last.end, format!(";{HOST}.Done()")));
     }
+}
+
+/// Whether a statement sends to a channel with "apply" in its name, as in `rf.applyCh <- msg`.
+fn sends_to_apply_channel(operands: &[&str]) -> bool {
+    let Some(arrow) = operands.iter().position(|text| *text == "<-") else { return false };
+    let channel = &operands[..arrow];
+
+    let is_assignment_or_call = channel.iter().any(|text| matches!(*text, "=" | ":=" | "("));
+    !is_assignment_or_call && channel.iter().any(|text| text.to_lowercase().contains("apply"))
 }
 
 #[cfg(test)]
@@ -244,7 +313,7 @@ mod tests {
 
     /// The body of a function with its hooks, which are written in short.
     fn hooked(body: &str) -> String {
-        let text = in_statements(&format!("package p\nfunc f() {{{body}}}"), "h", 10).text;
+        let text = hook_statements(&format!("package p\nfunc f() {{{body}}}"), "h", 10).text;
         let body = text.strip_prefix("package p; import kvorum_ \"h\"\nfunc f() {").unwrap();
         let short = [("kvorum_.At(12);", "@"), (";kvorum_.Done()", "$"), ("kvorum_.", "")];
         short.iter().fold(body[..body.len() - 1].to_owned(), |text, (long, short)| {
@@ -286,7 +355,7 @@ mod tests {
 
     #[test]
     fn a_statement_ends_with_its_line_and_before_its_comment() {
-        let hooked = in_statements(
+        let hooked = hook_statements(
             "package p\r\nfunc f() {\r\n\tx = a + // b\r\n\t\tc // d\r\n\tx--\r\n}\r\n",
             "h",
             0,
@@ -304,7 +373,7 @@ mod tests {
             ("saveLocked(state []byte)", false),
             ("ReadSnapshot() []byte", false),
         ] {
-            let text = in_saves(&format!("package p\nfunc (p *Persister) {method} {{}}"), "h");
+            let text = hook_saves(&format!("package p\nfunc (p *Persister) {method} {{}}"), "h");
             assert_eq!(text.contains("Saved()"), saves, "{method}");
         }
     }
@@ -322,7 +391,7 @@ mod tests {
         for (number, file) in
             packages.iter().flat_map(|package| go_files(&root.join(package))).enumerate()
         {
-            let hooked = in_statements(&file.text, "h", 0);
+            let hooked = hook_statements(&file.text, "h", 0);
             assert_eq!(hooked.text.lines().count(), file.text.lines().count(), "{}", file.name());
             statements += hooked.statements.len();
             std::fs::write(folder.path().join(format!("{number}-{}", file.name())), hooked.text)
@@ -339,7 +408,7 @@ mod tests {
             func f(a [2]é) { L: for { if x := (T{1}); 'é' { g(\"\\é\") } else { /* x */ } } }";
         for (end, _) in source.char_indices() {
             assert_eq!(
-                in_statements(&source[..end], "h", 0).text.lines().count(),
+                hook_statements(&source[..end], "h", 0).text.lines().count(),
                 source[..end].lines().count()
             );
         }

@@ -42,6 +42,7 @@ pub use layout::Lab;
 pub use runtime::load;
 pub use survey::Survey;
 
+/// Always fails, because this build doesn't include Wasmtime.
 #[cfg(not(feature = "runtime"))]
 pub fn load(_: &kvorum_go::Module) -> anyhow::Result<()> {
     anyhow::bail!("This build of Kvorum can't run Go. Build it with its default features.")

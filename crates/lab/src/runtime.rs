@@ -1,4 +1,5 @@
-//! wasmtime as the engine of modules.
+//! Runs Go modules with Wasmtime, by implementing the traits that `kvorum_go` needs from a
+//! WebAssembly engine.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;
@@ -12,84 +13,94 @@ use crate::cache;
 
 const PAGE_BYTES: usize = 1 << 16;
 
-/// Compiles a module, unless the cache has its code, and lets the nodes of all threads run it.
+/// Compiles a module to machine code, and makes it available to simulated nodes on every thread.
 pub fn load(module: &Module) -> Result<()> {
     let linked = compile(module.code()).and_then(|compiled| link(&compiled));
     let linked = linked.map_err(|why| anyhow!("This module can't be run: {why:#}"))?;
+
     kvorum_sim::program::module::install(&Go);
     kvorum_go::load(module, Box::new(LinkedModule(linked)));
     Ok(())
 }
 
+/// Returns the engine that all modules share, creating it on first use.
 fn engine() -> wasmtime::Result<Engine> {
     static ENGINE: OnceLock<Engine> = OnceLock::new();
     if let Some(engine) = ENGINE.get() {
         return Ok(engine.clone());
     }
+
     let mut config = Config::new();
     config.cranelift_opt_level(OptLevel::Speed).wasm_backtrace_max_frames(None);
     let engine = Engine::new(&config)?;
     Ok(ENGINE.get_or_init(|| engine).clone())
 }
 
+/// Compiles WebAssembly to machine code, or loads the result of doing so from the cache.
 fn compile(code: &[u8]) -> wasmtime::Result<wasmtime::Module> {
-    let (engine, mut hasher) = (engine()?, DefaultHasher::new());
+    // Machine code works only with a compatible engine, so the cache key covers the engine too.
+    let engine = engine()?;
+    let mut hasher = DefaultHasher::new();
     engine.precompile_compatibility_hash().hash(&mut hasher);
     let key = Digest(hasher.finish()).then(code).to_string();
+
     if let Some(bytes) = cache::find_compiled(&key) {
         #[expect(unsafe_code, reason = "wasmtime can't verify machine code")]
-        // SAFETY: The bytes are what `serialize` returned below. They are from the user's own
-        // cache, and their digest is right.
+        // SAFETY: The bytes are what `serialize` returned below. They come from the user's own
+        // cache, and `find_compiled` has verified their digest.
         if let Ok(compiled) = unsafe { wasmtime::Module::deserialize(&engine, bytes) } {
             return Ok(compiled);
         }
     }
+
     let compiled = wasmtime::Module::new(&engine, code)?;
     cache::keep_compiled(&key, compiled.serialize()?);
     Ok(compiled)
 }
 
+/// The state that a module's imported functions work with.
 #[derive(Default)]
 struct Host {
     system: System,
     memory: Option<wasmtime::Memory>,
 }
 
+/// Routes every function that the module imports to `System::import`.
 fn link(module: &wasmtime::Module) -> wasmtime::Result<InstancePre<Host>> {
     let mut linker = Linker::new(module.engine());
     // Go imports some functions twice.
     linker.allow_shadowing(true);
+
     for (index, import) in module.imports().enumerate() {
-        let Some(kind) = import.ty().func().cloned() else { continue };
-        let (space, name) = (import.module(), import.name());
-        // The scheduler makes these calls many times in each step, and typed functions are much
-        // faster to call.
+        let Some(func_type) = import.ty().func().cloned() else { continue };
+        let namespace = import.module();
+        let name = import.name();
+
+        // The imports named here are called many times in each step, so they get typed wrappers,
+        // which are much faster to call.
         match name {
             "clock_time_get" => linker.func_wrap(
-                space,
+                namespace,
                 name,
                 move |caller: Caller<'_, Host>, clock: u32, _: u64, time: u32| {
-                    call(caller, index, &[clock, 0, time])
+                    call_import(caller, index, &[clock, 0, time])
                 },
             ),
             "poll_oneoff" | "fd_read" => linker.func_wrap(
-                space,
+                namespace,
                 name,
                 move |caller: Caller<'_, Host>, a: u32, b: u32, c: u32, d: u32| {
-                    call(caller, index, &[a, b, c, d])
+                    call_import(caller, index, &[a, b, c, d])
                 },
             ),
-            "input" | "record" => {
-                linker.func_wrap(space, name, move |caller: Caller<'_, Host>, a: u32, b: u32| {
-                    call(caller, index, &[a, b])
-                })
-            }
-            _ => linker.func_new(space, name, kind, move |caller, values, results| {
-                let low = |value: &Val| {
-                    value.i32().map_or_else(|| value.i64().unwrap_or(0) as u32, i32::cast_unsigned)
-                };
-                let args: Vec<u32> = values.iter().map(low).collect();
-                results.fill(Val::I32(call(caller, index, &args)?));
+            "input" | "record" => linker.func_wrap(
+                namespace,
+                name,
+                move |caller: Caller<'_, Host>, a: u32, b: u32| call_import(caller, index, &[a, b]),
+            ),
+            _ => linker.func_new(namespace, name, func_type, move |caller, values, results| {
+                let args: Vec<u32> = values.iter().map(low_32_bits).collect();
+                results.fill(Val::I32(call_import(caller, index, &args)?));
                 Ok(())
             }),
         }?;
@@ -97,10 +108,19 @@ fn link(module: &wasmtime::Module) -> wasmtime::Result<InstancePre<Host>> {
     linker.instantiate_pre(module)
 }
 
-fn call(mut caller: Caller<'_, Host>, import: usize, args: &[u32]) -> wasmtime::Result<i32> {
-    let ended = || wasmtime::Error::msg("the host has ended the step");
-    let (bytes, host) = caller.data().memory.ok_or_else(ended)?.data_and_store_mut(&mut caller);
-    host.system.import(import, args, &mut Bytes(bytes)).ok_or_else(ended)
+fn low_32_bits(value: &Val) -> u32 {
+    match value.i32() {
+        Some(number) => number.cast_unsigned(),
+        None => value.i64().unwrap_or(0) as u32,
+    }
+}
+
+/// Handles a call to the import with the given index. An error traps, which stops the module.
+fn call_import(mut caller: Caller<'_, Host>, index: usize, args: &[u32]) -> wasmtime::Result<i32> {
+    let trap = || wasmtime::Error::msg("the host has ended the step");
+    let memory = caller.data().memory.ok_or_else(trap)?;
+    let (bytes, host) = memory.data_and_store_mut(&mut caller);
+    host.system.import(index, args, &mut MemorySlice(bytes)).ok_or_else(trap)
 }
 
 struct LinkedModule(InstancePre<Host>);
@@ -119,10 +139,12 @@ struct WasmtimeInstance {
     store: Store<Host>,
     instance: wasmtime::Instance,
     memory: wasmtime::Memory,
+    /// The export that was called last, so that calling it again needs no lookup.
     last_called: Option<(String, TypedFunc<(), ()>)>,
 }
 
 impl Instance for WasmtimeInstance {
+    /// Calls an exported function. Returns false if it doesn't exist or traps.
     fn call(&mut self, function: &str, system: &mut System) -> bool {
         let Self { store, instance, last_called, .. } = self;
         if last_called.as_ref().is_none_or(|(name, _)| name != function) {
@@ -131,6 +153,8 @@ impl Instance for WasmtimeInstance {
                 .ok()
                 .map(|typed| (function.into(), typed));
         }
+
+        // Imports can only reach the store, so lend it the system for the duration of the call.
         std::mem::swap(system, &mut store.data_mut().system);
         let has_returned =
             last_called.as_ref().is_some_and(|(_, typed)| typed.call(&mut *store, ()).is_ok());
@@ -138,20 +162,20 @@ impl Instance for WasmtimeInstance {
         has_returned
     }
 
+    /// Reads an exported integer global, or returns 0 if there's no such global.
     fn global(&mut self, name: &str) -> i64 {
-        let value = self
-            .instance
-            .get_global(&mut self.store, name)
-            .map(|global| global.get(&mut self.store));
-        value.and_then(|value| value.i64().or(value.i32().map(i64::from))).unwrap_or(0)
+        let Some(global) = self.instance.get_global(&mut self.store, name) else { return 0 };
+        let value = global.get(&mut self.store);
+        value.i64().or(value.i32().map(i64::from)).unwrap_or(0)
     }
 
     fn set_global(&mut self, name: &str, value: i64) {
         let Some(global) = self.instance.get_global(&mut self.store, name) else { return };
-        let is_long = global.get(&mut self.store).i64().is_some();
-        // Only a global of another type refuses the value, and Go has none.
-        let _ = global
-            .set(&mut self.store, if is_long { Val::I64(value) } else { Val::I32(value as i32) });
+        let is_i64 = global.get(&mut self.store).i64().is_some();
+        let value = if is_i64 { Val::I64(value) } else { Val::I32(value as i32) };
+
+        // Only a global that isn't an integer would reject the value, and Go has none.
+        let _ = global.set(&mut self.store, value);
     }
 
     fn size(&mut self) -> usize {
@@ -166,17 +190,18 @@ impl Instance for WasmtimeInstance {
 
 impl Memory for WasmtimeInstance {
     fn read(&mut self, address: usize, buffer: &mut [u8]) -> Option<()> {
-        Bytes(self.memory.data_mut(&mut self.store)).read(address, buffer)
+        MemorySlice(self.memory.data_mut(&mut self.store)).read(address, buffer)
     }
 
     fn write(&mut self, address: usize, bytes: &[u8]) -> Option<()> {
-        Bytes(self.memory.data_mut(&mut self.store)).write(address, bytes)
+        MemorySlice(self.memory.data_mut(&mut self.store)).write(address, bytes)
     }
 }
 
-struct Bytes<'a>(&'a mut [u8]);
+/// An instance's memory, borrowed from its store.
+struct MemorySlice<'a>(&'a mut [u8]);
 
-impl Memory for Bytes<'_> {
+impl Memory for MemorySlice<'_> {
     fn read(&mut self, address: usize, buffer: &mut [u8]) -> Option<()> {
         buffer.copy_from_slice(self.0.get(address..)?.get(..buffer.len())?);
         Some(())

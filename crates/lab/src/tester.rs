@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use crate::layout::{GoFile, Lab, go_files, test_files};
-use crate::tokens::tokens;
+use crate::tokens::{Token, tokens};
 
 /// Functions of the tester's `config.go` that some solutions use, and our own versions of them.
-const FUNCTIONS: [(&str, &str); 2] = [
+const TESTER_FUNCTIONS: [(&str, &str); 2] = [
     ("makeSeed", "func makeSeed() int64 { return kvorum_rand.Int63() }"),
     (
         "randstring",
@@ -15,82 +15,123 @@ const FUNCTIONS: [(&str, &str); 2] = [
     ),
 ];
 
-const IMPORTS: &str =
+/// The imports of the helpers file. The `var` uses both, because Go rejects an unused import.
+const HELPER_IMPORTS: &str =
     "import (kvorum_rand \"math/rand\"; \"time\")\nvar _, _ = kvorum_rand.Int, time.Now";
 
 impl Lab {
-    /// The `Tester` of `harness/node/node.go` for this folder.
+    /// Detects how this year's tester behaves, and returns that as a Go literal for the harness.
+    /// The fields are documented at `Tester` in `harness/node/node.go`.
     pub(crate) fn tester_literal(&self) -> String {
-        let (tester, labrpc) = (&self.tester_files, go_files(&self.root.join("labrpc")));
-        let needs_exact_args = any_has(&labrpc, &["New", "(", "req", ".", "argsType"]);
-        let reads_after_make = tester.iter().any(|file| {
-            let reader = file.position(&["go", "applier"]);
-            let reader = reader.or_else(|| file.position(&["go", "s", ".", "applier"]));
-            file.position(&["Make", "("]).is_some_and(|make| Some(make) < reader)
-        });
-        let skips_index_zero = any_has(tester, &["CommandIndex", ">", "lastApplied"]);
-        let always_installs =
-            any_has(tester, &["SnapshotValid"]) && !any_has(tester, &["CondInstallSnapshot"]);
+        let tester = &self.tester_files;
+        let labrpc = go_files(&self.root.join("labrpc"));
+
+        let needs_exact_args = any_contains(&labrpc, &["New", "(", "req", ".", "argsType"]);
+        let reads_after_make = tester.iter().any(starts_applier_after_make);
+        let skips_index_zero = any_contains(tester, &["CommandIndex", ">", "lastApplied"]);
+        let always_installs = any_contains(tester, &["SnapshotValid"])
+            && !any_contains(tester, &["CondInstallSnapshot"]);
+
         format!(
             "node.Tester{{NeedsExactArgs: {needs_exact_args}, ReadsAfterMake: {reads_after_make}, \
             SkipsIndexZero: {skips_index_zero}, AlwaysInstalls: {always_installs}}}"
         )
     }
 
-    /// A file with the tester's functions and constants that the student's code uses, if any.
-    pub(crate) fn helpers(&self) -> Option<String> {
-        let words = self.files.iter().flat_map(|file| tokens(&file.text));
-        let mut used: BTreeSet<_> = words.map(|token| token.text).collect();
-        for own in self.files.iter().flat_map(|file| constants(&file.text)) {
-            used.retain(|name| !own.names.contains(name));
-        }
-        let mut needed = Vec::new();
-        for (name, text) in FUNCTIONS {
-            if used.contains(name) && any_has(&self.tester_files, &["func", name]) {
-                needed.push(text);
-            }
-        }
+    /// Returns a Go file that defines the tester's functions and constants that the student's code
+    /// uses, or `None` if it uses none. The build leaves out the files that normally define them.
+    pub(crate) fn helpers_file(&self) -> Option<String> {
         let package = tokens(&self.files.first()?.text).get(1)?.text;
-        let mut tests = test_files(&self.package);
-        tests.retain(|file| !self.is_for_maelstrom && file.has(&["package", package]));
-        for group in self.tester_files.iter().chain(&tests).flat_map(|file| constants(&file.text)) {
-            if group.names.iter().any(|name| *name != "_" && used.remove(name)) {
-                needed.push(group.text);
+        let mut used_names = self.possibly_undefined_names();
+
+        let mut definitions = Vec::new();
+        for (name, definition) in TESTER_FUNCTIONS {
+            if used_names.contains(name) && any_contains(&self.tester_files, &["func", name]) {
+                definitions.push(definition);
             }
         }
-        (!needed.is_empty())
-            .then(|| format!("package {package}\n{IMPORTS}\n{}\n", needed.join("\n")))
+
+        let mut tests = test_files(&self.package);
+        tests.retain(|file| !self.is_for_maelstrom && file.contains_tokens(&["package", package]));
+        let omitted_files = self.tester_files.iter().chain(&tests);
+        for declaration in omitted_files.flat_map(|file| constants(&file.text)) {
+            // Removing the name keeps us from copying a second declaration for it.
+            if declaration.names.iter().any(|name| *name != "_" && used_names.remove(name)) {
+                definitions.push(declaration.text);
+            }
+        }
+
+        if definitions.is_empty() {
+            return None;
+        }
+        Some(format!("package {package}\n{HELPER_IMPORTS}\n{}\n", definitions.join("\n")))
+    }
+
+    /// Returns every token in the student's code, except for the constants that it declares itself.
+    fn possibly_undefined_names(&self) -> BTreeSet<&str> {
+        let all_tokens = self.files.iter().flat_map(|file| tokens(&file.text));
+        let mut names: BTreeSet<_> = all_tokens.map(|token| token.text).collect();
+        for declaration in self.files.iter().flat_map(|file| constants(&file.text)) {
+            names.retain(|name| !declaration.names.contains(name));
+        }
+        names
     }
 }
 
-fn any_has(files: &[GoFile], words: &[&str]) -> bool {
-    files.iter().any(|file| file.has(words))
+/// Whether a tester file calls `Make` before it starts the goroutine that reads `applyCh`.
+fn starts_applier_after_make(file: &GoFile) -> bool {
+    let make = file.find_tokens(&["Make", "("]);
+    let applier = file
+        .find_tokens(&["go", "applier"])
+        .or_else(|| file.find_tokens(&["go", "s", ".", "applier"]));
+    matches!((make, applier), (Some(make), Some(applier)) if make < applier)
 }
 
-/// A `const` outside of functions, with or without parentheses.
+fn any_contains(files: &[GoFile], sequence: &[&str]) -> bool {
+    files.iter().any(|file| file.contains_tokens(sequence))
+}
+
+/// A top-level `const` declaration, which may be a parenthesized group.
 struct ConstDeclaration<'a> {
     names: Vec<&'a str>,
     text: &'a str,
 }
 
+/// Finds the top-level `const` declarations in a Go file.
 fn constants(source: &str) -> Vec<ConstDeclaration<'_>> {
-    let (mut declarations, mut depth) = (Vec::new(), 0);
-    for statement in tokens(source).split(|token| {
-        depth += i32::from(matches!(token.text, "(" | "{"));
-        depth -= i32::from(matches!(token.text, ")" | "}"));
+    let all_tokens = tokens(source);
+    let mut depth = 0;
+    let top_level_statements = all_tokens.split(|token| {
+        match token.text {
+            "(" | "{" => depth += 1,
+            ")" | "}" => depth -= 1,
+            _ => {}
+        }
         depth == 0 && token.text == ";"
-    }) {
-        if let [keyword, .., last] = statement
+    });
+
+    let mut declarations = Vec::new();
+    for statement in top_level_statements {
+        if let [keyword, after_keyword @ ..] = statement
             && keyword.text == "const"
+            && let Some(last) = after_keyword.last()
         {
-            let inner = &statement[if statement[1].text == "(" { 2 } else { 1 }..];
-            let lines = inner.split(|token| token.text == ";");
-            let names = lines.filter_map(|line| Some(line.first()?.text));
-            let names = names.filter(|name| *name != ")").collect();
+            let names = constant_names(after_keyword);
             declarations.push(ConstDeclaration { names, text: &source[keyword.start..last.end] });
         }
     }
     declarations
+}
+
+/// Returns the first name on each line of a declaration, given the tokens after `const`.
+fn constant_names<'a>(after_keyword: &[Token<'a>]) -> Vec<&'a str> {
+    let body = match after_keyword {
+        [first, rest @ ..] if first.text == "(" => rest,
+        _ => after_keyword,
+    };
+    let lines = body.split(|token| token.text == ";");
+    let first_tokens = lines.filter_map(|line| line.first());
+    first_tokens.map(|token| token.text).filter(|text| *text != ")").collect()
 }
 
 #[cfg(test)]

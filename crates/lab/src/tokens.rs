@@ -1,9 +1,9 @@
-//! Splits Go into tokens, as far as `hooks.rs` needs: words, literals, brackets and the ends of
-//! statements.
+//! A minimal tokenizer for Go. It recognizes words, literals, brackets, and the ends of statements,
+//! which is enough to search a file and to insert hooks.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Token<'a> {
-    /// `;` also for the end of a line that ends a statement.
+    /// A line break that ends a statement has the text `;`.
     pub(crate) text: &'a str,
     pub(crate) start: usize,
     pub(crate) end: usize,
@@ -11,8 +11,8 @@ pub(crate) struct Token<'a> {
     pub(crate) line: u32,
 }
 
-/// The keywords after which a line goes on (Go's specification, "Semicolons").
-const OPEN_KEYWORDS: [&str; 21] = [
+/// The keywords that don't end a statement at the end of a line (the Go spec, "Semicolons").
+const CONTINUING_KEYWORDS: [&str; 21] = [
     "case",
     "chan",
     "const",
@@ -36,67 +36,90 @@ const OPEN_KEYWORDS: [&str; 21] = [
     "var",
 ];
 
+pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// The only multi-character operators that we need to recognize. Others become several tokens.
+const TWO_CHAR_OPERATORS: [&str; 4] = ["++", "--", "<-", ":="];
+
 impl Token<'_> {
-    /// Whether an expression can end with it.
+    /// Whether an expression can end with this token.
     pub(crate) fn ends_operand(self) -> bool {
-        let is_word =
-            self.text.starts_with(|letter: char| is_in_word(letter) || "\"'`".contains(letter));
-        (is_word && !OPEN_KEYWORDS.contains(&self.text)) || matches!(self.text, ")" | "]" | "}")
+        let is_word_or_literal =
+            self.text.starts_with(is_word_char) || self.text.starts_with(['"', '\'', '`']);
+        let is_closing_bracket = matches!(self.text, ")" | "]" | "}");
+        is_closing_bracket || (is_word_or_literal && !CONTINUING_KEYWORDS.contains(&self.text))
     }
 
-    /// The content of a string literal without escapes.
-    pub(crate) fn string(&self) -> Option<&str> {
+    /// Whether Go inserts a semicolon if a line ends with this token.
+    fn can_end_statement(self) -> bool {
+        self.ends_operand() || matches!(self.text, "++" | "--")
+    }
+
+    /// Returns the text between the quotes if this is a string literal. Escapes aren't decoded.
+    pub(crate) fn string_contents(&self) -> Option<&str> {
         self.text.strip_prefix(['"', '`'])?.strip_suffix(['"', '`'])
     }
 }
 
-fn is_in_word(letter: char) -> bool {
-    letter.is_alphanumeric() || letter == '_'
+fn is_word_char(character: char) -> bool {
+    character.is_alphanumeric() || character == '_'
 }
 
+/// Splits Go source into tokens, dropping comments and adding the semicolons that Go implies.
 pub(crate) fn tokens(source: &str) -> Vec<Token<'_>> {
-    let (mut all, mut start, mut line) = (Vec::<Token<'_>>::new(), 0, 1);
+    let mut tokens: Vec<Token<'_>> = Vec::new();
+    let mut start = 0;
+    let mut line = 1;
     while let Some(first) = source[start..].chars().next() {
-        let rest = &source[start..];
-        let is_comment = rest.starts_with("//") || rest.starts_with("/*");
-        let length = length(rest, first);
-        let (text, end) = (&rest[..length], start + length);
-        let breaks = u32::try_from(text.matches('\n').count()).unwrap_or(0);
-        if !is_comment && !first.is_whitespace() && first != '\u{feff}' {
-            all.push(Token { text, start, end, line });
-        } else if breaks > 0
-            && all
-                .last()
-                .is_some_and(|token| token.ends_operand() || matches!(token.text, "++" | "--"))
-        {
-            all.push(Token { text: ";", start, end, line });
+        let end = start + lexeme_length(&source[start..], first);
+        let text = &source[start..end];
+        let line_breaks = u32::try_from(text.matches('\n').count()).unwrap_or(0);
+
+        let is_comment = text.starts_with("//") || text.starts_with("/*");
+        let is_blank = first.is_whitespace() || first == BYTE_ORDER_MARK;
+        if !is_comment && !is_blank {
+            tokens.push(Token { text, start, end, line });
+        } else if line_breaks > 0 && tokens.last().is_some_and(|token| token.can_end_statement()) {
+            tokens.push(Token { text: ";", start, end, line });
         }
-        (start, line) = (end, line + breaks);
+
+        start = end;
+        line += line_breaks;
     }
-    all
+    tokens
 }
 
-/// The length of the token, the comment or the blank at the beginning.
-fn length(rest: &str, first: char) -> usize {
-    let through = |skipped: usize, end: &str| {
-        rest[skipped..].find(end).map_or(rest.len(), |at| skipped + at + end.len())
+/// Returns the length in bytes of the token, comment, or whitespace character at the start of
+/// `rest`, whose first character is `first`. Anything unterminated extends to the end.
+fn lexeme_length(rest: &str, first: char) -> usize {
+    let length = match first {
+        '/' if rest.starts_with("//") => rest.find('\n'),
+        '/' if rest.starts_with("/*") => delimited_length(rest, "/*", "*/"),
+        '`' => delimited_length(rest, "`", "`"),
+        '"' | '\'' => quoted_length(rest, first),
+        '0'..='9' => rest.find(|character| !is_word_char(character) && character != '.'),
+        _ if is_word_char(first) => rest.find(|character| !is_word_char(character)),
+        _ if TWO_CHAR_OPERATORS.iter().any(|operator| rest.starts_with(operator)) => Some(2),
+        _ => Some(first.len_utf8()),
     };
-    match first {
-        '/' if rest.starts_with("//") => rest.find('\n').unwrap_or(rest.len()),
-        '/' if rest.starts_with("/*") => through(2, "*/"),
-        '`' => through(1, "`"),
-        '"' | '\'' => {
-            let mut is_escaped = false;
-            let end = rest[1..].find(|letter| {
-                let is_end = letter == '\n' || (letter == first && !is_escaped);
-                is_escaped = letter == '\\' && !is_escaped;
-                is_end
-            });
-            end.map_or(rest.len(), |at| at + 2)
+    length.unwrap_or(rest.len())
+}
+
+/// Returns the length of `rest`, which starts with `opener`, up to and including the next `closer`.
+fn delimited_length(rest: &str, opener: &str, closer: &str) -> Option<usize> {
+    let content_length = rest[opener.len()..].find(closer)?;
+    Some(opener.len() + content_length + closer.len())
+}
+
+/// Returns the length of the string or rune literal at the start of `rest`, which ends with an
+/// unescaped `quote` or a line break.
+fn quoted_length(rest: &str, quote: char) -> Option<usize> {
+    let mut is_escaped = false;
+    for (offset, character) in rest.char_indices().skip(1) {
+        if character == '\n' || (character == quote && !is_escaped) {
+            return Some(offset + 1);
         }
-        '0'..='9' => rest.find(|letter| !is_in_word(letter) && letter != '.').unwrap_or(rest.len()),
-        _ if is_in_word(first) => rest.find(|letter| !is_in_word(letter)).unwrap_or(rest.len()),
-        _ if ["++", "--", "<-", ":="].iter().any(|pair| rest.starts_with(pair)) => 2,
-        _ => first.len_utf8(),
+        is_escaped = character == '\\' && !is_escaped;
     }
+    None
 }
