@@ -22,7 +22,7 @@ thread_local! {
     static CALLEE: RefCell<Callee> = RefCell::default();
 }
 
-/// Gives the buffer this length, and returns its address.
+/// Resizes the shared buffer to `length` bytes, and returns its address.
 #[unsafe(no_mangle)]
 pub extern "C" fn buffer(length: usize) -> *mut u8 {
     BUFFER.with_borrow_mut(|buffer| {
@@ -31,9 +31,10 @@ pub extern "C" fn buffer(length: usize) -> *mut u8 {
     })
 }
 
-/// Loads the file in the buffer, and returns the buffer's new length. The buffer then has the line
-/// that says how to run the module, and after it the code to compile. If the file is refused, the
-/// buffer has only a sentence, and no line break.
+/// Loads the module file in the buffer, replaces it with the result, and returns the new length.
+///
+/// On success, the result is a line that says how to run the module, followed by the code for the
+/// browser to compile. On failure, it's an error message without any line breaks.
 #[unsafe(no_mangle)]
 pub extern "C" fn load() -> usize {
     BUFFER.with_borrow_mut(|buffer| {
@@ -48,12 +49,12 @@ pub extern "C" fn load() -> usize {
     })
 }
 
-/// Replaces the call in the buffer by its answer, and returns the answer's length.
+/// Handles the request in the buffer, replaces it with the response, and returns the new length.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer() -> usize {
     BUFFER.with_borrow_mut(|buffer| {
-        let answer = CALLEE.with_borrow_mut(|callee| callee.answer(&Go, buffer));
-        *buffer = answer.unwrap_or_default();
+        let response = CALLEE.with_borrow_mut(|callee| callee.answer(&Go, buffer));
+        *buffer = response.unwrap_or_default();
         buffer.len()
     })
 }

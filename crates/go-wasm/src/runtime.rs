@@ -1,11 +1,13 @@
-//! The browser's engine as the engine of modules. The functions that reach it are in
-//! `assets/go-glue.js`.
+//! Runs Go modules on the browser's WebAssembly engine.
+//!
+//! The instances live in `assets/go-glue.js`, which implements the functions imported here and
+//! forwards each instance's system calls to [`system_call`].
 
 use std::cell::RefCell;
 
 use kvorum_go::{Compiled, Instance, Memory, System};
 
-/// The most arguments of a call of WASI.
+/// The largest number of arguments that a WASI call takes.
 const MAX_ARGUMENTS: usize = 9;
 
 /// The result of [`system_call`] that makes the module trap.
@@ -13,13 +15,13 @@ const TRAP: i32 = -1;
 
 #[link(wasm_import_module = "browser")]
 unsafe extern "C" {
-    /// Returns the number of a new instance, or 0.
+    /// Returns the ID of a new instance, or 0 if it couldn't be created.
     safe fn create_instance() -> u32;
     safe fn drop_instance(instance: u32);
     safe fn memory_size(instance: u32) -> usize;
     safe fn grow_memory(instance: u32, size: usize) -> bool;
 
-    // These only read the bytes that they are given.
+    // These are safe because they only read through their pointers.
     safe fn call_export(instance: u32, name: *const u8, length: usize) -> bool;
     safe fn read_global(instance: u32, name: *const u8, length: usize) -> i64;
     safe fn write_global(instance: u32, name: *const u8, length: usize, value: i64);
@@ -29,34 +31,38 @@ unsafe extern "C" {
 }
 
 thread_local! {
-    /// The system of the instance that is being called.
+    /// The system that belongs to the instance that's currently running.
     static SYSTEM: RefCell<System> = RefCell::default();
     static ARGUMENTS: RefCell<[u32; MAX_ARGUMENTS]> = const { RefCell::new([0; MAX_ARGUMENTS]) };
 }
 
-/// The address at which the arguments of a [`system_call`] are expected.
+/// Returns the address where JavaScript must write the arguments before a [`system_call`].
 #[unsafe(no_mangle)]
 extern "C" fn system_call_arguments() -> *mut [u32; MAX_ARGUMENTS] {
     ARGUMENTS.with(RefCell::as_ptr)
 }
 
-/// Carries out an instance's import of this index.
+/// Handles an instance's call to its import at `index`, and returns the result or [`TRAP`].
 #[unsafe(no_mangle)]
 extern "C" fn system_call(instance: u32, index: usize) -> i32 {
-    let (arguments, memory) = (ARGUMENTS.take(), &mut BrowserMemory(instance));
+    let arguments = ARGUMENTS.take();
+    let memory = &mut BrowserMemory(instance);
     SYSTEM.with_borrow_mut(|system| system.import(index, &arguments, memory)).unwrap_or(TRAP)
 }
 
-/// The code that the page has compiled for this host.
+/// The Go module that the app has compiled for this host.
 pub(crate) struct BrowserCode;
 
 impl Compiled for BrowserCode {
     fn instantiate(&self) -> Option<Box<dyn Instance>> {
-        let number = Some(create_instance()).filter(|number| *number > 0)?;
-        Some(Box::new(BrowserInstance(number)))
+        match create_instance() {
+            0 => None,
+            id => Some(Box::new(BrowserInstance(id))),
+        }
     }
 }
 
+/// Owns the instance with this ID.
 struct BrowserInstance(u32);
 
 impl Drop for BrowserInstance {
@@ -67,6 +73,7 @@ impl Drop for BrowserInstance {
 
 impl Instance for BrowserInstance {
     fn call(&mut self, function: &str, system: &mut System) -> bool {
+        // Lend the system to `system_call` for the duration of the call.
         SYSTEM.with_borrow_mut(|current| std::mem::swap(system, current));
         let has_returned = call_export(self.0, function.as_ptr(), function.len());
         SYSTEM.with_borrow_mut(|current| std::mem::swap(system, current));
@@ -100,12 +107,12 @@ impl Memory for BrowserInstance {
     }
 }
 
-/// The memory of the instance with this number.
+/// The memory of the instance with this ID.
 struct BrowserMemory(u32);
 
 impl Memory for BrowserMemory {
     fn read(&mut self, address: usize, buffer: &mut [u8]) -> Option<()> {
-        // SAFETY: The function writes only into the range that it is given, which is the buffer.
+        // SAFETY: `read_memory` writes only to the given range, which is exactly `buffer`.
         unsafe { read_memory(self.0, address, buffer.as_mut_ptr(), buffer.len()) }.then_some(())
     }
 

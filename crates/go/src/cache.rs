@@ -1,8 +1,8 @@
-//! The machines and checkpoints of one thread, by the digests of their journals.
+//! Caches one thread's machines and checkpoints, keyed by the digests of their journals.
 //!
-//! A run that goes forward finds each node's machine where it has left it. After a rewind, a
-//! machine is made from the latest checkpoint of its journal, or from nothing, and gets the inputs
-//! since then again.
+//! While a run moves forward, each node's machine is waiting in the state where the last step left
+//! it. After a rewind, the cache rebuilds the machine by restoring the latest checkpoint in the
+//! node's journal, or starting from scratch, and replaying the remaining inputs.
 
 use std::rc::Rc;
 
@@ -13,74 +13,82 @@ use crate::input::InputLine;
 use crate::journal::Journal;
 use crate::machine::{Checkpoint, Machine};
 
-/// The machines of a run, and a few more.
+// The cache holds a machine for each node in a run, plus a few spares.
 const MAX_NODES: usize = 9;
 const MAX_MACHINES: usize = MAX_NODES + 3;
 
-/// A rewind repeats at most so many steps of each node. A lab takes them in five to twenty seconds.
+/// Limits how many steps a rewind has to replay for each node. A lab takes this many steps in 5 to
+/// 20 seconds.
 const STEPS_PER_CHECKPOINT: usize = 1_000;
 
-/// A checkpoint costs about as much as this many steps.
-const MIN_SAVED_STEPS: usize = 16;
+/// Taking a checkpoint costs about as much as replaying this many steps.
+const CHECKPOINT_COST_IN_STEPS: usize = 16;
 
 const MAX_CHECKPOINT_BYTES: usize = 128 << 20;
 
-/// A machine, with the checkpoint that it made or came from.
 pub(crate) struct RunningMachine {
     pub(crate) machine: Machine,
-    last: Option<Rc<Checkpoint>>,
+    /// The latest checkpoint that was taken of the machine or restored into it.
+    last_checkpoint: Option<Rc<Checkpoint>>,
 }
 
-/// The least recently used come first.
+/// Both lists are ordered from least to most recently used.
 #[derive(Default)]
 pub(crate) struct Cache {
     running: Vec<(Digest, RunningMachine)>,
     checkpoints: Vec<(Digest, Rc<Checkpoint>)>,
-    /// About the bytes that the checkpoints hold.
-    bytes: usize,
+    /// An estimate of the memory that the checkpoints use.
+    checkpoint_bytes: usize,
 }
 
 impl Cache {
-    /// The machine that has had the journal's inputs, and is to get `next`. `None` if no instance
-    /// can be made.
+    /// Takes out a machine that has received every input in `journal`, rebuilding it if necessary.
+    /// If the journal is empty, `next_input` supplies the seed. Returns `None` if a machine can't
+    /// be created or the replay traps.
     pub(crate) fn take(
         &mut self,
         loaded: &LoadedModule,
         journal: Journal<'_>,
-        next: &str,
+        next_input: &str,
     ) -> Option<RunningMachine> {
         if let Some(running) = self.take_running(journal.digest()) {
             return Some(running);
         }
+
+        // Start from the latest cached state in the journal, or else from a new machine.
         let inputs: Vec<_> = journal.inputs().collect();
         let nearest = inputs.iter().rev().find_map(|(_, digest)| {
             self.take_running(*digest).or_else(|| self.restore(loaded, *digest))
         });
         let mut running = nearest.or_else(|| {
-            let first = inputs.first().map_or(next, |(line, _)| line);
-            let machine = Machine::new(loaded, InputLine::read(first).seed?)?;
-            Some(RunningMachine { machine, last: None })
+            let first_input = inputs.first().map_or(next_input, |(line, _)| line);
+            let machine = Machine::new(loaded, InputLine::parse(first_input).seed?)?;
+            Some(RunningMachine { machine, last_checkpoint: None })
         })?;
-        let repeated = inputs.get(running.machine.steps..)?;
-        for (line, digest) in repeated {
-            running.machine.step(line, false).ok()?;
-            self.keep_regular_checkpoint(loaded, *digest, &mut running);
+
+        let missed_inputs = inputs.get(running.machine.steps..)?;
+        for (line, digest) in missed_inputs {
+            running.machine.replay(line).ok()?;
+            self.checkpoint_if_due(loaded, *digest, &mut running);
         }
-        // A search often comes back to the same state.
-        if repeated.len() >= MIN_SAVED_STEPS || (running.last.is_none() && !repeated.is_empty()) {
-            self.keep_checkpoint(loaded, journal.digest(), &mut running);
+
+        // A search often returns to the same state, so avoid repeating an expensive replay.
+        let was_long_replay = missed_inputs.len() >= CHECKPOINT_COST_IN_STEPS;
+        let replayed_from_scratch = running.last_checkpoint.is_none() && !missed_inputs.is_empty();
+        if was_long_replay || replayed_from_scratch {
+            self.checkpoint(loaded, journal.digest(), &mut running);
         }
         Some(running)
     }
 
-    /// Returns a machine whose journal has this digest now.
+    /// Puts a machine back after a step. `digest` identifies its new state.
     pub(crate) fn put(
         &mut self,
         loaded: &LoadedModule,
         digest: Digest,
         mut running: RunningMachine,
     ) {
-        self.keep_regular_checkpoint(loaded, digest, &mut running);
+        self.checkpoint_if_due(loaded, digest, &mut running);
         self.running.push((digest, running));
         if self.running.len() > MAX_MACHINES {
             self.running.remove(0);
@@ -88,72 +96,82 @@ impl Cache {
     }
 
     fn take_running(&mut self, digest: Digest) -> Option<RunningMachine> {
-        let place = self.running.iter().rposition(|(own, _)| *own == digest)?;
-        Some(self.running.remove(place).1)
+        let index = self.running.iter().rposition(|(key, _)| *key == digest)?;
+        let (_, running) = self.running.remove(index);
+        Some(running)
     }
 
+    /// Builds a machine from the checkpoint with this digest, if there is one.
     fn restore(&mut self, loaded: &LoadedModule, digest: Digest) -> Option<RunningMachine> {
-        let checkpoint = self.use_checkpoint(digest)?;
-        // Copying into the memory of a machine that would soon be dropped is much faster than
-        // mapping a new one.
-        let spare = self.running.len().saturating_sub(MAX_NODES);
-        let fits =
-            |(_, running): &mut (Digest, RunningMachine)| checkpoint.fits(&mut running.machine);
-        let spare = self.running[..spare].iter_mut().position(fits);
-        let spare = spare.map(|place| self.running.remove(place).1.machine);
-        Some(RunningMachine { machine: checkpoint.restore(loaded, spare)?, last: Some(checkpoint) })
+        let checkpoint = self.touch_checkpoint(digest)?;
+        let spare = self.take_spare_machine(&checkpoint);
+        let machine = checkpoint.restore(loaded, spare)?;
+        Some(RunningMachine { machine, last_checkpoint: Some(checkpoint) })
     }
 
-    fn use_checkpoint(&mut self, digest: Digest) -> Option<Rc<Checkpoint>> {
-        let place = self.checkpoints.iter().position(|(own, _)| *own == digest)?;
-        self.checkpoints[place..].rotate_left(1);
+    /// Takes out a machine that would soon be evicted and that `checkpoint` fits into. Overwriting
+    /// its memory is much faster than mapping a new one.
+    fn take_spare_machine(&mut self, checkpoint: &Checkpoint) -> Option<Machine> {
+        let spare_count = self.running.len().saturating_sub(MAX_NODES);
+        let spares = &mut self.running[..spare_count];
+        let index = spares.iter_mut().position(|(_, spare)| checkpoint.fits(&mut spare.machine))?;
+        let (_, spare) = self.running.remove(index);
+        Some(spare.machine)
+    }
+
+    /// Looks up a checkpoint and marks it as the most recently used.
+    fn touch_checkpoint(&mut self, digest: Digest) -> Option<Rc<Checkpoint>> {
+        let index = self.checkpoints.iter().position(|(key, _)| *key == digest)?;
+        self.checkpoints[index..].rotate_left(1);
         self.checkpoints.last().map(|(_, checkpoint)| Rc::clone(checkpoint))
     }
 
-    fn keep_regular_checkpoint(
+    fn checkpoint_if_due(
         &mut self,
         loaded: &LoadedModule,
         digest: Digest,
         running: &mut RunningMachine,
     ) {
         if running.machine.steps.is_multiple_of(STEPS_PER_CHECKPOINT) {
-            self.keep_checkpoint(loaded, digest, running);
+            self.checkpoint(loaded, digest, running);
         }
     }
 
-    fn keep_checkpoint(
-        &mut self,
-        loaded: &LoadedModule,
-        digest: Digest,
-        running: &mut RunningMachine,
-    ) {
-        if let Some(known) = self.use_checkpoint(digest) {
-            running.last = Some(known);
+    /// Makes sure that there's a checkpoint of the machine's state, which `digest` identifies.
+    fn checkpoint(&mut self, loaded: &LoadedModule, digest: Digest, running: &mut RunningMachine) {
+        if let Some(existing) = self.touch_checkpoint(digest) {
+            running.last_checkpoint = Some(existing);
         } else {
-            // All nodes have the same constants, so any checkpoint has pieces to share.
-            let latest = self.checkpoints.last().map(|(_, checkpoint)| checkpoint);
-            let similar = running.last.as_ref().or(latest);
-            let new = running.machine.checkpoint(loaded, similar.map(Rc::as_ref)).map(Rc::new);
-            if let Some(new) = &new {
-                self.checkpoints.push((digest, Rc::clone(new)));
-                self.bytes += new.own_bytes();
+            // Share memory with the machine's previous checkpoint. Failing that, any checkpoint
+            // will have some chunks in common, because all nodes have the same constants.
+            let most_recent = self.checkpoints.last().map(|(_, checkpoint)| checkpoint);
+            let base = running.last_checkpoint.as_ref().or(most_recent);
+            let created = running.machine.checkpoint(loaded, base.map(Rc::as_ref)).map(Rc::new);
+            if let Some(checkpoint) = &created {
+                self.checkpoints.push((digest, Rc::clone(checkpoint)));
+                self.checkpoint_bytes += checkpoint.unshared_bytes();
             }
-            running.last = new;
+            running.last_checkpoint = created;
         }
-        if self.bytes > MAX_CHECKPOINT_BYTES {
-            self.drop_checkpoints();
+
+        if self.checkpoint_bytes > MAX_CHECKPOINT_BYTES {
+            self.evict_checkpoints();
         }
     }
 
-    /// Drops about half of the less recently used half. The others stay, so that old times stay
-    /// within reach.
-    fn drop_checkpoints(&mut self) {
-        let mut old = self.checkpoints.len().div_ceil(2);
+    /// Thins out the less recently used half of the checkpoints. About half of those survive, so
+    /// that rewinding to an early time stays fast.
+    fn evict_checkpoints(&mut self) {
+        let mut older_left = self.checkpoints.len().div_ceil(2);
+        let salt = self.checkpoint_bytes.to_le_bytes();
         self.checkpoints.retain(|(digest, _)| {
-            old = old.saturating_sub(1);
-            old == 0 || digest.then(&self.bytes.to_le_bytes()).0.is_multiple_of(2)
+            older_left = older_left.saturating_sub(1);
+            let is_recent = older_left == 0;
+            // The salted hash is a coin toss that can come out differently in the next eviction.
+            is_recent || digest.then(&salt).0.is_multiple_of(2)
         });
-        self.bytes =
-            self.checkpoints.iter().map(|(_, checkpoint)| checkpoint.share_of_bytes()).sum();
+
+        self.checkpoint_bytes =
+            self.checkpoints.iter().map(|(_, checkpoint)| checkpoint.prorated_bytes()).sum();
     }
 }

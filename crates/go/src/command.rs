@@ -1,14 +1,17 @@
-//! The commands that the harness's service gives to `Start`, such as `set k1 v3 #17.2.k3x09q.5`
+//! Encodes and decodes the commands that the harness's key-value service passes to a lab's `Start`
 //! (`harness/node/service.go`).
+//!
+//! A command looks like `set k1 v3 #17.2.k3x09q.5`. The words before the `#` are the client's
+//! operation, and the first number after it is the request ID.
 
 use kvorum_program::{ClientOp, ProgramValue};
 use kvorum_raft::store::Command;
 
 use crate::json::number;
 
-/// The words of a request, which are a command's words before its `#`.
-pub(crate) fn words(operation: &ClientOp) -> String {
-    let (verb, texts) = match operation {
+/// Encodes an operation as the part of a command before the `#`, such as `set k1 v3`.
+pub(crate) fn encode(operation: &ClientOp) -> String {
+    let (verb, arguments) = match operation {
         ClientOp::Read(key) => ("get", vec![key.as_str()]),
         ClientOp::Write(Command::Set { key, value }) => ("set", vec![key.as_str(), value.as_str()]),
         ClientOp::Write(Command::Delete { key }) => ("delete", vec![key.as_str()]),
@@ -16,34 +19,40 @@ pub(crate) fn words(operation: &ClientOp) -> String {
             ("cas", vec![key.as_str(), old.as_str(), new.as_str()])
         }
     };
-    texts.into_iter().fold(verb.to_owned(), |words, text| words + " " + &escaped(text))
+    arguments.into_iter().fold(verb.to_owned(), |line, argument| line + " " + &escape(argument))
 }
 
-/// A text as one word, without the characters that inputs, commands and snapshots use to separate
-/// things.
-fn escaped(text: &str) -> String {
-    let escape = |letter: char| match letter {
-        '\0'..=' ' | '%' | '#' | '|' => format!("%{:02x}", u32::from(letter)),
-        _ => letter.to_string(),
+/// Turns any text into a single word by percent-encoding the characters that serve as separators in
+/// inputs, commands, and snapshots.
+fn escape(text: &str) -> String {
+    let escape_char = |character: char| match character {
+        '\0'..=' ' | '%' | '#' | '|' => format!("%{:02x}", u32::from(character)),
+        _ => character.to_string(),
     };
-    text.chars().map(escape).collect()
+    text.chars().map(escape_char).collect()
 }
 
-pub(crate) fn unescaped(word: &str) -> String {
+/// Decodes the percent-encoded characters in a key or value, such as `%20` for a space.
+pub(crate) fn unescape(word: &str) -> String {
     let mut pieces = word.split('%');
-    let first = pieces.next().unwrap_or_default().to_owned();
-    pieces.fold(first, |mut text, piece| {
-        let (digits, rest) = piece.split_at_checked(2).unwrap_or(("", piece));
-        text.extend(u8::from_str_radix(digits, 16).map(char::from));
-        text + rest
-    })
+    let mut text = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (hex_digits, rest) = piece.split_at_checked(2).unwrap_or(("", piece));
+        if let Ok(byte) = u8::from_str_radix(hex_digits, 16) {
+            text.push(char::from(byte));
+        }
+        text.push_str(rest);
+    }
+    text
 }
 
-/// Turns the harness's `{ term, command }` into an entry as `raft.js` has it: `{ term, id, op }`.
-pub(crate) fn entry(reported: &ProgramValue) -> ProgramValue {
+/// Converts a log entry from the harness's `{ term, command }` to the `{ term, id, op }` that
+/// `raft.js` uses. If the command isn't one of ours, the entry gets a null `op`.
+pub(crate) fn convert_entry(reported: &ProgramValue) -> ProgramValue {
     let (Some(term), Some(command)) = (reported.get("term"), reported.get("command")) else {
         return reported.clone();
     };
+
     let term = ("term", term.clone());
     match command.as_str().and_then(parse) {
         Some((id, op)) => ProgramValue::record([term, ("id", number(id)), ("op", op)]),
@@ -51,16 +60,18 @@ pub(crate) fn entry(reported: &ProgramValue) -> ProgramValue {
     }
 }
 
+/// Parses a command into its request ID and its operation.
 fn parse(command: &str) -> Option<(u64, ProgramValue)> {
-    let (request, origin) = command.split_once(" #")?;
-    let names: &[&str] = if request.starts_with("cas") {
+    let (operation, origin) = command.split_once(" #")?;
+    let request_id: u64 = origin.split('.').next()?.parse().ok()?;
+
+    let field_names: &[&str] = if operation.starts_with("cas") {
         &["type", "key", "from", "value"]
     } else {
         &["type", "key", "value"]
     };
-    let texts = request.split(' ').map(|word| ProgramValue::text(&unescaped(word)));
-    let op = ProgramValue::record(names.iter().copied().zip(texts));
-    Some((origin.split('.').next()?.parse().ok()?, op))
+    let values = operation.split(' ').map(|word| ProgramValue::text(&unescape(word)));
+    Some((request_id, ProgramValue::record(field_names.iter().copied().zip(values))))
 }
 
 #[cfg(test)]
@@ -74,7 +85,7 @@ mod tests {
         for text in ["a", "New York", "50% #1 | x", "line\nbreak\t", "%20", "ü €", " "] {
             let (key, value) = (Key::new(text).unwrap(), Value::new(text).unwrap());
             let write = Command::Set { key, value };
-            let command = format!("{} #7.0.1", words(&ClientOp::Write(write.clone())));
+            let command = format!("{} #7.0.1", encode(&ClientOp::Write(write.clone())));
             assert_eq!(command.split(' ').count(), 4, "{command}");
             assert_eq!(parse(&command), Some((7, ProgramValue::from(&write))));
         }

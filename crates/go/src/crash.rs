@@ -1,7 +1,8 @@
-//! Says why a node has ended, and in which of the student's lines.
+//! Explains why a node stopped and finds the student's line that's responsible, mostly by reading
+//! Go's stack traces.
 //!
-//! The released [`Failure`] holds only text, so [`FailureKind::of`] recovers its kind from the
-//! words that are defined here.
+//! [`Failure`] is part of the released library and holds only text, so [`FailureKind::of`] recovers
+//! the kind of failure from the phrases that are defined here.
 
 use std::sync::Arc;
 
@@ -12,21 +13,27 @@ use crate::machine::Trap;
 use crate::module::{MAX_MEMORY_BYTES, Manifest};
 use crate::wasi::Outputs;
 
-/// The failure of a node that is run [strictly](kvorum_program::module::ModuleRef::is_strict).
+/// The failure of a node that spins in [strict](kvorum_program::module::ModuleRef::is_strict) mode.
 pub(crate) const BUSY_LOOP: &str = "this loop spins without sleeping or blocking";
 
-/// The beginning of the failure of a lab whose form the harness does not know. It is no mistake of
-/// the program.
+/// How a failure starts if Kvorum can't run the lab, which isn't the student's fault.
 pub(crate) const NOT_UNDERSTOOD: &str = "Kvorum does not understand this lab";
 
-/// The most places that a deadlock names, and the most callers of a panic.
+const STACK_OVERFLOW: &str = "its calls are nested too deeply";
+
+/// The line number for a failure or an effect that doesn't belong to one of the student's lines.
+pub(crate) const UNKNOWN_LINE: u32 = 0;
+
+/// The maximum number of source locations that are listed for a deadlock or a crash.
 const MAX_PLACES: usize = 4;
 
-/// The most places that are named for the goroutines of a node that runs.
+/// The maximum number of source locations that are listed for a node that's still running.
 const MAX_WAITING_PLACES: usize = 8;
 
-/// Parts of Go's errors for a system call that WebAssembly lacks, and for a host name that it can't
-/// look up.
+/// We assume that a function ends within this many lines of taking a lock.
+const MAX_LINES_AFTER_LOCK: u32 = 100;
+
+/// Fragments of the errors that Go reports for an unsupported system call and a failed DNS lookup.
 const SANDBOX_ERRORS: [&str; 2] = ["Not implemented on wasip1", " on [::1]:53"];
 
 /// Why a Go node stopped, as far as that affects what a test should do next.
@@ -54,161 +61,218 @@ impl FailureKind {
     }
 }
 
-/// `line` is 0 if it is unknown.
+/// Creates a failure at the start of `line`, which may be [`UNKNOWN_LINE`].
 pub(crate) fn failure(line: u32, why: impl Into<Arc<str>>) -> Failure {
-    Failure { place: (line > 0).then_some((line, 1)), why: why.into() }
+    Failure { place: (line != UNKNOWN_LINE).then_some((line, 1)), why: why.into() }
 }
 
+/// Explains why a step trapped, blaming the program only if WebAssembly isn't the likely cause.
 pub(crate) fn explain(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure {
-    refusal(manifest, outputs, trap).unwrap_or_else(|| blame(manifest, outputs, trap))
+    unsupported_lab(manifest, outputs, trap)
+        .unwrap_or_else(|| program_crash(manifest, outputs, trap))
 }
 
-/// A lab's crash says nothing about its Raft if it comes before `Make`, or from a limit of
-/// WebAssembly.
-fn refusal(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Option<Failure> {
-    let exit = outputs.exit_status.map(|status| match outputs.last_print.as_str() {
-        "" => format!("it exited with status {status}"),
-        print => format!("it printed \"{print}\" and exited with status {status}"),
-    });
-    let why = outputs.crash.first().cloned().or(exit);
-    let has_run_no_statement = trap.line == 0 && !manifest.statements.is_empty();
-    let cause = if manifest.is_for_maelstrom {
+/// Returns a [`NOT_UNDERSTOOD`] failure if a lab crashed before `Make` was called, or because of
+/// something that WebAssembly lacks. Such a crash says nothing about the student's Raft.
+fn unsupported_lab(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Option<Failure> {
+    if manifest.is_for_maelstrom {
         return None;
-    } else if trap.is_in_init || has_run_no_statement {
+    }
+
+    let error = outputs.crash_lines.first().cloned().or_else(|| describe_exit(outputs));
+    let has_run_no_statement = trap.line == UNKNOWN_LINE && !manifest.statements.is_empty();
+    let is_sandbox_error = error
+        .as_ref()
+        .is_some_and(|error| SANDBOX_ERRORS.iter().any(|fragment| error.contains(fragment)));
+    let cause = if trap.is_in_init || has_run_no_statement {
         "under WebAssembly, it stopped before Make was called"
-    } else if SANDBOX_ERRORS.iter().any(|error| why.iter().any(|why| why.contains(error))) {
+    } else if is_sandbox_error {
         "it uses a feature that WebAssembly doesn't support"
     } else {
         return None;
     };
-    let why = why.unwrap_or_else(|| "its initialization didn't finish".to_owned());
-    let places = match crash_places(&outputs.crash).join(", called by ").as_str() {
-        "" => String::new(),
-        places => format!(" (in {places})"),
-    };
-    Some(failure(0, format!("{NOT_UNDERSTOOD}: {cause}: {why}{places}")))
+
+    let error = error.unwrap_or_else(|| "its initialization didn't finish".to_owned());
+    let mut why = format!("{NOT_UNDERSTOOD}: {cause}: {error}");
+    let places = crash_places(&outputs.crash_lines).join(", called by ");
+    if !places.is_empty() {
+        why += &format!(" (in {places})");
+    }
+    Some(failure(UNKNOWN_LINE, why))
 }
 
-/// The innermost places of a crash in any package but Go's runtime, such as `util/util.go:42`.
-fn crash_places(crash: &[String]) -> Vec<&str> {
-    let stack = crash.iter().skip_while(|line| !line.starts_with("goroutine ")).skip(1);
-    let stack = stack.take_while(|line| !line.is_empty() && !line.starts_with("created by "));
-    let paths = stack.filter_map(|line| line.strip_prefix('\t')?.split(" +0x").next());
-    let places =
-        paths.map(|path| path.rmatch_indices('/').nth(1).map_or(path, |(at, _)| &path[at + 1..]));
+/// Describes how the program exited, if it did. Its last print is usually the reason.
+fn describe_exit(outputs: &Outputs) -> Option<String> {
+    let status = outputs.exit_status?;
+    Some(match outputs.last_print.as_str() {
+        "" => format!("it exited with status {status}"),
+        print => format!("it printed \"{print}\" and exited with status {status}"),
+    })
+}
+
+/// Lists the innermost frames of the goroutine that crashed, such as `util/util.go:42`. They can be
+/// in any package except Go's runtime.
+fn crash_places(crash_lines: &[String]) -> Vec<&str> {
+    let first_stack = crash_lines
+        .iter()
+        .skip_while(|line| !line.starts_with("goroutine "))
+        .skip(1)
+        .take_while(|line| !line.is_empty() && !line.starts_with("created by "));
+
+    // A frame's location is on an indented line, such as `/src/util/util.go:42 +0x1d`.
+    let paths = first_stack.filter_map(|line| line.strip_prefix('\t')?.split(" +0x").next());
+    let places = paths.map(last_folder_and_file);
     places.filter(|place| !place.starts_with("runtime/")).take(MAX_PLACES).collect()
 }
 
-fn blame(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure {
-    let Some(first) = outputs.crash.first() else {
+fn last_folder_and_file(path: &str) -> &str {
+    path.rmatch_indices('/').nth(1).map_or(path, |(slash, _)| &path[slash + 1..])
+}
+
+/// Explains a trap that the program caused, using Go's crash report if it printed one.
+fn program_crash(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure {
+    let Some(headline) = outputs.crash_lines.first() else {
         let why = match outputs.exit_status {
             Some(status) => format!("it exited with status {status}"),
             None if trap.is_out_of_fuel => "it's stuck in an infinite loop".to_owned(),
-            None if outputs.is_too_much => "it never stops sending or saving".to_owned(),
-            None => "its calls are nested too deeply".to_owned(),
+            None if outputs.is_over_limit => "it never stops sending or saving".to_owned(),
+            None => STACK_OVERFLOW.to_owned(),
         };
         return failure(trap.line, why);
     };
-    let all = goroutines(manifest, outputs.crash.iter().map(String::as_str));
-    let mut lines = all.into_iter().next().map(|first| first.lines).unwrap_or_default();
-    lines.dedup();
-    let why = match first.as_str() {
+
+    let mut why = match headline.as_str() {
         text if text.contains("out of memory") => {
             format!("it needs more than {} MB of memory", MAX_MEMORY_BYTES >> 20)
         }
-        "fatal error: stack overflow" => "its calls are nested too deeply".to_owned(),
+        "fatal error: stack overflow" => STACK_OVERFLOW.to_owned(),
         text => text.to_owned(),
     };
-    let callers =
-        lines.iter().skip(1).take(MAX_PLACES).filter_map(|line| manifest.listing.place(*line));
-    let why = match callers.collect::<Vec<_>>().join(", ").as_str() {
-        "" => why,
-        callers => format!("{why} (called by {callers})"),
-    };
-    failure(lines.first().copied().unwrap_or(trap.line), why)
+
+    // Go lists the goroutine that crashed first. Recursion would repeat its lines.
+    let goroutines = parse_goroutines(manifest, outputs.crash_lines.iter().map(String::as_str));
+    let mut stack = goroutines.into_iter().next().map(|crashed| crashed.lines).unwrap_or_default();
+    stack.dedup();
+
+    let caller_lines = stack.iter().skip(1).take(MAX_PLACES);
+    let callers: Vec<_> = caller_lines.filter_map(|line| manifest.listing.place(*line)).collect();
+    if !callers.is_empty() {
+        why += &format!(" (called by {})", callers.join(", "));
+    }
+    failure(stack.first().copied().unwrap_or(trap.line), why)
 }
 
-/// A `function` has not returned for `waited` microseconds. `lock` is the line that has last taken
-/// a lock.
-pub(crate) fn deadlock(
-    manifest: &Manifest,
-    (function, waited, lock): (&str, u64, u32),
-    stacks: &str,
-) -> Failure {
-    let mut all = goroutines(manifest, stacks.lines());
-    all.retain(|goroutine| !goroutine.lines.is_empty());
-    // The goroutine that holds the lock is in the function that took it, a little further down.
-    let is_holder = |goroutine: &Goroutine<'_>| {
-        goroutine.lines.iter().any(|at| (lock..lock + 100).contains(at))
-    };
-    all.sort_by_key(|goroutine| {
-        (!is_holder(goroutine), goroutine.state.starts_with("sync.") || goroutine.state == "sleep")
-    });
-    let mut places: Vec<String> = Vec::new();
-    for Goroutine { state, lines } in &all {
-        let place = format!("{} ({state})", manifest.listing.place(lines[0]).unwrap_or_default());
-        if !places.contains(&place) && places.len() < MAX_PLACES {
-            places.push(place);
+/// The harness's report that one of its calls into the student's code hasn't returned.
+pub(crate) struct Deadlock<'a> {
+    pub(crate) function: &'a str,
+    pub(crate) blocked_micros: u64,
+    /// The last line that took a lock, or [`UNKNOWN_LINE`].
+    pub(crate) lock_line: u32,
+    /// The stack traces of all goroutines.
+    pub(crate) stacks: &'a str,
+}
+
+impl Deadlock<'_> {
+    /// Describes the deadlock, pointing to the last lock taken or else to the likeliest culprit.
+    pub(crate) fn explain(&self, manifest: &Manifest) -> Failure {
+        let suspects = self.suspects(manifest);
+        let mut places: Vec<String> = Vec::new();
+        for Goroutine { state, lines } in &suspects {
+            let location = manifest.listing.place(lines[0]).unwrap_or_default();
+            let place = format!("{location} ({state})");
+            if !places.contains(&place) && places.len() < MAX_PLACES {
+                places.push(place);
+            }
         }
+
+        let duration = Duration::from_secs(self.blocked_micros / 1_000_000);
+        let mut why = format!("deadlock: {} has been blocked for {duration}", self.function);
+        let line = if self.lock_line == UNKNOWN_LINE {
+            suspects.first().map_or(UNKNOWN_LINE, |suspect| suspect.lines[0])
+        } else {
+            why += ", and this line was the last to take a lock";
+            self.lock_line
+        };
+        if !places.is_empty() {
+            why += &format!("; goroutines are waiting at {}", places.join(", "));
+        }
+        failure(line, why)
     }
-    let waited = Duration::from_secs(waited / 1_000_000);
-    let mut why = format!("deadlock: {function} has been blocked for {waited}");
-    if lock > 0 {
-        why += ", and this line was the last to take a lock";
+
+    /// Lists the goroutines that are in the student's code, with the likeliest culprits first.
+    fn suspects(&self, manifest: &Manifest) -> Vec<Goroutine<'_>> {
+        let mut goroutines = parse_goroutines(manifest, self.stacks.lines());
+        goroutines.retain(|goroutine| !goroutine.lines.is_empty());
+
+        // The goroutine that holds the lock is a little further down in the function that took it.
+        let lines_after_lock = self.lock_line..self.lock_line + MAX_LINES_AFTER_LOCK;
+        goroutines.sort_by_key(|goroutine| {
+            let may_hold_lock = goroutine.lines.iter().any(|line| lines_after_lock.contains(line));
+            let is_bystander = goroutine.state.starts_with("sync.") || goroutine.state == "sleep";
+            (!may_hold_lock, is_bystander)
+        });
+        goroutines
     }
-    if !places.is_empty() {
-        why += &format!("; goroutines are waiting at {}", places.join(", "));
-    }
-    let line = if lock > 0 { lock } else { all.first().map_or(0, |first| first.lines[0]) };
-    failure(line, why)
 }
 
-/// Where the student's goroutines wait: `raft.go:55 (sleep), calls.go:40 (Call, 12 times)`.
+/// Summarizes where the student's goroutines are waiting, such as
+/// `raft.go:55 (sleep), calls.go:40 (Call, 12 times)`.
 pub(crate) fn waiting_places(manifest: &Manifest, stacks: &str) -> String {
-    let mut places: Vec<((u32, &str), usize)> = Vec::new();
-    for Goroutine { state, lines } in goroutines(manifest, stacks.lines()) {
-        let Some(place) = lines.first().map(|line| (*line, state)) else { continue };
-        match places.iter_mut().find(|(known, _)| *known == place) {
+    let mut counts: Vec<((u32, &str), usize)> = Vec::new();
+    for Goroutine { state, lines } in parse_goroutines(manifest, stacks.lines()) {
+        let Some(innermost_line) = lines.first() else { continue };
+        let place = (*innermost_line, state);
+        match counts.iter_mut().find(|(counted, _)| *counted == place) {
             Some((_, count)) => *count += 1,
-            None => places.push((place, 1)),
+            None => counts.push((place, 1)),
         }
     }
-    let words = places.iter().take(MAX_WAITING_PLACES).map(|((line, state), count)| {
+
+    let descriptions = counts.iter().take(MAX_WAITING_PLACES).map(|((line, state), count)| {
         let times = if *count > 1 { format!(", {count} times") } else { String::new() };
         format!("{} ({state}{times})", manifest.listing.place(*line).unwrap_or_default())
     });
-    words.collect::<Vec<_>>().join(", ")
+    descriptions.collect::<Vec<_>>().join(", ")
 }
 
 struct Goroutine<'a> {
-    /// Such as `Call`, `chan send` or `sync.Mutex.Lock`.
+    /// What it's waiting for, such as `Call`, `chan send`, or `sync.Mutex.Lock`.
     state: &'a str,
     /// The student's lines in its stack, innermost first.
     lines: Vec<u32>,
 }
 
-/// Reads Go's stack traces.
-fn goroutines<'a>(manifest: &Manifest, text: impl Iterator<Item = &'a str>) -> Vec<Goroutine<'a>> {
-    let (mut all, mut is_creator) = (Vec::<Goroutine<'a>>::new(), false);
-    for line in text {
-        if let Some((_, state)) =
-            line.strip_prefix("goroutine ").and_then(|rest| rest.split_once('['))
+/// Parses Go's stack traces. Each starts with a header such as `goroutine 7 [sleep, 2 minutes]:`,
+/// and each frame has a line for the function and an indented line for its location.
+fn parse_goroutines<'a>(
+    manifest: &Manifest,
+    trace: impl Iterator<Item = &'a str>,
+) -> Vec<Goroutine<'a>> {
+    let mut goroutines: Vec<Goroutine<'a>> = Vec::new();
+    let mut is_past_stack = false;
+    for line in trace {
+        if let Some(header) = line.strip_prefix("goroutine ")
+            && let Some((_, status)) = header.split_once('[')
         {
-            let state = state.split([',', ']']).next().unwrap_or_default();
-            all.push(Goroutine { state, lines: Vec::new() });
-            is_creator = false;
+            let state = status.split([',', ']']).next().unwrap_or_default();
+            goroutines.push(Goroutine { state, lines: Vec::new() });
+            is_past_stack = false;
         }
-        if let Some(goroutine) = all.last_mut()
-            && line.contains("(*ClientEnd).Call(")
-        {
+        let Some(goroutine) = goroutines.last_mut() else { continue };
+
+        // Report an RPC as such, rather than as the channel that the harness waits on.
+        if line.contains("(*ClientEnd).Call(") {
             goroutine.state = "Call";
         }
-        is_creator |= line.starts_with("created by ");
-        // The harness writes a tab as a space.
-        let place = line.strip_prefix(['\t', ' ']).and_then(|rest| rest.split(' ').next());
-        if !is_creator && let (Some(goroutine), Some(place)) = (all.last_mut(), place) {
+        // The location after this line is the `go` statement, which isn't on the stack.
+        if line.starts_with("created by ") {
+            is_past_stack = true;
+        }
+        // In the harness's records, tabs have been replaced with spaces.
+        if !is_past_stack && let Some(frame) = line.strip_prefix(['\t', ' ']) {
+            let place = frame.split(' ').next().unwrap_or_default();
             goroutine.lines.extend(manifest.line_of(place));
         }
     }
-    all
+    goroutines
 }

@@ -1,4 +1,7 @@
-//! The [`Engine`] for modules, and the list of those that are loaded.
+//! Implements [`Engine`] for Go programs, and keeps track of the loaded modules.
+//!
+//! Each step takes a machine in the node's current state from the cache, gives it one line of
+//! input, and turns its outputs into the node's new memory and effects.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -11,24 +14,26 @@ use kvorum_program::{
 };
 
 use crate::cache::{Cache, RunningMachine};
+use crate::crash::UNKNOWN_LINE;
 use crate::input::InputLine;
 use crate::journal::{self, Journal};
 use crate::memory::Fields;
 use crate::module::{Manifest, Module};
-use crate::records::StepReader;
+use crate::records::{StepReader, is_early_timer};
 use crate::runtime::Compiled;
 use crate::wasi::{Import, Output};
 use crate::{crash, input, json, trace};
 
-/// Each saved change of a lab makes a new module, and earlier branches need the old ones.
-const MAX_LOADED: usize = 16;
+/// Each saved edit to a lab produces a new module, but earlier branches still need the old ones.
+const MAX_LOADED_MODULES: usize = 16;
 
 const NOT_LOADED: &str = "its Go module isn't loaded";
-const NO_INSTANCE: &str = "there is not enough memory to run it";
+const OUT_OF_MEMORY: &str = "there is not enough memory to run it";
 
 /// Runs the programs whose modules were given to [`load`].
 pub struct Go;
 
+/// Everything that's needed to run a module.
 pub(crate) struct LoadedModule {
     pub(crate) digest: Digest,
     pub(crate) manifest: Manifest,
@@ -37,96 +42,130 @@ pub(crate) struct LoadedModule {
     pub(crate) compiled: Box<dyn Compiled>,
 }
 
+/// The loaded modules, oldest first.
 static LOADED: Mutex<Vec<Arc<LoadedModule>>> = Mutex::new(Vec::new());
 
 thread_local! {
     static CACHE: RefCell<Cache> = RefCell::default();
-    /// While lines are counted: how many nodes have reached each.
-    static COUNTS: RefCell<Option<BTreeMap<u32, u64>>> = const { RefCell::new(None) };
+    /// How many nodes have reached each line, or `None` if lines aren't being counted.
+    static LINE_COUNTS: RefCell<Option<BTreeMap<u32, u64>>> = const { RefCell::new(None) };
 }
 
-/// Makes a module available to all threads. `compiled` is its [code](Module::code).
+/// Makes a module available to all threads, and unloads the oldest one if there are too many.
+/// `compiled` must be built from the module's [code](Module::code).
 pub fn load(module: &Module, compiled: Box<dyn Compiled>) {
-    let (digest, manifest) = (module.program().digest, module.manifest.clone());
-    let (imports, globals) = (Arc::clone(&module.imports), module.metered.globals.clone());
-    let mut all = all_loaded();
-    all.retain(|loaded| loaded.digest != digest);
-    all.push(Arc::new(LoadedModule { digest, manifest, imports, globals, compiled }));
-    if all.len() > MAX_LOADED {
-        all.remove(0);
+    let digest = module.program().digest;
+    let new_module = Arc::new(LoadedModule {
+        digest,
+        manifest: module.manifest.clone(),
+        imports: Arc::clone(&module.imports),
+        globals: module.metered.globals.clone(),
+        compiled,
+    });
+
+    let mut modules = loaded_modules();
+    modules.retain(|loaded| loaded.digest != digest);
+    modules.push(new_module);
+    if modules.len() > MAX_LOADED_MODULES {
+        modules.remove(0);
     }
 }
 
-fn all_loaded() -> MutexGuard<'static, Vec<Arc<LoadedModule>>> {
+fn loaded_modules() -> MutexGuard<'static, Vec<Arc<LoadedModule>>> {
     LOADED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn loaded(source: &Source) -> Option<(ModuleRef, Arc<LoadedModule>)> {
+/// Looks up the module that `source` refers to.
+fn find_loaded(source: &Source) -> Option<(ModuleRef, Arc<LoadedModule>)> {
     let module = source.module()?;
-    Some((module, all_loaded().iter().find(|loaded| loaded.digest == module.digest).cloned()?))
+    let loaded = loaded_modules().iter().find(|loaded| loaded.digest == module.digest).cloned()?;
+    Some((module, loaded))
 }
 
-/// A step that is ready to run.
+/// The input for a step, along with a machine that's ready to receive it.
 struct PreparedStep {
     module: ModuleRef,
     loaded: Arc<LoadedModule>,
     hidden: Fields,
-    line: String,
+    input: String,
     running: RunningMachine,
 }
 
 impl PreparedStep {
+    /// Encodes the event and takes a machine in the node's current state out of the cache.
     fn new(
         source: &Source,
         memory: Option<&ProgramValue>,
-        (context, event): (&Context, &Event),
+        context: &Context,
+        event: &Event,
         is_traced: bool,
     ) -> Result<Self, &'static str> {
-        let (module, loaded) = loaded(source).ok_or(NOT_LOADED)?;
+        let (module, loaded) = find_loaded(source).ok_or(NOT_LOADED)?;
         let hidden = Fields::of(memory.and_then(|memory| memory.get(HIDDEN)));
-        let mode = match (StepReader::is_hurried(&hidden, context, event), is_traced) {
+
+        let is_hurried = is_early_timer(&hidden, context, event);
+        let mode = match (is_hurried, is_traced) {
             (false, false) => "-",
             (false, true) => "t",
             (true, false) => "h",
             (true, true) => "ht",
         };
-        let line = input::line(module, context, event, mode);
+        let input = input::encode(module, context, event, mode);
+
         let journal = Journal::new(module.digest, &hidden);
-        let running = CACHE.with_borrow_mut(|cache| cache.take(&loaded, journal, &line));
-        Ok(Self { module, running: running.ok_or(NO_INSTANCE)?, loaded, hidden, line })
+        let running = CACHE.with_borrow_mut(|cache| cache.take(&loaded, journal, &input));
+        let running = running.ok_or(OUT_OF_MEMORY)?;
+        Ok(Self { module, loaded, hidden, input, running })
     }
 }
 
-/// Asks the harness about a node (`harness/node/inspect.go`). That is no step of its run, so the
-/// machine is dropped.
+/// Asks the harness for a node's `fields` or `goroutines` (`harness/node/inspect.go`). The question
+/// isn't part of the node's journal, so the machine isn't returned to the cache afterward.
 fn inspect(source: &Source, memory: &ProgramValue, subject: &str) -> Option<ProgramValue> {
-    let (module, loaded) = loaded(source)?;
+    let (module, loaded) = find_loaded(source)?;
     let hidden = Fields::of(memory.get(HIDDEN));
     let journal = Journal::new(module.digest, &hidden);
-    let now = InputLine::read(journal.inputs().last()?.0).now;
-    let line = format!("{} - inspect {subject}", now.as_micros());
-    let mut machine = CACHE.with_borrow_mut(|cache| cache.take(&loaded, journal, &line))?.machine;
-    // The answer comes before anything that could trap.
-    let _ = machine.step(&line, true);
-    machine.system.outputs.all.iter().find_map(|output| {
-        let Output::Record(_, text) = output else { return None };
-        match json::parse(text)?.as_list()? {
-            [kind, answer] if kind.as_str() == Some("inspected") => Some(answer.clone()),
+    let (last_input, _) = journal.inputs().last()?;
+    let input = format!("{} - inspect {subject}", InputLine::parse(last_input).now.as_micros());
+
+    let mut machine = CACHE.with_borrow_mut(|cache| cache.take(&loaded, journal, &input))?.machine;
+    // A trap doesn't matter, because the harness responds before running anything that could trap.
+    let _ = machine.step(&input);
+
+    machine.system.outputs.items.iter().find_map(|output| {
+        let Output::Record { bytes, .. } = output else { return None };
+        match json::parse(bytes)?.as_list()? {
+            [kind, response] if kind.as_str() == Some("inspected") => Some(response.clone()),
             _ => None,
         }
     })
 }
 
-/// The lines in which the goroutines of a lab's node wait, in words.
+/// Describes where a node's goroutines are waiting, such as `raft.go:55 (sleep)`. Returns `None` if
+/// none of them is in the student's code.
 pub fn waiting_places(source: &Source, memory: &ProgramValue) -> Option<String> {
     let stacks = inspect(source, memory, "goroutines")?;
-    let places = crash::waiting_places(&loaded(source)?.1.manifest, stacks.as_str()?);
-    Some(places).filter(|places| !places.is_empty())
+    let (_, loaded) = find_loaded(source)?;
+    let places = crash::waiting_places(&loaded.manifest, stacks.as_str()?);
+    if places.is_empty() { None } else { Some(places) }
+}
+
+/// Adds one to the count of each line, if lines are being counted.
+fn count_lines(lines: &[u32]) {
+    LINE_COUNTS.with_borrow_mut(|counts| {
+        let Some(counts) = counts else { return };
+        for line in lines {
+            *counts.entry(*line).or_default() += 1;
+        }
+    });
 }
 
 impl Engine for Go {
     fn check(&self, source: &Source) -> Result<(), Failure> {
-        loaded(source).map(drop).ok_or_else(|| crash::failure(0, NOT_LOADED))
+        match find_loaded(source) {
+            Some(_) => Ok(()),
+            None => Err(crash::failure(UNKNOWN_LINE, NOT_LOADED)),
+        }
     }
 
     fn step(
@@ -136,37 +175,36 @@ impl Engine for Go {
         context: &Context,
         event: &Event,
     ) -> StepOutput {
-        let PreparedStep { module, loaded, mut hidden, line, mut running } =
-            match PreparedStep::new(source, memory, (context, event), false) {
+        let PreparedStep { module, loaded, mut hidden, input, mut running } =
+            match PreparedStep::new(source, memory, context, event, false) {
                 Ok(step) => step,
                 Err(why) => return StepOutput::failed(why),
             };
-        let ended = running.machine.step(&line, true);
-        let digest = Journal::new(module.digest, &hidden).digest().then(line.as_bytes());
-        journal::append(&mut hidden, &line, digest);
+
+        let result = running.machine.step(&input);
+        let digest = Journal::new(module.digest, &hidden).digest().then(input.as_bytes());
+        journal::append(&mut hidden, &input, digest);
+
         let system = &mut running.machine.system;
-        let mut reader =
-            StepReader::new(module, &loaded.manifest, (context, event), memory, hidden);
-        for output in std::mem::take(&mut system.outputs.all) {
+        let mut reader = StepReader::new(module, &loaded.manifest, context, event, memory, hidden);
+        for output in std::mem::take(&mut system.outputs.items) {
             reader.read(output);
         }
-        COUNTS.with_borrow_mut(|counts| {
-            let Some(counts) = counts else { return };
-            for line in &reader.reached {
-                *counts.entry(*line).or_default() += 1;
-            }
-        });
-        if let Err(trap) = ended {
+        count_lines(&reader.new_lines);
+        if let Err(trap) = result {
             reader.fail(|| crash::explain(&loaded.manifest, &system.outputs, trap));
         }
-        let output = reader.finish(system.clock.wake());
+        let output = reader.finish(system.clock.next_wake_up());
+
+        // Keep the machine for the node's next step, unless the node has stopped.
         if output.failed.is_none() {
             CACHE.with_borrow_mut(|cache| cache.put(&loaded, digest, running));
         }
         output
     }
 
-    /// A traced step leaves another state than the real one, so its machine is dropped.
+    /// Runs a step with tracing on. That leaves the machine in a different state than the real step
+    /// would, so it isn't returned to the cache.
     fn follow(
         &self,
         source: &Source,
@@ -174,38 +212,41 @@ impl Engine for Go {
         context: &Context,
         event: &Event,
     ) -> StepTrace {
-        let Ok(mut step) = PreparedStep::new(source, memory, (context, event), true) else {
+        let Ok(mut step) = PreparedStep::new(source, memory, context, event, true) else {
             return StepTrace::default();
         };
-        // The outputs up to a trap are traced too.
-        let _ = step.running.machine.step(&step.line, true);
-        let outputs = std::mem::take(&mut step.running.machine.system.outputs.all);
+
+        // If the step traps, we still trace everything that it did until then.
+        let _ = step.running.machine.step(&step.input);
+        let outputs = std::mem::take(&mut step.running.machine.system.outputs.items);
+
         let manifest = &step.loaded.manifest;
-        let reader = StepReader::new(step.module, manifest, (context, event), memory, step.hidden);
-        trace::read(manifest, event, reader, outputs)
+        let reader = StepReader::new(step.module, manifest, context, event, memory, step.hidden);
+        trace::from_outputs(manifest, event, reader, outputs)
     }
 
     fn begin_counting(&self, _: &Source) {
-        COUNTS.set(Some(BTreeMap::new()));
+        LINE_COUNTS.set(Some(BTreeMap::new()));
     }
 
-    /// A node reports a line only when it first reaches it.
+    /// Returns how many nodes reached each statement. A node reports a line only the first time it
+    /// gets there, so these aren't execution counts.
     fn end_counting(&self, source: &Source) -> Vec<LineCount> {
-        let counts = COUNTS.take().unwrap_or_default();
-        let count =
+        let counts = LINE_COUNTS.take().unwrap_or_default();
+        let Some((_, loaded)) = find_loaded(source) else { return Vec::new() };
+
+        let line_count =
             |line: &u32| LineCount { line: *line, count: counts.get(line).copied().unwrap_or(0) };
-        let all = loaded(source)
-            .map(|(_, loaded)| loaded.manifest.statements.iter().map(count).collect());
-        all.unwrap_or_default()
+        loaded.manifest.statements.iter().map(line_count).collect()
     }
 
     fn own_fields(&self, source: &Source, memory: &ProgramValue) -> Vec<(String, String)> {
-        let fields = inspect(source, memory, "fields").unwrap_or_default();
-        let fields = fields.visible_fields().iter();
+        let record = inspect(source, memory, "fields").unwrap_or_default();
+        let fields = record.visible_fields().iter();
         fields.filter_map(|(name, text)| Some((name.to_string(), text.as_str()?.into()))).collect()
     }
 
     fn listing(&self, source: &Source) -> Option<Arc<Listing>> {
-        loaded(source).map(|(_, loaded)| Arc::clone(&loaded.manifest.listing))
+        find_loaded(source).map(|(_, loaded)| Arc::clone(&loaded.manifest.listing))
     }
 }

@@ -1,69 +1,88 @@
-//! Writes an event as a line of input: `TIME MODE KIND WORDS…`, and after ` |` a line for the
-//! program's stdin.
+//! Encodes an event as the line of input that drives one step of a node.
 //!
-//! `harness/node/node.go` reads the kinds. The mode is `-`, or has `h` for a hurried step and `t`
-//! for a traced one.
+//! The format is `TIME MODE KIND ARGUMENTS…`, optionally followed by ` |` and a line for the
+//! program's stdin. The mode contains `h` for a hurried step (see `wasi/clock.rs`) and `t` for a
+//! traced one, and is `-` otherwise. `harness/node/node.go` handles each kind of input.
 
 use kvorum_determinism::time::Time;
-use kvorum_program::module::{HIDDEN, ModuleRef, Part};
-use kvorum_program::{Context, Event, ProgramValue};
+use kvorum_program::module::{ModuleRef, Part};
+use kvorum_program::{Context, Event};
 use kvorum_raft::NodeId;
 
+use crate::maelstrom::NodeNames;
+use crate::memory::{SAVED_SNAPSHOT, SAVED_STATE, hidden_text};
 use crate::{command, maelstrom};
 
-/// A line of input, as the host reads it back.
+/// The parts of an input line that the host needs in order to run or replay a step.
 pub(crate) struct InputLine<'a> {
     pub(crate) now: Time,
     pub(crate) is_hurried: bool,
-    /// The seed of a node's start.
+    /// The random seed, which only a `start` input has.
     pub(crate) seed: Option<u64>,
     pub(crate) for_harness: &'a str,
     pub(crate) for_stdin: Option<&'a str>,
 }
 
 impl<'a> InputLine<'a> {
-    pub(crate) fn read(line: &'a str) -> Self {
-        let parts = line.split_once(" |");
-        let for_harness = parts.map_or(line, |(first, _)| first);
+    pub(crate) fn parse(line: &'a str) -> Self {
+        let (for_harness, for_stdin) = match line.split_once(" |") {
+            Some((for_harness, for_stdin)) => (for_harness, Some(for_stdin)),
+            None => (line, None),
+        };
+
         let mut words = for_harness.split(' ');
         let now = Time::from_micros(words.next().and_then(|word| word.parse().ok()).unwrap_or(0));
         let is_hurried = words.next().is_some_and(|mode| mode.contains('h'));
         let is_start = words.next() == Some("start");
         let seed = if is_start { words.next().and_then(|word| word.parse().ok()) } else { None };
-        Self { now, is_hurried, seed, for_harness, for_stdin: parts.map(|(_, second)| second) }
+        Self { now, is_hurried, seed, for_harness, for_stdin }
     }
 }
 
-/// The lab numbers its peers from 0.
-pub(crate) fn peer(node: NodeId) -> u32 {
-    node.0.saturating_sub(1)
+/// Builds the complete input line for an event.
+pub(crate) fn encode(module: ModuleRef, context: &Context, event: &Event, mode: &str) -> String {
+    let for_harness = harness_input(module, context, event);
+    let line = format!("{} {mode} {for_harness}", context.now.as_micros());
+
+    if module.part == Part::LinKv
+        && let Some(for_stdin) = maelstrom::stdin_line(NodeNames::new(module, context), event)
+    {
+        return format!("{line} |{for_stdin}");
+    }
+    line
 }
 
-pub(crate) fn line(module: ModuleRef, context: &Context, event: &Event, mode: &str) -> String {
-    let part = module.part;
-    let hidden = |value: &ProgramValue, place: usize| {
-        let text = value.get(HIDDEN).and_then(|list| list.as_list()?.get(place)?.as_str());
-        text.unwrap_or_default().to_owned()
-    };
-    let words = match event {
+/// Returns the kind of input that tells the harness about an event, followed by its arguments.
+fn harness_input(module: ModuleRef, context: &Context, event: &Event) -> String {
+    match event {
         Event::Start { saved } => {
-            // Go reads the seed as a signed number.
-            let (seed, nodes) = (context.seed >> 1, context.peers.len() + 1);
-            let [state, snapshot] = [0, 1].map(|at| hidden(&saved.clone().unwrap_or_default(), at));
-            let (me, has_log) = (peer(context.id), !module.numbering.has_no_log);
-            format!("start {seed} {me} {nodes} {} {state} {snapshot} {has_log}", part.name())
+            // Drop one bit, because Go parses the seed as a signed number.
+            let seed = context.seed >> 1;
+            let me = peer_index(context.id);
+            let node_count = context.peers.len() + 1;
+            let part = module.part.name();
+            let saved_text = |index| saved.as_ref().and_then(|saved| hidden_text(saved, index));
+            let state = saved_text(SAVED_STATE).unwrap_or_default();
+            let snapshot = saved_text(SAVED_SNAPSHOT).unwrap_or_default();
+            let has_log = !module.numbering.has_no_log;
+            format!("start {seed} {me} {node_count} {part} {state} {snapshot} {has_log}")
         }
-        _ if part == Part::LinKv => "wake".to_owned(),
+        // A Maelstrom program reads messages and requests from stdin instead.
+        _ if module.part == Part::LinKv => "wake".to_owned(),
         Event::Timer { .. } => "wake".to_owned(),
-        Event::Receive { from, message } => match hidden(message, 0).split_once(' ') {
-            Some((kind, rest)) => format!("{kind} {} {rest}", peer(*from)),
-            // A node with another program has sent it.
-            None => "wake".to_owned(),
-        },
-        Event::Request { id, wanted } => format!("request {id} {}", command::words(wanted)),
-    };
-    let names = maelstrom::Names::new(module, context);
-    let stdin = if part == Part::LinKv { maelstrom::input(names, event) } else { None };
-    let stdin = stdin.map(|line| format!(" |{line}")).unwrap_or_default();
-    format!("{} {mode} {words}{stdin}", context.now.as_micros())
+        Event::Receive { from, message } => {
+            let wire = hidden_text(message, 0).unwrap_or_default();
+            match wire.split_once(' ') {
+                Some((kind, arguments)) => format!("{kind} {} {arguments}", peer_index(*from)),
+                // The sender runs a different program, so the harness can't decode its message.
+                None => "wake".to_owned(),
+            }
+        }
+        Event::Request { id, wanted } => format!("request {id} {}", command::encode(wanted)),
+    }
+}
+
+/// Returns a node's index in the lab's list of peers, which starts at 0.
+fn peer_index(node: NodeId) -> u32 {
+    node.0.saturating_sub(1)
 }

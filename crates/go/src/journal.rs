@@ -1,24 +1,26 @@
-//! A node's inputs since its start. They determine its state, and their digest names that state.
+//! Stores every input that a node has received since it started. The inputs determine the node's
+//! state, so their digest identifies that state.
 //!
-//! Every step makes a new journal, and keyframes hold the old ones. So old inputs are packed into
-//! pages, which all share.
+//! Each step creates a new version of the journal while keyframes hold on to older ones. To keep
+//! that cheap, older inputs are packed into pages that all versions share.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_program::ProgramValue;
 
 use crate::memory::Fields;
 
-/// A step copies the references to this many inputs at most, and to one page for so many.
+/// The number of inputs in a page, which also limits how many recent inputs a step has to copy.
 const PAGE_LINES: usize = 64;
 
+// The journal's fields in the hidden record.
 const DIGEST: &str = "digest";
 const PAGES: &str = "pages";
 const RECENT: &str = "recent";
 
-/// A view of the fields of a memory's hidden record.
+/// A read-only view of the journal in a node's hidden record.
 #[derive(Clone, Copy)]
 pub(crate) struct Journal<'a> {
-    /// The digest before the first input: that of the module.
+    /// The module's digest, which is also the digest of an empty journal.
     origin: Digest,
     hidden: &'a Fields,
 }
@@ -28,12 +30,13 @@ impl<'a> Journal<'a> {
         Self { origin, hidden }
     }
 
+    /// Returns the digest that identifies the node's current state.
     pub(crate) fn digest(self) -> Digest {
-        let digits = self.hidden.get(DIGEST).and_then(ProgramValue::as_str);
-        digits.and_then(|digits| u64::from_str_radix(digits, 16).ok()).map_or(self.origin, Digest)
+        let hex = self.hidden.get(DIGEST).and_then(ProgramValue::as_str);
+        hex.and_then(|hex| u64::from_str_radix(hex, 16).ok()).map_or(self.origin, Digest)
     }
 
-    /// Each input, with the digest after it.
+    /// Iterates over the inputs, oldest first, each with the journal's digest up to that point.
     pub(crate) fn inputs(self) -> impl Iterator<Item = (&'a str, Digest)> {
         let texts = self.hidden.list(PAGES).iter().chain(self.hidden.list(RECENT));
         let lines = texts.filter_map(ProgramValue::as_str).flat_map(|text| text.split('\n'));
@@ -44,13 +47,17 @@ impl<'a> Journal<'a> {
     }
 }
 
-/// Adds an input, after which the journal has this digest.
+/// Adds an input to the journal in `hidden`. `digest` must already include that input.
 pub(crate) fn append(hidden: &mut Fields, line: &str, digest: Digest) {
     hidden.set(DIGEST, ProgramValue::text(&digest.to_string()));
+
     let recent = hidden.list(RECENT);
     if recent.len() + 1 < PAGE_LINES {
-        return hidden.splice(RECENT, recent.len(), [ProgramValue::text(line)]);
+        hidden.splice(RECENT, recent.len(), [ProgramValue::text(line)]);
+        return;
     }
+
+    // This input completes a page, so pack the recent inputs into one string.
     let lines: Vec<&str> = recent.iter().filter_map(ProgramValue::as_str).chain([line]).collect();
     let page = ProgramValue::text(&lines.join("\n"));
     hidden.splice(PAGES, hidden.list(PAGES).len(), [page]);

@@ -1,4 +1,4 @@
-//! Reads JSON as a program's data, with its fields in their order.
+//! Parses JSON into a [`ProgramValue`], preserving the order of each object's fields.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,15 +6,16 @@ use std::sync::Arc;
 use kvorum_program::ProgramValue;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
-/// `None` unless the bytes are JSON. `serde_json` refuses deep nesting.
+/// Returns `None` if the bytes aren't valid JSON or exceed `serde_json`'s nesting limit.
 pub(crate) fn parse(bytes: &[u8]) -> Option<ProgramValue> {
     serde_json::from_slice::<Json>(bytes).ok().map(|json| json.0)
 }
 
-pub(crate) fn number(whole: u64) -> ProgramValue {
-    ProgramValue::Number(whole as f64)
+pub(crate) fn number(value: u64) -> ProgramValue {
+    ProgramValue::Number(value as f64)
 }
 
+/// Returns a number without its fractional part, or `None` for any other kind of value.
 pub fn integer(value: &ProgramValue) -> Option<i64> {
     let ProgramValue::Number(number) = value else { return None };
     Some(*number as i64)
@@ -23,8 +24,8 @@ pub fn integer(value: &ProgramValue) -> Option<i64> {
 struct Json(ProgramValue);
 
 impl<'de> Deserialize<'de> for Json {
-    fn deserialize<D: Deserializer<'de>>(json: D) -> Result<Self, D::Error> {
-        json.deserialize_any(JsonVisitor).map(Self)
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(JsonVisitor).map(Self)
     }
 }
 
@@ -62,18 +63,18 @@ impl<'de> Visitor<'de> for JsonVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<ProgramValue, A::Error> {
-        let mut all = Vec::new();
+        let mut list = Vec::new();
         while let Some(Json(item)) = items.next_element()? {
-            all.push(item);
+            list.push(item);
         }
-        Ok(ProgramValue::List(all.into()))
+        Ok(ProgramValue::List(list.into()))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<ProgramValue, A::Error> {
-        let mut all = Vec::new();
+        let mut record = Vec::new();
         while let Some((name, Json(value))) = fields.next_entry::<Arc<str>, _>()? {
-            all.push((name, value));
+            record.push((name, value));
         }
-        Ok(ProgramValue::Record(all.into()))
+        Ok(ProgramValue::Record(record.into()))
     }
 }

@@ -1,8 +1,9 @@
-//! Maelstrom's protocol for `lin-kv`, for a program that reads and writes its messages as lines of
-//! JSON.
+//! Translates between the simulator and a program that speaks Maelstrom's `lin-kv` protocol, which
+//! exchanges lines of JSON on stdin and stdout.
 //!
-//! A client's name holds all that its answer needs: `c`, the request's id, and the number of the
-//! node that was asked. So a node may forward a request, and the leader may answer it directly.
+//! Each request comes from its own client, whose name is `c`, the request ID, and two digits for
+//! the node that was asked. For example, `c1702` sent request 17 to n2. That's all we need to route
+//! the response, so a node can forward a request and the leader can respond to the client directly.
 
 use kvorum_program::ProgramValue::{self, List, Number, Text};
 use kvorum_program::module::{HIDDEN, ModuleRef, wire};
@@ -14,81 +15,102 @@ use serde_json::{Value as Json, json};
 use crate::json;
 use crate::memory::Fields;
 
-/// Maelstrom's keys and values are numbers. So the simulation's `k7`, `v7` and `1.7` are sent as 7
-/// more than these.
+/// Maelstrom's keys and values are numbers, so each prefix that the simulator uses gets its own
+/// range of numbers. For example, `k7` is sent as 1,000,007.
 const PREFIXES: [(&str, u64); 5] =
     [("k", 1_000_000), ("v", 2_000_000), ("1.", 3_000_000), ("2.", 4_000_000), ("3.", 5_000_000)];
 const PREFIX_RANGE: u64 = 1_000_000;
 
+/// A client's number is the request ID times this, plus the number of the node that was asked.
+const CLIENTS_PER_REQUEST: u64 = 100;
+
+/// Maelstrom's error code for a key that doesn't exist.
 const NO_SUCH_KEY: u64 = 20;
 
-/// The errors after which a request has certainly not been executed. The last one is a `cas` that
-/// found another value, which it does not name.
-const REFUSALS: [u64; 8] = [1, 10, 11, 12, 14, 21, 30, 22];
+/// The error codes which mean that a request definitely had no effect. The last one is for a `cas`
+/// that found a different value, but doesn't say which.
+const DEFINITE_ERRORS: [u64; 8] = [1, 10, 11, 12, 14, 21, 30, 22];
 
-/// The type of a message that carries an answer to the node that the client has asked.
+/// The type of the message that carries a response back to the node that the client asked.
 const RELAY: &str = "answer for a client";
 
-/// The program's names for the nodes. As with processes, only the last node has another one under
-/// `--node-count`: `n0`.
+/// How much of a stray line on stdout is quoted in the error.
+const MAX_EXCERPT_CHARS: usize = 80;
+
+/// Maps between the simulator's node IDs and the numbers in the program's node names. They're the
+/// same, except that with `--node-count`, the last node is called `n0`, as it is for processes.
 #[derive(Clone, Copy)]
-pub(crate) struct Names<'a> {
+pub(crate) struct NodeNames<'a> {
     context: &'a Context,
     n0: Option<NodeId>,
 }
 
-impl<'a> Names<'a> {
+impl<'a> NodeNames<'a> {
     pub(crate) fn new(module: ModuleRef, context: &'a Context) -> Self {
-        let last = || context.peers.iter().copied().fold(context.id, NodeId::max);
-        Self { context, n0: module.node_count.map(|_| last()) }
+        let last_node = || context.peers.iter().copied().fold(context.id, NodeId::max);
+        Self { context, n0: module.node_count.is_some().then(last_node) }
     }
 
-    fn number(self, node: NodeId) -> u32 {
+    fn number_of(self, node: NodeId) -> u32 {
         if self.n0 == Some(node) { 0 } else { node.0 }
     }
 
-    fn node(self, number: u32) -> NodeId {
+    /// Returns the node that the program calls `n{number}`.
+    fn node_numbered(self, number: u32) -> NodeId {
         match self.n0 {
             Some(last) if number == 0 => last,
-            // The program has no node of this name.
+            // The last node was renamed, so its usual name must not lead to any node.
             Some(last) if number == last.0 => NodeId(0),
             _ => NodeId(number),
         }
     }
+
+    /// Lists the names of all nodes in the cluster, in numerical order.
+    fn all(self) -> Vec<String> {
+        let nodes = self.context.peers.iter().copied().chain([self.context.id]);
+        let mut numbers: Vec<u32> = nodes.map(|node| self.number_of(node)).collect();
+        numbers.sort_unstable();
+        numbers.iter().map(|number| format!("n{number}")).collect()
+    }
 }
 
-/// The line that the program reads for an event.
-pub(crate) fn input(names: Names<'_>, event: &Event) -> Option<String> {
-    let context = names.context;
-    let own = format!("n{}", names.number(context.id));
+/// Returns the message that the program should read from stdin for an event, if any.
+pub(crate) fn stdin_line(names: NodeNames<'_>, event: &Event) -> Option<String> {
+    let node = names.context.id;
+    let own_name = format!("n{}", names.number_of(node));
     let (client, body) = match event {
         Event::Start { .. } => {
-            let all = context.peers.iter().copied().chain([context.id]);
-            let mut all: Vec<u32> = all.map(|node| names.number(node)).collect();
-            all.sort_unstable();
-            let all: Vec<String> = all.iter().map(|number| format!("n{number}")).collect();
-            let init = json!({ "type": "init", "msg_id": 1, "node_id": own, "node_ids": all });
+            let all = names.all();
+            let init = json!({ "type": "init", "msg_id": 1, "node_id": own_name, "node_ids": all });
             ("c0".to_owned(), init)
         }
-        Event::Request { id, wanted } => (format!("c{id}{:02}", context.id.0), request(wanted)?),
-        Event::Receive { .. } if relayed_answer(event).is_some() => return None,
+        Event::Request { id, wanted } => (format!("c{id}{:02}", node.0), request_body(wanted)?),
+        // A relayed response goes straight to the client, so the program never sees it.
+        Event::Receive { .. } if relayed_response(event).is_some() => return None,
         Event::Receive { message, .. } => return wire(message).map(str::to_owned),
         Event::Timer { .. } => return None,
     };
-    Some(json!({ "src": client, "dest": own, "body": body }).to_string())
+    Some(json!({ "src": client, "dest": own_name, "body": body }).to_string())
 }
 
-/// `None` for a request that Maelstrom does not have.
-fn request(operation: &ClientOp) -> Option<Json> {
+/// Encodes an operation as a `lin-kv` request. Returns `None` for a delete, which Maelstrom doesn't
+/// have, and for a `cas` whose old value can't be sent as a number.
+fn request_body(operation: &ClientOp) -> Option<Json> {
     Some(match operation {
-        ClientOp::Read(key) => json!({ "type": "read", "msg_id": 1, "key": typed(key.as_str()) }),
+        ClientOp::Read(key) => {
+            json!({ "type": "read", "msg_id": 1, "key": encode_value(key.as_str()) })
+        }
         ClientOp::Write(Command::Set { key, value }) => {
-            let (key, value) = (typed(key.as_str()), typed(value.as_str()));
+            let key = encode_value(key.as_str());
+            let value = encode_value(value.as_str());
             json!({ "type": "write", "msg_id": 1, "key": key, "value": value })
         }
         ClientOp::Write(Command::Cas { key, old, new }) => {
-            let (key, from, to) = (typed(key.as_str()), typed(old.as_str()), typed(new.as_str()));
-            // The simulation needs the old value in the answer, so the request's id carries it.
+            let key = encode_value(key.as_str());
+            let from = encode_value(old.as_str());
+            let to = encode_value(new.as_str());
+            // The simulator needs the old value in the response, but `cas_ok` doesn't include it.
+            // So we put it in the message ID, which comes back as `in_reply_to`.
             let id = from.as_u64()?.checked_add(1)?;
             json!({ "type": "cas", "msg_id": id, "key": key, "from": from, "to": to })
         }
@@ -96,90 +118,118 @@ fn request(operation: &ClientOp) -> Option<Json> {
     })
 }
 
-fn typed(text: &str) -> Json {
-    let whole = |digits: &str| {
-        digits
-            .parse::<u64>()
-            .ok()
-            .filter(|number| number.to_string() == digits && *number < PREFIX_RANGE)
-    };
-    let prefixed = |(prefix, base): (&str, u64)| Some(base + whole(text.strip_prefix(prefix)?)?);
-    whole(text).or_else(|| PREFIXES.into_iter().find_map(prefixed)).map_or(json!(text), Json::from)
+/// Encodes a key or value as a number if it's a small number, with or without one of the
+/// [`PREFIXES`]. Any other text stays a string.
+fn encode_value(text: &str) -> Json {
+    let with_prefix =
+        |(prefix, base): (&str, u64)| Some(base + parse_small_number(text.strip_prefix(prefix)?)?);
+    match parse_small_number(text).or_else(|| PREFIXES.into_iter().find_map(with_prefix)) {
+        Some(number) => Json::from(number),
+        None => json!(text),
+    }
 }
 
-fn untyped(value: &ProgramValue) -> Option<Value> {
-    let prefixed = |number: u64| {
+/// Parses a number below [`PREFIX_RANGE`]. Spellings like `007` are rejected, because they wouldn't
+/// survive a round trip.
+fn parse_small_number(digits: &str) -> Option<u64> {
+    let number: u64 = digits.parse().ok()?;
+    (number < PREFIX_RANGE && number.to_string() == digits).then_some(number)
+}
+
+/// Reverses [`encode_value`]. Returns `None` for null or for text that isn't a valid value.
+fn decode_value(value: &ProgramValue) -> Option<Value> {
+    let restore_prefix = |number: u64| {
         let (prefix, base) = PREFIXES.into_iter().rfind(|(_, base)| *base <= number)?;
         Some(format!("{prefix}{}", number - base))
     };
     let text = match value {
         ProgramValue::Null => return None,
         Text(text) => text.to_string(),
-        other => other.as_whole().and_then(prefixed).unwrap_or_else(|| other.to_string()),
+        other => other.as_whole().and_then(restore_prefix).unwrap_or_else(|| other.to_string()),
     };
     Value::new(text).ok()
 }
 
-/// The effect of a line on the program's stdout. The error follows "n2 can't go on:".
-pub(crate) fn effect(names: Names<'_>, line: &[u8]) -> Result<Option<EffectKind>, String> {
+/// Turns a line from the program's stdout into a message for a node or a response for a client. An
+/// error is phrased to follow "n2 can't go on:".
+pub(crate) fn stdout_effect(
+    names: NodeNames<'_>,
+    line: &[u8],
+) -> Result<Option<EffectKind>, String> {
     let text = String::from_utf8_lossy(line.trim_ascii());
+    if text.is_empty() {
+        return Ok(None);
+    }
+
     let message = json::parse(line).unwrap_or_default();
     let (Some(Text(to)), Some(body)) = (message.get("dest"), message.get("body")) else {
-        let excerpt: String = text.chars().take(80).collect();
-        let why = format!(
-            "it printed `{excerpt}` to stdout, which is only for messages; print to stderr \
-                 instead"
-        );
-        return if text.is_empty() { Ok(None) } else { Err(why) };
+        let excerpt: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
+        return Err(format!(
+            "it printed `{excerpt}` to stdout, which is only for messages; print to stderr instead"
+        ));
     };
+
+    // The original line travels in the hidden field, so that the recipient reads it unchanged.
     let hidden = List([ProgramValue::text(&text)].into());
-    let number = |prefix| to.strip_prefix(prefix).and_then(|digits| digits.parse::<u64>().ok());
-    let node = |number: u64| NodeId(number.try_into().unwrap_or(u32::MAX));
-    Ok(match (number('n'), number('c')) {
-        (Some(peer), _) => Some(EffectKind::Send {
-            to: names.node(node(peer).0),
-            message: Fields::of(Some(body)).with_hidden(hidden),
-        }),
-        (_, Some(0)) => None,
-        (_, Some(client)) if node(client % 100) == names.context.id => answer(&message),
-        (_, Some(client)) => {
-            let message =
-                ProgramValue::record([("type", ProgramValue::text(RELAY)), (HIDDEN, hidden)]);
-            Some(EffectKind::Send { to: node(client % 100), message })
-        }
-        (None, None) => {
-            return Err(format!(
-                "it sent a message to `{to}`, but simulated time has no Maelstrom services"
-            ));
-        }
-    })
+    if let Some(number) = number_in_name(to, 'n') {
+        let to = names.node_numbered(number.try_into().unwrap_or(u32::MAX));
+        let message = Fields::of(Some(body)).with_hidden(hidden);
+        return Ok(Some(EffectKind::Send { to, message }));
+    }
+
+    let Some(client) = number_in_name(to, 'c') else {
+        return Err(format!(
+            "it sent a message to `{to}`, but simulated time has no Maelstrom services"
+        ));
+    };
+    // `c0` only sends `init`, and nobody is waiting for the response.
+    if client == 0 {
+        return Ok(None);
+    }
+
+    let asked_node = NodeId((client % CLIENTS_PER_REQUEST) as u32);
+    if asked_node == names.context.id {
+        return Ok(client_response(&message));
+    }
+    let relay = ProgramValue::record([("type", ProgramValue::text(RELAY)), (HIDDEN, hidden)]);
+    Ok(Some(EffectKind::Send { to: asked_node, message: relay }))
 }
 
-/// The answer that another node has sent for a client of this one.
-pub(crate) fn relayed_answer(event: &Event) -> Option<EffectKind> {
+/// Returns the number in a name such as `n2` or `c1702`, if the name starts with `prefix`.
+fn number_in_name(name: &str, prefix: char) -> Option<u64> {
+    name.strip_prefix(prefix)?.parse().ok()
+}
+
+/// If the event brings another node's response to one of this node's clients, returns the effect
+/// that delivers it.
+pub(crate) fn relayed_response(event: &Event) -> Option<EffectKind> {
     let Event::Receive { message, .. } = event else { return None };
     if message.get("type")?.as_str() != Some(RELAY) {
         return None;
     }
-    answer(&json::parse(wire(message)?.as_bytes())?)
+    client_response(&json::parse(wire(message)?.as_bytes())?)
 }
 
-/// `None` if the answer leaves the outcome unknown.
-fn answer(message: &ProgramValue) -> Option<EffectKind> {
-    let id = message.get("dest")?.as_str()?.strip_prefix('c')?.parse::<u64>().ok()? / 100;
+/// Converts a message for a client into a reply, or into a redirect if the request definitely
+/// failed. Returns `None` if the message leaves the outcome unknown.
+fn client_response(message: &ProgramValue) -> Option<EffectKind> {
+    let id = number_in_name(message.get("dest")?.as_str()?, 'c')? / CLIENTS_PER_REQUEST;
     let body = message.get("body")?;
-    let before =
-        match (body.get("type")?.as_str()?, body.get("code").and_then(ProgramValue::as_whole)) {
-            ("read_ok", _) => body.get("value").and_then(untyped),
-            ("cas_ok", _) => {
-                untyped(&Number(body.get("in_reply_to")?.as_whole()?.checked_sub(1)? as f64))
-            }
-            ("write_ok", _) | ("error", Some(NO_SUCH_KEY)) => None,
-            ("error", Some(code)) if REFUSALS.contains(&code) => {
-                return Some(EffectKind::Redirect { id, to: None });
-            }
-            _ => return None,
-        };
+    let error_code = body.get("code").and_then(ProgramValue::as_whole);
+
+    let before = match (body.get("type")?.as_str()?, error_code) {
+        ("read_ok", _) => body.get("value").and_then(decode_value),
+        ("cas_ok", _) => {
+            // `request_body` stored the old value, plus one, in the message ID.
+            let old_value = body.get("in_reply_to")?.as_whole()?.checked_sub(1)?;
+            decode_value(&Number(old_value as f64))
+        }
+        ("write_ok", _) | ("error", Some(NO_SUCH_KEY)) => None,
+        ("error", Some(code)) if DEFINITE_ERRORS.contains(&code) => {
+            return Some(EffectKind::Redirect { id, to: None });
+        }
+        _ => return None,
+    };
     Some(EffectKind::Reply { id, before })
 }
 
@@ -193,8 +243,8 @@ mod tests {
             "0", "7", "v0", "v12", "k3", "2.33", "4.1", "v007", "999999", "1000000", "-1", "x",
             "v", "",
         ] {
-            let sent = json::parse(typed(text).to_string().as_bytes()).unwrap();
-            assert_eq!(untyped(&sent), Value::new(text).ok(), "{sent}");
+            let sent = json::parse(encode_value(text).to_string().as_bytes()).unwrap();
+            assert_eq!(decode_value(&sent), Value::new(text).ok(), "{sent}");
         }
     }
 }

@@ -1,32 +1,33 @@
-//! The little that the host needs of an engine for WebAssembly: wasmtime in the terminal, the
-//! browser's own in the page.
+//! The interface to a WebAssembly engine. The `kvorum` command implements it with Wasmtime, and the
+//! app implements it with the browser's own engine.
 
 use crate::wasi::System;
 
 /// The compiled [code](crate::Module::code) of a module.
 pub trait Compiled: Send + Sync {
-    /// A new instance; `None` if the engine has no memory for one.
+    /// Creates an instance, or returns `None` if the engine doesn't have enough memory.
     fn instantiate(&self) -> Option<Box<dyn Instance>>;
 }
 
+/// A running copy of a module, with its own memory and globals.
 pub trait Instance: Memory {
-    /// Calls an exported function that has no arguments. Its imports go to [`System::import`].
-    /// Returns `false` for a trap.
+    /// Calls an exported function that takes no arguments, and returns `false` if it traps. The
+    /// engine must forward calls to the module's imports to [`System::import`].
     fn call(&mut self, function: &str, system: &mut System) -> bool;
 
-    /// The value of an exported global, which is an `i32` or an `i64`.
+    /// Reads an exported global, which may be an `i32` or an `i64`.
     fn global(&mut self, name: &str) -> i64;
 
     fn set_global(&mut self, name: &str, value: i64);
 
-    /// The size of the memory, in bytes.
+    /// Returns the size of the memory in bytes.
     fn size(&mut self) -> usize;
 
-    /// Grows the memory to at least this size.
+    /// Grows the memory to at least `size` bytes, or returns `None` if it can't.
     fn grow_to(&mut self, size: usize) -> Option<()>;
 }
 
-/// An instance's memory. `None` means that a range is outside of it.
+/// An instance's memory. Both methods return `None` if the range is out of bounds.
 pub trait Memory {
     fn read(&mut self, address: usize, buffer: &mut [u8]) -> Option<()>;
 

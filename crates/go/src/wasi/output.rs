@@ -1,44 +1,50 @@
-//! Collects what a node writes in a step.
+//! Collects a step's records, messages, and prints, within limits that stop a runaway program.
 
-/// The most bytes of all records and messages of a step.
+/// The limit on the combined size of a step's records and messages.
 const MAX_BYTES: usize = 32 << 20;
 
-/// The prints of a step that are kept, and the bytes of each.
+// A step's prints are cut off after this many lines, and each line after this many bytes.
 const MAX_PRINTS: usize = 200;
 const MAX_PRINT_BYTES: usize = 1_000;
 
-/// The lines that are kept of the stack traces with which Go ends a program.
+/// How many lines are kept from the report that Go prints when a program crashes.
 const MAX_CRASH_LINES: usize = 400;
 
-/// The beginnings of the records that end a node.
-const LAST_RECORDS: [&str; 3] = ["[\"fail\"", "[\"stuck\"", "[\"refuse\""];
+/// The prefixes of the records that stop a node.
+const FATAL_RECORDS: [&str; 3] = ["[\"fail\"", "[\"stuck\"", "[\"refuse\""];
 
-/// Something that a node has written, after the line of its last statement.
+/// Something that a node wrote. `line` is the student's statement that most recently started.
 #[derive(Clone)]
 pub(crate) enum Output {
-    /// A record of the harness, in JSON.
-    Record(u32, Vec<u8>),
-    /// A line on the stdout of a program for Maelstrom.
-    Message(u32, Vec<u8>),
-    Print(u32, String),
+    /// A JSON record from the harness.
+    Record { line: u32, bytes: Vec<u8> },
+    /// A line that a Maelstrom program wrote to stdout.
+    Message { line: u32, bytes: Vec<u8> },
+    /// Any other line that the program printed.
+    Print { line: u32, text: String },
 }
 
+/// Everything that a node has written during the current step.
 #[derive(Clone, Default)]
 pub(crate) struct Outputs {
+    /// Whether stdout carries Maelstrom messages rather than prints.
     has_stdout_messages: bool,
+    /// This is false while a step is being replayed.
     keeps_outputs: bool,
-    pub(crate) all: Vec<Output>,
-    /// The lines from Go's `panic:` or `fatal error:` on.
-    pub(crate) crash: Vec<String>,
-    /// The step's last print, which `log.Fatal` writes before it exits.
+    pub(crate) items: Vec<Output>,
+    /// Go's crash report, starting with its `panic:` or `fatal error:` line.
+    pub(crate) crash_lines: Vec<String>,
+    /// The step's last print, which is the reason for exiting if the program called `log.Fatal`.
     pub(crate) last_print: String,
     pub(crate) exit_status: Option<u32>,
+    /// Whether the node has sent a message.
     pub(crate) has_sent: bool,
-    pub(crate) is_too_much: bool,
-    bytes: usize,
-    prints: usize,
-    /// The unfinished lines of stderr and stdout.
-    pending: [Vec<u8>; 2],
+    /// Whether the records and messages have exceeded [`MAX_BYTES`].
+    pub(crate) is_over_limit: bool,
+    byte_count: usize,
+    print_count: usize,
+    partial_stdout: Vec<u8>,
+    partial_stderr: Vec<u8>,
 }
 
 impl Outputs {
@@ -46,81 +52,108 @@ impl Outputs {
         Self { has_stdout_messages, ..Self::default() }
     }
 
-    pub(super) fn begin(&mut self, keeps_outputs: bool) {
-        let pending = std::mem::take(&mut self.pending);
-        *self = Self { keeps_outputs, pending, ..Self::new(self.has_stdout_messages) };
+    /// Forgets the previous step's outputs, except for lines that it didn't finish.
+    pub(super) fn begin_step(&mut self, keeps_outputs: bool) {
+        let partial_stdout = std::mem::take(&mut self.partial_stdout);
+        let partial_stderr = std::mem::take(&mut self.partial_stderr);
+        let empty = Self::new(self.has_stdout_messages);
+        *self = Self { keeps_outputs, partial_stdout, partial_stderr, ..empty };
     }
 
-    /// `None` if the step must end.
-    pub(super) fn record(&mut self, line: u32, record: Vec<u8>) -> Option<()> {
-        self.has_sent |= record.starts_with(b"[\"send\"");
-        let is_last = LAST_RECORDS.iter().any(|start| record.starts_with(start.as_bytes()));
-        self.count(record.len())?;
-        self.keep(Output::Record(line, record));
-        (!is_last).then_some(())
+    /// Adds a record from the harness. Returns `None` if the step must be aborted, either because
+    /// the record stops the node or because the step has written too much.
+    pub(super) fn add_record(&mut self, line: u32, bytes: Vec<u8>) -> Option<()> {
+        if bytes.starts_with(b"[\"send\"") {
+            self.has_sent = true;
+        }
+        let is_fatal = FATAL_RECORDS.iter().any(|prefix| bytes.starts_with(prefix.as_bytes()));
+
+        self.count_bytes(bytes.len())?;
+        self.push(Output::Record { line, bytes });
+        if is_fatal { None } else { Some(()) }
     }
 
+    /// Buffers bytes written to stdout or stderr, and turns each complete line into a message or a
+    /// print. Returns `None` if the step has written too much.
     pub(super) fn write(&mut self, line: u32, is_stdout: bool, bytes: &[u8]) -> Option<()> {
-        let (stream, is_message) = (usize::from(is_stdout), is_stdout && self.has_stdout_messages);
+        let is_message = is_stdout && self.has_stdout_messages;
+        let max_line_bytes = if is_message { MAX_BYTES } else { MAX_PRINT_BYTES };
+
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
-            self.count(if is_message { piece.len() } else { 0 })?;
-            let pending = &mut self.pending[stream];
-            let room = if is_message { MAX_BYTES } else { MAX_PRINT_BYTES };
-            pending.extend(piece.iter().take(room.saturating_sub(pending.len())));
+            if is_message {
+                self.count_bytes(piece.len())?;
+            }
+
+            let partial =
+                if is_stdout { &mut self.partial_stdout } else { &mut self.partial_stderr };
+            let room = max_line_bytes.saturating_sub(partial.len());
+            partial.extend(piece.iter().take(room));
             if !piece.ends_with(b"\n") {
                 continue;
             }
-            let text = std::mem::take(pending);
+
+            let complete = std::mem::take(partial);
             if is_message {
                 self.has_sent = true;
-                self.keep(Output::Message(line, text));
+                self.push(Output::Message { line, bytes: complete });
             } else if self.keeps_outputs {
-                self.print(line, without_colors(&String::from_utf8_lossy(&text)));
+                self.add_print(line, without_colors(&String::from_utf8_lossy(&complete)));
             }
         }
         Some(())
     }
 
-    fn print(&mut self, line: u32, text: String) {
-        let begins_crash = ["panic: ", "fatal error: "].iter().any(|word| text.starts_with(word));
-        if begins_crash || !self.crash.is_empty() {
-            if self.crash.len() < MAX_CRASH_LINES {
-                self.crash.push(text);
+    /// Adds a printed line to the outputs, or to the crash report once Go has started one.
+    fn add_print(&mut self, line: u32, text: String) {
+        let starts_crash = text.starts_with("panic: ") || text.starts_with("fatal error: ");
+        if starts_crash || !self.crash_lines.is_empty() {
+            if self.crash_lines.len() < MAX_CRASH_LINES {
+                self.crash_lines.push(text);
             }
-        } else if !text.is_empty() && !text.starts_with("runtime: ") {
-            self.last_print.clone_from(&text);
-            self.prints += 1;
-            if self.prints <= MAX_PRINTS {
-                self.keep(Output::Print(line, text));
-            } else if self.prints == MAX_PRINTS + 1 {
-                self.keep(Output::Print(
-                    line,
-                    "(further output from this step was omitted)".into(),
-                ));
-            }
+            return;
+        }
+
+        // Skip blank lines and the Go runtime's own diagnostics.
+        if text.is_empty() || text.starts_with("runtime: ") {
+            return;
+        }
+
+        self.last_print.clone_from(&text);
+        self.print_count += 1;
+        if self.print_count <= MAX_PRINTS {
+            self.push(Output::Print { line, text });
+        } else if self.print_count == MAX_PRINTS + 1 {
+            let text = "(further output from this step was omitted)".into();
+            self.push(Output::Print { line, text });
         }
     }
 
-    fn count(&mut self, bytes: usize) -> Option<()> {
-        self.bytes += bytes;
-        self.is_too_much = self.bytes > MAX_BYTES;
-        (!self.is_too_much).then_some(())
+    /// Counts bytes toward the step's limit, and returns `None` if they exceed it.
+    fn count_bytes(&mut self, count: usize) -> Option<()> {
+        self.byte_count += count;
+        self.is_over_limit = self.byte_count > MAX_BYTES;
+        if self.is_over_limit { None } else { Some(()) }
     }
 
-    fn keep(&mut self, output: Output) {
+    fn push(&mut self, output: Output) {
         if self.keeps_outputs {
-            self.all.push(output);
+            self.items.push(output);
         }
     }
 }
 
-/// Removes a terminal's control sequences, such as `ESC [ 3 2 m`, and the blanks at the end.
+/// Removes trailing whitespace and terminal control sequences, such as `ESC [ 3 2 m`.
 fn without_colors(text: &str) -> String {
+    let is_final_char = |character: char| ('@'..='~').contains(&character);
+
     let mut pieces = text.split("\u{1b}[");
-    let first = pieces.next().unwrap_or_default().to_owned();
-    let plain = pieces.fold(first, |plain, piece| {
-        plain + piece.split_once(|last| ('@'..='~').contains(&last)).map_or("", |(_, rest)| rest)
-    });
+    let mut plain = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        // A truncated print can end in the middle of a sequence.
+        if let Some((_, after_sequence)) = piece.split_once(is_final_char) {
+            plain.push_str(after_sequence);
+        }
+    }
     plain.trim_end().to_owned()
 }
 
