@@ -10,6 +10,7 @@
 //! which also charges fuel for function calls and limits memory.
 
 use std::error::Error;
+use std::ops::Range;
 
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{
@@ -18,8 +19,9 @@ use wasm_encoder::{
     ValType,
 };
 use wasmparser::{
-    BinaryReader, CodeSectionReader, FunctionBody, MemorySectionReader, Operator, Parser, Payload,
-    TypeRef,
+    BinaryReader, CodeSectionReader, ExportSectionReader, FunctionBody, FunctionSectionReader,
+    GlobalSectionReader, MemorySectionReader, Operator, Parser, Payload, TypeRef,
+    TypeSectionReader,
 };
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
@@ -27,97 +29,86 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 /// The name of the exported counter.
 pub const FUEL: &str = "fuel";
 
+/// How many bytes can be copied or filled for one unit of fuel.
 const BYTES_PER_UNIT: i32 = 32;
 
 const PAGE_BYTES: u64 = 1 << 16;
 
-/// Go's table has an item for each function.
+/// This limit is generous, because Go puts every function in its table.
 const MAX_TABLE_ITEMS: u64 = 1 << 20;
 
-/// A module with limits.
+/// A module that has been rewritten to use fuel.
 pub struct Metered {
     pub bytes: Vec<u8>,
-    /// The module and the name of each function that it imports.
+    /// The module name and function name of each import, in order.
     pub imports: Vec<(String, String)>,
-    /// The names under which its own mutable globals are exported. With its memory, they are all of
-    /// its state.
+    /// The export names of the original mutable globals. Together with the memory, those make up
+    /// an instance's entire state.
     pub globals: Vec<String>,
 }
 
-/// The indexes of the items that are added to a module.
-#[derive(Default)]
-struct Meter {
-    fuel: u32,
-    /// The function that takes the fuel for a number of bytes, and returns that number.
-    charge: u32,
-    charge_type: u32,
-    charges_calls: bool,
-}
-
-/// Adds the counter to a module of our own.
+/// Adds the fuel counter to a trusted module.
 pub fn metered(bytes: &[u8]) -> Result<Metered> {
     rewrite(bytes, None)
 }
 
-/// Adds the counter to somebody else's module. Its calls take fuel too, and its memory can't grow
-/// beyond `max_bytes`.
+/// Adds the fuel counter to an untrusted module. Function calls also cost fuel, and the module's
+/// memory can't grow beyond `max_bytes`.
 pub fn confined(bytes: &[u8], max_bytes: u64) -> Result<Metered> {
     rewrite(bytes, Some(max_bytes / PAGE_BYTES))
 }
 
+/// Generates the code that charges fuel, and remembers the indexes of the items added for it.
+#[derive(Default)]
+struct Meter {
+    fuel_global: u32,
+    /// The function that charges for a bulk copy or fill.
+    charge_function: u32,
+    charge_function_type: u32,
+    charges_calls: bool,
+}
+
+/// Copies a module section by section, adding the fuel counter and the code that updates it. New
+/// items go at the end of their sections, so that existing indexes stay valid. `max_pages` is given
+/// only for an untrusted module.
 fn rewrite(bytes: &[u8], max_pages: Option<u64>) -> Result<Metered> {
-    let mut meter = Meter { charges_calls: max_pages.is_some(), ..Meter::default() };
-    let (mut module, mut imports, mut mutable) = (Module::new(), Vec::new(), Vec::new());
+    let is_untrusted = max_pages.is_some();
+    let mut meter = Meter { charges_calls: is_untrusted, ..Meter::default() };
+    let mut module = Module::new();
+    let mut imports = Vec::new();
+    let mut mutable_globals = Vec::new();
+
     for payload in Parser::new(0).parse_all(bytes) {
         let payload = payload?;
-        check(&payload, &mut imports)?;
+        check_tables(&payload)?;
+        collect_imports(&payload, &mut imports)?;
+
         match payload {
             Payload::TypeSection(reader) => {
-                let mut types = TypeSection::new();
-                RoundtripReencoder.parse_type_section(&mut types, reader)?;
-                meter.charge_type = types.len();
-                types.ty().function([ValType::I32], [ValType::I32]);
-                module.section(&types);
+                module.section(&meter.add_charge_type(reader)?);
             }
             Payload::FunctionSection(reader) => {
-                let mut functions = FunctionSection::new();
-                RoundtripReencoder.parse_function_section(&mut functions, reader)?;
-                meter.charge = functions.len() + u32::try_from(imports.len())?;
-                module.section(functions.function(meter.charge_type));
+                module.section(&meter.declare_charge_function(reader, imports.len())?);
             }
             Payload::MemorySection(reader) => {
-                module.section(&memory(reader, max_pages)?);
+                module.section(&limit_memory(reader, max_pages)?);
             }
             Payload::GlobalSection(reader) => {
                 for (index, global) in (0..).zip(reader.clone()) {
                     if global?.ty.mutable {
-                        mutable.push(index);
+                        mutable_globals.push(index);
                     }
                 }
-                let mut globals = GlobalSection::new();
-                RoundtripReencoder.parse_global_section(&mut globals, reader)?;
-                meter.fuel = globals.len();
-                let counter = GlobalType { val_type: ValType::I32, mutable: true, shared: false };
-                module.section(globals.global(counter, &ConstExpr::i32_const(0)));
+                module.section(&meter.add_fuel_global(reader)?);
             }
             Payload::ExportSection(reader) => {
-                let mut exports = ExportSection::new();
-                RoundtripReencoder.parse_export_section(&mut exports, reader)?;
-                for index in &mutable {
-                    exports.export(&global_name(*index), ExportKind::Global, *index);
-                }
-                module.section(exports.export(FUEL, ExportKind::Global, meter.fuel));
+                module.section(&meter.export_globals(reader, &mutable_globals)?);
             }
             Payload::CodeSectionStart { range, .. } => {
-                let mut code = CodeSection::new();
-                let section = bytes.get(range.clone()).ok_or("its code is truncated")?;
-                for body in CodeSectionReader::new(BinaryReader::new(section, range.start))? {
-                    code.raw(&meter.instrument(bytes, &body?)?);
-                }
-                module.section(code.function(&meter.charge_function()));
+                module.section(&meter.instrument_code(bytes, range)?);
             }
-            // Without them, two builds of the same code are equal, and a cache has both.
-            Payload::CustomSection(_) if max_pages.is_some() => {}
+            // Dropping these makes two builds of the same code identical, so a cache serves both.
+            Payload::CustomSection(_) if is_untrusted => {}
             other => {
                 if let Some((id, range)) = other.as_section() {
                     module.section(&RawSection { id, data: &bytes[range] });
@@ -125,7 +116,8 @@ fn rewrite(bytes: &[u8], max_pages: Option<u64>) -> Result<Metered> {
             }
         }
     }
-    let globals = mutable.into_iter().map(global_name).collect();
+
+    let globals = mutable_globals.into_iter().map(global_name).collect();
     Ok(Metered { bytes: module.finish(), imports, globals })
 }
 
@@ -133,36 +125,42 @@ fn global_name(index: u32) -> String {
     format!("global{index}")
 }
 
-/// Refuses sections that could get around the limits, and lists the imports.
-fn check(payload: &Payload<'_>, imports: &mut Vec<(String, String)>) -> Result<()> {
-    match payload {
-        Payload::ImportSection(reader) => {
-            for import in reader.clone().into_imports() {
-                let import = import?;
-                if !matches!(import.ty, TypeRef::Func(_)) {
-                    return Err("it imports something other than functions".into());
-                }
-                imports.push((import.module.to_owned(), import.name.to_owned()));
-            }
+/// Adds the functions in an import section to `imports`. Importing anything else is an error,
+/// because it could get around the limits.
+fn collect_imports(payload: &Payload<'_>, imports: &mut Vec<(String, String)>) -> Result<()> {
+    let Payload::ImportSection(reader) = payload else { return Ok(()) };
+    for import in reader.clone().into_imports() {
+        let import = import?;
+        if !matches!(import.ty, TypeRef::Func(_)) {
+            return Err("it imports something other than functions".into());
         }
-        Payload::TableSection(reader) => {
-            for table in reader.clone() {
-                if table?.ty.initial > MAX_TABLE_ITEMS || reader.count() > 1 {
-                    return Err("its tables are too large".into());
-                }
-            }
-        }
-        _ => {}
+        imports.push((import.module.to_owned(), import.name.to_owned()));
     }
     Ok(())
 }
 
-fn memory(reader: MemorySectionReader<'_>, max_pages: Option<u64>) -> Result<MemorySection> {
+/// Rejects a table section with a huge table or more than one, since the memory limit doesn't cover
+/// tables.
+fn check_tables(payload: &Payload<'_>) -> Result<()> {
+    let Payload::TableSection(reader) = payload else { return Ok(()) };
+    for table in reader.clone() {
+        if table?.ty.initial > MAX_TABLE_ITEMS || reader.count() > 1 {
+            return Err("its tables are too large".into());
+        }
+    }
+    Ok(())
+}
+
+/// Copies the memory section, using `max_pages` as the maximum size if it's given. Rejects a memory
+/// that starts out larger than its maximum, as well as a second memory.
+fn limit_memory(reader: MemorySectionReader<'_>, max_pages: Option<u64>) -> Result<MemorySection> {
     let mut memories = MemorySection::new();
     for memory in reader {
         let mut memory = RoundtripReencoder.memory_type(memory?)?;
         memory.maximum = max_pages.or(memory.maximum);
-        if memory.maximum.is_some_and(|max| memory.minimum > max) || !memories.is_empty() {
+
+        let starts_too_large = memory.maximum.is_some_and(|max| memory.minimum > max);
+        if starts_too_large || !memories.is_empty() {
             return Err("it needs too much memory".into());
         }
         memories.memory(memory);
@@ -171,52 +169,124 @@ fn memory(reader: MemorySectionReader<'_>, max_pages: Option<u64>) -> Result<Mem
 }
 
 impl Meter {
-    /// A function's body that takes fuel. `bytes` is the whole module.
-    fn instrument(&self, bytes: &[u8], body: &FunctionBody<'_>) -> Result<Vec<u8>> {
-        let (mut output, mut copied) = (Vec::new(), body.range().start);
+    /// Copies the type section, and appends the signature of the charge function.
+    fn add_charge_type(&mut self, reader: TypeSectionReader<'_>) -> Result<TypeSection> {
+        let mut types = TypeSection::new();
+        RoundtripReencoder.parse_type_section(&mut types, reader)?;
+
+        self.charge_function_type = types.len();
+        types.ty().function([ValType::I32], [ValType::I32]);
+        Ok(types)
+    }
+
+    /// Copies the function section, and appends a declaration of the charge function.
+    fn declare_charge_function(
+        &mut self,
+        reader: FunctionSectionReader<'_>,
+        import_count: usize,
+    ) -> Result<FunctionSection> {
+        let mut functions = FunctionSection::new();
+        RoundtripReencoder.parse_function_section(&mut functions, reader)?;
+
+        // Imported functions are numbered before the module's own.
+        self.charge_function = functions.len() + u32::try_from(import_count)?;
+        functions.function(self.charge_function_type);
+        Ok(functions)
+    }
+
+    /// Copies the global section, and appends the fuel counter.
+    fn add_fuel_global(&mut self, reader: GlobalSectionReader<'_>) -> Result<GlobalSection> {
+        let mut globals = GlobalSection::new();
+        RoundtripReencoder.parse_global_section(&mut globals, reader)?;
+
+        self.fuel_global = globals.len();
+        let counter = GlobalType { val_type: ValType::I32, mutable: true, shared: false };
+        globals.global(counter, &ConstExpr::i32_const(0));
+        Ok(globals)
+    }
+
+    /// Copies the export section, and also exports the fuel counter and all mutable globals, so
+    /// that the host can refill the one and save and restore the others.
+    fn export_globals(
+        &self,
+        reader: ExportSectionReader<'_>,
+        mutable_globals: &[u32],
+    ) -> Result<ExportSection> {
+        let mut exports = ExportSection::new();
+        RoundtripReencoder.parse_export_section(&mut exports, reader)?;
+
+        for index in mutable_globals {
+            exports.export(&global_name(*index), ExportKind::Global, *index);
+        }
+        exports.export(FUEL, ExportKind::Global, self.fuel_global);
+        Ok(exports)
+    }
+
+    /// Instruments each function in the code section at `range`, and appends the charge function.
+    fn instrument_code(&self, module: &[u8], range: Range<usize>) -> Result<CodeSection> {
+        let section = module.get(range.clone()).ok_or("its code is truncated")?;
+        let mut code = CodeSection::new();
+        for body in CodeSectionReader::new(BinaryReader::new(section, range.start))? {
+            code.raw(&self.instrument_function(module, &body?)?);
+        }
+        code.function(&self.charge_function_body());
+        Ok(code)
+    }
+
+    /// Copies a function's body out of `module`, inserting a charge at the top of each loop, before
+    /// each bulk copy or fill, and on entry if calls cost fuel.
+    fn instrument_function(&self, module: &[u8], body: &FunctionBody<'_>) -> Result<Vec<u8>> {
+        let mut output = Vec::new();
+        let mut copied_up_to = body.range().start;
         let mut copy_up_to = |output: &mut Vec<u8>, end: usize| {
-            output.extend_from_slice(&bytes[std::mem::replace(&mut copied, end)..end]);
+            output.extend_from_slice(&module[copied_up_to..end]);
+            copied_up_to = end;
         };
+
         let mut operators = body.get_operators_reader()?;
         if self.charges_calls {
             copy_up_to(&mut output, operators.original_position());
-            self.take_one(&mut output);
+            self.emit_unit_charge(&mut output);
         }
         while !operators.eof() {
             match operators.read_with_offset()? {
                 (Operator::Loop { .. }, _) => {
                     copy_up_to(&mut output, operators.original_position());
-                    self.take_one(&mut output);
+                    self.emit_unit_charge(&mut output);
                 }
-                // The number of bytes is on top of the stack.
+                // The byte count is on top of the stack, and the charge function leaves it there.
                 (Operator::MemoryCopy { .. } | Operator::MemoryFill { .. }, start) => {
                     copy_up_to(&mut output, start);
-                    InstructionSink::new(&mut output).call(self.charge);
+                    InstructionSink::new(&mut output).call(self.charge_function);
                 }
-                (Operator::GlobalSet { global_index }, _) if global_index >= self.fuel => {
+                // Once we add the counter, such an instruction could refill the module's own fuel.
+                (Operator::GlobalSet { global_index }, _) if global_index >= self.fuel_global => {
                     return Err("it sets an undefined global variable".into());
                 }
                 (Operator::TableGrow { .. }, _) => return Err("it grows a table".into()),
                 _ => {}
             }
         }
+
         copy_up_to(&mut output, body.range().end);
         Ok(output)
     }
 
-    fn take_one(&self, output: &mut Vec<u8>) {
+    /// Emits the equivalent of `fuel -= 1; if fuel < 0 { trap }`.
+    fn emit_unit_charge(&self, output: &mut Vec<u8>) {
         let mut code = InstructionSink::new(output);
-        code.global_get(self.fuel).i32_const(1).i32_sub().global_set(self.fuel);
-        code.global_get(self.fuel).i32_const(0).i32_lt_s();
+        code.global_get(self.fuel_global).i32_const(1).i32_sub().global_set(self.fuel_global);
+        code.global_get(self.fuel_global).i32_const(0).i32_lt_s();
         code.if_(BlockType::Empty).unreachable().end();
     }
 
-    /// The next loop notices if this function has taken the last fuel.
-    fn charge_function(&self) -> Function {
+    /// Builds the equivalent of `|bytes| { fuel -= bytes / BYTES_PER_UNIT; bytes }`. It doesn't
+    /// trap, because the next loop will notice if the fuel has run out.
+    fn charge_function_body(&self) -> Function {
         let mut function = Function::new([]);
         let mut code = function.instructions();
-        code.global_get(self.fuel).local_get(0).i32_const(BYTES_PER_UNIT).i32_div_u();
-        code.i32_sub().global_set(self.fuel).local_get(0).end();
+        code.global_get(self.fuel_global).local_get(0).i32_const(BYTES_PER_UNIT).i32_div_u();
+        code.i32_sub().global_set(self.fuel_global).local_get(0).end();
         function
     }
 }
