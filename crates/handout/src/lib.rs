@@ -15,7 +15,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use sha2::{Digest, Sha256};
 
-/// The file that names all others.
+/// The app's entry point, which links to all the other files that a handout needs.
 pub const INDEX: &str = "index.html";
 
 /// The name under which [`Content::file`] is packed.
@@ -23,7 +23,7 @@ const CONTENT_FILE: &str = "content.txt";
 
 const UNPACKER: &str = include_str!("../../../assets/startup/unpack.js");
 
-/// The run, talk, board or assignment in a handout. The default is a new cluster.
+/// The run, talk, board, or assignment that a handout opens. The default is a new cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Content {
     pub title: String,
@@ -43,7 +43,7 @@ impl Content {
     }
 }
 
-/// One of the page's files. It is written in pieces, so that a page can draw in between.
+/// A file that's being compressed. It accepts data in pieces, so the app can redraw in between.
 pub struct PackedFile {
     name: String,
     encoder: GzEncoder<Vec<u8>>,
@@ -58,52 +58,58 @@ impl PackedFile {
         self.encoder.write_all(bytes).expect("a vector takes all bytes");
     }
 
-    fn of(name: &str, bytes: &[u8]) -> Self {
+    fn from_bytes(name: &str, bytes: &[u8]) -> Self {
         let mut file = Self::new(name);
         file.write(bytes);
         file
     }
 
+    /// Finishes compressing, and returns an inert `<script>` element with the file in Base64.
     fn into_element(self) -> String {
         let bytes = self.encoder.finish().expect("a vector takes all bytes");
-        let (name, letters) = (escape(&self.name), Base64::encode_string(&bytes));
-        format!("<script type=\"application/gzip\" data-file=\"{name}\">{letters}</script>\n")
+        let name = escape(&self.name);
+        let base64 = Base64::encode_string(&bytes);
+        format!("<script type=\"application/gzip\" data-file=\"{name}\">{base64}</script>\n")
     }
 }
 
-/// The names of the files to pack, given the text of [`INDEX`].
+/// Lists the files to pack: [`INDEX`] itself, and the files that its text, `index`, links to.
 pub fn file_names(index: &str) -> Vec<&str> {
     let mut names = vec![INDEX];
     for attribute in ["href=\"./", "src=\"./"] {
         names.extend(index.split(attribute).skip(1).filter_map(|rest| rest.split('"').next()));
     }
-    // A file can't be installed as an app.
+
+    // The web app manifest is useless, because a standalone file can't be installed as an app.
     names.retain(|name| !name.ends_with(".webmanifest"));
     names
 }
 
-/// Packs the page whose files `read` returns.
+/// Builds a handout, calling `read` to get each of the app's files by name.
 pub fn pack<E>(read: impl Fn(&str) -> Result<Vec<u8>, E>, content: &Content) -> Result<String, E> {
     let index = read(INDEX)?;
     let mut files = Vec::new();
     for name in file_names(&String::from_utf8_lossy(&index)) {
-        files.push(PackedFile::of(name, &read(name)?));
+        files.push(PackedFile::from_bytes(name, &read(name)?));
     }
     Ok(to_html(files, content))
 }
 
-/// The result is ASCII, so it survives a mail or a course platform that changes its encoding.
+/// Builds a handout from files that are already packed. The result is pure ASCII, so it still works
+/// if an email client or a course platform changes its encoding.
 pub fn to_html(mut files: Vec<PackedFile>, content: &Content) -> String {
     if let Some(text) = &content.file {
-        files.push(PackedFile::of(CONTENT_FILE, text.as_bytes()));
+        files.push(PackedFile::from_bytes(CONTENT_FILE, text.as_bytes()));
     }
-    // A browser hashes a script after it has normalized its line ends.
+
+    // The content security policy allows this script by its hash, which the browser computes after
+    // normalizing line endings.
     let unpacker = UNPACKER.replace("\r\n", "\n");
     let title = if content.title.is_empty() { "Kvorum" } else { &content.title };
     format!(
         include_str!("shell.html"),
         hash = Base64::encode_string(&Sha256::digest(&unpacker)),
-        // Graders search a file for links, and must find none in its title.
+        // Grading searches a file for `answer=` links, so the title must not contain one.
         title = escape(title).replace('=', "&#61;"),
         link = escape(&content.link),
         unpacker = unpacker,
@@ -111,17 +117,19 @@ pub fn to_html(mut files: Vec<PackedFile>, content: &Content) -> String {
     )
 }
 
+/// Whether a file's text is a handout, judging by the `<meta>` tag that every handout has.
 pub fn is_handout(text: &str) -> bool {
     text.trim_start().starts_with('<') && text.contains("<meta name=\"kvorum-handout\"")
 }
 
+/// Escapes text for an HTML element or a quoted attribute, using only ASCII characters.
 fn escape(text: &str) -> String {
     let mut escaped = String::new();
-    for letter in text.chars() {
-        if letter.is_ascii_alphanumeric() || " -_.,:?#=+/".contains(letter) {
-            escaped.push(letter);
+    for character in text.chars() {
+        if character.is_ascii_alphanumeric() || " -_.,:?#=+/".contains(character) {
+            escaped.push(character);
         } else {
-            escaped += &format!("&#{};", u32::from(letter));
+            escaped += &format!("&#{};", u32::from(character));
         }
     }
     escaped
