@@ -59,7 +59,6 @@ pub(super) struct Cost {
 }
 
 impl Case {
-    /// Builds a case from the actions that led to `failure`.
     pub(super) fn from_failure(cluster_config: ClusterConfig, failure: &Failure) -> Self {
         let positioned_actions = failure.actions.iter().zip(&failure.tie_positions);
         let actions = positioned_actions.map(|(timed, tie_position)| CaseAction {
@@ -172,7 +171,6 @@ impl Failure {
         Size { nodes, actions: self.actions.len(), events: self.failed_at.events }
     }
 
-    /// Packages this failure as the final result of shrinking.
     pub(super) fn into_shrunk_run(
         self,
         cluster_config: ClusterConfig,

@@ -37,7 +37,6 @@ impl Activity {
         }
     }
 
-    /// Adds all of `other` to these totals.
     pub fn add(&mut self, other: &Self) {
         self.add_since(&Self::default(), other);
     }

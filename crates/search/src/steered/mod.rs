@@ -84,7 +84,7 @@ use crate::faults::Background;
 use crate::statistics::activity::Activity;
 use crate::statistics::check_results::SearchJudgments;
 use crate::trial::stalls::split_votes;
-use crate::trial::{Finding, Report, Search, Trial, play_trial};
+use crate::trial::{Finding, Report, Search, Trial, one_in, play_trial};
 
 const RNG_STREAM: u64 = 10;
 
@@ -337,7 +337,7 @@ impl SteeredSearch {
     fn next_tactic(&mut self, rotation: &[Tactic], round: usize) -> Tactic {
         if let Some(tactic) = self.promising_tactic
             && round > 0
-            && flip_coin(&mut self.rng)
+            && one_in(2, &mut self.rng)
         {
             return tactic;
         }
@@ -352,7 +352,7 @@ impl SteeredSearch {
     /// exempt, so that every tactic gets its first turn.
     fn draw_exploit(&mut self) -> Option<Tactic> {
         let is_opening = self.epochs_started <= OPENING_EPOCHS;
-        if is_opening || self.exploits.is_empty() || flip_coin(&mut self.rng) {
+        if is_opening || self.exploits.is_empty() || one_in(2, &mut self.rng) {
             return None;
         }
         self.rng.pick(&self.exploits).copied()
@@ -387,7 +387,7 @@ impl SteeredSearch {
             self.record_first_warning(episode.trial());
             if let Some((prefix, moves)) = crash::plan_after_unsaved_entry(&self.subject, &episode)
                 && has_new_wrong_step
-                && flip_coin(&mut self.rng)
+                && one_in(2, &mut self.rng)
             {
                 self.explore(prefix, moves, 0);
             }
@@ -471,8 +471,4 @@ impl SteeredSearch {
             None => self.line_counts = Some(counts.to_vec()),
         }
     }
-}
-
-fn flip_coin(rng: &mut Rng) -> bool {
-    rng.range(0..=1) == 0
 }

@@ -5,8 +5,8 @@
 //! particular Raft rule or to a user's program.
 //!
 //! Links and tests identify a trial by its seed, so the order of the random draws must not change.
-//! That's why each feature has a random stream of its own, and why some values are drawn even when
-//! they won't be used.
+//! That's why the modules use separate random streams, and why some values are drawn even when they
+//! won't be used.
 
 mod bursts;
 mod long_trial;
@@ -342,7 +342,7 @@ pub(crate) fn others(nodes: &[NodeId], except: NodeId) -> Vec<NodeId> {
 }
 
 /// Returns true with a probability of one in `n`.
-fn one_in(n: u64, rng: &mut Rng) -> bool {
+pub(crate) fn one_in(n: u64, rng: &mut Rng) -> bool {
     let max = n - 1;
     rng.range(0..=max) == 0
 }

@@ -5,8 +5,8 @@
 //! trial therefore draws its own cluster size, network, timing, workload, and kinds of faults, and
 //! the search relies on running many of them.
 //!
-//! A value is drawn even if the search's options rule it out, and is then discarded. That way,
-//! turning off one fault doesn't change the rest of a seed's setup.
+//! A fault is drawn even if the search's options rule it out, and is then discarded. That way,
+//! turning off one fault doesn't change which of the others a seed enables.
 
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
@@ -224,8 +224,8 @@ fn draw_node_count(search: &Search, mix: &FaultMix, rng: &mut Rng) -> u32 {
     let drawn = rng.range(1..=u64::from(MAX_SWARM_NODES));
     let mut nodes = u32::try_from(drawn).unwrap_or(MAX_SWARM_NODES).max(MIN_NODES);
 
-    // Favor an even size when leaders are attacked during membership changes. In such a cluster,
-    // two majorities may share only one node.
+    // Favor four nodes when leaders are attacked during membership changes. If two leaders each
+    // remove a different node, the resulting configurations can have disjoint majorities.
     if mix.hunts && mix.kinds.contains(&FaultKind::Membership) && one_in(2, rng) {
         nodes = 4;
     }

@@ -11,6 +11,7 @@ use crate::steered::episode::Episode;
 use crate::steered::features::{is_electable, running_nodes};
 use crate::steered::moves::{Hold, Move, Senders};
 use crate::steered::random_moves::shuffle;
+use crate::trial::one_in;
 
 /// The parts that the nodes play in a tactic. Each running node has exactly one.
 pub(super) struct Cast {
@@ -151,11 +152,11 @@ impl MoveWriter<'_> {
     }
 
     pub(super) fn flip_coin(&mut self) -> bool {
-        self.rng.range(0..=1) == 0
+        one_in(2, self.rng)
     }
 
     pub(super) fn one_in_three(&mut self) -> bool {
-        self.rng.range(0..=2) == 0
+        one_in(3, self.rng)
     }
 
     /// Restarts `nodes`, if the search is allowed to crash nodes.

@@ -1,6 +1,7 @@
 //! The tactics for a leader that repairs its followers' logs (paper, section 5.3).
 //!
-//! A *stale tail* is a series of uncommitted entries at the end of a log that the new leader lacks.
+//! A *stale tail* is a series of uncommitted entries at the end of a log, which the new leader
+//! doesn't have.
 
 use super::builder::replace_first;
 use super::{Cast, MoveWriter};
