@@ -109,21 +109,7 @@ pub(super) fn topics_for<'s>(step: &'s ProgramStep, misstep: &Misstep) -> Topics
         Misstep::OlderLog(_) | Misstep::Mismatch(_) => {
             topics.with_numbers(PRIMARY).with_field(Log, SECONDARY)
         }
-        Misstep::NoMajority { miscounted, .. } => {
-            let majority = if miscounted.is_some() { SECONDARY } else { PRIMARY };
-            let topics = topics
-                .with_name(PEERS, majority)
-                .with_flags(PRIMARY)
-                .with_field(Role, SECONDARY)
-                .with_wrong_field(Role);
-            match miscounted {
-                Some(MiscountedVote::Outdated(..)) => {
-                    topics.with_terms(PRIMARY).with_focus(Focus::Terms)
-                }
-                Some(MiscountedVote::Refused(_)) => topics.with_focus(Focus::DeniedVote),
-                _ => topics.with_focus(Focus::Tally),
-            }
-        }
+        Misstep::NoMajority { miscounted, .. } => add_majority_topics(topics, *miscounted),
         Misstep::NotTaken(_)
         | Misstep::Removed(_)
         | Misstep::KeptAfterConflict(_)
@@ -154,24 +140,44 @@ pub(super) fn topics_for<'s>(step: &'s ProgramStep, misstep: &Misstep) -> Topics
         Misstep::FalseCommit { .. } => {
             topics.with_field(Commit, PRIMARY).with_field(Log, SECONDARY)
         }
-        Misstep::Broke(violation) => match violation.evidence {
-            Evidence::Mismatch { .. } | Evidence::Overwritten { .. } => {
-                topics.with_entries().with_numbers(SECONDARY)
-            }
-            Evidence::TwoLeaders { .. } | Evidence::Missing { .. } => topics
-                .with_name(PEERS, PRIMARY)
-                .with_flags(PRIMARY)
-                .with_terms(SECONDARY)
-                .with_wrong_field(Role),
-            Evidence::TwoVotes { .. } => topics.with_field(Vote, PRIMARY).with_wrong_field(Vote),
-            Evidence::NoOrder { .. } => topics
-                .with_name(PEERS, SECONDARY)
-                .with_field(Commit, PRIMARY)
-                .with_field(Role, SECONDARY),
-            _ => {
-                topics.with_field(Commit, PRIMARY).with_numbers(SECONDARY).with_wrong_field(Commit)
-            }
-        },
+        Misstep::Broke(violation) => add_violation_topics(topics, violation.evidence),
+    }
+}
+
+/// Adds the topics for a node that became the leader without a majority. If no response was
+/// `miscounted`, the main suspect is the calculation of the majority.
+fn add_majority_topics(topics: Topics<'_>, miscounted: Option<MiscountedVote>) -> Topics<'_> {
+    let peers_weight = if miscounted.is_some() { SECONDARY } else { PRIMARY };
+    let topics = topics
+        .with_name(PEERS, peers_weight)
+        .with_flags(PRIMARY)
+        .with_field(StateField::Role, SECONDARY)
+        .with_wrong_field(StateField::Role);
+
+    match miscounted {
+        Some(MiscountedVote::Outdated(..)) => topics.with_terms(PRIMARY).with_focus(Focus::Terms),
+        Some(MiscountedVote::Refused(_)) => topics.with_focus(Focus::DeniedVote),
+        _ => topics.with_focus(Focus::Tally),
+    }
+}
+
+fn add_violation_topics(topics: Topics<'_>, evidence: Evidence) -> Topics<'_> {
+    use StateField::{Commit, Role, Vote};
+    match evidence {
+        Evidence::Mismatch { .. } | Evidence::Overwritten { .. } => {
+            topics.with_entries().with_numbers(SECONDARY)
+        }
+        Evidence::TwoLeaders { .. } | Evidence::Missing { .. } => topics
+            .with_name(PEERS, PRIMARY)
+            .with_flags(PRIMARY)
+            .with_terms(SECONDARY)
+            .with_wrong_field(Role),
+        Evidence::TwoVotes { .. } => topics.with_field(Vote, PRIMARY).with_wrong_field(Vote),
+        Evidence::NoOrder { .. } => topics
+            .with_name(PEERS, SECONDARY)
+            .with_field(Commit, PRIMARY)
+            .with_field(Role, SECONDARY),
+        _ => topics.with_field(Commit, PRIMARY).with_numbers(SECONDARY).with_wrong_field(Commit),
     }
 }
 
@@ -200,7 +206,6 @@ fn reads_local_result(site: &Site) -> bool {
     variables.collect::<BTreeSet<_>>().len() > 2
 }
 
-/// The last segment of a dotted path.
 pub(super) fn last_segment(name: &str) -> String {
     name.rsplit('.').next().unwrap_or_default().to_owned()
 }

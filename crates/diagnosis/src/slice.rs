@@ -23,8 +23,8 @@ use kvorum_sim::program::{Evaluation, Site, SiteKind};
 
 use super::relevance::Topics;
 
-// The length of each kind of dependency. `inputs` returns them, and its callers also use the
-// lengths to tell the kinds apart, so the first three must differ.
+// The length of each kind of dependency. The first three must differ, because the callers of
+// `inputs` use them to tell the kinds apart.
 const TO_VARIABLE: i32 = 9;
 const TO_RESULT: i32 = 6;
 const TO_FIELD: i32 = 15;
@@ -270,7 +270,7 @@ impl<'e> Slice<'e> {
     fn weight(&self, index: usize, topics: &Topics, is_near: bool) -> i32 {
         let site = self.site(index);
 
-        // An expression may reach a topic only through a variable, which counts for half.
+        // A topic that's only mentioned by one of the evaluation's inputs counts for half.
         let input_weights =
             self.inputs(index).into_iter().map(|(input, _)| topics.weight(self.site(input)));
         let topic_weight = topics.weight(site).max(input_weights.max().unwrap_or(0) / 2);

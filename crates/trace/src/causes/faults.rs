@@ -12,7 +12,7 @@ use crate::format::{System, TraceEventKind};
 /// The latest faults of each node and link.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Faults {
-    /// The last time that each node was killed, wiped, paused, or exited. It may be running again.
+    /// Each node's latest kill, wipe, pause, or exit. The node may be running again.
     stops: BTreeMap<NodeId, CauseRef>,
     restarts: BTreeMap<NodeId, CauseRef>,
     /// The fault that cut each link that is currently down.

@@ -75,7 +75,8 @@ pub(crate) fn history<'a>(
     (changes, phases)
 }
 
-/// The two ends of a run of repeated events, such as one node's timeouts.
+/// The two ends of a run of repeated events, such as one node's timeouts. A gap of more than
+/// [`CAUSE_WINDOW`] normally starts a new series.
 #[derive(Clone, Debug)]
 struct Series<T> {
     first: T,
