@@ -1,5 +1,6 @@
-//! The executables of wasm-bindgen: the runner of `wasm-bindgen-test`, and the one that Trunk
-//! starts. `xtask/bindgen` builds them.
+//! Provides wasm-bindgen's two executables: the CLI that Trunk runs, and the test runner for
+//! `wasm-bindgen-test`. Unless the right version is on the `PATH`, they're built from
+//! `xtask/bindgen`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,42 +8,45 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use super::{Toolbox, words_of, workspace_tools};
+use super::{Toolbox, output_words, workspace_tools};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 
 const PROGRAMS: [&str; 2] = ["wasm-bindgen", "wasm-bindgen-test-runner"];
 
-/// Whether the PATH has them, in the version of the page's library.
+/// Whether both executables are on the `PATH`, in the same version as the app's `wasm-bindgen`.
 pub(super) fn is_on_path(root: &Path) -> Result<bool> {
     let version = locked_version(root, "wasm-bindgen")?;
     Ok(PROGRAMS
         .iter()
-        .all(|program| words_of(Command::new(program).arg("--version")).contains(&version)))
+        .all(|program| output_words(Command::new(program).arg("--version")).contains(&version)))
 }
 
-/// Brings them up to date.
+/// Builds both executables, unless they're up to date.
 pub(super) fn build(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
     log.run(&mut command(toolbox)?, Verbosity::Progress)
 }
 
+/// Creates the Cargo command that builds both executables.
 pub(crate) fn command(toolbox: &Toolbox) -> Result<Command> {
     let mut command = workspace_tools::cargo(toolbox, "build")?;
     command.args(PROGRAMS.iter().flat_map(|program| ["--bin", program]));
     Ok(command)
 }
 
-/// The folder to put first on the PATH; `None` if the right version is on it already.
-pub(super) fn folder(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
-    Ok((!is_on_path(toolbox.root())?).then_some(toolbox.target()?.join("chores")))
+/// Returns the folder to add to the `PATH`, or `None` if the right version is on it already.
+pub(super) fn folder_for_path(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
+    if is_on_path(toolbox.root())? {
+        return Ok(None);
+    }
+    Ok(Some(toolbox.target()?.join("chores")))
 }
 
-/// A package's version in `Cargo.lock`.
+/// Looks up a package's version in `Cargo.lock`, where it's on the line after the package's name.
 fn locked_version(root: &Path, package: &str) -> Result<String> {
     let text = fs::read_to_string(root.join("Cargo.lock")).context("Couldn't read Cargo.lock.")?;
-    let name = format!("name = \"{package}\"");
-    let mut lines = text.lines().skip_while(|line| *line != name);
-    lines
-        .nth(1)
+    let name_line = format!("name = \"{package}\"");
+    let version_line = text.lines().skip_while(|line| *line != name_line).nth(1);
+    version_line
         .and_then(|line| line.strip_prefix("version = \"")?.strip_suffix('"'))
         .map(str::to_owned)
         .with_context(|| format!("Couldn't find {package} in Cargo.lock."))

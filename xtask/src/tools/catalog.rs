@@ -1,23 +1,22 @@
-//! The tools that Kvorum installs into its own cache, and their versions.
+//! Lists the tools that Kvorum installs in its cache, and pins their versions.
 
-use super::tool::{Recipe, Source, Tool};
+use super::tool::{CrateOptions, Source, Tool};
 
-/// The newest Trunk that the workspace's `rust-version` compiles. `Trunk.toml` allows later ones.
+/// The newest Trunk that compiles with the workspace's `rust-version`. `Trunk.toml` allows later
+/// versions too.
 const TRUNK: &str = "0.21.14";
-/// Must be able to read this Rust version's output. `Trunk.toml` names it too, for a Trunk that is
-/// run by hand.
+/// This version has to be able to read the Rust compiler's output. `Trunk.toml` repeats it for
+/// people who run Trunk by hand.
 const BINARYEN: &str = "132.0.0";
 const ESBUILD: &str = "0.28.2";
 const CARGO_FUZZ: &str = "0.13.1";
-/// Drives Debian's Firefox ESR.
+/// This version works with Debian's Firefox ESR.
 const GECKODRIVER: &str = "0.37.1";
-/// Checks the dependencies. The newest version that conda-forge has built.
+/// The newest version that conda-forge has built.
 const CARGO_DENY: &str = "0.19.0";
-/// Builds the labs of the tests.
 const GO: &str = "1.26.3";
-/// Checks the page's accessibility in the end-to-end tests.
 const AXE: &str = "4.14.1";
-/// Version 9 runs on Debian 12's Node.js 18, and brings the packages that `eslint.config.cjs`
+/// Version 9 runs on Debian 12's Node.js 18, and it includes the packages that `eslint.config.cjs`
 /// loads.
 const ESLINT: &str = "9.39.5";
 const TYPESCRIPT: &str = "5.9.3";
@@ -30,182 +29,133 @@ const PRETTIER: &str = "3.10.3";
 const STYLELINT: &str = "16.26.1";
 const STYLELINT_RULES: &str = "39.0.1";
 
+/// Trunk, the standard build tool for Yew apps.
 pub(crate) fn trunk() -> Tool {
-    Tool {
-        package: "trunk",
-        word: TRUNK.to_owned(),
-        version: TRUNK.to_owned(),
-        program: "trunk",
-        source: Source::Crates(Recipe {
-            minutes: "about four minutes",
-            on_conda_forge: true,
-            // The default features are for what `--offline` and `--skip-version-check` switch off,
-            // and for https.
-            default_features: false,
-        }),
-    }
+    let options = CrateOptions {
+        build_time: "about four minutes",
+        on_conda_forge: true,
+        // The default features add HTTPS, downloads, and update checks. We don't need the first,
+        // and we turn off the others with `--offline` and `--skip-version-check`.
+        default_features: false,
+    };
+    Tool::new("trunk", TRUNK, Source::CratesIo(options))
 }
 
-/// Shrinks a release of the page.
+/// Binaryen's `wasm-opt`, which shrinks the app's release build.
 pub fn wasm_opt() -> Tool {
     Tool {
-        package: "binaryen",
-        // npm's 132.0.0 calls itself "wasm-opt version 132 (version_132)".
-        word: BINARYEN.trim_end_matches(".0").to_owned(),
-        version: BINARYEN.to_owned(),
         program: "wasm-opt",
-        source: Source::Npm,
+        // npm's 132.0.0 calls itself "wasm-opt version 132 (version_132)".
+        version_word: BINARYEN.trim_end_matches(".0").to_owned(),
+        ..Tool::new("binaryen", BINARYEN, Source::Npm)
     }
 }
 
-/// Minifies the scripts and styles of a release.
+/// esbuild, which minifies the scripts and stylesheets in a release build.
 pub fn esbuild() -> Tool {
-    Tool {
-        package: "esbuild",
-        version: ESBUILD.to_owned(),
-        program: "esbuild",
-        word: ESBUILD.to_owned(),
-        source: Source::Npm,
-    }
+    Tool::new("esbuild", ESBUILD, Source::Npm)
 }
 
-/// axe-core, a script that a test injects into the page.
+/// axe-core, a script that the end-to-end tests inject into the app to check its accessibility.
 pub(crate) fn axe() -> Tool {
-    Tool {
-        package: "axe-core",
-        version: AXE.to_owned(),
-        program: "axe.min.js",
-        word: AXE.to_owned(),
-        source: Source::NpmScript { folder: "node_modules/axe-core" },
-    }
+    let source = Source::NpmScript { folder: "node_modules/axe-core" };
+    Tool { program: "axe.min.js", ..Tool::new("axe-core", AXE, source) }
 }
 
-/// The linters and type checkers of JavaScript, Python, and CSS.
+/// The linters and type checkers for JavaScript, Python, and CSS.
 pub(crate) fn linters() -> [Tool; 7] {
-    let tool = |package, version: &str, program, source| {
-        let (version, word) = (version.to_owned(), version.to_owned());
-        Tool { package, version, program, word, source }
-    };
     [
-        Tool { word: format!("v{ESLINT}"), ..tool("eslint", ESLINT, "eslint", Source::Npm) },
-        tool("typescript", TYPESCRIPT, "tsc", Source::Npm),
-        tool("ruff", RUFF, "ruff", Source::PyPi),
-        tool("pyright", PYRIGHT, "pyright", Source::Npm),
-        tool("prettier", PRETTIER, "prettier", Source::Npm),
-        tool("stylelint", STYLELINT, "stylelint", Source::Npm),
+        Tool { version_word: format!("v{ESLINT}"), ..Tool::new("eslint", ESLINT, Source::Npm) },
+        Tool { program: "tsc", ..Tool::new("typescript", TYPESCRIPT, Source::Npm) },
+        Tool::new("ruff", RUFF, Source::PyPi),
+        Tool::new("pyright", PYRIGHT, Source::Npm),
+        Tool::new("prettier", PRETTIER, Source::Npm),
+        Tool::new("stylelint", STYLELINT, Source::Npm),
         stylelint_rules(),
     ]
 }
 
 /// The standard rules that `xtask/lint/stylelint.config.cjs` extends.
 pub(crate) fn stylelint_rules() -> Tool {
-    Tool {
-        package: "stylelint-config-standard",
-        version: STYLELINT_RULES.to_owned(),
-        program: "index.js",
-        word: STYLELINT_RULES.to_owned(),
-        source: Source::NpmScript { folder: "node_modules/stylelint-config-standard" },
-    }
+    let source = Source::NpmScript { folder: "node_modules/stylelint-config-standard" };
+    Tool { program: "index.js", ..Tool::new("stylelint-config-standard", STYLELINT_RULES, source) }
 }
 
-/// A real etcd, against which the simulated cluster is compared.
+/// A real etcd server to compare the simulated cluster with.
 pub(crate) fn etcd() -> Tool {
-    of_debian("etcd-server", "etcd")
+    debian_tool("etcd-server", "etcd")
 }
 
-/// The etcd 3.5 of Debian 13; Debian 12 has 3.4.
+/// etcd 3.5, which comes from Debian 13 ("trixie") because Debian 12 has version 3.4.
 pub(crate) fn etcd_3_5() -> Tool {
     let release = "trixie";
     Tool { version: release.to_owned(), source: Source::DebianRelease(release), ..etcd() }
 }
 
-/// etcd's own client, with which the tests check what was written.
+/// etcd's own client, which the tests use to check what was written.
 pub(crate) fn etcdctl() -> Tool {
-    of_debian("etcd-client", "etcdctl")
+    debian_tool("etcd-client", "etcdctl")
 }
 
-/// Any version on the PATH will do, since Debian's can't be pinned.
-fn of_debian(package: &'static str, program: &'static str) -> Tool {
-    let (version, word) = ("debian".to_owned(), program.to_owned());
-    Tool { package, version, program, word, source: Source::Debian }
+/// Describes a tool from Debian, whose version can't be pinned. Any version on the `PATH` will do,
+/// so we only check that `--version` prints the program's name.
+fn debian_tool(package: &'static str, program: &'static str) -> Tool {
+    let version = "debian".to_owned();
+    Tool { package, version, program, version_word: program.to_owned(), source: Source::Debian }
 }
 
+/// The Go toolchain, which builds the labs that the tests use.
 pub(crate) fn go() -> Tool {
-    let (version, word) = (GO.to_owned(), format!("go{GO}"));
-    Tool { package: "go-nocgo", version, program: "go", word, source: Source::CondaForge }
+    Tool { program: "go", ..Tool::new("go-nocgo", GO, Source::CondaForge) }
 }
 
+/// cargo-deny, which checks the workspace's dependencies.
 pub(crate) fn cargo_deny() -> Tool {
-    Tool {
-        package: "cargo-deny",
-        version: CARGO_DENY.to_owned(),
-        program: "cargo-deny",
-        word: CARGO_DENY.to_owned(),
-        source: Source::Crates(Recipe {
-            minutes: "about five minutes",
-            on_conda_forge: true,
-            default_features: true,
-        }),
-    }
+    let options = CrateOptions {
+        build_time: "about five minutes",
+        on_conda_forge: true,
+        default_features: true,
+    };
+    Tool::new("cargo-deny", CARGO_DENY, Source::CratesIo(options))
 }
 
-/// Formats the markup in `html!`, which rustfmt leaves alone.
+/// yew-fmt, which formats the markup in `html!` that rustfmt leaves alone.
 pub(crate) fn yew_fmt() -> Tool {
-    Tool {
-        package: "yew-fmt",
-        version: YEW_FMT.to_owned(),
-        program: "yew-fmt",
-        word: YEW_FMT.to_owned(),
-        source: Source::Crates(Recipe {
-            minutes: "about two minutes",
-            on_conda_forge: false,
-            default_features: true,
-        }),
-    }
+    let options = CrateOptions {
+        build_time: "about two minutes",
+        on_conda_forge: false,
+        default_features: true,
+    };
+    Tool::new("yew-fmt", YEW_FMT, Source::CratesIo(options))
 }
 
-/// Kvorum doesn't need wasm-pack, but checks that it can run the app's tests.
+/// wasm-pack, which Kvorum installs only to check that it can run the app's tests.
 pub(crate) fn wasm_pack() -> Tool {
-    Tool {
-        package: "wasm-pack",
-        version: WASM_PACK.to_owned(),
-        program: "wasm-pack",
-        word: WASM_PACK.to_owned(),
-        source: Source::Crates(Recipe {
-            minutes: "about three minutes",
-            on_conda_forge: true,
-            default_features: true,
-        }),
-    }
+    let options = CrateOptions {
+        build_time: "about three minutes",
+        on_conda_forge: true,
+        default_features: true,
+    };
+    Tool::new("wasm-pack", WASM_PACK, Source::CratesIo(options))
 }
 
 pub(crate) fn cargo_fuzz() -> Tool {
-    Tool {
-        package: "cargo-fuzz",
-        version: CARGO_FUZZ.to_owned(),
-        program: "cargo-fuzz",
-        word: CARGO_FUZZ.to_owned(),
-        source: Source::Crates(Recipe {
-            minutes: "less than a minute",
-            on_conda_forge: false,
-            default_features: true,
-        }),
-    }
+    let options = CrateOptions {
+        build_time: "less than a minute",
+        on_conda_forge: false,
+        default_features: true,
+    };
+    Tool::new("cargo-fuzz", CARGO_FUZZ, Source::CratesIo(options))
 }
 
-/// Firefox's driver, which Debian doesn't have.
+/// Firefox's WebDriver, which Debian doesn't package.
 pub(crate) fn geckodriver() -> Tool {
-    Tool {
-        package: "geckodriver",
-        version: GECKODRIVER.to_owned(),
-        program: "geckodriver",
-        word: GECKODRIVER.to_owned(),
-        source: Source::Crates(Recipe {
-            minutes: "about two minutes",
-            on_conda_forge: true,
-            default_features: true,
-        }),
-    }
+    let options = CrateOptions {
+        build_time: "about two minutes",
+        on_conda_forge: true,
+        default_features: true,
+    };
+    Tool::new("geckodriver", GECKODRIVER, Source::CratesIo(options))
 }
 
 #[cfg(test)]

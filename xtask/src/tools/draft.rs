@@ -1,9 +1,11 @@
-//! The first build of the development page and of wasm-bindgen is a *draft*, which is mostly
-//! unoptimized and not incremental. It plays as smoothly, but its searches and rebuilds are slow.
-//! So `cargo xtask serve` builds both again in the background, and from then on all commands use
-//! that build.
+//! Speeds up the first development build of the app and of wasm-bindgen by making it a *draft*.
 //!
-//! A draft is no profile of its own, because it would then share no library with the later build.
+//! A draft is mostly unoptimized and isn't incremental. Its animations are just as smooth, but
+//! searches and rebuilds are slow. `cargo xtask serve` therefore builds both again in the
+//! background, and every command uses the optimized build from then on.
+//!
+//! A draft overrides the settings of an existing Cargo profile. With a profile of its own, it
+//! couldn't share any compiled libraries with the optimized build.
 
 use std::fs;
 use std::path::PathBuf;
@@ -12,22 +14,23 @@ use anyhow::{Context, Result};
 
 use super::Toolbox;
 
-/// Whether this toolbox builds drafts.
+/// Whether this toolbox makes draft builds, which it normally does until [`end`] is called.
 pub(crate) fn is_on(toolbox: &Toolbox) -> Result<bool> {
-    Ok(!toolbox.is_optimizing && !marker(toolbox)?.exists())
+    Ok(!toolbox.is_optimizing && !optimized_marker(toolbox)?.exists())
 }
 
-/// Cargo's argument for a draft, if this toolbox builds drafts.
+/// Returns the Cargo argument for a draft build, or `None` if drafts are off.
 pub(crate) fn argument(toolbox: &Toolbox) -> Result<Option<&'static str>> {
     Ok(is_on(toolbox)?.then_some("--config=xtask/draft.toml"))
 }
 
-/// Ends the drafts in this build folder.
+/// Turns drafts off for all future builds in this target folder.
 pub(crate) fn end(toolbox: &Toolbox) -> Result<()> {
-    let file = marker(toolbox)?;
+    let file = optimized_marker(toolbox)?;
     fs::write(&file, "").with_context(|| format!("Couldn't write {}.", file.display()))
 }
 
-fn marker(toolbox: &Toolbox) -> Result<PathBuf> {
+/// Returns the path of the empty file whose presence turns drafts off.
+fn optimized_marker(toolbox: &Toolbox) -> Result<PathBuf> {
     Ok(toolbox.target()?.join("optimized"))
 }

@@ -1,8 +1,8 @@
-//! Installing missing tools. A tool is built in a temporary folder and moved to its place when it
-//! is complete, so an interrupted install never counts. Cargo's build folder stays until then, so
-//! the next attempt continues from there.
+//! Installs missing tools in Kvorum's cache, and missing system packages with apt.
 //!
-//! Tools are compiled with settings for a fast build, and not for fast execution.
+//! A tool is installed in a staging folder and moved into place once it's complete, so an
+//! interrupted installation is never mistaken for a finished one. Cargo's build folder is kept
+//! until then, which lets the next attempt pick up where the last one stopped.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -15,231 +15,269 @@ use anyhow::{Context, Result};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 use crate::tools::output;
 use crate::tools::system::{self, Package, is_root};
-use crate::tools::tool::{Recipe, Source, Tool};
+use crate::tools::tool::{CrateOptions, Source, Tool};
 
-/// Installs a tool into `home`.
-pub(crate) fn tool(tool: &Tool, home: &Path, log: &PrefixedOutput) -> Result<()> {
-    let Tool { package, version, program, source, .. } = tool;
-    let beside = |kind: &str| home.with_file_name(format!(".{package}-{version}.{kind}"));
-    let (unfinished, build) = (beside("unfinished"), beside("build"));
-    let _lock = lock(&beside("lock"))?;
-    if tool.is_in(home) {
-        // Another command has installed it meanwhile.
+/// The keys that Debian signs its releases with.
+const DEBIAN_KEYS: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
+
+/// Installs `tool` in `cache_folder`. It's safe for several processes to do this at once.
+pub(crate) fn install_tool(tool: &Tool, cache_folder: &Path, log: &PrefixedOutput) -> Result<()> {
+    let Tool { package, version, .. } = tool;
+    let hidden_sibling =
+        |suffix: &str| cache_folder.with_file_name(format!(".{package}-{version}.{suffix}"));
+    let staging_folder = hidden_sibling("unfinished");
+    let build_folder = hidden_sibling("build");
+
+    let _lock = lock_file(&hidden_sibling("lock"))?;
+    if tool.is_installed_in(cache_folder) {
+        // Another process installed the tool while we were waiting for the lock.
         return Ok(());
     }
-    remove(&unfinished)?;
-    fs::create_dir_all(&unfinished)
-        .with_context(|| format!("Couldn't create {}.", unfinished.display()))?;
-    let installed = match source {
-        Source::Crates(recipe) => {
-            log.say(&format!("installing {version} ({}, first run only)", recipe.minutes));
-            from_crates(package, version, *recipe, (&unfinished, &build), log)
+
+    remove_if_exists(&staging_folder)?;
+    fs::create_dir_all(&staging_folder)
+        .with_context(|| format!("Couldn't create {}.", staging_folder.display()))?;
+    download_or_build(tool, &staging_folder, &build_folder, log)
+        .with_context(|| format!("Couldn't install {package} {version}."))?;
+
+    remove_if_exists(cache_folder)?;
+    fs::rename(&staging_folder, cache_folder).with_context(|| {
+        format!("Couldn't move the installed tool to {}.", cache_folder.display())
+    })?;
+    remove_if_exists(&build_folder)
+}
+
+/// Gets `tool` from its source and puts it in `folder`. Intermediate files go in `build_folder`.
+fn download_or_build(
+    tool: &Tool,
+    folder: &Path,
+    build_folder: &Path,
+    log: &PrefixedOutput,
+) -> Result<()> {
+    let Tool { package, version, program, source, .. } = tool;
+    match source {
+        Source::CratesIo(options) => {
+            log.say(&format!("installing {version} ({}, first run only)", options.build_time));
+            install_crate(tool, *options, folder, build_folder, log)
         }
         Source::CondaForge => {
             log.say(&format!("installing {version} from conda-forge (first run only)"));
-            from_conda_forge(package, version, &unfinished, log)
+            install_from_conda_forge(tool, folder, log)
         }
         Source::Npm | Source::NpmScript { .. } => {
             log.say(&format!("installing {version} from npm to get {program} (first run only)"));
-            from_npm(package, version, &unfinished, log)
+            install_from_npm(tool, folder, log)
         }
         Source::PyPi => {
             log.say(&format!("installing {version} from PyPI (first run only)"));
-            from_pypi(package, version, &unfinished, log)
+            install_from_pypi(tool, folder, log)
         }
         Source::Debian => {
             log.say(&format!("downloading {program} from Debian (first run only)"));
-            from_debian(package, &[], &unfinished, log)
+            unpack_debian_package(package, &[], folder, log)
         }
         Source::DebianRelease(release) => {
             log.say(&format!("downloading {program} from Debian {release} (first run only)"));
-            from_debian_release(package, release, (&unfinished, &build), log)
+            let list_options = prepare_package_lists(release, build_folder)?;
+            unpack_debian_package(package, &list_options, folder, log)
         }
-    };
-    installed.with_context(|| format!("Couldn't install {package} {version}."))?;
-    remove(home)?;
-    fs::rename(&unfinished, home)
-        .with_context(|| format!("Couldn't move the installed tool to {}.", home.display()))?;
-    remove(&build)
+    }
 }
 
-/// Waits until no other process holds this file. The lock ends with the returned handle, or with
-/// the process.
-fn lock(file: &Path) -> Result<File> {
-    let folder = file.parent().context("Couldn't determine the tool cache folder.")?;
-    let lock = fs::create_dir_all(folder).and_then(|()| File::create(file)).with_context(|| {
+/// Creates and locks `path`, waiting if another process has locked it. The lock is released when
+/// the returned file is dropped or this process exits.
+fn lock_file(path: &Path) -> Result<File> {
+    let folder = path.parent().context("Couldn't determine the tool cache folder.")?;
+    let file = fs::create_dir_all(folder).and_then(|()| File::create(path)).with_context(|| {
         format!("Couldn't write to {}. Set KVORUM_TOOLS to a writable folder.", folder.display())
     })?;
-    lock.lock().with_context(|| format!("Couldn't lock {}.", file.display()))?;
-    Ok(lock)
+    file.lock().with_context(|| format!("Couldn't lock {}.", path.display()))?;
+    Ok(file)
 }
 
-fn remove(folder: &Path) -> Result<()> {
+fn remove_if_exists(folder: &Path) -> Result<()> {
     if !folder.exists() {
         return Ok(());
     }
     fs::remove_dir_all(folder).with_context(|| format!("Couldn't remove {}.", folder.display()))
 }
 
-/// Installs a package of the system. The caller has asked [`system::can_install`].
-pub(super) fn debian(package: &Package, log: &PrefixedOutput) -> Result<()> {
+/// Installs a system package with apt. Check [`system::can_install`] before you call this.
+pub(super) fn install_system_package(package: &Package, log: &PrefixedOutput) -> Result<()> {
     let names = package.apt_names(&system::os_release());
     log.say(&format!("installing {} with apt (first run only)", names.join(" ")));
-    let words = [vec!["install", "--yes", "--no-install-recommends"], names].concat();
-    apt(log, &[], &words, Path::new("/"))
+    let arguments = [vec!["install", "--yes", "--no-install-recommends"], names].concat();
+    run_apt_get(&arguments, &[], Path::new("/"), log)
 }
 
-/// Runs `apt-get`, with a new list of packages if this user may fetch one. `own_lists` are the
-/// options that replace the system's lists with this user's.
-fn apt(log: &PrefixedOutput, own_lists: &[String], words: &[&str], folder: &Path) -> Result<()> {
-    // A second `apt-get` at the same time would find the lock taken, and fail.
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-    let apt = || {
-        let mut command = Command::new("apt-get");
-        // apt's sandbox user can't write into the current user's folders.
-        let quiet = ["--quiet=2", "--option=APT::Sandbox::User=root"];
-        command
-            .env("DEBIAN_FRONTEND", "noninteractive")
-            .args(quiet)
-            .args(own_lists)
-            .current_dir(folder);
-        command
-    };
-    if is_root() || !own_lists.is_empty() {
-        log.run(apt().arg("update"), Verbosity::Progress)?;
-    }
-    log.run(apt().args(words), Verbosity::Progress)
-}
-
-fn from_crates(
-    package: &str,
-    version: &str,
-    recipe: Recipe,
-    (folder, build): (&Path, &Path),
+/// Runs `apt-get` in `folder`, after updating the package lists if we're allowed to. It uses the
+/// system's lists, unless `list_options` point it to private ones.
+fn run_apt_get(
+    arguments: &[&str],
+    list_options: &[String],
+    folder: &Path,
     log: &PrefixedOutput,
 ) -> Result<()> {
-    let root = |command: &mut Command| -> Result<()> {
-        // Outside the repository, so that its cargo settings don't apply to the tool.
+    // apt fails instead of waiting if another instance holds its lock.
+    static APT: Mutex<()> = Mutex::new(());
+    let _guard = APT.lock().unwrap_or_else(PoisonError::into_inner);
+
+    let apt_get = || {
+        let mut command = Command::new("apt-get");
+        command.env("DEBIAN_FRONTEND", "noninteractive").current_dir(folder).arg("--quiet=2");
+        // apt's usual sandbox user can't write to the current user's folders.
+        command.arg("--option=APT::Sandbox::User=root").args(list_options);
+        command
+    };
+
+    let can_update_lists = is_root() || !list_options.is_empty();
+    if can_update_lists {
+        log.run(apt_get().arg("update"), Verbosity::Progress)?;
+    }
+    log.run(apt_get().args(arguments), Verbosity::Progress)
+}
+
+/// Installs a Rust tool in `folder`. To save time, this tries prebuilt binaries from conda-forge
+/// and `cargo binstall` before it builds the tool from source.
+fn install_crate(
+    tool: &Tool,
+    options: CrateOptions,
+    folder: &Path,
+    build_folder: &Path,
+    log: &PrefixedOutput,
+) -> Result<()> {
+    let run_installer = |command: &mut Command| -> Result<()> {
+        // Run outside the repository, so that its Cargo settings don't apply to the tool.
         command.current_dir(folder).arg("--root").arg(folder);
         log.run(command, Verbosity::Progress)
     };
-    if recipe.on_conda_forge && which::which("micromamba").is_ok() {
-        match from_conda_forge(package, version, folder, log) {
+    let crate_arguments = ["--version", tool.version.as_str(), tool.package];
+
+    if options.on_conda_forge && which::which("micromamba").is_ok() {
+        match install_from_conda_forge(tool, folder, log) {
             Ok(()) => return Ok(()),
             Err(error) => log.say(&format!("{error:#} Trying another installation method.")),
         }
     }
+
     if which::which("cargo-binstall").is_ok() {
-        let quick = ["binstall", "--no-confirm", "--locked", "--version", version, package];
-        match root(Command::new("cargo").args(quick)) {
+        let mut command = Command::new("cargo");
+        command.args(["binstall", "--no-confirm", "--locked"]).args(crate_arguments);
+        match run_installer(&mut command) {
             Ok(()) => return Ok(()),
             Err(error) => log.say(&format!("{error:#} Building from source instead.")),
         }
     }
+
+    // `--force` overwrites anything that a failed attempt left behind.
     let mut command = Command::new("cargo");
-    // `--force` overwrites the leftovers of a failed attempt.
-    command.args(["install", "--locked", "--force", "--version", version, package]);
-    root(command.args(words(recipe)).arg("--target-dir").arg(build))
+    command.args(["install", "--locked", "--force"]).args(crate_arguments);
+    command.args(fast_build_arguments(options)).arg("--target-dir").arg(build_folder);
+    run_installer(&mut command)
 }
 
-fn from_conda_forge(
-    package: &str,
-    version: &str,
-    folder: &Path,
-    log: &PrefixedOutput,
-) -> Result<()> {
-    let mut command =
-        Command::new(which::which("micromamba").context("Couldn't find micromamba on your PATH.")?);
-    command.args(["create", "--quiet", "--yes", "--channel=conda-forge", "--prefix"]);
-    log.run(command.arg(folder).arg(format!("{package}={version}")), Verbosity::Progress)
-}
-
-/// The cargo arguments for a recipe. The packages' own profiles would take minutes to optimize.
-fn words(recipe: Recipe) -> Vec<String> {
+/// Returns the Cargo arguments that build a tool as quickly as possible. Optimizing it would take
+/// minutes, which isn't worth it for a tool that runs for seconds.
+fn fast_build_arguments(options: CrateOptions) -> Vec<String> {
     let settings = ["opt-level=0", "lto=\"off\"", "codegen-units=16", "debug=false"];
-    let profile = settings.map(|setting| format!("--config=profile.release.{setting}"));
-    let features = (!recipe.default_features).then(|| "--no-default-features".to_owned());
-    profile.into_iter().chain(features).collect()
+    let mut arguments =
+        Vec::from(settings.map(|setting| format!("--config=profile.release.{setting}")));
+    if !options.default_features {
+        arguments.push("--no-default-features".to_owned());
+    }
+    arguments
 }
 
-fn from_npm(package: &str, version: &str, folder: &Path, log: &PrefixedOutput) -> Result<()> {
-    if which::which("npm").is_err() {
-        debian(&system::NODE, log)?;
-    }
-    let flags = ["install", "--no-audit", "--no-fund", "--loglevel=error", "--prefix"];
-    // On Windows it is `npm.cmd`, which `Command` does not look for.
-    let mut command = Command::new(which::which("npm").context("Couldn't find npm on your PATH.")?);
-    command.args(flags).arg(folder).arg(format!("{package}@{version}")).current_dir(folder);
+fn install_from_conda_forge(tool: &Tool, folder: &Path, log: &PrefixedOutput) -> Result<()> {
+    let micromamba =
+        which::which("micromamba").context("Couldn't find micromamba on your PATH.")?;
+    let mut command = Command::new(micromamba);
+    command.args(["create", "--quiet", "--yes", "--channel=conda-forge", "--prefix"]).arg(folder);
+    command.arg(format!("{}={}", tool.package, tool.version));
     log.run(&mut command, Verbosity::Progress)
 }
 
-fn from_pypi(package: &str, version: &str, folder: &Path, log: &PrefixedOutput) -> Result<()> {
-    if which::which("pip3").is_err() {
-        debian(&system::PYTHON, log)?;
+/// Installs an npm package in `folder`, after installing npm itself if necessary.
+fn install_from_npm(tool: &Tool, folder: &Path, log: &PrefixedOutput) -> Result<()> {
+    if which::which("npm").is_err() {
+        install_system_package(&system::NODE, log)?;
     }
-    // With `--target`, pip needs no virtual environment, even where the system manages Python.
-    let mut command = Command::new("pip3");
-    command.args(["install", "--quiet", "--only-binary=:all:", "--target"]).arg(folder);
-    log.run(command.arg(format!("{package}=={version}")), Verbosity::Progress)
+
+    // On Windows, the program is `npm.cmd`, which `Command` wouldn't find by itself.
+    let npm = which::which("npm").context("Couldn't find npm on your PATH.")?;
+    let mut command = Command::new(npm);
+    command.args(["install", "--no-audit", "--no-fund", "--loglevel=error"]).current_dir(folder);
+    command.arg("--prefix").arg(folder).arg(format!("{}@{}", tool.package, tool.version));
+    log.run(&mut command, Verbosity::Progress)
 }
 
-/// Unpacks a package without installing it.
-fn from_debian(
+/// Installs a PyPI package in `folder`, after installing pip itself if necessary.
+fn install_from_pypi(tool: &Tool, folder: &Path, log: &PrefixedOutput) -> Result<()> {
+    if which::which("pip3").is_err() {
+        install_system_package(&system::PYTHON, log)?;
+    }
+
+    // With `--target`, pip doesn't need a virtual environment, even if the system manages Python.
+    let mut command = Command::new("pip3");
+    command.args(["install", "--quiet", "--only-binary=:all:", "--target"]).arg(folder);
+    command.arg(format!("{}=={}", tool.package, tool.version));
+    log.run(&mut command, Verbosity::Progress)
+}
+
+/// Downloads a Debian package and extracts it into `folder` without installing it. `list_options`
+/// can point apt to another release's package lists.
+fn unpack_debian_package(
     package: &str,
-    own_lists: &[String],
+    list_options: &[String],
     folder: &Path,
     log: &PrefixedOutput,
 ) -> Result<()> {
-    apt(log, own_lists, &["download", package], folder)?;
-    let files = fs::read_dir(folder)?.filter_map(|entry| entry.ok().map(|entry| entry.path()));
-    let archive = files.into_iter().find(|file| file.extension() == Some(OsStr::new("deb")));
+    run_apt_get(&["download", package], list_options, folder, log)?;
+    let mut files = fs::read_dir(folder)?.flatten().map(|entry| entry.path());
+    let archive = files.find(|file| file.extension() == Some(OsStr::new("deb")));
     let archive = archive.context("apt-get didn't download a package.")?;
-    let mut unpack = Command::new("dpkg-deb");
-    log.run(unpack.arg("--extract").arg(&archive).arg(folder), Verbosity::Progress)?;
+
+    let mut command = Command::new("dpkg-deb");
+    log.run(command.arg("--extract").arg(&archive).arg(folder), Verbosity::Progress)?;
     fs::remove_file(archive).context("Couldn't remove the downloaded package.")
 }
 
-/// Unpacks a package of another release. That release's lists are kept in `build`, so the system's
-/// apt is not changed.
-fn from_debian_release(
-    package: &str,
-    release: &str,
-    (folder, build): (&Path, &Path),
-    log: &PrefixedOutput,
-) -> Result<()> {
+/// Sets up `folder` to hold the package lists for another Debian release, so that the system's own
+/// apt configuration isn't touched. Returns the options that make apt use that folder.
+fn prepare_package_lists(release: &str, folder: &Path) -> Result<[String; 4]> {
     let mirror = debian_mirror().context("Couldn't find a Debian mirror in apt's sources.")?;
-    fs::create_dir_all(build.join("lists/partial"))?;
-    fs::create_dir_all(build.join("sources"))?;
+    fs::create_dir_all(folder.join("lists/partial"))?;
+    fs::create_dir_all(folder.join("sources"))?;
     let source = format!("deb [signed-by={DEBIAN_KEYS} target=Packages] {mirror} {release} main\n");
-    fs::write(build.join("sources.list"), source)?;
-    let places = [
-        ("Etc::SourceList", "sources.list"),
-        ("Etc::SourceParts", "sources"),
-        ("State::Lists", "lists"),
-        ("Cache", ""),
-    ];
-    let build = std::path::absolute(build)?;
-    let options =
-        places.map(|(name, place)| format!("--option=Dir::{name}={}", build.join(place).display()));
-    from_debian(package, &options, folder, log)
+    fs::write(folder.join("sources.list"), source)?;
+
+    let folder = std::path::absolute(folder)?;
+    let option =
+        |name: &str, path: &str| format!("--option=Dir::{name}={}", folder.join(path).display());
+    Ok([
+        option("Etc::SourceList", "sources.list"),
+        option("Etc::SourceParts", "sources"),
+        option("State::Lists", "lists"),
+        option("Cache", ""),
+    ])
 }
 
-/// The keys with which Debian signs its releases.
-const DEBIAN_KEYS: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
-
-/// The address from which apt gets this system's release, if the system is Debian.
+/// Returns the URL of the Debian mirror that apt uses, or `None` if this system isn't Debian.
 pub(super) fn debian_mirror() -> Option<String> {
-    let system = system::os_release();
-    system.lines().find(|line| *line == "ID=debian")?;
-    let release = system.lines().find_map(|line| line.strip_prefix("VERSION_CODENAME="))?;
-    let words =
+    let os_release = system::os_release();
+    if !os_release.lines().any(|line| line == "ID=debian") {
+        return None;
+    }
+    let release = os_release.lines().find_map(|line| line.strip_prefix("VERSION_CODENAME="))?;
+
+    let arguments =
         ["indextargets", "--no-release-info", "--format", "$(RELEASE) $(COMPONENT) $(REPO_URI)"];
-    let targets = output(Command::new("apt-get").args(words)).ok()?;
-    // Other vendors name their sources after Debian's releases too.
-    let mirror = |line: &str| {
-        let address = line.strip_prefix(release)?.strip_prefix(" main ")?;
-        address.ends_with("/debian/").then(|| address.to_owned())
-    };
-    targets.lines().find_map(mirror)
+    let sources = output(Command::new("apt-get").args(arguments)).ok()?;
+
+    // Other vendors name their sources after Debian's releases too, so we also check the URL.
+    sources
+        .lines()
+        .filter_map(|line| line.strip_prefix(release)?.strip_prefix(" main "))
+        .find(|url| url.ends_with("/debian/"))
+        .map(str::to_owned)
 }

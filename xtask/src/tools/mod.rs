@@ -1,9 +1,11 @@
-//! The tools that build and test Kvorum, and the commands that run them. `catalog.rs` lists the
-//! tools, each pinned to one version. A tool is found on the PATH or in this project's cache, or
-//! installed there. `prerequisites.rs` says what each task needs.
+//! Finds, installs, and runs the tools that build and test Kvorum.
 //!
-//! Downloads come from crates.io, npm, PyPI, Debian, conda-forge and a browser's maker only; Trunk,
-//! which would download its own tools, runs with `--offline`.
+//! `catalog.rs` lists the tools and their pinned versions, and `prerequisites.rs` says which ones
+//! each task needs. A tool that isn't on the `PATH` is installed in Kvorum's cache. Tasks then run
+//! their commands through a [`Toolbox`], which puts the right tools on the `PATH`.
+//!
+//! Downloads come only from crates.io, npm, PyPI, Debian, conda-forge, and the browser vendors.
+//! Trunk runs with `--offline`, because it would otherwise download tools of its own.
 
 pub(crate) mod bindgen;
 pub(crate) mod browser;
@@ -36,79 +38,85 @@ pub(crate) use self::rust::WINDOWS_TARGET;
 use self::tool::Tool;
 use crate::output::prefix::command_line;
 
-/// Runs commands in the repository with the tools first on the PATH.
+/// Creates commands that run in the repository, with a task's tools at the front of the `PATH`.
 #[derive(Clone)]
 pub struct Toolbox {
     root: PathBuf,
+    /// The value of `PATH` for every command.
     path: OsString,
-    /// Further environment variables of all commands.
+    /// Additional environment variables for every command.
     variables: Vec<(&'static str, &'static str)>,
-    is_in_background: bool,
+    is_low_priority: bool,
+    /// Whether to optimize builds that would otherwise be drafts.
     is_optimizing: bool,
 }
 
 impl Toolbox {
-    /// A toolbox of installed tools.
+    /// Creates a toolbox with `tools`, which must be installed already.
     pub fn of<'a>(root: &Path, tools: impl Iterator<Item = &'a Tool>) -> Result<Self> {
-        let path = env::var_os("PATH").unwrap_or_default();
-        let mut toolbox = Self {
-            root: root.to_owned(),
-            path,
-            variables: Vec::new(),
-            is_in_background: false,
-            is_optimizing: false,
-        };
+        let mut toolbox = Self::without_tools(root);
         for tool in tools {
-            toolbox.add(tool.folder()?)?;
+            toolbox.prepend_to_path(tool.folder_for_path()?)?;
         }
         Ok(toolbox)
     }
 
-    /// Puts a folder first on the PATH.
-    fn add(&mut self, folder: Option<PathBuf>) -> Result<()> {
+    /// Creates a toolbox that uses only the programs on the user's own `PATH`.
+    pub(crate) fn without_tools(root: &Path) -> Self {
+        Self {
+            root: root.to_owned(),
+            path: env::var_os("PATH").unwrap_or_default(),
+            variables: Vec::new(),
+            is_low_priority: false,
+            is_optimizing: false,
+        }
+    }
+
+    fn prepend_to_path(&mut self, folder: Option<PathBuf>) -> Result<()> {
         self.path = env::join_paths(folder.into_iter().chain(env::split_paths(&self.path)))
             .context("A tool's path contains a character that isn't allowed in PATH.")?;
         Ok(())
     }
 
+    /// Sets an environment variable for every command that's created from now on.
     pub(crate) fn set_variable(&mut self, name: &'static str, value: &'static str) {
         self.variables.push((name, value));
     }
 
-    /// The same tools for another copy of the repository.
+    /// Returns a toolbox with the same tools for another copy of the repository.
     pub(crate) fn beside(&self, root: PathBuf) -> Self {
         Self { root, ..self.clone() }
     }
 
-    /// The same tools with a low priority, so that they slow down neither the browser nor a build
-    /// that somebody waits for.
+    /// Returns a toolbox whose commands run at a low priority, so that they don't slow down the
+    /// browser or a build that someone is waiting for.
     pub fn in_background(&self) -> Self {
-        Self { is_in_background: true, ..self.clone() }
+        Self { is_low_priority: true, ..self.clone() }
     }
 
-    /// The same tools for builds that are never a [`draft`].
+    /// Returns a toolbox that always makes an optimized build rather than a [`draft`].
     pub(crate) fn optimizing(&self) -> Self {
         Self { is_optimizing: true, ..self.clone() }
     }
 
-    /// A command that runs in the repository, with the tools first on its PATH.
+    /// Creates a command that runs `program` in the repository's root with this toolbox's `PATH`.
     pub fn command(&self, program: &str) -> Result<Command> {
         let file = self.file(program)?;
         let mut command =
-            if self.is_in_background { low_priority(&file) } else { Command::new(file) };
+            if self.is_low_priority { low_priority_command(&file) } else { Command::new(file) };
+
         command.current_dir(&self.root).env("PATH", &self.path).envs(self.variables.clone());
-        forget_outer_cargo(&mut command);
+        remove_outer_cargo_variables(&mut command);
         proxy::bypass_for_loopback(&mut command);
         Ok(command)
     }
 
-    /// The path of an executable on the toolbox's PATH.
+    /// Finds an executable on this toolbox's `PATH`.
     pub(crate) fn file(&self, program: &str) -> Result<PathBuf> {
         which::which_in(program, Some(&self.path), &self.root)
             .with_context(|| format!("Couldn't find {program} on your PATH."))
     }
 
-    /// `cargo` with these arguments.
     pub fn cargo(&self, arguments: &[&str]) -> Result<Command> {
         let mut command = self.command("cargo")?;
         command.args(arguments);
@@ -119,37 +127,38 @@ impl Toolbox {
         &self.root
     }
 
-    /// The workspace's `cargo metadata`, as JSON.
+    /// Returns the JSON that `cargo metadata` prints for the workspace's own packages.
     pub(crate) fn metadata(&self) -> Result<String> {
         let arguments = ["metadata", "--locked", "--no-deps", "--format-version", "1"];
         output(&mut self.cargo(&arguments)?)
     }
 
-    /// The packages that cargo compiles with these arguments, as lines such as
-    /// `serde v1.0.229 [alloc,std]`.
+    /// Lists the packages that Cargo would compile with these arguments, each with its features, as
+    /// in `serde v1.0.229 [alloc,std]`.
     #[cfg(test)]
     pub(crate) fn tree(
         &self,
         arguments: impl IntoIterator<Item: AsRef<std::ffi::OsStr>>,
     ) -> Result<std::collections::BTreeSet<String>> {
-        let words = ["tree", "--locked", "--prefix=none", "--format={p} [{f}]"];
-        let text = output(self.cargo(&words)?.args(arguments))?;
+        let tree_arguments = ["tree", "--locked", "--prefix=none", "--format={p} [{f}]"];
+        let text = output(self.cargo(&tree_arguments)?.args(arguments))?;
         let lines = text.lines().filter(|line| !line.is_empty());
+        // Cargo marks a package with `(*)` if it has already been listed.
         Ok(lines.map(|line| line.trim_end_matches(" (*)").to_owned()).collect())
     }
 
-    /// The folder into which cargo builds: `target`, or what the user has chosen.
+    /// Returns Cargo's output folder, which is `target` unless the user has chosen another.
     pub fn target(&self) -> Result<PathBuf> {
-        self.folder("target_directory")
+        self.folder_from_metadata("target_directory")
     }
 
-    /// Cargo's folder for intermediate files, which CI keeps between runs. It is also `target` unless
-    /// `build.build-dir` is set.
+    /// Returns Cargo's folder for intermediate files, which CI keeps between runs. It's the same as
+    /// the output folder unless `build.build-dir` is set.
     pub fn intermediate(&self) -> Result<PathBuf> {
-        self.folder("build_directory")
+        self.folder_from_metadata("build_directory")
     }
 
-    fn folder(&self, key: &str) -> Result<PathBuf> {
+    fn folder_from_metadata(&self, key: &str) -> Result<PathBuf> {
         let metadata: Value = serde_json::from_str(&self.metadata()?)?;
         let folder = metadata[key].as_str();
         folder.map(PathBuf::from).with_context(|| format!("`cargo metadata` didn't report {key}."))
@@ -157,23 +166,27 @@ impl Toolbox {
 }
 
 #[cfg(unix)]
-fn low_priority(program: &Path) -> Command {
+fn low_priority_command(program: &Path) -> Command {
+    const LOWEST_PRIORITY: &str = "19";
+
     let Ok(nice) = which::which("nice") else { return Command::new(program) };
     let mut command = Command::new(nice);
-    command.args(["-n", "19"]).arg(program);
+    command.args(["-n", LOWEST_PRIORITY]).arg(program);
     command
 }
 
 #[cfg(windows)]
-fn low_priority(program: &Path) -> Command {
+fn low_priority_command(program: &Path) -> Command {
     use std::os::windows::process::CommandExt;
     const BELOW_NORMAL_PRIORITY_CLASS: u32 = 0x4000;
+
     let mut command = Command::new(program);
     command.creation_flags(BELOW_NORMAL_PRIORITY_CLASS);
     command
 }
 
-/// Runs a command to its end, with inherited output.
+/// Runs a command to completion, letting it print to the terminal. It's an error if the command
+/// fails.
 pub fn run(command: &mut Command) -> Result<()> {
     let status =
         command.status().with_context(|| format!("Couldn't start `{}`.", command_line(command)))?;
@@ -181,24 +194,28 @@ pub fn run(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// Replaces this process with the command, so that killing this process ends the command.
+/// Replaces this process with the command, so that killing this process ends the command. This
+/// returns only if the command can't be started.
 #[cfg(unix)]
 pub(crate) fn exec(command: &mut Command) -> Result<()> {
     use std::os::unix::process::CommandExt;
     Err(command.exec()).with_context(|| format!("Couldn't start `{}`.", command_line(command)))
 }
 
+/// Runs the command as a child, because only Unix can replace a running process.
 #[cfg(not(unix))]
 pub(crate) fn exec(command: &mut Command) -> Result<()> {
     run(command)
 }
 
-/// Runs a command to its end and returns its standard output; standard error is inherited.
+/// Runs a command to completion and returns its standard output. Its standard error goes to the
+/// terminal.
 pub fn output(command: &mut Command) -> Result<String> {
     let output = command
         .stderr(Stdio::inherit())
         .output()
         .with_context(|| format!("Couldn't start `{}`.", command_line(command)))?;
+
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     if !output.status.success() {
         bail!("`{}` failed ({}).\n{text}", command_line(command), output.status);
@@ -206,17 +223,19 @@ pub fn output(command: &mut Command) -> Result<String> {
     Ok(text)
 }
 
-/// The words that a program prints if it starts and succeeds, as when it is asked for its version.
-fn words_of(command: &mut Command) -> Vec<String> {
-    let output =
-        command.stdin(Stdio::null()).output().ok().filter(|output| output.status.success());
-    let text = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned());
-    text.unwrap_or_default().split_whitespace().map(str::to_owned).collect()
+/// Runs a command such as `rustc --version` and splits its output into words. The result is empty
+/// if the program is missing or fails.
+fn output_words(command: &mut Command) -> Vec<String> {
+    let Ok(output) = command.stdin(Stdio::null()).output() else { return Vec::new() };
+    if !output.status.success() {
+        return Vec::new();
+    }
+    String::from_utf8_lossy(&output.stdout).split_whitespace().map(str::to_owned).collect()
 }
 
-/// Removes the environment of the cargo that started this process, so that a nested cargo sees the
-/// same as in a terminal and rebuilds nothing.
-fn forget_outer_cargo(command: &mut Command) {
+/// Removes the variables that Cargo set when it started xtask. Otherwise, a nested Cargo would see
+/// a different environment than it does in a terminal, and might rebuild packages for no reason.
+fn remove_outer_cargo_variables(command: &mut Command) {
     for name in ["CARGO", "CARGO_MANIFEST_DIR", "CARGO_MANIFEST_PATH", "CARGO_PRIMARY_PACKAGE"] {
         command.env_remove(name);
     }
@@ -227,10 +246,11 @@ fn forget_outer_cargo(command: &mut Command) {
     }
 }
 
-/// The output of a git command; `None` without git or its history.
+/// Runs Git in `root` and returns its trimmed output. Returns `None` if Git is missing or fails, as
+/// it does in a copy of the source that has no history.
 pub fn git(root: &Path, arguments: &[&str]) -> Option<String> {
     let mut command = Command::new("git");
     command.args(arguments).current_dir(root).stderr(Stdio::null());
-    let answer = command.output().ok().filter(|answer| answer.status.success())?;
-    String::from_utf8(answer.stdout).ok().map(|text| text.trim().to_owned())
+    let output = command.output().ok().filter(|output| output.status.success())?;
+    String::from_utf8(output.stdout).ok().map(|text| text.trim().to_owned())
 }

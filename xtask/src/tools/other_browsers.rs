@@ -1,5 +1,5 @@
-//! The other browsers for tests: Debian's Firefox, and WebKit's MiniBrowser with Xvfb, since it has
-//! no headless mode. An environment variable can override each executable.
+//! Finds Firefox and WebKit for the tests that check the app outside Chrome. You can override the
+//! path of each executable with an environment variable.
 
 use std::env;
 use std::path::PathBuf;
@@ -7,42 +7,45 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use crate::tools::words_of;
+use crate::tools::output_words;
 
+/// The executables that the tests need in order to run Firefox and WebKit.
 pub(crate) struct OtherBrowsers {
     pub(crate) firefox: PathBuf,
     pub(crate) mini_browser: PathBuf,
     pub(crate) webkit_driver: PathBuf,
+    /// Xvfb, a virtual display. WebKit's MiniBrowser needs one because it has no headless mode.
     pub(crate) screen: PathBuf,
 }
 
 impl OtherBrowsers {
-    /// The installed browsers.
+    /// Finds the executables, which should be installed by now.
     pub(crate) fn found() -> Result<Self> {
         Self::find().context("Couldn't find Firefox and WebKit after installing them.")
     }
 
+    /// Finds the executables, or returns `None` if any of them is missing.
     pub(crate) fn find() -> Option<Self> {
         Some(Self {
-            firefox: program("FIREFOX", &["firefox-esr", "firefox"])?,
-            mini_browser: program("MINIBROWSER", &[]).or_else(mini_browser)?,
-            webkit_driver: program("WEBKITDRIVER", &["WebKitWebDriver"])?,
-            screen: program("XVFB", &["Xvfb"])?,
+            firefox: find_program("FIREFOX", &["firefox-esr", "firefox"])?,
+            mini_browser: find_program("MINIBROWSER", &[]).or_else(find_mini_browser)?,
+            webkit_driver: find_program("WEBKITDRIVER", &["WebKitWebDriver"])?,
+            screen: find_program("XVFB", &["Xvfb"])?,
         })
     }
 }
 
-/// The executable named by the environment variable, or the first of `names` on the PATH.
-fn program(variable: &str, names: &[&str]) -> Option<PathBuf> {
-    let named = env::var_os(variable).and_then(|file| which::which(file).ok());
-    named.or_else(|| names.iter().find_map(|name| which::which(name).ok()))
+/// Finds the executable that `variable` names, or else the first of `names` that's on the `PATH`.
+fn find_program(variable: &str, names: &[&str]) -> Option<PathBuf> {
+    let from_variable = env::var_os(variable).and_then(|file| which::which(file).ok());
+    from_variable.or_else(|| names.iter().find_map(|name| which::which(name).ok()))
 }
 
-/// WebKit's own browser, which is in its library's folder and not on the PATH.
-fn mini_browser() -> Option<PathBuf> {
-    // `libwebkit2gtk-4.1-0:amd64: /usr/lib/x86_64-linux-gnu/webkit2gtk-4.1/MiniBrowser`
-    let of_debian = words_of(Command::new("dpkg").args(["--search", "*/MiniBrowser"]));
-    let others =
+/// Finds WebKit's MiniBrowser, which is installed next to the library rather than on the `PATH`.
+fn find_mini_browser() -> Option<PathBuf> {
+    // On Debian, dpkg prints the package's name and then the path that we're looking for.
+    let dpkg_words = output_words(Command::new("dpkg").args(["--search", "*/MiniBrowser"]));
+    let other_paths =
         ["/usr/libexec", "/usr/lib"].map(|folder| format!("{folder}/webkitgtk-6.0/MiniBrowser"));
-    of_debian.into_iter().chain(others).map(PathBuf::from).find(|file| file.is_file())
+    dpkg_words.into_iter().chain(other_paths).map(PathBuf::from).find(|file| file.is_file())
 }

@@ -1,42 +1,59 @@
-//! The prerequisites of each task besides Rust. Whether one is there, or can be installed, is known
-//! at once. Missing ones are installed in parallel.
+//! Lists what each task needs besides Rust, and installs whatever is missing.
+//!
+//! Every prerequisite is checked before anything is installed, so the user finds out right away if
+//! a task can't run. The missing ones are then installed in parallel.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::thread;
 
 use anyhow::{Result, bail};
 
 use super::browser::{self, Browser, Lookup};
+use super::install::{debian_mirror, install_system_package};
 use super::other_browsers::OtherBrowsers;
 use super::rust::RustPart;
 use super::system::{self, Package};
 use super::tool::{Source, Tool};
-use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, draft, install};
+use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, draft};
 use crate::output::prefix::PrefixedOutput;
 
 /// The C compiler that links for [`WINDOWS_TARGET`].
 pub(crate) const WINDOWS_LINKER: &str = "x86_64-w64-mingw32-gcc";
 
+/// Something that a task needs before it can run.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Prerequisite {
     Rust(RustPart),
     Tool(Tool),
-    /// An executable on the PATH, and the package that contains it.
+    /// An executable that must be on the `PATH`, and the system package that provides it.
     System(&'static str, Package),
     Bindgen,
     Browser,
     OtherBrowsers,
     /// A system on which Kvorum can control processes.
     Unix,
-    /// A file of somebody else: its path from the repository, and its origin.
+    /// A third-party file that the user has to download. The fields are its path within the
+    /// repository and a description of what to download.
     File(String, &'static str),
 }
 
 enum Availability {
     Present,
     Installable,
-    /// The user has to act, as this sentence says.
+    /// Kvorum can't install it, or has tried and failed. The message tells the user what to do.
     Missing(String),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum InstallMethod {
+    Download,
+    Compile,
+}
+
+/// A prerequisite and its current availability.
+struct Status<'a> {
+    prerequisite: &'a Prerequisite,
+    availability: Availability,
 }
 
 /// Installs what `cargo xtask serve` needs.
@@ -44,35 +61,47 @@ pub(crate) fn to_serve(root: &Path) -> Result<Toolbox> {
     meet(root, vec![target(WASM_TARGET)])
 }
 
-/// Installs what Trunk needs; only with `release` also what a release needs.
-pub(crate) fn to_run_trunk(root: &Path, release: bool) -> Result<Toolbox> {
+/// Installs what Trunk needs to make a development build or a release build of the app.
+pub(crate) fn to_run_trunk(root: &Path, is_release: bool) -> Result<Toolbox> {
     if !bindgen::is_on_path(root)? {
-        // Trunk runs it after every change.
-        draft::end(&Toolbox::of(root, [].iter())?)?;
+        // Trunk runs wasm-bindgen after every change, so a draft build of it would be too slow.
+        draft::end(&Toolbox::without_tools(root))?;
     }
-    let page = if release { release_page() } else { vec![target(WASM_TARGET)] };
-    meet(root, [page, trunk()].concat())
+
+    let app_needs = if is_release { release_page() } else { vec![target(WASM_TARGET)] };
+    meet(root, [app_needs, trunk()].concat())
 }
 
-/// Installs what a release of the page needs.
+/// Installs what a release build of the app needs.
 pub(crate) fn to_build(root: &Path) -> Result<Toolbox> {
     meet(root, release_page())
 }
 
-/// Installs what packing the downloads needs: with `page` for a build of the page, and with a
-/// `triple` for one of the binary.
-pub fn to_release(root: &Path, page: bool, triple: Option<&str>) -> Result<Toolbox> {
-    meet(root, page.then(release_page).into_iter().chain(triple.map(binary)).flatten().collect())
+/// Installs what `cargo xtask release` needs. It may have to build the app, the `kvorum` binary for
+/// a target `triple`, or both.
+pub fn to_release(root: &Path, builds_app: bool, triple: Option<&str>) -> Result<Toolbox> {
+    let mut needs = Vec::new();
+    if builds_app {
+        needs.extend(release_page());
+    }
+    if let Some(triple) = triple {
+        needs.extend(for_binary(triple));
+    }
+    meet(root, needs)
 }
 
-/// Installs what driving a browser through the page needs.
+/// Installs what it takes to automate a release build of the app in a browser, and returns the
+/// browser along with the tools.
 pub(crate) fn to_drive(root: &Path) -> Result<(Toolbox, Browser)> {
-    let tools = tools([catalog::axe(), catalog::etcd(), catalog::go()]);
-    let browser = vec![Prerequisite::Bindgen, Prerequisite::Browser];
-    Ok((meet(root, [release_page(), tools, browser].concat())?, Browser::for_many_pages()?))
+    let mut needs = release_page();
+    needs.extend(tools([catalog::axe(), catalog::etcd(), catalog::go()]));
+    needs.extend([Prerequisite::Bindgen, Prerequisite::Browser]);
+
+    let toolbox = meet(root, needs)?;
+    Ok((toolbox, Browser::for_many_pages()?))
 }
 
-/// Installs what showing a real etcd needs.
+/// Installs what `cargo xtask etcd` needs.
 pub(crate) fn to_watch_etcd(root: &Path) -> Result<Toolbox> {
     meet(root, [release_page(), tools([catalog::etcd()])].concat())
 }
@@ -81,32 +110,38 @@ pub(crate) fn to_fuzz(root: &Path) -> Result<Toolbox> {
     meet(root, tools([catalog::cargo_fuzz()]))
 }
 
-/// Installs what building for Windows and running the result needs.
+/// Installs what it takes to lint and build Kvorum for Windows, and to run it under Wine.
 pub(crate) fn to_run_wine(root: &Path) -> Result<Toolbox> {
-    let others =
-        vec![Prerequisite::Rust(RustPart::Clippy), Prerequisite::System("wine", system::WINE)];
-    meet(root, [binary(WINDOWS_TARGET), others].concat())
+    let mut needs = for_binary(WINDOWS_TARGET);
+    needs.push(Prerequisite::Rust(RustPart::Clippy));
+    needs.push(Prerequisite::System("wine", system::WINE));
+    meet(root, needs)
 }
 
-/// The target, and the tools that make a release small.
+/// Lists what a release build of the app needs: the WebAssembly target and the tools that shrink
+/// the download.
 pub(crate) fn release_page() -> Vec<Prerequisite> {
     [vec![target(WASM_TARGET)], tools([catalog::wasm_opt(), catalog::esbuild()])].concat()
 }
 
-/// Rust's target, and the C compiler with which wasmtime builds its helpers for it.
-fn binary(triple: &str) -> Vec<Prerequisite> {
-    let compiler = match triple {
-        WINDOWS_TARGET => Some(Prerequisite::System(WINDOWS_LINKER, system::MINGW)),
-        _ if triple.ends_with("linux-musl") => Some(Prerequisite::System("musl-gcc", system::MUSL)),
-        _ => None,
-    };
-    [target(triple)].into_iter().chain(compiler).collect()
+/// Lists what it takes to build the `kvorum` binary for `triple`. Some targets need their own C
+/// compiler, because Wasmtime includes some C code.
+fn for_binary(triple: &str) -> Vec<Prerequisite> {
+    let mut needs = vec![target(triple)];
+    if triple == WINDOWS_TARGET {
+        needs.push(Prerequisite::System(WINDOWS_LINKER, system::MINGW));
+    } else if triple.ends_with("linux-musl") {
+        needs.push(Prerequisite::System("musl-gcc", system::MUSL));
+    }
+    needs
 }
 
+/// Lists Trunk and wasm-bindgen, which Trunk runs.
 pub(crate) fn trunk() -> Vec<Prerequisite> {
     vec![Prerequisite::Tool(catalog::trunk()), Prerequisite::Bindgen]
 }
 
+/// Returns the prerequisite for compiling Rust to the target `triple`.
 pub(crate) fn target(triple: &str) -> Prerequisite {
     Prerequisite::Rust(RustPart::Target(triple.to_owned()))
 }
@@ -115,74 +150,110 @@ pub(crate) fn tools<const N: usize>(tools: [Tool; N]) -> Vec<Prerequisite> {
     tools.map(Prerequisite::Tool).into()
 }
 
-/// Installs the prerequisites of one task, or says what the user has to do.
+/// Installs the prerequisites of one task. If that fails, the error tells the user what to do.
 pub(crate) fn meet(root: &Path, needs: Vec<Prerequisite>) -> Result<Toolbox> {
     let (toolbox, mut obstacles) = meet_each(root, &[needs], |_, _| {})?;
     match obstacles.pop().flatten() {
-        Some(sentence) => bail!(sentence),
+        Some(message) => bail!(message),
         None => Ok(toolbox),
     }
 }
 
-/// Installs the prerequisites of several tasks. Returns the tools, and for each task that can't run
-/// the sentences that say why. `on_obstacle` gets these with the task's index as soon as they are
-/// known, and nothing more is installed for that task.
+/// Installs the prerequisites of several tasks. Returns the tools, along with each task's obstacle,
+/// which is a message that explains why the task can't run, or `None` if it can.
+///
+/// As soon as a task turns out to be blocked, this calls `on_obstacle` with the task's index and
+/// the message, and stops installing anything for that task.
 pub(crate) fn meet_each(
     root: &Path,
     tasks: &[Vec<Prerequisite>],
     on_obstacle: impl Fn(usize, &str),
 ) -> Result<(Toolbox, Vec<Option<String>>)> {
-    let mut toolbox = Toolbox::of(root, [].iter())?;
-    let mut states: Vec<(&Prerequisite, Availability)> = Vec::new();
-    for need in tasks.iter().flatten() {
-        if states.iter().all(|(known, _)| *known != need) {
-            states.push((need, need.availability(root)?));
-        }
-    }
-    let mut obstacles = vec![None; tasks.len()];
+    let mut toolbox = Toolbox::without_tools(root);
+    let mut statuses = check_availability(root, tasks)?;
+    let mut obstacles: Vec<Option<String>> = vec![None; tasks.len()];
+    record_obstacles(tasks, &statuses, &mut obstacles, &on_obstacle);
+
     // Downloads come first, so that nothing is compiled for a task whose download fails.
-    for compiled in [Some(false), Some(true), None] {
-        for (index, needs) in tasks.iter().enumerate() {
-            if obstacles[index].is_none() {
-                obstacles[index] = obstacle(needs, &states);
-                if let Some(sentences) = &obstacles[index] {
-                    on_obstacle(index, sentences);
-                }
-            }
-        }
-        let open = || tasks.iter().zip(&obstacles).filter(|(_, obstacle)| obstacle.is_none());
-        let due = states.iter_mut().filter(|(need, state)| {
-            matches!(state, Availability::Installable)
-                && Some(need.is_compiled()) == compiled
-                && open().any(|(needs, _)| needs.contains(need))
-        });
-        thread::scope(|scope| {
-            for (need, state) in due {
-                scope.spawn(|| *state = need.install(&toolbox));
-            }
-        });
+    for method in [InstallMethod::Download, InstallMethod::Compile] {
+        let should_install = |prerequisite: &Prerequisite| {
+            let is_needed = tasks
+                .iter()
+                .zip(&obstacles)
+                .any(|(needs, obstacle)| obstacle.is_none() && needs.contains(prerequisite));
+            is_needed && prerequisite.install_method() == method
+        };
+        install_in_parallel(&toolbox, &mut statuses, should_install);
+        record_obstacles(tasks, &statuses, &mut obstacles, &on_obstacle);
     }
-    for (need, _) in states.iter().filter(|(_, state)| matches!(state, Availability::Present)) {
-        toolbox.add(match need {
-            Prerequisite::Tool(tool) => tool.folder()?,
-            Prerequisite::Bindgen => bindgen::folder(&toolbox)?,
-            _ => None,
-        })?;
+
+    for status in &statuses {
+        if matches!(status.availability, Availability::Present) {
+            let folder = status.prerequisite.folder_for_path(&toolbox)?;
+            toolbox.prepend_to_path(folder)?;
+        }
     }
     Ok((toolbox, obstacles))
 }
 
-/// The sentences of the missing ones among `needs`, each once and on its own line.
-fn obstacle(needs: &[Prerequisite], states: &[(&Prerequisite, Availability)]) -> Option<String> {
-    let mut sentences = Vec::new();
-    for (_, state) in states.iter().filter(|(need, _)| needs.contains(need)) {
-        if let Availability::Missing(sentence) = state
-            && !sentences.contains(&sentence.as_str())
-        {
-            sentences.push(sentence.as_str());
+/// Checks each prerequisite once, even if several tasks need it.
+fn check_availability<'a>(root: &Path, tasks: &'a [Vec<Prerequisite>]) -> Result<Vec<Status<'a>>> {
+    let mut statuses: Vec<Status<'a>> = Vec::new();
+    for prerequisite in tasks.iter().flatten() {
+        let is_checked = statuses.iter().any(|status| status.prerequisite == prerequisite);
+        if !is_checked {
+            statuses.push(Status { prerequisite, availability: prerequisite.availability(root)? });
         }
     }
-    (!sentences.is_empty()).then(|| sentences.join("\n"))
+    Ok(statuses)
+}
+
+/// Installs the installable prerequisites that `should_install` selects, each on its own thread,
+/// and updates their availability.
+fn install_in_parallel(
+    toolbox: &Toolbox,
+    statuses: &mut [Status<'_>],
+    should_install: impl Fn(&Prerequisite) -> bool,
+) {
+    thread::scope(|scope| {
+        for status in statuses {
+            let is_installable = matches!(status.availability, Availability::Installable);
+            if is_installable && should_install(status.prerequisite) {
+                scope.spawn(move || status.availability = status.prerequisite.install(toolbox));
+            }
+        }
+    });
+}
+
+/// Records and reports the obstacle for each task that has become blocked since the last call.
+fn record_obstacles(
+    tasks: &[Vec<Prerequisite>],
+    statuses: &[Status<'_>],
+    obstacles: &mut [Option<String>],
+    on_obstacle: impl Fn(usize, &str),
+) {
+    for (index, needs) in tasks.iter().enumerate() {
+        if obstacles[index].is_none()
+            && let Some(message) = describe_missing(needs, statuses)
+        {
+            on_obstacle(index, &message);
+            obstacles[index] = Some(message);
+        }
+    }
+}
+
+/// Explains which of `needs` are missing, one per line, or returns `None` if none are.
+fn describe_missing(needs: &[Prerequisite], statuses: &[Status<'_>]) -> Option<String> {
+    let mut messages = Vec::new();
+    for status in statuses.iter().filter(|status| needs.contains(status.prerequisite)) {
+        // Several tools can have the same message, for example if they all need npm.
+        if let Availability::Missing(message) = &status.availability
+            && !messages.contains(&message.as_str())
+        {
+            messages.push(message.as_str());
+        }
+    }
+    if messages.is_empty() { None } else { Some(messages.join("\n")) }
 }
 
 impl Prerequisite {
@@ -200,59 +271,57 @@ impl Prerequisite {
         }
     }
 
-    fn is_compiled(&self) -> bool {
-        matches!(self, Self::Bindgen | Self::Tool(Tool { source: Source::Crates(_), .. }))
+    fn install_method(&self) -> InstallMethod {
+        match self {
+            Self::Bindgen | Self::Tool(Tool { source: Source::CratesIo(_), .. }) => {
+                InstallMethod::Compile
+            }
+            _ => InstallMethod::Download,
+        }
     }
 
+    /// Returns the folder that has to be added to the `PATH` for this prerequisite, if any.
+    fn folder_for_path(&self, toolbox: &Toolbox) -> Result<Option<PathBuf>> {
+        match self {
+            Self::Tool(tool) => tool.folder_for_path(),
+            Self::Bindgen => bindgen::folder_for_path(toolbox),
+            _ => Ok(None),
+        }
+    }
+
+    /// Checks whether this prerequisite is present, and if it isn't, whether Kvorum can install it.
     fn availability(&self, root: &Path) -> Result<Availability> {
-        let has = |program| which::which(program).is_ok();
-        let missing = |name: &str, advice| {
-            Availability::Missing(format!("Couldn't find {name}. Install it with {advice}"))
-        };
-        let installable_if = |can: bool, package: Package| {
-            if can { Availability::Installable } else { missing(package.name, package.advice()) }
-        };
         Ok(match self {
-            Self::Rust(part) if part.is_there()? => Availability::Present,
-            Self::Rust(_) if has("rustup") => Availability::Installable,
-            Self::Rust(part) => missing(&format!("Rust's {}", part.name()), part.advice()),
-            Self::Tool(tool) if tool.is_there()? => Availability::Present,
-            Self::Tool(tool) => match tool.source {
-                Source::Crates(_) => Availability::Installable,
-                Source::CondaForge => installable_if(has("micromamba"), system::GO),
-                Source::Npm | Source::NpmScript { .. } => {
-                    installable_if(has("npm") || system::can_install(), system::NODE)
-                }
-                Source::PyPi => {
-                    installable_if(has("pip3") || system::can_install(), system::PYTHON)
-                }
-                Source::Debian => installable_if(has("apt-get"), system::ETCD),
-                Source::DebianRelease(_) if install::debian_mirror().is_some() => {
-                    Availability::Installable
-                }
-                Source::DebianRelease(_) => Availability::Missing(
-                    "This step only runs on Debian because it uses Debian's etcd 3.5 package."
-                        .to_owned(),
-                ),
-            },
-            Self::System(program, _) if has(program) => Availability::Present,
-            Self::System(_, package) => installable_if(system::can_install(), *package),
+            Self::Rust(part) if part.is_installed()? => Availability::Present,
+            Self::Rust(_) if is_on_path("rustup") => Availability::Installable,
+            Self::Rust(part) => missing(&format!("Rust's {}", part.name()), &part.install_advice()),
+
+            Self::Tool(tool) if tool.is_installed()? => Availability::Present,
+            Self::Tool(tool) => availability_from(tool.source),
+
+            Self::System(program, _) if is_on_path(program) => Availability::Present,
+            Self::System(_, package) => installable_if(system::can_install(), package),
+
             Self::Bindgen if bindgen::is_on_path(root)? => Availability::Present,
             Self::Bindgen => Availability::Installable,
-            Self::Browser => match browser::lookup()? {
+
+            Self::Browser => match browser::find_browser_and_driver()? {
                 Lookup::Ready(_) => Availability::Present,
                 Lookup::NoDriver(_) => Availability::Installable,
-                Lookup::NoBrowser => installable_if(system::can_install(), system::CHROME),
-                Lookup::BadVariable(sentence) => Availability::Missing(sentence),
+                Lookup::NoBrowser => installable_if(system::can_install(), &system::CHROME),
+                Lookup::BadVariable(message) => Availability::Missing(message),
             },
+
             Self::OtherBrowsers if OtherBrowsers::find().is_some() => Availability::Present,
-            Self::OtherBrowsers => installable_if(system::can_install(), system::OTHER_BROWSERS),
+            Self::OtherBrowsers => installable_if(system::can_install(), &system::OTHER_BROWSERS),
+
             Self::Unix if cfg!(unix) => Availability::Present,
             Self::Unix => Availability::Missing(
                 "Kvorum can't control processes on Windows. Install WSL with `wsl --install`, and \
                  then run this command inside WSL."
                     .to_owned(),
             ),
+
             Self::File(path, _) if root.join(path).exists() => Availability::Present,
             Self::File(path, origin) => Availability::Missing(format!(
                 "{} is missing. Download {origin} to that path.",
@@ -261,27 +330,74 @@ impl Prerequisite {
         })
     }
 
-    /// Installs it, and returns its new state. The reasons of a failure are printed.
+    /// Installs this prerequisite and returns its new availability. If the installation fails, this
+    /// prints the error, and the result tells the user what to try next.
     fn install(&self, toolbox: &Toolbox) -> Availability {
         let log = PrefixedOutput::of(self.name());
-        let (result, by_hand) = match self {
-            Self::Rust(part) => (part.install(&log), Some(part.advice())),
-            Self::Tool(tool) => (tool.install(&log), None),
-            Self::System(_, package) => (install::debian(package, &log), Some(package.advice())),
-            Self::Bindgen => (bindgen::build(toolbox, &log), None),
-            Self::Browser => (browser::install(toolbox, &log), Some(system::CHROMEDRIVER.advice())),
-            Self::OtherBrowsers => (install::debian(&system::OTHER_BROWSERS, &log), None),
+        let result = match self {
+            Self::Rust(part) => part.install(&log),
+            Self::Tool(tool) => tool.install(&log),
+            Self::System(_, package) => install_system_package(package, &log),
+            Self::Bindgen => bindgen::build(toolbox, &log),
+            Self::Browser => browser::install(toolbox, &log),
+            Self::OtherBrowsers => install_system_package(&system::OTHER_BROWSERS, &log),
             Self::Unix | Self::File(..) => unreachable!("they are never installable"),
         };
+
         let Err(error) = result else { return Availability::Present };
         log.say(&format!("{error:#}"));
-        let name = if *self == Self::Browser { "the browser's driver" } else { self.name() };
-        let by_hand = by_hand.map(|advice| format!(", or install it with {advice}"));
-        Availability::Missing(format!(
-            "Couldn't install {name}. Check your connection and try again{}",
-            by_hand.as_deref().unwrap_or(".")
-        ))
+        Availability::Missing(self.install_failure_message())
     }
+
+    /// Suggests trying again, and also installing the prerequisite by hand if we know how.
+    fn install_failure_message(&self) -> String {
+        let name = if *self == Self::Browser { "the browser's driver" } else { self.name() };
+        let message = format!("Couldn't install {name}. Check your connection and try again");
+        let advice = match self {
+            Self::Rust(part) => part.install_advice(),
+            Self::System(_, package) => package.install_advice(),
+            Self::Browser => system::CHROMEDRIVER.install_advice(),
+            _ => return format!("{message}."),
+        };
+        format!("{message}, or install it with {advice}")
+    }
+}
+
+/// Checks whether this system can install a tool from `source`. If it can't, the advice is about
+/// Go for conda-forge and about etcd for Debian, because no other tools come from those sources.
+fn availability_from(source: Source) -> Availability {
+    match source {
+        Source::CratesIo(_) => Availability::Installable,
+        Source::CondaForge => installable_if(is_on_path("micromamba"), &system::GO),
+        Source::Npm | Source::NpmScript { .. } => {
+            installable_if(is_on_path("npm") || system::can_install(), &system::NODE)
+        }
+        Source::PyPi => {
+            installable_if(is_on_path("pip3") || system::can_install(), &system::PYTHON)
+        }
+        Source::Debian => installable_if(is_on_path("apt-get"), &system::ETCD),
+        Source::DebianRelease(_) if debian_mirror().is_some() => Availability::Installable,
+        Source::DebianRelease(_) => Availability::Missing(
+            "This step only runs on Debian because it uses Debian's etcd 3.5 package.".to_owned(),
+        ),
+    }
+}
+
+/// Returns `Installable`, or asks the user to install `package` if `can_install` is false.
+fn installable_if(can_install: bool, package: &Package) -> Availability {
+    if can_install {
+        Availability::Installable
+    } else {
+        missing(package.name, &package.install_advice())
+    }
+}
+
+fn missing(name: &str, install_advice: &str) -> Availability {
+    Availability::Missing(format!("Couldn't find {name}. Install it with {install_advice}"))
+}
+
+fn is_on_path(program: &str) -> bool {
+    which::which(program).is_ok()
 }
 
 #[cfg(test)]
@@ -317,6 +433,6 @@ mod tests {
             ]
         );
         assert_eq!(reported.into_inner(), [1]);
-        assert!(!crate::tools::tool::cache().unwrap().join(".trunk-none.lock").exists());
+        assert!(!crate::tools::tool::cache_root().unwrap().join(".trunk-none.lock").exists());
     }
 }

@@ -1,25 +1,27 @@
-//! Keeps requests to this machine away from the user's proxy. The runner of `wasm-bindgen-test`,
-//! WebDriver's clients and curl would send even those there. Downloads still go through the proxy.
+//! Keeps requests to this machine from going through the user's proxy. Otherwise, curl, WebDriver
+//! clients, and the `wasm-bindgen-test` runner would send them there. Downloads aren't affected.
 
 use std::env;
 use std::process::Command;
 
 /// Programs differ in which spelling they prefer.
-const VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
-const LOOPBACK: [&str; 2] = ["localhost", "127.0.0.1"];
+const NO_PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
+const LOOPBACK_HOSTS: [&str; 2] = ["localhost", "127.0.0.1"];
 
+/// Makes `command` bypass the proxy for this machine, as well as for the user's own exceptions.
 pub(super) fn bypass_for_loopback(command: &mut Command) {
-    let lists = VARIABLES.map(|name| env::var(name).unwrap_or_default());
-    let hosts = with_loopback(&lists.join(","));
-    for name in VARIABLES {
+    let user_exceptions = NO_PROXY_VARIABLES.map(|name| env::var(name).unwrap_or_default());
+    let hosts = with_loopback(&user_exceptions.join(","));
+    for name in NO_PROXY_VARIABLES {
         command.env(name, &hosts);
     }
 }
 
+/// Adds the loopback hosts to a comma-separated list of hosts, and drops blanks and duplicates.
 fn with_loopback(list: &str) -> String {
     let mut hosts = Vec::new();
-    for host in list.split(',').map(str::trim).chain(LOOPBACK) {
-        // curl takes the wildcard for all hosts only if it is the whole list.
+    for host in list.split(',').map(str::trim).chain(LOOPBACK_HOSTS) {
+        // curl treats `*` as a wildcard only if it's the whole list.
         if host == "*" {
             return host.to_owned();
         }

@@ -1,4 +1,4 @@
-//! The user's Rust toolchain: its targets, its components and its version.
+//! Checks the version of the user's Rust toolchain, and installs missing targets and components.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, ensure};
 
-use super::{output, words_of};
+use super::{output, output_words};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 
 pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
@@ -30,15 +30,15 @@ impl RustPart {
         }
     }
 
-    pub(crate) fn is_there(&self) -> Result<bool> {
-        let answers = |name| !words_of(Command::new("cargo").args([name, "--version"])).is_empty();
+    pub(crate) fn is_installed(&self) -> Result<bool> {
         Ok(match self {
             Self::Target(target) => {
                 let arguments = ["--print", "target-libdir", "--target", target];
-                Path::new(output(Command::new("rustc").args(arguments))?.trim()).exists()
+                let library_folder = output(Command::new("rustc").args(arguments))?;
+                Path::new(library_folder.trim()).exists()
             }
-            Self::Clippy => answers("clippy"),
-            Self::Rustfmt => answers("fmt"),
+            Self::Clippy => has_cargo_subcommand("clippy"),
+            Self::Rustfmt => has_cargo_subcommand("fmt"),
         })
     }
 
@@ -48,45 +48,53 @@ impl RustPart {
         let _guard = RUSTUP.lock().unwrap_or_else(PoisonError::into_inner);
 
         log.say("installing with rustup (first run only)");
-        log.run(Command::new("rustup").args(self.arguments()), Verbosity::Progress)?;
-        ensure!(self.is_there()?, "The Rust toolchain on your PATH isn't managed by rustup.");
+        log.run(Command::new("rustup").args(self.rustup_arguments()), Verbosity::Progress)?;
+
+        // If the part is still missing, rustup added it to a toolchain that we aren't using.
+        ensure!(self.is_installed()?, "The Rust toolchain on your PATH isn't managed by rustup.");
         Ok(())
     }
 
-    /// The command that installs it.
-    pub(super) fn advice(&self) -> String {
-        let command = format!("`rustup {}`", self.arguments().join(" "));
-        match which::which("rustup") {
-            Ok(_) => command,
-            Err(_) => {
-                format!("the package manager that installed Rust, or {command} (https://rustup.rs)")
-            }
+    /// Tells the user how to install this part. The text follows the words "Install it with."
+    pub(super) fn install_advice(&self) -> String {
+        let command = format!("`rustup {}`", self.rustup_arguments().join(" "));
+        if which::which("rustup").is_ok() {
+            return command;
+        }
+        format!("the package manager that installed Rust, or {command} (https://rustup.rs)")
+    }
+
+    fn rustup_arguments(&self) -> [&str; 3] {
+        match self {
+            Self::Target(_) => ["target", "add", self.name()],
+            Self::Clippy | Self::Rustfmt => ["component", "add", self.name()],
         }
     }
-
-    fn arguments(&self) -> [&str; 3] {
-        [if matches!(self, Self::Target(_)) { "target" } else { "component" }, "add", self.name()]
-    }
 }
 
-/// Whether the compiler is the workspace's `rust-version`.
+fn has_cargo_subcommand(name: &str) -> bool {
+    !output_words(Command::new("cargo").args([name, "--version"])).is_empty()
+}
+
+/// Whether `rustc` is the workspace's `rust-version`, with any patch number.
 pub fn is_pinned() -> bool {
-    let version = words_of(Command::new("rustc").arg("--version"));
-    version.get(1).is_some_and(|it| it.starts_with(concat!(env!("CARGO_PKG_RUST_VERSION"), ".")))
+    let pinned_prefix = concat!(env!("CARGO_PKG_RUST_VERSION"), ".");
+    let words = output_words(Command::new("rustc").arg("--version"));
+    words.get(1).is_some_and(|version| version.starts_with(pinned_prefix))
 }
 
-/// Whether Clippy is installed in the workspace's `rust-version`. Only that version's lints are
-/// errors: every release adds lints, and a newer one must not fail the tests of unchanged code.
+/// Whether the installed Clippy is the one that comes with the workspace's `rust-version`.
 pub(crate) fn has_pinned_clippy() -> bool {
-    is_pinned_clippy(&words_of(Command::new("cargo").args(["clippy", "--version"])))
+    is_pinned_clippy(&output_words(Command::new("cargo").args(["clippy", "--version"])))
 }
 
-/// Clippy 0.1.95 comes with Rust 1.95.
-fn is_pinned_clippy(version: &[String]) -> bool {
-    version.get(1).is_some_and(|number| number == concat!("0.", env!("CARGO_PKG_RUST_VERSION")))
+/// Checks the words that `cargo clippy --version` printed. Rust 1.95 comes with Clippy 0.1.95.
+fn is_pinned_clippy(words: &[String]) -> bool {
+    words.get(1).is_some_and(|version| version == concat!("0.", env!("CARGO_PKG_RUST_VERSION")))
 }
 
-/// The arguments of `cargo clippy` after `--`.
+/// Returns the arguments to put after `cargo clippy --`. Lints are errors only with the pinned
+/// Clippy, because every release adds new ones that would make unchanged code fail the tests.
 pub(crate) fn lint_level() -> [&'static str; 2] {
     if has_pinned_clippy() { ["--deny", "warnings"] } else { ["--cap-lints", "warn"] }
 }

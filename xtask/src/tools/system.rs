@@ -1,12 +1,13 @@
-//! Programs that only the system's package manager installs. Kvorum does that itself as root on
-//! Debian; everybody else gets the command for their system.
+//! Lists the programs that have to come from the system's package manager. Kvorum installs them
+//! itself if it's running as root on a system with apt. Otherwise, it tells the user what to run.
 
 use std::fs;
 use std::process::Command;
 
-use super::words_of;
+use super::output_words;
 
-/// A program, and its packages for each manager. An empty name means that the manager has none.
+/// A program and its package names in each package manager, separated by spaces. An empty string
+/// means that the manager has no suitable package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Package {
     pub(crate) name: &'static str,
@@ -15,8 +16,8 @@ pub(crate) struct Package {
     pacman: &'static str,
     brew: &'static str,
     winget: &'static str,
-    /// Where its maker offers it.
-    site: &'static str,
+    /// Where to download the program by hand.
+    website: &'static str,
 }
 
 pub(super) const CHROME: Package = Package {
@@ -26,7 +27,7 @@ pub(super) const CHROME: Package = Package {
     pacman: "chromium",
     brew: "--cask google-chrome",
     winget: "Google.Chrome",
-    site: "https://www.google.com/chrome",
+    website: "https://www.google.com/chrome",
 };
 
 pub(super) const CHROMEDRIVER: Package = Package {
@@ -36,7 +37,7 @@ pub(super) const CHROMEDRIVER: Package = Package {
     pacman: "chromium",
     brew: "",
     winget: "",
-    site: "https://googlechromelabs.github.io/chrome-for-testing",
+    website: "https://googlechromelabs.github.io/chrome-for-testing",
 };
 
 pub(super) const OTHER_BROWSERS: Package = Package {
@@ -46,7 +47,7 @@ pub(super) const OTHER_BROWSERS: Package = Package {
     pacman: "firefox webkitgtk-6.0 xorg-server-xvfb",
     brew: "",
     winget: "",
-    site: "https://webkitgtk.org",
+    website: "https://webkitgtk.org",
 };
 
 pub(crate) const GIT: Package = Package {
@@ -56,7 +57,7 @@ pub(crate) const GIT: Package = Package {
     pacman: "git",
     brew: "git",
     winget: "Git.Git",
-    site: "https://git-scm.com",
+    website: "https://git-scm.com",
 };
 
 pub(crate) const PYTHON: Package = Package {
@@ -66,7 +67,7 @@ pub(crate) const PYTHON: Package = Package {
     pacman: "python python-pip",
     brew: "python",
     winget: "Python.Python.3.13",
-    site: "https://www.python.org/downloads",
+    website: "https://www.python.org/downloads",
 };
 
 pub(crate) const NODE: Package = Package {
@@ -76,7 +77,7 @@ pub(crate) const NODE: Package = Package {
     pacman: "nodejs npm",
     brew: "node",
     winget: "OpenJS.NodeJS.LTS",
-    site: "https://nodejs.org",
+    website: "https://nodejs.org",
 };
 
 pub(super) const GO: Package = Package {
@@ -87,7 +88,7 @@ pub(super) const GO: Package = Package {
     pacman: "go",
     brew: "go",
     winget: "GoLang.Go",
-    site: "https://go.dev/dl",
+    website: "https://go.dev/dl",
 };
 
 pub(super) const ETCD: Package = Package {
@@ -97,7 +98,7 @@ pub(super) const ETCD: Package = Package {
     pacman: "",
     brew: "etcd",
     winget: "",
-    site: "https://etcd.io",
+    website: "https://etcd.io",
 };
 
 pub(crate) const CURL: Package = Package {
@@ -107,7 +108,7 @@ pub(crate) const CURL: Package = Package {
     pacman: "curl",
     brew: "curl",
     winget: "cURL.cURL",
-    site: "https://curl.se",
+    website: "https://curl.se",
 };
 
 pub(super) const MUSL: Package = Package {
@@ -117,7 +118,7 @@ pub(super) const MUSL: Package = Package {
     pacman: "musl",
     brew: "",
     winget: "",
-    site: "https://musl.libc.org",
+    website: "https://musl.libc.org",
 };
 
 pub(super) const MINGW: Package = Package {
@@ -127,7 +128,7 @@ pub(super) const MINGW: Package = Package {
     pacman: "mingw-w64-gcc",
     brew: "mingw-w64",
     winget: "",
-    site: "https://www.mingw-w64.org",
+    website: "https://www.mingw-w64.org",
 };
 
 pub(super) const WINE: Package = Package {
@@ -137,11 +138,11 @@ pub(super) const WINE: Package = Package {
     pacman: "wine",
     brew: "",
     winget: "",
-    site: "https://www.winehq.org",
+    website: "https://www.winehq.org",
 };
 
-/// The packages of Debian that Ubuntu lacks, each with its replacement, if any.
-const ON_UBUNTU: [(&str, Option<&str>); 5] = [
+/// The Debian packages that Ubuntu lacks, each with its replacement if there is one.
+const UBUNTU_REPLACEMENTS: [(&str, Option<&str>); 5] = [
     ("chromium", Some("chromium-browser")),
     ("chromium-driver", Some("chromium-chromedriver")),
     ("chromium-headless-shell", None),
@@ -150,57 +151,65 @@ const ON_UBUNTU: [(&str, Option<&str>); 5] = [
 ];
 
 impl Package {
-    /// Its packages for apt, on the system that this `/etc/os-release` describes.
+    /// Returns the names of the apt packages on the system that `os_release` describes.
     pub(super) fn apt_names(&self, os_release: &str) -> Vec<&'static str> {
         let names = self.apt.split_whitespace();
         if !is_like_ubuntu(os_release) {
             return names.collect();
         }
-        let on_ubuntu = |name| match ON_UBUNTU.iter().find(|(debian, _)| *debian == name) {
-            Some((_, replacement)) => *replacement,
-            None => Some(name),
-        };
-        names.filter_map(on_ubuntu).collect()
+
+        let ubuntu_name =
+            |name| match UBUNTU_REPLACEMENTS.iter().find(|(debian, _)| *debian == name) {
+                Some((_, replacement)) => *replacement,
+                None => Some(name),
+            };
+        names.filter_map(ubuntu_name).collect()
     }
 
-    /// How to install it on this system.
-    pub(super) fn advice(&self) -> String {
-        self.advice_with(&os_release(), |manager| which::which(manager).is_ok())
+    /// Tells the user how to install this program. The text follows the words "Install it with."
+    pub(super) fn install_advice(&self) -> String {
+        self.install_advice_for(&os_release(), |manager| which::which(manager).is_ok())
     }
 
-    fn advice_with(&self, os_release: &str, has: impl Fn(&str) -> bool) -> String {
-        let apt = self.apt_names(os_release).join(" ");
+    /// Suggests the first installed package manager that offers this program, and also its website.
+    fn install_advice_for(&self, os_release: &str, is_installed: impl Fn(&str) -> bool) -> String {
+        let apt_names = self.apt_names(os_release).join(" ");
         let managers = [
-            ("apt-get", "sudo apt-get install", apt.as_str()),
+            ("apt-get", "sudo apt-get install", apt_names.as_str()),
             ("dnf", "sudo dnf install", self.dnf),
             ("pacman", "sudo pacman -S", self.pacman),
             ("brew", "brew install", self.brew),
             ("winget", "winget install", self.winget),
         ];
-        match managers.into_iter().find(|(manager, _, names)| !names.is_empty() && has(manager)) {
-            Some((_, command, names)) => format!("`{command} {names}`, or from {}", self.site),
-            None => format!("the download from {}", self.site),
+
+        let usable_manager = managers
+            .into_iter()
+            .find(|(manager, _, names)| !names.is_empty() && is_installed(manager));
+        match usable_manager {
+            Some((_, command, names)) => format!("`{command} {names}`, or from {}", self.website),
+            None => format!("the download from {}", self.website),
         }
     }
 }
 
-/// The description of this distribution of Linux; empty on other systems.
+/// Reads the file that identifies the Linux distribution. The result is empty on other systems.
 pub(super) fn os_release() -> String {
     fs::read_to_string("/etc/os-release").unwrap_or_default()
 }
 
+/// Whether `os_release` describes Ubuntu or a distribution that's based on it.
 fn is_like_ubuntu(os_release: &str) -> bool {
     let mut fields = os_release.lines().filter_map(|line| line.split_once('='));
     fields.any(|(name, value)| matches!(name, "ID" | "ID_LIKE") && value.contains("ubuntu"))
 }
 
-/// Whether Kvorum may install a [`Package`] itself.
+/// Whether Kvorum can install a [`Package`] without the user's help.
 pub(super) fn can_install() -> bool {
     which::which("apt-get").is_ok() && is_root()
 }
 
 pub(super) fn is_root() -> bool {
-    words_of(Command::new("id").arg("-u")) == ["0"]
+    output_words(Command::new("id").arg("-u")) == ["0"]
 }
 
 #[cfg(test)]
@@ -218,7 +227,9 @@ mod tests {
 
     #[test]
     fn the_advice_has_the_command_of_this_system() {
-        let on = |package: Package, manager| package.advice_with("", |program| program == manager);
+        let on = |package: Package, manager| {
+            package.install_advice_for("", |program| program == manager)
+        };
         assert_eq!(on(GO, "dnf"), "`sudo dnf install golang`, or from https://go.dev/dl");
         assert!(on(CHROME, "brew").starts_with("`brew install --cask google-chrome`"));
         assert!(on(NODE, "apt-get").starts_with("`sudo apt-get install nodejs npm`"));

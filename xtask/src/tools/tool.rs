@@ -1,4 +1,4 @@
-//! A tool with a pinned version, and its place in the cache.
+//! Describes an external tool, and finds it on the `PATH` or in Kvorum's cache.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -6,61 +6,62 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 
-use super::{install, words_of};
+use super::{install, output_words};
 use crate::output::prefix::PrefixedOutput;
 
-const MIN_GO_MINOR: u32 = 24;
+/// Any Go on the `PATH` will do if it's version 1.24 or later.
+const MIN_GO_MINOR_VERSION: u32 = 24;
 
-/// A tool with its pinned version.
+/// An external tool, pinned to one version.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Tool {
-    /// The package's name at its registry, and of the cache folder.
+    /// The package's name in its registry.
     pub(crate) package: &'static str,
     pub version: String,
-    /// The executable to run and to look for on the PATH; for a script, its file.
+    /// The name of the executable, or the file name of a script.
     pub(crate) program: &'static str,
-    /// A word in the output of `program --version` that identifies the version.
-    pub(super) word: String,
+    /// The word that `program --version` prints if it's the right version.
+    pub(super) version_word: String,
     pub(crate) source: Source,
 }
 
+/// Where a tool is installed from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// Built from crates.io, unless a prebuilt binary is available.
-    Crates(Recipe),
-    /// conda-forge. A version of Go on the PATH will do if Kvorum can use it.
+    /// A crate, which is built from source unless a prebuilt binary is available.
+    CratesIo(CrateOptions),
     CondaForge,
-    /// The npm registry.
+    /// An executable from npm.
     Npm,
     /// A native executable from PyPI.
     PyPi,
-    /// A script from the npm registry, in this folder of its package.
-    NpmScript { folder: &'static str },
-    /// A Debian package, in the version that this Debian has. It is unpacked, not installed, so
-    /// root is not needed and no service is started.
+    /// A script from npm. `folder` is its location within the tool's cache folder.
+    NpmScript {
+        folder: &'static str,
+    },
+    /// A Debian package, in whichever version this system offers. It's unpacked rather than
+    /// installed, so it doesn't need root and doesn't start a service.
     Debian,
-    /// The same from another release of Debian, for a second version of a tool. It is never looked
-    /// for on the PATH, or put there.
+    /// A package from the named Debian release, which provides a second version of a tool. It's
+    /// never looked for on the `PATH` or added to it.
     DebianRelease(&'static str),
 }
 
-/// How a tool is built: for a fast build rather than fast execution, since each tool is built once
-/// per machine and runs for seconds.
+/// How to install a tool from crates.io.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Recipe {
-    /// How many minutes it takes on two cores, announced before it begins.
-    pub(crate) minutes: &'static str,
-    /// Whether conda-forge has this version built, too.
+pub(crate) struct CrateOptions {
+    /// How long the build takes on two cores, in words for the user.
+    pub(crate) build_time: &'static str,
+    /// Whether conda-forge has a prebuilt binary of this version.
     pub(crate) on_conda_forge: bool,
-    /// Whether the package's default features are on.
     pub(crate) default_features: bool,
 }
 
 impl Source {
-    /// The folder of an installed tool's executables, below its cache folder.
-    fn programs(self) -> &'static str {
+    /// Returns the folder that holds a tool's program, relative to the tool's cache folder.
+    fn program_folder(self) -> &'static str {
         match self {
-            Self::Crates(_) | Self::CondaForge | Self::PyPi => "bin",
+            Self::CratesIo(_) | Self::CondaForge | Self::PyPi => "bin",
             Self::Npm => "node_modules/.bin",
             Self::NpmScript { folder } => folder,
             Self::Debian | Self::DebianRelease(_) => "usr/bin",
@@ -69,77 +70,102 @@ impl Source {
 }
 
 impl Tool {
-    /// Whether it is on the PATH or in this project's cache.
-    pub(crate) fn is_there(&self) -> Result<bool> {
-        Ok(!self.is_second_version() && self.is_on_path() || self.is_in(&self.home()?))
+    /// Describes a tool whose program is named after its package and prints its plain version.
+    pub(super) fn new(package: &'static str, version: &str, source: Source) -> Self {
+        Self {
+            package,
+            version: version.to_owned(),
+            program: package,
+            version_word: version.to_owned(),
+            source,
+        }
     }
 
-    /// Installs it into this project's cache.
+    /// Whether a suitable version is on the `PATH` or in Kvorum's cache.
+    pub(crate) fn is_installed(&self) -> Result<bool> {
+        if !self.is_second_version() && self.is_on_path() {
+            return Ok(true);
+        }
+        Ok(self.is_installed_in(&self.home()?))
+    }
+
+    /// Installs the tool in Kvorum's cache, and checks that its program is where we expect it.
     pub(crate) fn install(&self, log: &PrefixedOutput) -> Result<()> {
-        let home = self.home()?;
-        install::tool(self, &home, log)?;
+        let cache_folder = self.home()?;
+        install::install_tool(self, &cache_folder, log)?;
         ensure!(
-            self.is_in(&home),
+            self.is_installed_in(&cache_folder),
             "{} {} was installed, but {} is not in {}.",
             self.package,
             self.version,
             self.program,
-            home.display()
+            cache_folder.display()
         );
         Ok(())
     }
 
-    /// The folder to put first on the PATH; `None` if the right version is on it already.
-    pub(super) fn folder(&self) -> Result<Option<PathBuf>> {
+    /// Returns the folder to add to the `PATH` for this tool. There's none if the tool is on the
+    /// `PATH` already, or if it's a second version, which would hide the first.
+    pub(super) fn folder_for_path(&self) -> Result<Option<PathBuf>> {
         if self.is_second_version() || self.is_on_path() {
             return Ok(None);
         }
-        Ok(Some(self.home()?.join(self.source.programs())))
+        Ok(Some(self.home()?.join(self.source.program_folder())))
     }
 
-    /// Its folder in this project's cache.
+    /// Returns the tool's own folder in Kvorum's cache.
     pub(crate) fn home(&self) -> Result<PathBuf> {
-        Ok(cache()?.join(format!("{}-{}", self.package, self.version)))
+        Ok(cache_root()?.join(format!("{}-{}", self.package, self.version)))
     }
 
-    /// Its file in this project's cache.
+    /// Returns the path of the tool's program in Kvorum's cache.
     pub(crate) fn file(&self) -> Result<PathBuf> {
-        Ok(self.home()?.join(self.source.programs()).join(self.program))
+        Ok(self.home()?.join(self.source.program_folder()).join(self.program))
     }
 
-    /// Whether this cache folder has the tool. It is moved there only when it is complete.
-    pub(crate) fn is_in(&self, home: &Path) -> bool {
-        let file = home.join(self.source.programs()).join(self.program);
+    /// Whether `cache_folder` contains the tool. It's enough to look for the program, because only
+    /// a complete installation is moved there.
+    pub(crate) fn is_installed_in(&self, cache_folder: &Path) -> bool {
+        let file = cache_folder.join(self.source.program_folder()).join(self.program);
         file.exists() || file.with_extension(env::consts::EXE_EXTENSION).exists()
     }
 
+    /// Whether this is an additional version of another tool, as etcd 3.5 is.
     pub(super) fn is_second_version(&self) -> bool {
         matches!(self.source, Source::DebianRelease(_))
     }
 
+    /// Whether the user's `PATH` has a suitable version. Except for Go, it must be the pinned one.
     fn is_on_path(&self) -> bool {
         let Ok(file) = which::which(self.program) else { return false };
-        let is_go = self.program == "go";
-        let is_usable_go = |word: &str| {
-            let minor =
-                word.strip_prefix("go1.").and_then(|rest| rest.split('.').next()?.parse().ok());
-            is_go && minor >= Some(MIN_GO_MINOR)
-        };
-        let words = words_of(Command::new(file).arg(if is_go { "version" } else { "--version" }));
-        words.iter().any(|word| *word == self.word || is_usable_go(word))
+
+        if self.program == "go" {
+            let words = output_words(Command::new(file).arg("version"));
+            return words.iter().any(|word| is_supported_go_version(word));
+        }
+        output_words(Command::new(file).arg("--version")).contains(&self.version_word)
     }
 }
 
-/// `$KVORUM_TOOLS`, or `kvorum/tools` in the user's cache.
-pub(crate) fn cache() -> Result<PathBuf> {
+/// Whether `word` names a recent enough version of Go, such as `go1.26.3`.
+fn is_supported_go_version(word: &str) -> bool {
+    let Some(minor_and_patch) = word.strip_prefix("go1.") else { return false };
+    let minor = minor_and_patch.split('.').next().unwrap_or_default();
+    minor.parse::<u32>().is_ok_and(|minor| minor >= MIN_GO_MINOR_VERSION)
+}
+
+/// Returns the folder where Kvorum installs tools, which is `$KVORUM_TOOLS` if that's set, or else
+/// `kvorum/tools` in the user's cache folder.
+pub(crate) fn cache_root() -> Result<PathBuf> {
     if let Some(folder) = env::var_os("KVORUM_TOOLS") {
         return Ok(folder.into());
     }
-    let home = || env::home_dir().map(|home| home.join(".cache"));
-    let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from).or_else(home);
-    Ok(cache
-        .context(
-            "Couldn't find your home folder. Set KVORUM_TOOLS to choose where tools are installed.",
-        )?
-        .join("kvorum/tools"))
+    if let Some(user_cache) = env::var_os("XDG_CACHE_HOME") {
+        return Ok(PathBuf::from(user_cache).join("kvorum/tools"));
+    }
+
+    let home = env::home_dir().context(
+        "Couldn't find your home folder. Set KVORUM_TOOLS to choose where tools are installed.",
+    )?;
+    Ok(home.join(".cache").join("kvorum/tools"))
 }

@@ -1,4 +1,5 @@
-//! The tools of this workspace that need large libraries. Each is built when a task first needs it.
+//! Builds and runs the workspace's own tools. They need large libraries, so they're kept out of
+//! xtask and built when a task first needs them.
 
 use std::env::consts::EXE_SUFFIX;
 use std::process::Command;
@@ -8,22 +9,24 @@ use anyhow::Result;
 use super::{Toolbox, draft};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 
-/// The packages of the profile `chores`. Every command selects them all, so that their common
-/// libraries have the same features, and are compiled once.
+/// The packages that are built with the `chores` profile.
 pub(crate) const PACKAGES: [&str; 4] = ["xtask", "xtask-wasm", "xtask-release", "bindgen-tools"];
 
-/// `cargo build` or `cargo test` for those packages.
-pub(crate) fn cargo(toolbox: &Toolbox, verb: &str) -> Result<Command> {
-    let mut command = toolbox.cargo(&[verb, "--locked", "--profile", "chores"])?;
-    command.args(PACKAGES.map(|name| format!("--package={name}"))).args(draft::argument(toolbox)?);
+/// Creates a `cargo build` or `cargo test` command for the workspace's tools. It always selects all
+/// of them, so that the libraries they share get the same features and are compiled only once.
+pub(crate) fn cargo(toolbox: &Toolbox, subcommand: &str) -> Result<Command> {
+    let mut command = toolbox.cargo(&[subcommand, "--locked", "--profile", "chores"])?;
+    command.args(PACKAGES.map(|name| format!("--package={name}")));
+    command.args(draft::argument(toolbox)?);
     Ok(command)
 }
 
 #[derive(Clone, Copy)]
 pub(crate) enum OwnTool {
-    /// `xtask/wasm` binds the page, and meters the engine.
+    /// `xtask/wasm`, which generates the app's bindings and adds fuel metering to the JavaScript
+    /// engine.
     Wasm,
-    /// `xtask/release` does what only a release needs.
+    /// `xtask/release`, which does the work that only a release needs.
     Release,
 }
 
@@ -35,18 +38,19 @@ impl OwnTool {
         }
     }
 
-    /// Brings the tool up to date.
+    /// Builds the tool, unless it's up to date.
     pub(crate) fn build(self, toolbox: &Toolbox) -> Result<()> {
         let mut command = cargo(toolbox, "build")?;
         PrefixedOutput::of("tools").run(command.args(["--bin", self.name()]), Verbosity::Progress)
     }
 
-    /// Builds the tool, and returns the command that starts it.
+    /// Builds the tool and returns a command that runs it.
     pub(crate) fn command(self, toolbox: &Toolbox) -> Result<Command> {
         self.build(toolbox)?;
         let file = toolbox.target()?.join(format!("chores/{}{EXE_SUFFIX}", self.name()));
         let mut command = toolbox.command(&file.to_string_lossy())?;
-        // See `crate::repository`.
+
+        // The tool uses this variable to find the repository (see `crate::repository`).
         command.env("CARGO_MANIFEST_DIR", toolbox.root());
         Ok(command)
     }

@@ -1,17 +1,18 @@
-//! Finds Chrome, Chromium and Edge where each system installs them.
+//! Finds the installed copies of Chrome, Chromium, and Edge, and determines their versions.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
 use super::Brand;
-use crate::tools::words_of;
+use crate::tools::output_words;
 
-/// Chromium's engine without a browser's windows.
+/// A build of Chromium that has no user interface.
 pub(super) const HEADLESS_SHELL: &str = "chromium-headless-shell";
 
-/// The browsers that people use come first, so CI tests with the same as they do.
-const ON_PATH: [&str; 7] = [
+/// The commands to look for on the `PATH`. The full browsers come first, so that CI tests the same
+/// ones that people use.
+const COMMAND_NAMES: [&str; 7] = [
     "google-chrome",
     "google-chrome-stable",
     "chromium",
@@ -21,9 +22,9 @@ const ON_PATH: [&str; 7] = [
     HEADLESS_SHELL,
 ];
 
-const ON_MACOS: [&str; 3] = ["Google Chrome", "Chromium", "Microsoft Edge"];
+const MACOS_APP_NAMES: [&str; 3] = ["Google Chrome", "Chromium", "Microsoft Edge"];
 
-const ON_WINDOWS: [&str; 3] = [
+const WINDOWS_PATHS: [&str; 3] = [
     r"Google\Chrome\Application\chrome.exe",
     r"Chromium\Application\chrome.exe",
     r"Microsoft\Edge\Application\msedge.exe",
@@ -34,66 +35,79 @@ const ON_WINDOWS: [&str; 3] = [
 pub(in crate::tools) struct Installation {
     pub(super) brand: Brand,
     pub(super) executable: PathBuf,
-    pub(super) major: u32,
+    pub(super) major_version: u32,
 }
 
 impl Installation {
-    /// The browsers of this machine, the preferred one first.
-    pub(super) fn all() -> Vec<Self> {
-        let mut files: Vec<PathBuf> = ON_PATH.map(PathBuf::from).into();
-        let applications =
-            [Some("/".into()), env::home_dir()].map(|root| Some(root?.join("Applications")));
-        for name in ON_MACOS {
+    /// Finds all the browsers on this machine, in order of preference.
+    pub(super) fn find_all() -> Vec<Self> {
+        let mut candidates: Vec<PathBuf> = COMMAND_NAMES.map(PathBuf::from).into();
+
+        let mut macos_folders = vec![PathBuf::from("/Applications")];
+        macos_folders.extend(env::home_dir().map(|home| home.join("Applications")));
+        for name in MACOS_APP_NAMES {
             let file = format!("{name}.app/Contents/MacOS/{name}");
-            files.extend(applications.iter().flatten().map(|folder| folder.join(&file)));
+            candidates.extend(macos_folders.iter().map(|folder| folder.join(&file)));
         }
-        let programs = ["ProgramFiles", "ProgramFiles(x86)", "LOCALAPPDATA"].map(env::var_os);
-        for file in ON_WINDOWS {
-            files.extend(programs.iter().flatten().map(|folder| Path::new(folder).join(file)));
+
+        let windows_folders: Vec<PathBuf> = ["ProgramFiles", "ProgramFiles(x86)", "LOCALAPPDATA"]
+            .into_iter()
+            .filter_map(env::var_os)
+            .map(PathBuf::from)
+            .collect();
+        for file in WINDOWS_PATHS {
+            candidates.extend(windows_folders.iter().map(|folder| folder.join(file)));
         }
-        files.iter().filter_map(|file| Self::at(file)).collect()
+
+        candidates.iter().filter_map(|file| Self::at(file)).collect()
     }
 
-    /// The browser with this path, or with this name on the PATH.
+    /// Identifies the browser at `file`, which can be a path or the name of a command. Returns
+    /// `None` if it doesn't exist or we can't tell its version.
     pub(super) fn at(file: &Path) -> Option<Self> {
         let executable = which::which(file).ok()?;
         let is_edge = executable.file_name()?.to_string_lossy().to_lowercase().contains("edge");
-        // On Windows, `--version` opens a window instead.
-        let major =
-            if cfg!(windows) { major_of_folders(&executable) } else { major_version(&executable) };
-        Some(Self {
-            brand: if is_edge { Brand::Edge } else { Brand::Chrome },
-            major: major?,
-            executable,
-        })
+        let brand = if is_edge { Brand::Edge } else { Brand::Chrome };
+
+        // On Windows, `--version` opens a window instead of printing the version.
+        let major_version = if cfg!(windows) {
+            major_version_from_folders(&executable)?
+        } else {
+            query_major_version(&executable)?
+        };
+        Some(Self { brand, executable, major_version })
     }
 }
 
-/// Whether a program is part of a snap, or a script that starts one, like Ubuntu's
+/// Whether `program` is part of a snap, or is a script that starts one, such as Ubuntu's
 /// `/usr/bin/chromedriver`.
 pub(super) fn is_snap(program: &Path) -> bool {
-    const MAX_SCRIPT_BYTES: u64 = 64 << 10;
+    const MAX_SCRIPT_BYTES: u64 = 64 * 1024;
+
     if program.starts_with("/snap") {
         return true;
     }
-    let is_small = fs::metadata(program).is_ok_and(|file| file.len() <= MAX_SCRIPT_BYTES);
-    is_small && fs::read_to_string(program).is_ok_and(|script| script.contains("/snap/bin/"))
+    let could_be_script = fs::metadata(program).is_ok_and(|file| file.len() <= MAX_SCRIPT_BYTES);
+    could_be_script && fs::read_to_string(program).is_ok_and(|script| script.contains("/snap/bin/"))
 }
 
-/// The 141 in the answer to `--version`, such as `Google Chrome 141.0.7390.54`.
-pub(super) fn major_version(program: &Path) -> Option<u32> {
-    words_of(Command::new(program).arg("--version")).iter().find_map(|word| major(word))
+/// Runs `program --version` and returns its major version, which is 141 if it prints
+/// `Google Chrome 141.0.7390.54`.
+pub(super) fn query_major_version(program: &Path) -> Option<u32> {
+    let words = output_words(Command::new(program).arg("--version"));
+    words.iter().find_map(|word| parse_major_version(word))
 }
 
-/// On Windows, a folder beside the executable is named after the version. An update that waits for
-/// a restart adds a second one.
-fn major_of_folders(executable: &Path) -> Option<u32> {
+/// Reads a browser's major version on Windows, where a folder next to the executable is named after
+/// it. A pending update adds a second folder, so the lower version is the one in use.
+fn major_version_from_folders(executable: &Path) -> Option<u32> {
     let entries = fs::read_dir(executable.parent()?).ok()?.flatten();
-    entries.filter_map(|entry| major(entry.file_name().to_str()?)).min()
+    entries.filter_map(|entry| parse_major_version(entry.file_name().to_str()?)).min()
 }
 
-fn major(version: &str) -> Option<u32> {
-    version.split_once('.')?.0.parse().ok()
+fn parse_major_version(version: &str) -> Option<u32> {
+    let (major, _) = version.split_once('.')?;
+    major.parse().ok()
 }
 
 #[cfg(test)]
@@ -104,10 +118,10 @@ mod tests {
     fn on_windows_the_version_is_that_of_the_older_folder() {
         let folder = tempfile::tempdir().unwrap();
         let executable = folder.path().join("chrome.exe");
-        assert_eq!(major_of_folders(&executable), None);
+        assert_eq!(major_version_from_folders(&executable), None);
         for name in ["142.0.7444.59", "141.0.7390.54", "SetupMetrics", "chrome.exe"] {
             fs::create_dir(folder.path().join(name)).unwrap();
         }
-        assert_eq!(major_of_folders(&executable), Some(141));
+        assert_eq!(major_version_from_folders(&executable), Some(141));
     }
 }

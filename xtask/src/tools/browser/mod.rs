@@ -1,5 +1,5 @@
-//! The browser for tests, and a driver of the same version. `CHROMIUM` and `CHROMEDRIVER` name
-//! others than the usual ones.
+//! Finds a browser for the tests, along with a WebDriver of the same major version. You can choose
+//! your own by setting `CHROMIUM` and `CHROMEDRIVER`.
 
 mod installations;
 mod sandbox;
@@ -10,18 +10,19 @@ use std::{env, fs};
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 
-use self::installations::{HEADLESS_SHELL, Installation, is_snap, major_version};
-use super::tool::cache;
-use super::{Toolbox, install, system};
+use self::installations::{HEADLESS_SHELL, Installation, is_snap, query_major_version};
+use super::install::install_system_package;
+use super::tool::cache_root;
+use super::{Toolbox, system};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 
-/// The package and the binary of `xtask/chromedriver`.
+/// The name of the package in `xtask/chromedriver`, and of its binary.
 pub(crate) const DOWNLOADER: &str = "fetch-driver";
 
 const SNAP_DRIVER: &str = "/snap/bin/chromium.chromedriver";
 
-/// No graphics card, and no requests to other hosts.
-const ARGUMENTS: [&str; 6] = [
+/// These flags keep the browser from using the graphics card or contacting other hosts.
+const BROWSER_ARGUMENTS: [&str; 6] = [
     "--disable-gpu",
     "--disable-quic",
     "--no-first-run",
@@ -38,19 +39,21 @@ pub(crate) enum Brand {
 }
 
 impl Brand {
-    fn driver(self) -> &'static str {
+    fn driver_name(self) -> &'static str {
         match self {
             Self::Chrome => "chromedriver",
             Self::Edge => "msedgedriver",
         }
     }
 
-    /// The environment variable that names its driver, also for the runner of `wasm-bindgen-test`.
+    /// Returns the environment variable that holds the driver's path. The `wasm-bindgen-test`
+    /// runner reads it too.
     pub(crate) fn variable(self) -> String {
-        self.driver().to_uppercase()
+        self.driver_name().to_uppercase()
     }
 }
 
+/// A browser and a WebDriver that can control it.
 #[derive(Debug)]
 pub(crate) struct Browser {
     pub(crate) brand: Brand,
@@ -62,46 +65,49 @@ pub(crate) struct Browser {
 #[derive(Debug)]
 pub(super) enum Lookup {
     Ready(Browser),
-    /// The driver of this browser has to be downloaded.
+    /// This browser is installed, but its driver has to be downloaded.
     NoDriver(Installation),
     NoBrowser,
-    /// A variable names a file that can't be used, as this sentence says.
+    /// An environment variable names an unusable browser or driver. The message explains why.
     BadVariable(String),
 }
 
 impl Browser {
-    /// The installed browser.
+    /// Finds the browser and its driver, which should be installed by now.
     pub(crate) fn found() -> Result<Self> {
-        match lookup()? {
+        match find_browser_and_driver()? {
             Lookup::Ready(browser) => Ok(browser),
             _ => bail!("Couldn't find a browser with a matching WebDriver version."),
         }
     }
 
-    /// The browser for tasks that open hundreds of pages: the headless shell, which takes less
-    /// processor time, if it is installed and the user has named no browser.
+    /// Finds a browser for a task that opens hundreds of pages. Unless the user has chosen one,
+    /// this prefers Chromium's headless shell, which uses less CPU time.
     pub(crate) fn for_many_pages() -> Result<Self> {
-        let browser = Self::found()?;
+        let default_browser = Self::found()?;
         if env::var_os("CHROMIUM").is_some() {
-            return Ok(browser);
+            return Ok(default_browser);
         }
-        let shell = Installation::at(Path::new(HEADLESS_SHELL)).into_iter().collect();
-        let named = env::var_os(Brand::Chrome.variable()).map(PathBuf::from);
-        match pair(shell, named, &cache()?) {
-            Lookup::Ready(shell) => Ok(shell),
-            _ => Ok(browser),
+
+        let candidates = Installation::at(Path::new(HEADLESS_SHELL)).into_iter().collect();
+        let chosen_driver = env::var_os(Brand::Chrome.variable()).map(PathBuf::from);
+        match pair_with_driver(candidates, chosen_driver, &cache_root()?) {
+            Lookup::Ready(headless_shell) => Ok(headless_shell),
+            _ => Ok(default_browser),
         }
     }
 
-    /// The WebDriver capabilities for the runner of `wasm-bindgen-test`, which adds the flags for a
-    /// headless browser. A script may be written into `folder`.
+    /// Returns the WebDriver capabilities for the `wasm-bindgen-test` runner, which adds the flags
+    /// for headless mode itself. This may write a launcher script to `folder`.
     pub(crate) fn capabilities(&self, folder: &Path) -> Result<Value> {
-        // The runner kills the driver without ending its session. Chrome ends when this pipe
-        // closes.
-        let arguments: Vec<_> = ARGUMENTS.into_iter().chain(["--remote-debugging-pipe"]).collect();
-        // This sets the size of the page. `--window-size` would include a frame, which differs
-        // between browsers and systems.
-        let laptop = json!({
+        // The runner kills the driver without ending its session, which would leave Chrome running.
+        // With this flag, Chrome exits when its pipe to the driver closes.
+        let mut arguments = BROWSER_ARGUMENTS.to_vec();
+        arguments.push("--remote-debugging-pipe");
+
+        // Device emulation sets the size of the page itself. `--window-size` would include the
+        // window's frame, which differs between browsers and systems.
+        let laptop_screen = json!({
             "width": 1440,
             "height": 900,
             "pixelRatio": 1,
@@ -109,110 +115,151 @@ impl Browser {
             "touch": false,
         });
         let mut options =
-            json!({ "args": arguments, "mobileEmulation": { "deviceMetrics": laptop } });
-        // The driver of a snap can start only the browser inside that snap, and finds it by itself.
+            json!({ "args": arguments, "mobileEmulation": { "deviceMetrics": laptop_screen } });
+
+        // A snap's driver can start only the browser in the same snap, which it finds by itself.
         if !is_snap(&self.driver) {
             options["binary"] = json!(sandbox::launcher(&self.chromium, folder)?);
         }
+
         Ok(match self.brand {
             Brand::Chrome => json!({ "goog:chromeOptions": options }),
             Brand::Edge => json!({ "ms:edgeOptions": options }),
         })
     }
 
-    /// The browser's own executable. Debian's command is a script that starts it as a child.
+    /// Returns the browser's real executable. On Debian, the command in `/usr/bin` is only a script
+    /// that starts the browser as a child process.
     pub(crate) fn without_script(&self) -> PathBuf {
-        let name = self.chromium.strip_prefix("/usr/bin").ok();
-        let executable = name.map(|name| Path::new("/usr/lib/chromium").join(name));
-        executable.filter(|file| file.is_file()).unwrap_or_else(|| self.chromium.clone())
+        if let Ok(name) = self.chromium.strip_prefix("/usr/bin") {
+            let executable = Path::new("/usr/lib/chromium").join(name);
+            if executable.is_file() {
+                return executable;
+            }
+        }
+        self.chromium.clone()
     }
 }
 
-pub(super) fn lookup() -> Result<Lookup> {
-    let browsers = match env::var_os("CHROMIUM") {
-        None => Installation::all(),
-        Some(file) => match Installation::at(Path::new(&file)) {
-            Some(browser) => vec![browser],
-            None => {
-                let file = file.display();
-                let why = format!(
-                    "CHROMIUM is set to {file}, which isn't a browser. Fix or unset the variable."
-                );
-                return Ok(Lookup::BadVariable(why));
-            }
-        },
+/// Looks for a browser with a matching driver. If the user has chosen either one with an
+/// environment variable, no other is considered.
+pub(super) fn find_browser_and_driver() -> Result<Lookup> {
+    let browsers = if let Some(file) = env::var_os("CHROMIUM") {
+        let Some(browser) = Installation::at(Path::new(&file)) else {
+            return Ok(Lookup::BadVariable(format!(
+                "CHROMIUM is set to {}, which isn't a browser. Fix or unset the variable.",
+                file.display()
+            )));
+        };
+        vec![browser]
+    } else {
+        Installation::find_all()
     };
-    let named = browsers.first().and_then(|browser| env::var_os(browser.brand.variable()));
-    Ok(pair(browsers, named.map(PathBuf::from), &cache()?))
+
+    let chosen_driver = browsers.first().and_then(|browser| env::var_os(browser.brand.variable()));
+    Ok(pair_with_driver(browsers, chosen_driver.map(PathBuf::from), &cache_root()?))
 }
 
-/// Chooses the first browser that has a driver of its major version. `named` is the only driver to
-/// consider.
-fn pair(browsers: Vec<Installation>, named: Option<PathBuf>, cache: &Path) -> Lookup {
+/// Picks the first of `browsers` that has a matching driver, or reports what's missing. If the user
+/// has chosen a driver, that's the only one considered.
+fn pair_with_driver(
+    browsers: Vec<Installation>,
+    chosen_driver: Option<PathBuf>,
+    cache: &Path,
+) -> Lookup {
     for browser in &browsers {
-        let usual =
-            [browser.brand.driver(), "chromium.chromedriver", SNAP_DRIVER].map(PathBuf::from);
-        let drivers = match &named {
-            Some(driver) => vec![driver.clone()],
-            None => usual.into_iter().chain([downloaded_driver(browser, cache)]).collect(),
+        let driver = match &chosen_driver {
+            Some(file) => which::which(file).ok().filter(|driver| can_drive(driver, browser)),
+            None => find_driver(browser, cache),
         };
-        let mut drivers = drivers.into_iter().filter_map(|name| which::which(name).ok());
-        let is_its_own = |driver: &PathBuf| {
-            let is_edges = driver.file_stem().is_some_and(|stem| stem == Brand::Edge.driver());
-            // A snap has a `/tmp` of its own, in which the driver and the browser exchange files.
-            let shares_files = named.is_some() || is_snap(driver) == is_snap(&browser.executable);
-            is_edges == (browser.brand == Brand::Edge)
-                && shares_files
-                && major_version(driver) == Some(browser.major)
-        };
-        if let Some(driver) = drivers.find(is_its_own) {
-            let (brand, chromium) = (browser.brand, browser.executable.clone());
-            return Lookup::Ready(Browser { brand, chromium, driver });
+        if let Some(driver) = driver {
+            let chromium = browser.executable.clone();
+            return Lookup::Ready(Browser { brand: browser.brand, chromium, driver });
         }
     }
-    let Some(browser) = browsers.into_iter().next() else { return Lookup::NoBrowser };
-    let Some(driver) = named else { return Lookup::NoDriver(browser) };
-    let version = major_version(&driver)
-        .map_or("an unusable driver".to_owned(), |major| format!("version {major}"));
-    Lookup::BadVariable(format!(
-        "{} points to {version}, but {} is version {}. Unset the variable to let Kvorum find or \
-         download a matching driver.",
+
+    let Some(preferred_browser) = browsers.into_iter().next() else { return Lookup::NoBrowser };
+    match chosen_driver {
+        Some(driver) => Lookup::BadVariable(describe_mismatch(&driver, &preferred_browser)),
+        None => Lookup::NoDriver(preferred_browser),
+    }
+}
+
+/// Looks for a driver for `browser` on the `PATH`, in Chromium's snap, and in Kvorum's cache.
+fn find_driver(browser: &Installation, cache: &Path) -> Option<PathBuf> {
+    let candidates = [
+        PathBuf::from(browser.brand.driver_name()),
+        PathBuf::from("chromium.chromedriver"),
+        PathBuf::from(SNAP_DRIVER),
+        cached_driver_path(browser, cache),
+    ];
+    candidates.into_iter().filter_map(|file| which::which(file).ok()).find(|driver| {
+        // The driver and the browser exchange files in `/tmp`, and a snap has its own `/tmp`.
+        let shares_tmp = is_snap(driver) == is_snap(&browser.executable);
+        shares_tmp && can_drive(driver, browser)
+    })
+}
+
+/// Whether `driver` has the same brand and major version as `browser`.
+fn can_drive(driver: &Path, browser: &Installation) -> bool {
+    let is_edge_driver = driver.file_stem().is_some_and(|stem| stem == Brand::Edge.driver_name());
+    let driver_brand = if is_edge_driver { Brand::Edge } else { Brand::Chrome };
+    driver_brand == browser.brand && query_major_version(driver) == Some(browser.major_version)
+}
+
+/// Explains that the driver chosen by the user doesn't work with `browser`.
+fn describe_mismatch(driver: &Path, browser: &Installation) -> String {
+    let driver_description = match query_major_version(driver) {
+        Some(major_version) => format!("version {major_version}"),
+        None => "an unusable driver".to_owned(),
+    };
+    format!(
+        "{} points to {driver_description}, but {} is version {}. Unset the variable to let Kvorum \
+         find or download a matching driver.",
         browser.brand.variable(),
         browser.executable.display(),
-        browser.major
-    ))
+        browser.major_version
+    )
 }
 
-fn downloaded_driver(browser: &Installation, cache: &Path) -> PathBuf {
-    let name = browser.brand.driver();
-    cache.join(format!("{name}-{}/{name}{}", browser.major, env::consts::EXE_SUFFIX))
+/// Returns the path where a downloaded driver for `browser` is kept.
+fn cached_driver_path(browser: &Installation, cache: &Path) -> PathBuf {
+    let name = browser.brand.driver_name();
+    cache.join(format!("{name}-{}/{name}{}", browser.major_version, env::consts::EXE_SUFFIX))
 }
 
-/// Installs Debian's browser if there is none, and downloads a driver if none has the browser's
-/// version.
+/// Installs Chromium with apt if Kvorum is allowed to, and then downloads a driver if there's still
+/// none that matches the browser.
 pub(super) fn install(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
     if system::can_install() {
-        install::debian(&system::CHROME, log)?;
+        install_system_package(&system::CHROME, log)?;
     }
-    if let Lookup::NoDriver(browser) = lookup()? {
+    if let Lookup::NoDriver(browser) = find_browser_and_driver()? {
         download_driver(&browser, toolbox, log)?;
     }
-    Browser::found().map(drop)
+
+    // Fail now if there's still no browser that works.
+    Browser::found()?;
+    Ok(())
 }
 
+/// Builds and runs `xtask/chromedriver` to download the driver for `browser` into Kvorum's cache.
 fn download_driver(browser: &Installation, toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
-    let Installation { brand, executable, major } = browser;
-    let name = brand.driver();
+    let Installation { brand, executable, major_version } = browser;
+    let name = brand.driver_name();
     log.say(&format!(
-        "{} needs {name} {major}, which isn't installed. Building a tool to download it (about a \
-         minute, first run only).",
+        "{} needs {name} {major_version}, which isn't installed. Building a tool to download it \
+         (about a minute, first run only).",
         executable.display()
     ));
-    let file = downloaded_driver(browser, &cache()?);
+
+    let file = cached_driver_path(browser, &cache_root()?);
     fs::create_dir_all(file.parent().context("The driver's path has no parent folder.")?)?;
+
     let mut command = toolbox.cargo(&["run", "--locked", "--profile", "chores"])?;
     command.args(["--package", DOWNLOADER, "--features", "download"]);
-    log.run(command.args(["--", name, &major.to_string()]).arg(file), Verbosity::Progress)
+    command.args(["--", name, &major_version.to_string()]).arg(file);
+    log.run(&mut command, Verbosity::Progress)
 }
 
 #[cfg(test)]
@@ -228,7 +275,7 @@ mod tests {
         write_script(&file, &format!("echo '{version}'")).unwrap();
         // A thread that forks meanwhile holds the file open for a moment, and until then it can't
         // be started.
-        while major_version(&file).is_none() {}
+        while query_major_version(&file).is_none() {}
         file
     }
 
@@ -246,8 +293,8 @@ mod tests {
         script_of_snap(cache.join("chromedriver-31/chromedriver"), "ChromeDriver 31.0.1.2");
         let both = [&chrome, &snap].map(|file| Installation::at(file).unwrap());
 
-        assert!(matches!(pair(both[..1].to_vec(), None, cache), Lookup::NoDriver(_)));
-        let Lookup::Ready(browser) = pair(both.to_vec(), None, cache) else { panic!() };
+        assert!(matches!(pair_with_driver(both[..1].to_vec(), None, cache), Lookup::NoDriver(_)));
+        let Lookup::Ready(browser) = pair_with_driver(both.to_vec(), None, cache) else { panic!() };
         assert_eq!(browser.chromium, snap);
         let capabilities = browser.capabilities(cache).unwrap();
         assert!(!capabilities["goog:chromeOptions"].as_object().unwrap().contains_key("binary"));
@@ -260,16 +307,18 @@ mod tests {
         let chrome = program(cache.join("chrome"), "Google Chrome 31.0.1650.57");
         let edge = program(cache.join("edge"), "Microsoft Edge 32.0.7.1");
         let browsers = || [&chrome, &edge].map(|path| Installation::at(path).unwrap()).to_vec();
-        assert!(matches!(pair(Vec::new(), None, cache), Lookup::NoBrowser));
+        assert!(matches!(pair_with_driver(Vec::new(), None, cache), Lookup::NoBrowser));
         assert!(matches!(
-            pair(browsers(), None, cache),
-            Lookup::NoDriver(browser) if browser.major == 31
+            pair_with_driver(browsers(), None, cache),
+            Lookup::NoDriver(browser) if browser.major_version == 31
         ));
 
         let other =
             program(cache.join("chromedriver-32/chromedriver"), "ChromeDriver 32.0.1.2 (ab)");
-        assert!(matches!(pair(browsers(), None, cache), Lookup::NoDriver(_)));
-        let Lookup::BadVariable(why) = pair(browsers(), Some(other), cache) else { panic!() };
+        assert!(matches!(pair_with_driver(browsers(), None, cache), Lookup::NoDriver(_)));
+        let Lookup::BadVariable(why) = pair_with_driver(browsers(), Some(other), cache) else {
+            panic!()
+        };
         assert!(why.starts_with("CHROMEDRIVER points to version 32, but "), "{why}");
 
         for (file, brand) in [
@@ -278,7 +327,9 @@ mod tests {
         ] {
             let major = if brand == Brand::Edge { 32 } else { 31 };
             let driver = program(cache.join(file), &format!("Driver {major}.0.9.9"));
-            let Lookup::Ready(browser) = pair(browsers(), None, cache) else { panic!("{file}") };
+            let Lookup::Ready(browser) = pair_with_driver(browsers(), None, cache) else {
+                panic!("{file}")
+            };
             assert_eq!((browser.brand, browser.driver), (brand, driver));
         }
     }

@@ -1,5 +1,5 @@
-//! Keeps Chrome's sandbox on. The runner of `wasm-bindgen-test` always passes `--no-sandbox`, which
-//! only root needs, and has no option against that.
+//! Keeps Chrome's sandbox on during the tests. The `wasm-bindgen-test` runner always passes
+//! `--no-sandbox`, which only root needs, so we start Chrome through a script that drops the flag.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,42 +7,51 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result};
 
-use super::ARGUMENTS;
+use super::BROWSER_ARGUMENTS;
 use crate::tools::system::is_root;
 
-/// The executable that the driver should start: a script in `folder` that leaves the flag out.
-/// Windows can't start a script.
+/// Returns the executable that the driver should start. If possible, that's a script in `folder`
+/// that keeps the sandbox on. Otherwise, it's the browser itself.
 pub(super) fn launcher(browser: &Path, folder: &Path) -> Result<PathBuf> {
+    // Windows can't run the script, and root can't run Chrome with its sandbox.
     if cfg!(windows) || is_root() {
         return Ok(browser.to_owned());
     }
-    if cfg!(target_os = "linux") && !starts_with_sandbox(browser)? {
+
+    if cfg!(target_os = "linux") && !can_start_with_sandbox(browser)? {
         println!(
             "Running the tests without Chrome's sandbox because it can't start on this system. \
              This is common in containers."
         );
         return Ok(browser.to_owned());
     }
-    let file = folder.join("sandboxed-chrome");
-    write_script(&file, &without_flag(browser))?;
-    Ok(file)
+
+    let script = folder.join("sandboxed-chrome");
+    write_script(&script, &script_that_keeps_sandbox(browser))?;
+    Ok(script)
 }
 
-fn starts_with_sandbox(browser: &Path) -> Result<bool> {
+/// Tries to load a blank page with the sandbox on, using a temporary browser profile.
+fn can_start_with_sandbox(browser: &Path) -> Result<bool> {
     let profile = tempfile::tempdir()?;
     let mut command = Command::new(browser);
-    command.args(ARGUMENTS).arg(format!("--user-data-dir={}", profile.path().display()));
+    command.args(BROWSER_ARGUMENTS).arg(format!("--user-data-dir={}", profile.path().display()));
     command.args(["--headless", "--dump-dom", "about:blank"]);
     Ok(command.stdout(Stdio::null()).stderr(Stdio::null()).status()?.success())
 }
 
-fn without_flag(browser: &Path) -> String {
-    let quoted = browser.to_string_lossy().replace('\'', r"'\''");
+/// Returns a line of shell code that runs `browser` with all of its arguments except
+/// `--no-sandbox`.
+fn script_that_keeps_sandbox(browser: &Path) -> String {
+    let escaped_path = browser.to_string_lossy().replace('\'', r"'\''");
+
+    // The loop takes each argument off the front of the list, and appends the ones that it keeps.
     format!(
-        r#"for word; do shift; [ "$word" = --no-sandbox ] || set -- "$@" "$word"; done; exec '{quoted}' "$@""#
+        r#"for word; do shift; [ "$word" = --no-sandbox ] || set -- "$@" "$word"; done; exec '{escaped_path}' "$@""#
     )
 }
 
+/// Writes an executable shell script that consists of `line`.
 pub(super) fn write_script(file: &Path, line: &str) -> Result<()> {
     fs::write(file, format!("#!/bin/sh\n{line}\n"))
         .with_context(|| format!("Couldn't write {}.", file.display()))?;
@@ -65,7 +74,7 @@ mod tests {
         let mut shell = Command::new("sh");
         shell.args([
             "-c",
-            &without_flag(&browser),
+            &script_that_keeps_sandbox(&browser),
             "script",
             "-c",
             r#"printf '[%s]' "$@""#,
