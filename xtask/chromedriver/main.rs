@@ -20,49 +20,57 @@ use thirtyfour::{Capabilities, ChromiumLikeCapabilities};
 async fn main() -> Result<()> {
     let arguments: Vec<_> = env::args().skip(1).collect();
     let [name, major, file] = &arguments[..] else { bail!("Usage: fetch-driver NAME MAJOR FILE") };
-    let mirror = env::var("KVORUM_DRIVER_MIRROR").ok().map(|it| it.parse()).transpose()?;
+    let mirror = env::var("KVORUM_DRIVER_MIRROR").ok().map(|url| url.parse()).transpose()?;
     fetch(name, major, Path::new(file), mirror).await
 }
 
+/// Downloads the driver called `name` for the browser's `major` version, and saves it as `file`.
 async fn fetch(name: &str, major: &str, file: &Path, mirror: Option<Url>) -> Result<()> {
     #[expect(deprecated, reason = "the other providers need CMake or a recent processor")]
     // This fails only if a provider is installed already.
     let _ = rustls::crypto::ring::default_provider().install_default();
+
+    // Listen to the manager's status updates to find out where it puts the driver.
     let downloads = file.with_file_name("downloads");
-    let (sender, drivers) = channel();
+    let (path_sender, path_receiver) = channel();
     let mut manager = WebDriverManager::builder().exact(major).cache_dir(downloads.clone());
     manager = manager.on_status(move |status| {
         if let Status::DriverArchiveExtracted { path, .. } | Status::DriverCacheHit { path, .. } =
             status
         {
             // The receiver outlives the manager.
-            let _ = sender.send(path.clone());
+            let _ = path_sender.send(path.clone());
         }
     });
     if let Some(mirror) = mirror {
         manager = manager.chrome_metadata_mirror(mirror.clone()).edge_downloads_mirror(mirror);
     }
-    // The manager downloads only in order to begin a session. Naming no real browser keeps it from
-    // opening one.
-    let session = manager.build().launch(capabilities(name, &downloads.join("no-browser"))?).await;
-    let Ok(driver) = drivers.try_recv() else {
+
+    // The manager downloads a driver only when it starts a session. We ask for a browser that
+    // doesn't exist so that no window opens, and ignore the error if the driver has arrived.
+    let missing_browser = downloads.join("no-browser");
+    let session = manager.build().launch(capabilities(name, &missing_browser)?).await;
+    let Ok(driver) = path_receiver.try_recv() else {
         return session.map(drop).with_context(|| format!("Couldn't download {name} {major}"));
     };
+
     fs::rename(driver, file).with_context(|| format!("Couldn't write {}", file.display()))?;
-    // Windows can't remove the folder while the driver is still ending.
+    // On Windows, this fails if the driver is still shutting down.
     let _ = fs::remove_dir_all(downloads);
     Ok(())
 }
 
-fn capabilities(driver: &str, browser: &Path) -> Result<Capabilities> {
+/// Returns the WebDriver capabilities that tell the named driver to launch `browser`.
+fn capabilities(driver_name: &str, browser: &Path) -> Result<Capabilities> {
     fn with_browser(
-        mut all: impl ChromiumLikeCapabilities + Into<Capabilities>,
+        mut defaults: impl ChromiumLikeCapabilities + Into<Capabilities>,
         browser: &Path,
     ) -> Result<Capabilities> {
-        all.set_binary(&browser.to_string_lossy())?;
-        Ok(all.into())
+        defaults.set_binary(&browser.to_string_lossy())?;
+        Ok(defaults.into())
     }
-    match driver {
+
+    match driver_name {
         "msedgedriver" => with_browser(DesiredCapabilities::edge(), browser),
         _ => with_browser(DesiredCapabilities::chrome(), browser),
     }

@@ -1,7 +1,7 @@
-//! The commands of `cargo xtask`, and their arguments.
+//! Defines the subcommands of `cargo xtask` and dispatches each one to its module.
 
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
@@ -148,25 +148,24 @@ enum Command {
     Page { into: PathBuf },
 }
 
+/// Parses the command line and runs the task that it names.
 pub fn run() -> Result<()> {
     let command = Arguments::parse().command;
-    // Trunk's hook and its child share the terminal with Trunk, which reports an interruption
-    // itself.
-    if !matches!(command, Command::Postprocess | Command::Engine) {
+
+    // These commands share the terminal with Trunk, which reports an interruption itself.
+    let runs_under_trunk = matches!(command, Command::Postprocess | Command::Engine);
+    if !runs_under_trunk {
         // Even if the handler can't be installed, Ctrl-C ends this process.
-        let _ = ctrlc::set_handler(interrupt::stop_everything);
+        let _ = ctrlc::set_handler(interrupt::interrupt_descendants_and_exit);
     }
+
     let root = repository()?;
     match command {
         Command::Serve { arguments } => serve::run(&root, &arguments),
         Command::Class { listen } => class::run(&root, listen),
         Command::Etcd(options) => etcd::run(&root, &options),
         Command::Build => build::run(&root),
-        Command::Release { arguments } => {
-            let mut packer = OwnTool::Release.command(&Toolbox::of(&root, [].iter())?)?;
-            // The user's paths are relative to this folder.
-            exec(packer.current_dir(".").arg("release").args(arguments))
-        }
+        Command::Release { arguments } => run_release_tool(&root, &arguments),
         Command::Test { names, skip } => test::run(&root, &names, &skip),
         Command::Windows(options) => windows::run(&root, &options),
         Command::Bench { lab: Some(folder), .. } => bench::one_lab(&root, &folder),
@@ -191,4 +190,14 @@ pub fn run() -> Result<()> {
         Command::Engine => lazy_assets::deliver(&root),
         Command::Page { into } => build::packed_page(&root, &into),
     }
+}
+
+/// Builds `xtask/release` and lets it handle `cargo xtask release`.
+fn run_release_tool(root: &Path, arguments: &[String]) -> Result<()> {
+    let toolbox = Toolbox::without_tools(root);
+    let mut command = OwnTool::Release.command(&toolbox)?;
+
+    // Paths in the arguments are relative to the user's folder, not to the repository's root.
+    command.current_dir(".");
+    exec(command.arg("release").args(arguments))
 }

@@ -1,9 +1,10 @@
-//! `cargo xtask release --check-install`: installs the CLI from the last commit with nothing but
-//! Rust, and checks that it answers. That takes minutes, so it is not part of `cargo xtask test`.
+//! Implements `cargo xtask release --check-install`, which installs the `kvorum` command from the
+//! last commit using only Rust and a C toolchain, and checks that it works. That takes minutes, so
+//! it isn't part of `cargo xtask test`.
 
 #![expect(
     clippy::disallowed_methods,
-    reason = "how long an installation takes is for people, and decides nothing"
+    reason = "the installation time is only reported, and no result depends on it"
 )]
 
 use std::io::{BufRead, BufReader, Read, Write};
@@ -15,84 +16,123 @@ use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 
+use crate::app::postprocess::{ACTIVE_CSP, FIRST_PICTURE};
 use crate::tools::{Toolbox, run as run_command};
 
-/// The environment variables that are passed on: cargo's location, and its network settings.
+/// The variables that `cargo install` keeps, so that it can find Rust and reach the network.
 const INHERITED_VARIABLES: [&str; 6] =
     ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN", "HTTPS_PROXY", "SSL_CERT_FILE"];
 
 /// The programs that come with the linker. Wasmtime needs all of them to compile a small C file.
 const C_TOOLCHAIN: [&str; 3] = ["cc", "as", "ar"];
 
-/// A server process that is killed on drop.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A server process that's killed when it's dropped.
 pub(crate) struct Server(pub(crate) Child);
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
+/// Installs the `kvorum` command in a scratch folder, checks that it serves the store and the app,
+/// and reports how long that took.
 pub fn check(root: &Path) -> Result<()> {
     ensure!(cfg!(unix), "This check only works on Linux and macOS because it links with `cc`.");
-    let toolbox = Toolbox::of(root, [].iter())?;
+    let toolbox = Toolbox::without_tools(root);
     let folder = toolbox.target()?.join("installed");
-    // Leftovers of an earlier check would distort the measured time.
+
+    // Leftovers from an earlier check would distort the measured time.
     let _ = fs::remove_dir_all(&folder);
-    fs::create_dir_all(folder.join("linker"))?;
-    for name in C_TOOLCHAIN {
-        let link = folder.join("linker").join(name);
-        run_command(Command::new("ln").arg("-s").arg(toolbox.file(name)?).arg(link))?;
-    }
-    let cargo = toolbox.file("cargo")?;
-    let path = [cargo.parent().context("Couldn't find Cargo's folder.")?, &folder.join("linker")];
+    let mut install = prepare_cargo_install(&toolbox, &folder)?;
 
-    let started = Instant::now();
-    let mut install = Command::new(&cargo);
-    install.env_clear().env("PATH", env::join_paths(path)?).current_dir(&folder);
-    install.envs(INHERITED_VARIABLES.iter().filter_map(|name| Some((name, env::var_os(name)?))));
-    install.args(["install", "--locked", "--git", &format!("file://{}", root.display()), "kvorum"]);
-    run_command(install.arg("--root").arg(&folder))?;
-    let installed = started.elapsed().as_secs();
+    let started_at = Instant::now();
+    run_command(&mut install)?;
+    let install_seconds = started_at.elapsed().as_secs();
 
-    let programs: Vec<_> = fs::read_dir(folder.join("bin"))?.collect::<Result<_, _>>()?;
-    ensure!(programs.len() == 1, "Expected exactly one installed binary, but found: {programs:?}");
-    let program = programs[0].path();
-    let mut command = Command::new(&program);
-    command.env_clear().current_dir(&folder).args(["--no-open", "--port", "0"]);
-    let mut server = Server(command.stdout(Stdio::piped()).spawn()?);
-    let output =
-        BufReader::new(server.0.stdout.take().context("Couldn't capture the server's output.")?);
-    let first = output.lines().next().context("The server exited without printing anything.")??;
-    let (_, host) = first.split_once("http://").context("The server didn't print its address.")?;
-    let answer = http_get(host, "/set?key=myKey&value=myValue")?;
-    ensure!(answer.contains(r#"{"status":"success"}"#), "Unexpected response to a write: {answer}");
-    let page = http_get(host, "/")?;
-    ensure!(
-        page.contains(crate::app::postprocess::ACTIVE_CSP),
-        "The installed binary isn't serving a release build of the app: {page}"
-    );
-    ensure!(
-        page.contains(crate::app::postprocess::FIRST_PICTURE),
-        "The installed app is missing its prerendered cluster view: {page}"
-    );
+    let binaries: Vec<_> = fs::read_dir(folder.join("bin"))?.collect::<Result<_, _>>()?;
+    ensure!(binaries.len() == 1, "Expected exactly one installed binary, but found: {binaries:?}");
+    let binary = binaries[0].path();
+
+    let (server, host) = start_server(&binary, &folder)?;
+    check_responses(&host)?;
     println!(
-        "installed in {installed} s, first response after {:.1} s, binary size {:.1} MB",
-        started.elapsed().as_secs_f64(),
-        fs::metadata(&program)?.len() as f64 / 1e6
+        "installed in {install_seconds} s, first response after {:.1} s, binary size {:.1} MB",
+        started_at.elapsed().as_secs_f64(),
+        fs::metadata(&binary)?.len() as f64 / 1e6
     );
+
     drop(server);
     Ok(fs::remove_dir_all(&folder)?)
 }
 
-/// Sends a GET request, and returns the raw HTTP response.
+/// Returns a command that installs Kvorum in `folder`. Its `PATH` has only Cargo's folder and links
+/// to the C toolchain, so the installation fails if it needs any other program.
+fn prepare_cargo_install(toolbox: &Toolbox, folder: &Path) -> Result<Command> {
+    let linker_folder = folder.join("linker");
+    fs::create_dir_all(&linker_folder)?;
+    for name in C_TOOLCHAIN {
+        let link = linker_folder.join(name);
+        run_command(Command::new("ln").arg("-s").arg(toolbox.file(name)?).arg(link))?;
+    }
+
+    let cargo = toolbox.file("cargo")?;
+    let cargo_folder = cargo.parent().context("Couldn't find Cargo's folder.")?;
+    let path = env::join_paths([cargo_folder, linker_folder.as_path()])?;
+    let git_url = format!("file://{}", toolbox.root().display());
+
+    let mut command = Command::new(&cargo);
+    command.env_clear().env("PATH", path).current_dir(folder);
+    command.envs(INHERITED_VARIABLES.iter().filter_map(|name| Some((name, env::var_os(name)?))));
+    command.args(["install", "--locked", "--git", &git_url, "kvorum", "--root"]).arg(folder);
+    Ok(command)
+}
+
+/// Starts `binary` on a free port, and returns the server along with its `host:port`.
+fn start_server(binary: &Path, folder: &Path) -> Result<(Server, String)> {
+    let mut command = Command::new(binary);
+    command.env_clear().current_dir(folder).args(["--no-open", "--port", "0"]);
+    let mut server = Server(command.stdout(Stdio::piped()).spawn()?);
+
+    let stdout = server.0.stdout.take().context("Couldn't capture the server's output.")?;
+    let first_line = BufReader::new(stdout).lines().next();
+    let first_line = first_line.context("The server exited without printing anything.")??;
+    let (_, host) =
+        first_line.split_once("http://").context("The server didn't print its address.")?;
+    Ok((server, host.to_owned()))
+}
+
+/// Checks that the server at `host` accepts a write and serves a release build of the app.
+fn check_responses(host: &str) -> Result<()> {
+    let response = http_get(host, "/set?key=myKey&value=myValue")?;
+    ensure!(
+        response.contains(r#"{"status":"success"}"#),
+        "Unexpected response to a write: {response}"
+    );
+
+    let html = http_get(host, "/")?;
+    ensure!(
+        html.contains(ACTIVE_CSP),
+        "The installed binary isn't serving a release build of the app: {html}"
+    );
+    ensure!(
+        html.contains(FIRST_PICTURE),
+        "The installed app is missing its prerendered cluster view: {html}"
+    );
+    Ok(())
+}
+
+/// Sends a GET request and returns the raw HTTP response, including its headers.
 pub(crate) fn http_get(host: &str, path: &str) -> Result<String> {
     let mut stream = TcpStream::connect(host.replace("localhost", "127.0.0.1"))?;
-    stream.set_read_timeout(Some(Duration::from_secs(60)))?;
+    stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
     write!(stream, "GET {path} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n")?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer)?;
-    Ok(answer)
+
+    let mut response = String::new();
+    stream.read_to_string(&mut response)?;
+    Ok(response)
 }

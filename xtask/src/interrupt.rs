@@ -10,7 +10,8 @@ use std::process;
 /// The status that shells report for a process that was killed by Ctrl-C.
 const EXIT_INTERRUPTED: i32 = 130;
 
-pub(crate) fn stop_everything() {
+/// Passes Ctrl-C on to every process that xtask has started, and then exits.
+pub(crate) fn interrupt_descendants_and_exit() {
     // Holding this lock keeps the main thread from reporting an interrupted build as an error.
     let mut stderr = io::stderr().lock();
 
@@ -45,6 +46,7 @@ mod unix {
         }
     }
 
+    /// Sends `SIGINT` to this process's children, their children, and so on.
     pub(super) fn interrupt_descendants() {
         // Small Linux containers often lack `ps`, and macOS has no `/proc`.
         let processes = if cfg!(target_os = "linux") { list_from_proc() } else { list_from_ps() };
@@ -61,20 +63,20 @@ mod unix {
     }
 
     fn list_from_proc() -> Option<Vec<Process>> {
-        let read = |entry: fs::DirEntry| {
+        let read_process = |entry: fs::DirEntry| {
             let status = fs::read_to_string(entry.path().join("status")).ok()?;
             let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"))?;
             Process::parse(entry.file_name().to_str()?, parent)
         };
-        Some(fs::read_dir("/proc").ok()?.flatten().filter_map(read).collect())
+        Some(fs::read_dir("/proc").ok()?.flatten().filter_map(read_process).collect())
     }
 
     fn list_from_ps() -> Option<Vec<Process>> {
         let output = Command::new("ps").args(["-A", "-o", "pid=", "-o", "ppid="]).output().ok()?;
-        let parse = |line: &str| {
+        let parse_line = |line: &str| {
             let (id, parent) = line.trim().split_once(' ')?;
             Process::parse(id, parent)
         };
-        Some(String::from_utf8_lossy(&output.stdout).lines().filter_map(parse).collect())
+        Some(String::from_utf8_lossy(&output.stdout).lines().filter_map(parse_line).collect())
     }
 }

@@ -32,10 +32,11 @@ use anyhow::Result;
 
 pub use self::repository::repository;
 
-/// Prints the error of a task with its causes.
+/// Converts a task's result to an exit code. If the task failed, this prints the error and its
+/// causes.
 pub fn exit_code(result: Result<()>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
-    let reasons: Vec<_> = error.chain().map(ToString::to_string).collect();
-    eprintln!("error: {}", reasons.join("\n  caused by: "));
+    let messages: Vec<_> = error.chain().map(ToString::to_string).collect();
+    eprintln!("error: {}", messages.join("\n  caused by: "));
     ExitCode::FAILURE
 }

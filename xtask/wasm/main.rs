@@ -16,20 +16,21 @@ use wasm_bindgen_cli_support::Bindgen;
 fn main() -> Result<()> {
     let arguments: Vec<PathBuf> = env::args_os().skip(1).map(PathBuf::from).collect();
     match arguments.as_slice() {
-        [verb, module, folder] if verb == "bind" => bind(module, folder),
-        [verb, module, file] if verb == "meter" => meter(module, file),
+        [command, module, folder] if command == "bind" => bind(module, folder),
+        [command, module, file] if command == "meter" => meter(module, file),
         _ => bail!("Usage: xtask-wasm bind MODULE FOLDER, or xtask-wasm meter MODULE FILE"),
     }
 }
 
-/// Generates the JavaScript bindings of the page.
+/// Generates the JavaScript bindings for the app's WebAssembly `module` and writes them to
+/// `folder`.
 fn bind(module: &Path, folder: &Path) -> Result<()> {
     let mut bindgen = Bindgen::new();
     bindgen.input_path(module).web(true)?.typescript(false).demangle(false);
     bindgen.generate(folder).context("wasm-bindgen couldn't process the app's WebAssembly module.")
 }
 
-/// Limits the time of the JavaScript engine with fuel.
+/// Adds fuel metering to the JavaScript engine in `module` and writes the result to `file`.
 fn meter(module: &Path, file: &Path) -> Result<()> {
     let Metered { bytes, imports, .. } = metered(&fs::read(module)?).map_err(Error::from_boxed)?;
     ensure!(imports.is_empty(), "The engine must not import anything.");

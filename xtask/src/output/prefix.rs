@@ -1,4 +1,5 @@
-//! Output of parallel commands: each line is prefixed by the name of its source.
+//! Runs commands and prints their output with a name in front of each line, so that you can tell
+//! parallel commands apart.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -8,19 +9,23 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
-/// Which lines of a command are shown while it runs.
+/// How much of a command's output to show.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verbosity {
     All,
-    /// Only cargo's progress; if the command fails, also its last lines.
+    /// Only Cargo's progress, plus the last lines of output if the command fails.
     Progress,
 }
 
-/// The number of progress lines of a whole build.
-const REPORTS: usize = 10;
-/// The number of last lines of a failed command that are shown.
-const TAIL_LINES: usize = 60;
+/// The most progress lines to print during one build.
+const MAX_PROGRESS_REPORTS: usize = 10;
+/// The most lines to show from the end of a failed command's output.
+const MAX_TAIL_LINES: usize = 60;
 
+/// What Cargo prints when it can't download a dependency.
+const DOWNLOAD_ERRORS: [&str; 2] = ["error: failed to download", "error: failed to get `"];
+
+/// Prints lines as `name: line`.
 pub(crate) struct PrefixedOutput {
     name: String,
 }
@@ -34,42 +39,47 @@ impl PrefixedOutput {
         println!("{}: {line}", self.name);
     }
 
-    /// Runs a command to its end.
+    /// Runs a command to completion, printing as much of its output as `verbosity` asks for.
     pub(crate) fn run(&self, command: &mut Command, verbosity: Verbosity) -> Result<()> {
         self.watch(command, verbosity, |_, _| {})
     }
 
-    /// Like `run`, and reports how many of its units cargo has compiled, and their total.
+    /// Like [`Self::run`], but also calls `on_progress(compiled, total)` as Cargo's build advances.
     pub(crate) fn watch(
         &self,
         command: &mut Command,
         verbosity: Verbosity,
         on_progress: impl Fn(usize, usize),
     ) -> Result<()> {
-        let mut last = VecDeque::new();
-        let mut reported = 0;
         if verbosity == Verbosity::Progress {
             ask_for_progress(command);
         }
+
+        let mut tail = VecDeque::new();
+        let mut last_milestone = 0;
         let result = for_each_line(command, |line| {
-            if let Some((done, total)) = progress(line) {
-                on_progress(done, total);
-                if done * REPORTS / total > reported {
-                    reported = done * REPORTS / total;
-                    self.say(&format!("compiled {done} of {total}"));
+            if let Some((compiled, total)) = progress(line) {
+                on_progress(compiled, total);
+                let milestone = compiled * MAX_PROGRESS_REPORTS / total;
+                if milestone > last_milestone {
+                    last_milestone = milestone;
+                    self.say(&format!("compiled {compiled} of {total}"));
                 }
             }
+
             let line = visible_text(line);
             if verbosity == Verbosity::All {
                 self.say(line);
             }
-            if last.len() == TAIL_LINES {
-                last.pop_front();
+            if tail.len() == MAX_TAIL_LINES {
+                tail.pop_front();
             }
-            last.push_back(line.to_owned());
+            tail.push_back(line.to_owned());
         });
+
+        // The output was hidden, but the user needs its last lines to see what went wrong.
         if result.is_err() && verbosity == Verbosity::Progress {
-            for line in &last {
+            for line in &tail {
                 self.say(line);
             }
         }
@@ -77,25 +87,32 @@ impl PrefixedOutput {
     }
 }
 
-/// Has cargo print its progress bar, which alone knows the total, also into a pipe.
+/// Makes Cargo print its progress bar even when its output is piped. The bar is the only place
+/// where Cargo says how many units it has to compile.
 pub(crate) fn ask_for_progress(command: &mut Command) -> &mut Command {
     command.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "80")
 }
 
-/// The text after the last carriage return, which is all that a terminal would show of a line.
+/// Returns the text after the last carriage return, which is all that a terminal would show.
 pub(crate) fn visible_text(line: &str) -> &str {
-    line.rsplit('\r').next().unwrap_or_default().trim_start_matches("\x1b[K")
+    const ERASE_LINE: &str = "\x1b[K";
+    line.rsplit('\r').next().unwrap_or_default().trim_start_matches(ERASE_LINE)
 }
 
-/// The numbers of the last progress bar of cargo in a line: `Building [==>  ] 45/230: boa_engine`.
+/// Parses the last Cargo progress bar in `line`. For `Building [==>  ] 45/230: boa_engine`, this
+/// returns `(45, 230)`. The total is never zero, so it's safe to divide by.
 pub(crate) fn progress(line: &str) -> Option<(usize, usize)> {
     let (_, bar) = line.rsplit_once("Building [")?;
-    let (done, rest) = bar.split_once("] ")?.1.split_once('/')?;
-    let total = rest.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok();
-    Some((done.trim().parse().ok()?, total.filter(|total| *total > 0)?))
+    let (_, counts) = bar.split_once("] ")?;
+    let (compiled, after_slash) = counts.split_once('/')?;
+    let total = after_slash.split(|character: char| !character.is_ascii_digit()).next()?;
+
+    let compiled: usize = compiled.trim().parse().ok()?;
+    let total: usize = total.parse().ok()?;
+    (total > 0).then_some((compiled, total))
 }
 
-/// The error of a cargo that can't reach its registry.
+/// The error for a command that failed because Cargo couldn't download a dependency.
 #[derive(Debug)]
 pub(crate) struct DownloadFailed;
 
@@ -107,37 +124,43 @@ impl fmt::Display for DownloadFailed {
 
 impl std::error::Error for DownloadFailed {}
 
-/// Runs a command to its end and passes on each line of its standard output and error, in order.
-pub(crate) fn for_each_line(command: &mut Command, mut each: impl FnMut(&str)) -> Result<()> {
-    let (reader, writer) = pipe().context("Couldn't create a pipe.")?;
-    let errors = writer.try_clone().context("Couldn't create a pipe.")?;
+/// Runs a command to completion and calls `on_line` for each line that it prints. Standard output
+/// and standard error share one pipe, so their lines stay in order.
+pub(crate) fn for_each_line(command: &mut Command, mut on_line: impl FnMut(&str)) -> Result<()> {
+    let (reader, stdout_writer) = pipe().context("Couldn't create a pipe.")?;
+    let stderr_writer = stdout_writer.try_clone().context("Couldn't create a pipe.")?;
     let mut child = command
         .stdin(Stdio::null())
-        .stdout(writer)
-        .stderr(errors)
+        .stdout(stdout_writer)
+        .stderr(stderr_writer)
         .spawn()
         .with_context(|| format!("Couldn't start `{}`.", command_line(command)))?;
-    // Drop our copies of the write end: the reader sees the end only when all are closed.
+
+    // `command` still holds both writers. Unless we drop them, the reader never reaches the end.
     command.stdout(Stdio::null()).stderr(Stdio::null());
-    let mut is_offline = false;
+
+    let mut saw_download_error = false;
     for line in BufReader::new(reader).split(b'\n') {
         let line = line
             .with_context(|| format!("Couldn't read the output of `{}`.", command_line(command)))?;
         let line = String::from_utf8_lossy(&line);
-        is_offline |= ["error: failed to download", "error: failed to get `"]
-            .iter()
-            .any(|phrase| line.contains(phrase));
-        each(line.trim_end());
+        if DOWNLOAD_ERRORS.iter().any(|phrase| line.contains(phrase)) {
+            saw_download_error = true;
+        }
+        on_line(line.trim_end());
     }
+
     let status = child
         .wait()
         .with_context(|| format!("Couldn't get the exit status of `{}`.", command_line(command)))?;
-    ensure!(status.success() || !is_offline, DownloadFailed);
+    if !status.success() && saw_download_error {
+        return Err(DownloadFailed.into());
+    }
     ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())
 }
 
-/// A command as a user would type it.
+/// Formats a command for an error message, as the program's file name followed by its arguments.
 pub(crate) fn command_line(command: &Command) -> String {
     let program = Path::new(command.get_program()).file_name().unwrap_or_default();
     let words = [program].into_iter().chain(command.get_args());

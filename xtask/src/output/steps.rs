@@ -1,9 +1,8 @@
-//! Numbered steps: one line when a step begins, and another with its duration. A failure names its
-//! step.
+//! Prints the numbered steps of a task, with one line when a step starts and another when it ends.
 
 #![expect(
     clippy::disallowed_methods,
-    reason = "how long a step took is for people, and decides nothing"
+    reason = "durations are only reported, and no result depends on them"
 )]
 
 use std::cell::Cell;
@@ -11,32 +10,36 @@ use std::time::Instant;
 
 use anyhow::{Context, Result};
 
+/// Numbers and times the steps of a task.
 pub(crate) struct Steps {
     total: usize,
-    begun: Cell<usize>,
-    started: Instant,
+    steps_started: Cell<usize>,
+    started_at: Instant,
 }
 
 impl Steps {
     pub(crate) fn new(total: usize) -> Self {
-        Self { total, begun: Cell::new(0), started: Instant::now() }
+        Self { total, steps_started: Cell::new(0), started_at: Instant::now() }
     }
 
-    /// Runs a step, announced as `[2/9] title`.
+    /// Announces the next step as `[2/9] title`, runs it, and prints how long it took. If the step
+    /// fails, the error says which one it was.
     pub(crate) fn run<T>(&self, title: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
-        self.begun.update(|begun| begun + 1);
-        let place = format!("[{}/{}]", self.begun.get(), self.total);
-        println!("{place} {title}");
-        let started = Instant::now();
-        let value = work().with_context(|| format!("Step {place} failed: {title}."))?;
-        println!("{place} done in {:.1} s", started.elapsed().as_secs_f64());
+        self.steps_started.update(|count| count + 1);
+        let label = format!("[{}/{}]", self.steps_started.get(), self.total);
+        println!("{label} {title}");
+
+        let started_at = Instant::now();
+        let value = work().with_context(|| format!("Step {label} failed: {title}."))?;
+        println!("{label} done in {:.1} s", started_at.elapsed().as_secs_f64());
         Ok(value)
     }
 
-    /// The closing line, after the last step.
+    /// Prints the total time. Call this after the last step.
     pub(crate) fn finish(self) {
-        assert_eq!(self.begun.get(), self.total, "every announced step runs exactly once");
-        println!("all {} steps done in {:.1} s", self.total, self.started.elapsed().as_secs_f64());
+        assert_eq!(self.steps_started.get(), self.total, "every announced step runs exactly once");
+        let seconds = self.started_at.elapsed().as_secs_f64();
+        println!("all {} steps done in {seconds:.1} s", self.total);
     }
 }
 
