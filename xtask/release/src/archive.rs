@@ -1,5 +1,5 @@
-//! Builds reproducible archives: files are sorted by name and get one time and fixed permissions,
-//! so that the same files always give the same bytes.
+//! Builds reproducible archives. The files are sorted by name and have fixed permissions and a
+//! single timestamp, so the same files always produce the same bytes.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,6 +13,7 @@ use time::OffsetDateTime;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
+/// The files to archive, by path. Paths use `/` as the separator on every platform.
 #[derive(Clone, Default)]
 pub(crate) struct Archive(BTreeMap<String, File>);
 
@@ -28,8 +29,7 @@ enum File {
 }
 
 impl Archive {
-    /// Adds a file under a name with `/` between its folders.
-    pub(crate) fn add(&mut self, name: &str, file: &Path) -> Result<()> {
+    pub(crate) fn add_file(&mut self, name: &str, file: &Path) -> Result<()> {
         let bytes = fs::read(file).with_context(|| format!("Couldn't read {}.", file.display()))?;
         self.0.insert(name.to_owned(), File::Content { bytes, mode: 0o644 });
         Ok(())
@@ -39,16 +39,24 @@ impl Archive {
         self.0.insert(name.to_owned(), File::Content { bytes: text.into_bytes(), mode: 0o644 });
     }
 
-    /// Adds an executable, and a symbolic link to it for each of `others`.
-    pub(crate) fn add_program(&mut self, name: &str, file: &Path, others: &[&str]) -> Result<()> {
+    /// Adds an executable, and a symbolic link to it for each of its `aliases`.
+    pub(crate) fn add_executable(
+        &mut self,
+        name: &str,
+        file: &Path,
+        aliases: &[&str],
+    ) -> Result<()> {
         let bytes = fs::read(file).with_context(|| format!("Couldn't read {}.", file.display()))?;
         self.0.insert(name.to_owned(), File::Content { bytes, mode: 0o755 });
-        self.0.extend(others.iter().map(|other| (other.to_string(), File::Link(name.to_owned()))));
+        for alias in aliases {
+            self.0.insert(alias.to_string(), File::Link(name.to_owned()));
+        }
         Ok(())
     }
 
-    /// Adds a folder recursively, except for hidden files: Trunk leaves some there while it works.
-    pub(crate) fn add_folder(&mut self, beginning: &str, folder: &Path) -> Result<()> {
+    /// Adds a folder's contents recursively, putting `prefix` before each name. Hidden files are
+    /// skipped, because Trunk leaves some there while it works.
+    pub(crate) fn add_folder(&mut self, prefix: &str, folder: &Path) -> Result<()> {
         let entries = fs::read_dir(folder);
         for entry in entries.with_context(|| format!("Couldn't read {}.", folder.display()))? {
             let path = entry?.path();
@@ -58,51 +66,56 @@ impl Archive {
             if name.starts_with('.') {
                 continue;
             }
-            let name = format!("{beginning}{name}");
+
+            let name = format!("{prefix}{name}");
             if path.is_dir() {
                 self.add_folder(&format!("{name}/"), &path)?;
             } else {
-                self.add(&name, &path)?;
+                self.add_file(&name, &path)?;
             }
         }
         Ok(())
     }
 
     /// Moves all files into a folder.
-    pub(crate) fn below(self, folder: &str) -> Self {
+    pub(crate) fn nest_in(self, folder: &str) -> Self {
         let files = self.0.into_iter();
         Self(files.map(|(name, file)| (format!("{folder}/{name}"), file)).collect())
     }
 
-    /// Packs a zip file, which every system opens with a double click.
-    pub(crate) fn zip(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
+    /// Encodes a zip file in which every file was last modified at `time`.
+    pub(crate) fn to_zip(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
         let year =
             u16::try_from(time.year()).context("The timestamp is earlier than the year 0.")?;
-        let (month, day) = (time.month().into(), time.day());
+        let month = time.month().into();
         let (hour, minute, second) = time.to_hms();
-        let time = DateTime::from_date_and_time(year, month, day, hour, minute, second)
+        let modified = DateTime::from_date_and_time(year, month, time.day(), hour, minute, second)
             .context("A zip file can only store timestamps from 1980 to 2107.")?;
+
         let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Deflated)
             .compression_level(Some(9))
-            .last_modified_time(time);
+            .last_modified_time(modified);
         for (name, file) in &self.0 {
             match file {
                 File::Content { bytes, mode } => {
                     writer.start_file(name.as_str(), options.unix_permissions(*mode))?;
                     writer.write_all(bytes)?;
                 }
-                File::Link(to) => writer.add_symlink(name.as_str(), to.as_str(), options)?,
+                File::Link(target) => {
+                    writer.add_symlink(name.as_str(), target.as_str(), options)?
+                }
             }
         }
         Ok(writer.finish()?.into_inner())
     }
 
-    /// Packs a `.tar.gz` file, which keeps the executable bits on Unix.
-    pub(crate) fn tar_gz(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
+    /// Encodes a `.tar.gz` file, which preserves the executable bits on Unix.
+    pub(crate) fn to_tar_gz(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
         let seconds = u64::try_from(time.unix_timestamp())
             .context("A tar file can't store timestamps earlier than 1970.")?;
+
         let mut writer = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
         for (name, file) in &self.0 {
             let mut header = tar::Header::new_gnu();
@@ -113,11 +126,11 @@ impl Archive {
                     header.set_mode(*mode);
                     writer.append_data(&mut header, name, bytes.as_slice())?;
                 }
-                File::Link(to) => {
+                File::Link(target) => {
                     header.set_entry_type(tar::EntryType::Symlink);
                     header.set_size(0);
                     header.set_mode(0o777);
-                    writer.append_link(&mut header, name, to)?;
+                    writer.append_link(&mut header, name, target)?;
                 }
             }
         }
@@ -145,9 +158,9 @@ mod tests {
     fn the_same_files_give_the_same_bytes_in_whatever_order_they_came() {
         let time = OffsetDateTime::from_unix_timestamp(1_797_733_200).unwrap();
         let (one, other) = (archive(["a", "b/hub", "c"]), archive(["c", "b/hub", "a"]));
-        assert_eq!(one.zip(time).unwrap(), other.zip(time).unwrap());
-        let packed = one.tar_gz(time).unwrap();
-        assert_eq!(packed, other.tar_gz(time).unwrap());
+        assert_eq!(one.to_zip(time).unwrap(), other.to_zip(time).unwrap());
+        let packed = one.to_tar_gz(time).unwrap();
+        assert_eq!(packed, other.to_tar_gz(time).unwrap());
 
         let mut files = tar::Archive::new(flate2::read::GzDecoder::new(&packed[..]));
         let entries = files.entries().unwrap().map(|entry| {
@@ -167,14 +180,14 @@ mod tests {
     fn a_program_has_its_other_names_as_links() {
         let mut archive = Archive::default();
         archive
-            .add_program(
+            .add_executable(
                 "kvorum",
                 Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")),
                 &["hub"],
             )
             .unwrap();
         let time = OffsetDateTime::from_unix_timestamp(1_797_733_200).unwrap();
-        let packed = archive.below("a").tar_gz(time).unwrap();
+        let packed = archive.nest_in("a").to_tar_gz(time).unwrap();
         let mut files = tar::Archive::new(flate2::read::GzDecoder::new(&packed[..]));
         let entries = files.entries().unwrap().map(|entry| {
             let entry = entry.unwrap();
@@ -189,6 +202,6 @@ mod tests {
     #[test]
     fn a_time_that_an_archive_cannot_hold_is_refused() {
         let old = OffsetDateTime::from_unix_timestamp(0).unwrap();
-        assert!(archive(["a", "b", "c"]).zip(old).is_err());
+        assert!(archive(["a", "b", "c"]).to_zip(old).is_err());
     }
 }

@@ -1,13 +1,12 @@
-//! `cargo xtask release`: two archives, and the page as one file.
+//! `cargo xtask release`, which packages Kvorum for download.
 //!
-//! One archive has the page, for any static host. The other has the `kvorum` binary for one target,
-//! which embeds the page, so that a class needs neither Rust nor Trunk. The same commit, built by
-//! the same tools, gives the same bytes.
+//! It writes three files: a zip of the app for any static host, the standalone HTML file, and an
+//! archive of the `kvorum` binary for one target. The binary embeds the app, so a class needs
+//! neither Rust nor Trunk. Building the same commit with the same tools produces the same bytes.
 //!
-//! The binary's archive and the folder in it are called `kvorum-VERSION-TARGET`, which
-//! `cargo binstall` finds without any settings. The C library is linked statically on Linux (musl)
-//! and with Microsoft's tools, so the binary needs nothing installed. All files in an archive have
-//! the time of the commit.
+//! The binary's archive and the folder in it are named `kvorum-VERSION-TARGET`, which
+//! `cargo binstall` finds without any configuration. The C library is linked statically on Linux
+//! (musl) and with Microsoft's tools, so users don't have to install anything else.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -23,18 +22,18 @@ use xtask::install_check;
 use xtask::tools::{Toolbox, git, output, prerequisites, run as run_command};
 
 use crate::archive::Archive;
-use crate::licences::{self, VERSION};
+use crate::licenses::{self, VERSION};
 
-const PROGRAM: &str = "kvorum";
+const BINARY: &str = "kvorum";
 /// The cargo profile for the fastest and smallest binary.
 const PROFILE: &str = "archive";
 /// Former names of the binary, which the archive provides as links.
 const FORMER_NAMES: [&str; 2] = ["headless", "hub"];
 
-/// The environment variable that passes a prebuilt page to `build.rs`.
-const PAGE_ARCHIVE: &str = "KVORUM_PAGE_ARCHIVE";
+/// The environment variable that passes a prebuilt app to `build.rs`.
+const APP_ARCHIVE_VARIABLE: &str = "KVORUM_PAGE_ARCHIVE";
 
-const README: &str = include_str!("README.txt");
+const README_TEMPLATE: &str = include_str!("README.txt");
 const UNIX_NOTE: &str =
     "The hub and headless files are links to kvorum, so its old names still work.";
 const MACOS_NOTE: &str = "\
@@ -68,109 +67,133 @@ pub(crate) struct Options {
     check_install: bool,
 }
 
+/// A file that users can download.
+struct Download {
+    name: String,
+    bytes: Vec<u8>,
+}
+
+/// Builds the app and the binary, unless the options supply them, and writes the downloads.
 pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     if options.check_install {
         return install_check::check(root);
     }
-    // Fail early, before the builds that take minutes.
-    let time = time_of_commit(root)?;
-    let target = options.target.clone().map_or_else(host_target, Ok)?;
-    let triple = options.programs.is_none().then_some(target.as_str());
-    let toolbox = prerequisites::to_release(root, !options.no_build, triple)?;
+
+    // Do what might fail first, because the builds take minutes.
+    let time = release_time(root)?;
+    let target = match &options.target {
+        Some(target) => target.clone(),
+        None => host_target()?,
+    };
+    let target_to_build = if options.programs.is_none() { Some(target.as_str()) } else { None };
+    let toolbox = prerequisites::to_release(root, !options.no_build, target_to_build)?;
+
     if !options.no_build {
         println!("building the app (this takes a few minutes)");
         release_page(&toolbox)?;
     }
-    let page = page(&root.join("dist"))?;
-    let packed = page.zip(time)?;
-    let native = match &options.programs {
-        Some(folder) => native(&toolbox, page.below("page"), folder, &target)?,
-        None => {
-            let programs = build_binary(&toolbox, &target, &packed)?;
-            native(&toolbox, Archive::default(), &programs, &target)?
-        }
+    let dist = root.join("dist");
+    let app = read_app(&dist)?;
+    let app_zip = app.to_zip(time)?;
+
+    // A binary that we build embeds the app. A supplied one gets the app in a folder next to it.
+    let (mut archive, binary_folder) = match &options.programs {
+        Some(folder) => (app.nest_in("page"), folder.clone()),
+        None => (Archive::default(), build_binary(&toolbox, &target, &app_zip)?),
     };
-    let name = format!("{PROGRAM}-{VERSION}-{target}");
-    let native = native.below(&name);
-    let native = if is_windows(&target) {
-        (format!("{name}.zip"), native.zip(time)?)
-    } else {
-        (format!("{name}.tar.gz"), native.tar_gz(time)?)
-    };
-    let read = |name: &str| fs::read(root.join("dist").join(name));
-    let handout =
-        kvorum_handout::pack(read, &Content::default()).context("Couldn't read dist/.")?;
-    let files = [
-        (format!("{PROGRAM}-{VERSION}-page.zip"), packed),
-        native,
-        (format!("{PROGRAM}-{VERSION}.html"), handout.into_bytes()),
+    add_binary(&mut archive, &binary_folder, &target)?;
+    add_documents(&mut archive, &toolbox, &target)?;
+    let binary_download = pack_for_target(archive, &target, time)?;
+
+    let read_from_dist = |name: &str| fs::read(dist.join(name));
+    let standalone_html = kvorum_handout::pack(read_from_dist, &Content::default())
+        .context("Couldn't read dist/.")?;
+
+    let downloads = [
+        Download { name: format!("{BINARY}-{VERSION}-page.zip"), bytes: app_zip },
+        binary_download,
+        Download { name: format!("{BINARY}-{VERSION}.html"), bytes: standalone_html.into_bytes() },
     ];
-    write(&root.join(&options.into), &files)
+    write_downloads(&root.join(&options.into), &downloads)
 }
 
-/// Writes the archives, and their checksums as `sha256sum --check` reads them.
-fn write(folder: &Path, files: &[(String, Vec<u8>)]) -> Result<()> {
+/// Packs the binary's archive as a zip file for Windows, or as a `.tar.gz` file for other targets.
+fn pack_for_target(archive: Archive, target: &str, time: OffsetDateTime) -> Result<Download> {
+    let stem = format!("{BINARY}-{VERSION}-{target}");
+    let archive = archive.nest_in(&stem);
+    if is_windows(target) {
+        Ok(Download { name: format!("{stem}.zip"), bytes: archive.to_zip(time)? })
+    } else {
+        Ok(Download { name: format!("{stem}.tar.gz"), bytes: archive.to_tar_gz(time)? })
+    }
+}
+
+/// Writes the downloads, along with their checksums in the format that `sha256sum --check` reads.
+fn write_downloads(folder: &Path, downloads: &[Download]) -> Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("Couldn't create {}.", folder.display()))?;
-    let mut sums = String::new();
-    for (name, bytes) in files {
-        sums += &format!("{}  {name}\n", digest(bytes));
+
+    let mut checksums = String::new();
+    for Download { name, bytes } in downloads {
+        checksums += &format!("{}  {name}\n", digest(bytes));
         fs::write(folder.join(name), bytes).with_context(|| format!("Couldn't write {name}."))?;
         println!("{} ({:.1} MB)", folder.join(name).display(), bytes.len() as f64 / 1e6);
     }
-    let file = folder.join("SHA256SUMS");
-    fs::write(&file, sums).context("Couldn't write the checksums.")?;
-    println!("{}", file.display());
+
+    let checksums_path = folder.join("SHA256SUMS");
+    fs::write(&checksums_path, checksums).context("Couldn't write the checksums.")?;
+    println!("{}", checksums_path.display());
     Ok(())
 }
 
-/// The files of a release page.
-fn page(folder: &Path) -> Result<Archive> {
+/// Reads the app's files from `folder`. Fails unless they come from a release build.
+fn read_app(folder: &Path) -> Result<Archive> {
     let hint = "Run `cargo xtask release` without --no-build to build it";
-    let index = fs::read_to_string(folder.join("index.html"))
+    let html = fs::read_to_string(folder.join("index.html"))
         .with_context(|| format!("Couldn't find the app in {}. {hint}.", folder.display()))?;
-    ensure!(
-        index.contains(ACTIVE_CSP) && folder.join(licences::FILE).exists(),
-        "The app in {} isn't a release build. {hint}.",
-        folder.display()
-    );
-    let mut page = Archive::default();
-    page.add_folder("", folder)?;
-    Ok(page)
+    let is_release = html.contains(ACTIVE_CSP) && folder.join(licenses::FILE_NAME).exists();
+    ensure!(is_release, "The app in {} isn't a release build. {hint}.", folder.display());
+
+    let mut app = Archive::default();
+    app.add_folder("", folder)?;
+    Ok(app)
 }
 
-/// Adds the binary, its licenses and its documents to an archive.
-fn native(
-    toolbox: &Toolbox,
-    mut native: Archive,
-    programs: &Path,
-    target: &str,
-) -> Result<Archive> {
-    // Windows lets only administrators and developers create links.
-    let (program, links) = if is_windows(target) {
-        (format!("{PROGRAM}.exe"), &[][..])
+/// Adds the `kvorum` binary in `folder`, with links for its former names where that's possible.
+fn add_binary(archive: &mut Archive, folder: &Path, target: &str) -> Result<()> {
+    if is_windows(target) {
+        // Windows lets only administrators and developers create links.
+        let name = format!("{BINARY}.exe");
+        archive.add_executable(&name, &folder.join(&name), &[])
     } else {
-        (PROGRAM.to_owned(), &FORMER_NAMES[..])
-    };
-    native.add_program(&program, &programs.join(&program), links)?;
-    native.add("LICENSE", &toolbox.root().join("LICENSE"))?;
-    // README.txt names the first page, which links to the others.
-    for page in ["teach/class", "teach/homework", "teach/course", "reference/lessons"] {
-        let page = format!("docs/{page}.md");
-        native.add(&page, &toolbox.root().join(&page))?;
+        archive.add_executable(BINARY, &folder.join(BINARY), &FORMER_NAMES)
     }
-    let licences = licences::page(toolbox, &["kvorum"], target)?;
-    native.add_text(licences::FILE, licences);
-    native.add_text("README.txt", readme(target));
-    Ok(native)
 }
 
+/// Adds the licenses, the README, and the teachers' guides that ship with the binary.
+fn add_documents(archive: &mut Archive, toolbox: &Toolbox, target: &str) -> Result<()> {
+    archive.add_file("LICENSE", &toolbox.root().join("LICENSE"))?;
+
+    // README.txt mentions the first guide, which links to the others.
+    for guide in ["teach/class", "teach/homework", "teach/course", "reference/lessons"] {
+        let name = format!("docs/{guide}.md");
+        archive.add_file(&name, &toolbox.root().join(&name))?;
+    }
+
+    archive.add_text(licenses::FILE_NAME, licenses::generate_html(toolbox, &["kvorum"], target)?);
+    archive.add_text("README.txt", readme(target));
+    Ok(())
+}
+
+/// Fills in the README with the command and the notes for `target`'s operating system.
 fn readme(target: &str) -> String {
-    let (command, note) = match target {
-        _ if is_windows(target) => (r".\kvorum", WINDOWS_NOTE.to_owned()),
-        _ if target.contains("apple") => ("./kvorum", format!("{UNIX_NOTE}\n\n{MACOS_NOTE}")),
-        _ => ("./kvorum", UNIX_NOTE.to_owned()),
+    let (command, note) = if is_windows(target) {
+        (r".\kvorum", WINDOWS_NOTE.to_owned())
+    } else if target.contains("apple") {
+        ("./kvorum", format!("{UNIX_NOTE}\n\n{MACOS_NOTE}"))
+    } else {
+        ("./kvorum", UNIX_NOTE.to_owned())
     };
-    let text = README.replace("{version}", VERSION).replace("{target}", target);
+    let text = README_TEMPLATE.replace("{version}", VERSION).replace("{target}", target);
     text.replace("{kvorum}", command).replace("{note}", &note)
 }
 
@@ -178,16 +201,18 @@ fn is_windows(target: &str) -> bool {
     target.contains("windows")
 }
 
-/// Builds the binary for a target, with this page embedded. Returns its folder.
-fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf> {
-    let archive = toolbox.target()?.join("page.zip");
-    fs::write(&archive, page).context("Couldn't write the app archive to embed in the binary.")?;
-    println!("building {PROGRAM} (this can take a long time)");
-    let words = ["build", "--profile", PROFILE, "--locked", "--package", PROGRAM, "--bin", PROGRAM];
-    let mut command = toolbox.cargo(&words)?;
-    command.env(PAGE_ARCHIVE, archive).args(["--target", target]);
+/// Builds the binary for `target` with the app embedded, and returns the folder that it's in.
+fn build_binary(toolbox: &Toolbox, target: &str, app_zip: &[u8]) -> Result<PathBuf> {
+    let zip_path = toolbox.target()?.join("page.zip");
+    fs::write(&zip_path, app_zip)
+        .context("Couldn't write the app archive to embed in the binary.")?;
+
+    println!("building {BINARY} (this can take a long time)");
+    let args = ["build", "--profile", PROFILE, "--locked", "--package", BINARY, "--bin", BINARY];
+    let mut command = toolbox.cargo(&args)?;
+    command.env(APP_ARCHIVE_VARIABLE, zip_path).args(["--target", target]);
     if target.ends_with("msvc") {
-        // Otherwise the binary would need the Visual C++ runtime, which Windows does not come with.
+        // Otherwise the binary would need the Visual C++ runtime, which Windows doesn't include.
         let setting = format!("target.{target}.rustflags=['-Ctarget-feature=+crt-static']");
         command.args(["--config", &setting]);
     }
@@ -195,28 +220,26 @@ fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf>
     Ok(toolbox.target()?.join(target).join(PROFILE))
 }
 
-/// The target triple of this machine. On Linux it is the musl one, which links the C library
-/// statically: a glibc binary would not start on a system with an older glibc.
+/// Returns this machine's target triple. On Linux, it picks musl, which is linked statically,
+/// because a glibc binary wouldn't start on a system with an older glibc.
 fn host_target() -> Result<String> {
-    let text = output(Command::new("rustc").arg("-vV"))?;
-    let host = text.lines().find_map(|line| line.strip_prefix("host: "));
+    let version_info = output(Command::new("rustc").arg("-vV"))?;
+    let host = version_info.lines().find_map(|line| line.strip_prefix("host: "));
     let host = host.context("Couldn't find the host target in the output of `rustc -vV`.")?;
     Ok(host.replace("linux-gnu", "linux-musl"))
 }
 
-/// The time of all files in the archives: `$SOURCE_DATE_EPOCH`, or else that of the commit.
-/// Browsers and hosts use it for caching, so it must differ between releases.
-fn time_of_commit(root: &Path) -> Result<OffsetDateTime> {
-    let given = env::var("SOURCE_DATE_EPOCH").ok();
-    let seconds = given.or_else(|| git(root, &["log", "-1", "--format=%ct"]));
+/// Returns the timestamp for all archived files, which is `$SOURCE_DATE_EPOCH` or the commit's
+/// time. It can't be a constant, because browsers and hosts use it for caching.
+fn release_time(root: &Path) -> Result<OffsetDateTime> {
+    let from_environment = env::var("SOURCE_DATE_EPOCH").ok();
+    let seconds = from_environment.or_else(|| git(root, &["log", "-1", "--format=%ct"]));
     let seconds = seconds.context(
         "Couldn't get the commit's timestamp from Git. Set SOURCE_DATE_EPOCH to a Unix timestamp \
          (seconds since 1970).",
     )?;
-    let time = seconds
-        .trim()
-        .parse()
-        .ok()
-        .and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok());
+
+    let timestamp = seconds.trim().parse::<i64>().ok();
+    let time = timestamp.and_then(|timestamp| OffsetDateTime::from_unix_timestamp(timestamp).ok());
     time.with_context(|| format!("`{seconds}` isn't a valid Unix timestamp (seconds since 1970)."))
 }

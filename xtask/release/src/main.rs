@@ -7,7 +7,7 @@
 
 mod archive;
 mod downloads;
-mod licences;
+mod licenses;
 mod page;
 mod payload;
 mod split;
@@ -22,8 +22,7 @@ use time::OffsetDateTime;
 
 use crate::archive::Archive;
 
-/// 1980: the earliest time that a zip archive can hold. Nobody sees the times of the files embedded
-/// in the binary.
+/// The start of 1980, which is the earliest time that a zip archive can store.
 const ZIP_EPOCH: i64 = 315_532_800;
 
 #[derive(Parser)]
@@ -48,14 +47,15 @@ fn run(command: Command) -> Result<()> {
     match command {
         Command::Release(options) => downloads::run(&root, &options),
         Command::Page(options) => page::run(&root, &options),
-        Command::Zip { folder, into } => zip(&folder, &into),
+        Command::Zip { folder, into } => zip_app(&folder, &into),
         Command::Payload { folder, into } => payload::run(&folder, &into),
     }
 }
 
-fn zip(folder: &Path, into: &Path) -> Result<()> {
+/// Zips the app for embedding in the binary. Nobody sees these files' timestamps, so they're fixed.
+fn zip_app(folder: &Path, into: &Path) -> Result<()> {
     let mut archive = Archive::default();
     archive.add_folder("", folder)?;
-    let packed = archive.zip(OffsetDateTime::from_unix_timestamp(ZIP_EPOCH)?)?;
-    fs::write(into, packed).with_context(|| format!("Couldn't write {}.", into.display()))
+    let zip = archive.to_zip(OffsetDateTime::from_unix_timestamp(ZIP_EPOCH)?)?;
+    fs::write(into, zip).with_context(|| format!("Couldn't write {}.", into.display()))
 }

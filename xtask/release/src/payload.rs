@@ -1,4 +1,4 @@
-//! The size of the release page, as a host sends it.
+//! Measures how much a browser downloads from a host that compresses the app with Brotli.
 
 use std::fs;
 use std::path::Path;
@@ -6,53 +6,70 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-/// The kinds of files that a host must send before the page runs.
-const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
+/// Only code, styles, and markup count toward the size.
+const MEASURED_EXTENSIONS: [&str; 4] = ["wasm", "js", "css", "html"];
 
-/// The name prefixes of the files that load after the first cards.
-const LATER: [&str; 6] =
+/// The name prefixes of the files that aren't part of the initial download.
+const DEFERRED_PREFIXES: [&str; 6] =
     ["code-", "kvorum-later", "later", "searcher", "service-worker", "licences"];
 
-/// Measures the page in `dist`, and puts each file with its compressed copy into another folder.
-pub(crate) fn run(dist: &Path, into: &Path) -> Result<()> {
-    let (mut first, mut all) = (0, 0);
-    if into.exists() {
-        fs::remove_dir_all(into)?;
+/// Replaces `destination` with a copy of `dist` that also has compressed versions of the files, and
+/// prints the compressed size of the initial download and of the whole app.
+pub(crate) fn run(dist: &Path, destination: &Path) -> Result<()> {
+    if destination.exists() {
+        fs::remove_dir_all(destination)?;
     }
-    fs::create_dir_all(into).with_context(|| format!("Couldn't create {}.", into.display()))?;
+    fs::create_dir_all(destination)
+        .with_context(|| format!("Couldn't create {}.", destination.display()))?;
+
+    let mut initial_bytes = 0;
+    let mut total_bytes = 0;
     for entry in fs::read_dir(dist).context("Couldn't read dist/.")? {
         let entry = entry?;
-        let file = entry.path();
+        let path = entry.path();
         let name = entry.file_name().to_string_lossy().into_owned();
-        fs::copy(&file, into.join(&name))?;
-        let kind = file.extension().unwrap_or_default().to_string_lossy().into_owned();
-        if PAYLOAD.contains(&kind.as_str()) {
-            let content =
-                fs::read(&file).with_context(|| format!("Couldn't read {}.", file.display()))?;
-            let packed = compressed(&content)?;
-            fs::write(into.join(format!("{name}.br")), &packed)?;
-            let size = packed.len();
-            eprintln!(
-                "{size:>8} bytes compressed, {:>8} uncompressed: {}",
-                content.len(),
-                file.display()
-            );
-            all += size;
-            if !LATER.iter().any(|later| name.starts_with(later)) {
-                first += size;
-            }
+        fs::copy(&path, destination.join(&name))?;
+
+        let extension = path.extension().unwrap_or_default().to_string_lossy().into_owned();
+        if !MEASURED_EXTENSIONS.contains(&extension.as_str()) {
+            continue;
+        }
+
+        let size = write_compressed(&path, &destination.join(format!("{name}.br")))?;
+        total_bytes += size;
+        if !DEFERRED_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
+            initial_bytes += size;
         }
     }
-    println!("{}", json!({ "payload_first_brotli_bytes": first, "payload_brotli_bytes": all }));
+
+    let sizes =
+        json!({ "payload_first_brotli_bytes": initial_bytes, "payload_brotli_bytes": total_bytes });
+    println!("{sizes}");
     Ok(())
 }
 
-fn compressed(content: &[u8]) -> Result<Vec<u8>> {
+/// Writes a compressed copy of `source`, prints both sizes, and returns the compressed size.
+fn write_compressed(source: &Path, destination: &Path) -> Result<usize> {
+    let content =
+        fs::read(source).with_context(|| format!("Couldn't read {}.", source.display()))?;
+    let compressed = compress(&content)?;
+    fs::write(destination, &compressed)?;
+
+    let size = compressed.len();
+    eprintln!(
+        "{size:>8} bytes compressed, {:>8} uncompressed: {}",
+        content.len(),
+        source.display()
+    );
+    Ok(size)
+}
+
+fn compress(content: &[u8]) -> Result<Vec<u8>> {
     let options = brotli::enc::BrotliEncoderParams { quality: 9, lgwin: 22, ..Default::default() };
-    let mut packed = Vec::new();
-    brotli::BrotliCompress(&mut &content[..], &mut packed, &options)
+    let mut compressed = Vec::new();
+    brotli::BrotliCompress(&mut &content[..], &mut compressed, &options)
         .context("Couldn't compress a file with Brotli.")?;
-    Ok(packed)
+    Ok(compressed)
 }
 
 #[cfg(test)]
@@ -61,7 +78,7 @@ mod tests {
 
     #[test]
     fn repetition_is_compressed() {
-        let size = |content: &[u8]| compressed(content).unwrap().len();
+        let size = |content: &[u8]| compress(content).unwrap().len();
         let once = size(b"a quorum is more than half");
         let many = size(&b"a quorum is more than half".repeat(100));
         assert!(once > 0 && many < 2 * once, "{once} {many}");

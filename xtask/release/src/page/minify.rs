@@ -1,4 +1,4 @@
-//! Minifies the HTML, styles and scripts of a release.
+//! Minifies the HTML, styles, and scripts of a release.
 
 use std::fs;
 use std::path::Path;
@@ -7,43 +7,50 @@ use anyhow::{Context, Result};
 use xtask::app::files::{fingerprint, linked_files, replace_once};
 use xtask::tools::{Toolbox, run as run_command};
 
-/// Minifies the styles and scripts that the page links, and updates the links to their new
-/// fingerprints.
-pub(crate) fn release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
-    texts(page).into_iter().try_fold(without_comments(page), |page, (stem, name, kind)| {
-        let (from, to) = (folder.join(name), folder.join(format!("{stem}.{kind}")));
+/// Minifies `html` and the styles and scripts that it links to, and returns the new HTML.
+pub(crate) fn minify_app(toolbox: &Toolbox, folder: &Path, html: &str) -> Result<String> {
+    let mut minified_html = minify_html(html);
+    for (stem, name, extension) in linked_styles_and_scripts(html) {
+        let input = folder.join(name);
+        let output = folder.join(format!("{stem}.{extension}"));
         let mut command = toolbox.command("esbuild")?;
-        command.args(["--minify", "--log-level=warning"]).arg(&from);
-        run_command(command.arg(format!("--outfile={}", to.display())))?;
-        let small = fs::read(&to)
+        command.args(["--minify", "--log-level=warning"]).arg(&input);
+        run_command(command.arg(format!("--outfile={}", output.display())))?;
+
+        // The contents have changed, so the file needs a new fingerprint.
+        let minified = fs::read(&output)
             .with_context(|| format!("esbuild didn't produce any output for {name}."))?;
-        let new = format!("{stem}-{}.{kind}", fingerprint(&small));
-        fs::remove_file(&from)?;
-        fs::rename(&to, folder.join(&new))?;
-        replace_once(&page, name, &new)
-    })
+        let new_name = format!("{stem}-{}.{extension}", fingerprint(&minified));
+        fs::remove_file(&input)?;
+        fs::rename(&output, folder.join(&new_name))?;
+        minified_html = replace_once(&minified_html, name, &new_name)?;
+    }
+    Ok(minified_html)
 }
 
-/// The page without its comments, and without spaces at the beginnings of lines.
-fn without_comments(page: &str) -> String {
-    let parts = page.split("<!--").enumerate();
-    let texts = parts.map(|(number, part)| match part.split_once("-->") {
-        Some((_, text)) if number > 0 => text,
-        _ => part,
-    });
-    let lines = texts.collect::<String>();
-    let lines = lines.lines().map(str::trim_start).filter(|line| !line.is_empty());
+/// Removes comments, indentation, and blank lines.
+fn minify_html(html: &str) -> String {
+    // Every piece but the first starts inside a comment.
+    let mut pieces = html.split("<!--");
+    let mut uncommented = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        uncommented.push_str(piece.split_once("-->").map_or(piece, |(_comment, rest)| rest));
+    }
+
+    let lines = uncommented.lines().map(str::trim_start).filter(|line| !line.is_empty());
     lines.flat_map(|line| [line, "\n"]).collect()
 }
 
-/// The fingerprinted styles and scripts that the page links, each as stem, file name and extension.
-fn texts(page: &str) -> Vec<(&str, &str, &str)> {
-    let text = |name| {
-        let (stem, rest) = str::split_once(name, '-')?;
-        let (_, kind) = rest.rsplit_once('.')?;
-        matches!(kind, "css" | "js").then_some((stem, name, kind))
-    };
-    linked_files(page).filter_map(text).collect()
+/// Returns the stem, full name, and extension of each linked style sheet or script that's named
+/// `STEM-FINGERPRINT.EXTENSION`.
+fn linked_styles_and_scripts(html: &str) -> Vec<(&str, &str, &str)> {
+    linked_files(html)
+        .filter_map(|name| {
+            let (stem, rest) = name.split_once('-')?;
+            let (_fingerprint, extension) = rest.rsplit_once('.')?;
+            matches!(extension, "css" | "js").then_some((stem, name, extension))
+        })
+        .collect()
 }
 
 #[cfg(test)]
@@ -53,7 +60,7 @@ mod tests {
     #[test]
     fn comments_are_for_those_who_read_the_source() {
         let page = "<p>\n  <!-- One\n  line -->\n  <b>a</b> <!-- two --> c\n\n</p>\n";
-        assert_eq!(without_comments(page), "<p>\n<b>a</b>  c\n</p>\n");
+        assert_eq!(minify_html(page), "<p>\n<b>a</b>  c\n</p>\n");
     }
 
     #[test]
@@ -61,6 +68,6 @@ mod tests {
         let page = r#"<link href="./kvorum-0a.css"><link id="searcher" href="./searcher.js">
             <link href="./kvorum-1b.wasm"><script src="./boot-2c.js" type="module">"#;
         let found = [("kvorum", "kvorum-0a.css", "css"), ("boot", "boot-2c.js", "js")];
-        assert_eq!(texts(page), found);
+        assert_eq!(linked_styles_and_scripts(page), found);
     }
 }

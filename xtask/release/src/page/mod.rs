@@ -1,11 +1,7 @@
-//! Turns a bundled page into a release.
+//! Turns the bundled app into a release build.
 //!
-//! A release gets its content security policy switched on. The policy is in `index.html` under a
-//! name that browsers ignore, because a development server inserts an inline script for reloading,
-//! which the policy would forbid. A release also gets its styles merged, its module split in two,
-//! the engine and the editor for programs (`code`), its first picture, its commit (for
-//! `src/browser/release.rs`), the licenses of its dependencies, and the list of files that a
-//! browser caches for offline use.
+//! `build_release` lists the steps. Each one takes the text of `index.html` and returns a new
+//! version, and some also change the other files in the build folder.
 
 mod minify;
 mod offline;
@@ -20,15 +16,18 @@ use xtask::app::lazy_assets;
 use xtask::app::postprocess::{ACTIVE_CSP, FIRST_PICTURE};
 use xtask::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
 
-use crate::licences::{self, FILE};
+use crate::licenses;
 use crate::split::{self, Minification};
 
+/// The name of the content security policy in `index.html`. Browsers ignore it under this name,
+/// which lets a development server insert the inline script that it uses for reloading.
 const INERT_CSP: &str = r#"name="release-content-security-policy""#;
 
-const PICTURE: &str = r#"property="og:image" content="./"#;
+/// The markup up to the file name of the image for link previews.
+const PREVIEW_IMAGE_PREFIX: &str = r#"property="og:image" content="./"#;
 
-/// The environment variable with the page's public URL, for link previews.
-const ADDRESS: &str = "KVORUM_ADDRESS";
+/// The environment variable that holds the app's public URL, which link previews need.
+const PUBLIC_URL_VARIABLE: &str = "KVORUM_ADDRESS";
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -41,80 +40,97 @@ pub(crate) struct Options {
     no_offline: bool,
 }
 
+/// Turns the build in `options.folder` into a release, in place.
 pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
-    let (folder, file) = (&options.folder, options.folder.join("index.html"));
-    let page = fs::read_to_string(&file).context("The build didn't produce index.html.")?;
-    // An interrupted build must leave no page.
-    fs::remove_file(&file)?;
+    let folder = &options.folder;
+    let index_path = folder.join("index.html");
+    let html = fs::read_to_string(&index_path).context("The build didn't produce index.html.")?;
+    // If the build is interrupted, it must not leave an index.html behind.
+    fs::remove_file(&index_path)?;
+
     let minification = if options.no_minify { Minification::No } else { Minification::Yes };
-    let mut page = release(root, folder, &page, minification)?;
+    let mut html = build_release(root, folder, &html, minification)?;
+    // This comes last, because it records the digests of the finished files.
     if !options.no_offline {
-        page = offline::list_files(folder, &page)?;
+        html = offline::enable_caching(folder, &html)?;
     }
-    fs::write(file, page).context("Couldn't write index.html.")
+    fs::write(index_path, html).context("Couldn't write index.html.")
 }
 
-/// Makes a release of the files that a build has written into a folder, and returns its page.
-fn release(root: &Path, folder: &Path, page: &str, minification: Minification) -> Result<String> {
+/// Prepares the files in `folder` for release, and returns the new text of `index.html`.
+fn build_release(
+    root: &Path,
+    folder: &Path,
+    html: &str,
+    minification: Minification,
+) -> Result<String> {
     let tools = match minification {
         Minification::Yes => vec![wasm_opt(), esbuild()],
         Minification::No => Vec::new(),
     };
     let toolbox = Toolbox::of(root, tools.iter())?;
-    let mut page = replace_once(page, INERT_CSP, ACTIVE_CSP)?;
-    page = split::release(&toolbox, minification, folder, &page)?;
-    page = styles::merge(folder, &page)?;
+
+    let mut html = replace_once(html, INERT_CSP, ACTIVE_CSP)?;
+    html = split::split_app(&toolbox, minification, folder, &html)?;
+    html = styles::merge(folder, &html)?;
     if minification == Minification::Yes {
-        page = minify::release(&toolbox, folder, &page)?;
+        html = minify::minify_app(&toolbox, folder, &html)?;
     }
-    page = lazy_assets::add_to_release(&toolbox, folder, &page)?;
-    page = with_first_picture(root, &page)?;
-    let licences =
-        licences::page(&toolbox, &["page", "kvorum-js-wasm", "kvorum-go-wasm"], WASM_TARGET)?;
-    fs::write(folder.join(FILE), licences).context("Couldn't write the licenses.")?;
-    page = with_release_info(&page, commit(root).as_deref())?;
-    match env::var(ADDRESS) {
-        Ok(address) => with_public_url(&page, &address),
-        Err(_) => Ok(page),
+    html = lazy_assets::add_to_release(&toolbox, folder, &html)?;
+    html = with_startup_picture(root, &html)?;
+
+    let packages = ["page", "kvorum-js-wasm", "kvorum-go-wasm"];
+    let licenses_html = licenses::generate_html(&toolbox, &packages, WASM_TARGET)?;
+    fs::write(folder.join(licenses::FILE_NAME), licenses_html)
+        .context("Couldn't write the licenses.")?;
+
+    html = with_release_info(&html, current_commit(root).as_deref())?;
+    match env::var(PUBLIC_URL_VARIABLE) {
+        Ok(url) => with_public_url(&html, &url),
+        Err(_) => Ok(html),
     }
 }
 
-/// Adds the first state of the cluster, which a browser shows before the module arrives. The page's
-/// own components draw it, and a test keeps the file up to date (`src/tests/markup/picture.rs`), so
-/// a release needs no native build of the page.
-fn with_first_picture(root: &Path, page: &str) -> Result<String> {
-    let picture = fs::read_to_string(root.join("assets/startup/picture.html"));
-    let picture = picture.context("assets/startup/picture.html is missing.")?;
+/// Adds a picture of the initial cluster for the browser to show until the module arrives. A test
+/// keeps the file up to date (`src/tests/markup/picture.rs`), so we needn't build the app natively.
+fn with_startup_picture(root: &Path, html: &str) -> Result<String> {
+    let file = fs::read_to_string(root.join("assets/startup/picture.html"))
+        .context("assets/startup/picture.html is missing.")?;
     // The first line only says that the file is generated.
-    let picture: String = picture.lines().skip(1).collect();
-    replace_once(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
+    let picture: String = file.lines().skip(1).collect();
+    replace_once(html, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
 }
 
-/// Adds the commit and the link to the licenses, which the page's help shows. They are not compiled
-/// in, because the module would then change with every commit.
-fn with_release_info(page: &str, commit: Option<&str>) -> Result<String> {
-    let tag = |commit| format!("<meta name=\"kvorum-commit\" content=\"{commit}\">\n");
-    let commit = commit.map(tag).unwrap_or_default();
-    add_to_head(page, &format!("{commit}<link rel=\"license\" href=\"./{FILE}\">\n"))
+/// Adds the commit and a link to the licenses for the app's help (`src/browser/release.rs`).
+/// They aren't compiled in, because the module would then change with every commit.
+fn with_release_info(html: &str, commit: Option<&str>) -> Result<String> {
+    let commit_tag = match commit {
+        Some(commit) => format!("<meta name=\"kvorum-commit\" content=\"{commit}\">\n"),
+        None => String::new(),
+    };
+    let license_link = format!("<link rel=\"license\" href=\"./{}\">\n", licenses::FILE_NAME);
+    add_to_head(html, &format!("{commit_tag}{license_link}"))
 }
 
-/// Adds the page's public URL, and makes the URL of its preview picture absolute.
-fn with_public_url(page: &str, address: &str) -> Result<String> {
-    let is_plain = !address.contains(|c: char| c.is_whitespace() || "\"<>&".contains(c));
-    let is_address =
-        is_plain && ["https://", "http://"].iter().any(|scheme| address.starts_with(scheme));
+/// Adds the app's public URL for link previews, and makes the URL of the preview image absolute.
+fn with_public_url(html: &str, url: &str) -> Result<String> {
+    // The URL goes into HTML attributes without being escaped.
+    let is_plain = !url.contains(|c: char| c.is_whitespace() || "\"<>&".contains(c));
+    let is_http = url.starts_with("https://") || url.starts_with("http://");
     ensure!(
-        is_address,
-        "{ADDRESS} must be a plain HTTP or HTTPS URL, but it's set to `{address}`."
+        is_plain && is_http,
+        "{PUBLIC_URL_VARIABLE} must be a plain HTTP or HTTPS URL, but it's set to `{url}`."
     );
-    let address = format!("{}/", address.trim_end_matches('/'));
-    let page = replace_once(page, PICTURE, &PICTURE.replace("./", &address))?;
-    add_to_head(&page, &format!("<meta property=\"og:url\" content=\"{address}\">\n"))
+
+    let base_url = format!("{}/", url.trim_end_matches('/'));
+    let html =
+        replace_once(html, PREVIEW_IMAGE_PREFIX, &PREVIEW_IMAGE_PREFIX.replace("./", &base_url))?;
+    add_to_head(&html, &format!("<meta property=\"og:url\" content=\"{base_url}\">\n"))
 }
 
-/// The commit that is built, with a `+` where files differ from it; `None` without git or its
-/// history.
-fn commit(root: &Path) -> Option<String> {
+/// Returns the short commit hash, followed by `+` if there are uncommitted changes, or `None` if
+/// Git or the history isn't available.
+fn current_commit(root: &Path) -> Option<String> {
     git(root, &["describe", "--always", "--abbrev=10", "--exclude=*", "--dirty=+"])
 }
 
@@ -138,7 +154,7 @@ mod tests {
     fn what_is_no_address_is_refused() {
         for address in ["", "example.org", "https://a\"b", "ftp://example.org"] {
             assert!(
-                with_public_url(&format!("{PICTURE}x\"></head>"), address).is_err(),
+                with_public_url(&format!("{PREVIEW_IMAGE_PREFIX}x\"></head>"), address).is_err(),
                 "{address}"
             );
         }

@@ -1,6 +1,5 @@
 //! Tells the service worker (`assets/workers/service-worker.js`) which files to cache for offline
-//! use: all files of a release. Each is listed with its digest, so that the worker never caches
-//! wrong content.
+//! use. Each file is listed with its digest, so that the worker never caches the wrong content.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,46 +9,55 @@ use anyhow::{Context, Result};
 use serde_json::json;
 use xtask::app::files::{add_to_head, digest, fingerprint, replace_once};
 
-const PAGE: &str = "index.html";
-const WORKER: &str = "service-worker.js";
-const SEARCHER: &str = "searcher.js";
-/// The picture for link previews. The page itself never shows it.
-const PICTURE: &str = "kvorum-light.png";
+const INDEX_HTML: &str = "index.html";
+const SERVICE_WORKER: &str = "service-worker.js";
+const SEARCH_WORKER: &str = "searcher.js";
+/// The image for link previews. The app itself never shows it.
+const PREVIEW_IMAGE: &str = "kvorum-light.png";
 
 /// The placeholder in the worker's source that the list replaces.
 const RELEASE_PLACEHOLDER: &str = "const RELEASE = null;";
 
-/// Lists the files of a release in its service worker, and adds the build's id to the page.
-pub(crate) fn list_files(folder: &Path, page: &str) -> Result<String> {
-    let page = with_named_searcher(folder, page)?;
-    let file = folder.join(WORKER);
-    let worker = fs::read_to_string(&file).with_context(|| format!("{WORKER} is missing."))?;
-    let mut files = BTreeMap::new();
+/// Writes the list of files and a build ID into the service worker, and returns `html` with the
+/// same ID added.
+pub(crate) fn enable_caching(folder: &Path, html: &str) -> Result<String> {
+    let html = fingerprint_search_worker(folder, html)?;
+    let worker_path = folder.join(SERVICE_WORKER);
+    let worker = fs::read_to_string(&worker_path)
+        .with_context(|| format!("{SERVICE_WORKER} is missing."))?;
+
+    // The ID covers the HTML, the worker, and the listed files, so it changes if any of them does.
+    let digests = file_digests(folder)?;
+    let build_id = fingerprint(format!("{html}{worker}{digests:?}").as_bytes());
+
+    let release = json!({ "build": build_id, "files": digests });
+    let worker =
+        replace_once(&worker, RELEASE_PLACEHOLDER, &format!("const RELEASE = {release:#};"))?;
+    fs::write(&worker_path, worker)?;
+    add_to_head(&html, &format!("<meta name=\"kvorum-build\" content=\"{build_id}\">\n"))
+}
+
+/// Returns the digest of each file to list, by name. The app never requests files in subfolders.
+fn file_digests(folder: &Path) -> Result<BTreeMap<String, String>> {
+    let mut digests = BTreeMap::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        // The page never requests a folder.
-        let is_needed = ![PAGE, WORKER, PICTURE].contains(&name.as_str());
-        if entry.file_type()?.is_file() && is_needed {
-            files.insert(name, digest(&fs::read(entry.path())?));
+        let is_excluded = [INDEX_HTML, SERVICE_WORKER, PREVIEW_IMAGE].contains(&name.as_str());
+        if entry.file_type()?.is_file() && !is_excluded {
+            digests.insert(name, digest(&fs::read(entry.path())?));
         }
     }
-    // Any change gives a new build id.
-    let build = fingerprint(format!("{page}{worker}{files:?}").as_bytes());
-    let release = json!({ "build": build, "files": files });
-    let worker =
-        replace_once(&worker, RELEASE_PLACEHOLDER, &format!("const RELEASE = {release:#};"))?;
-    fs::write(&file, worker)?;
-    add_to_head(&page, &format!("<meta name=\"kvorum-build\" content=\"{build}\">\n"))
+    Ok(digests)
 }
 
-/// Adds a fingerprint to the search worker's name, as Trunk does for its outputs, so that a page
-/// loads the worker of its own build.
-fn with_named_searcher(folder: &Path, page: &str) -> Result<String> {
-    let content = fs::read(folder.join(SEARCHER)).context("The search worker is missing.")?;
+/// Adds a fingerprint to the search worker's file name, as Trunk does for its own outputs, so that
+/// the app always loads the worker from its own build. Returns `html` with the link updated.
+fn fingerprint_search_worker(folder: &Path, html: &str) -> Result<String> {
+    let content = fs::read(folder.join(SEARCH_WORKER)).context("The search worker is missing.")?;
     let name = format!("searcher-{}.js", fingerprint(&content));
-    fs::rename(folder.join(SEARCHER), folder.join(&name))?;
-    replace_once(page, &format!("href=\"./{SEARCHER}\""), &format!("href=\"./{name}\""))
+    fs::rename(folder.join(SEARCH_WORKER), folder.join(&name))?;
+    replace_once(html, &format!("href=\"./{SEARCH_WORKER}\""), &format!("href=\"./{name}\""))
 }
 
 #[cfg(test)]
@@ -59,22 +67,22 @@ mod tests {
     const TEMPLATE: &str = include_str!("../../../../assets/workers/service-worker.js");
     const HEAD: &str = "<head>\n<link href=\"./searcher.js\">\n</head>";
 
-    /// The page and the worker that `list_files` produces from a folder with these styles.
+    /// The page and the worker that `enable_caching` produces from a folder with these styles.
     fn released(styles: &str) -> (String, String) {
         let temporary = tempfile::tempdir().unwrap();
         let folder = temporary.path();
         fs::create_dir_all(folder.join("folder")).unwrap();
         for (name, text) in [
-            (WORKER, TEMPLATE),
-            (PAGE, HEAD),
+            (SERVICE_WORKER, TEMPLATE),
+            (INDEX_HTML, HEAD),
             ("a.css", styles),
-            (SEARCHER, "search()"),
-            (PICTURE, ""),
+            (SEARCH_WORKER, "search()"),
+            (PREVIEW_IMAGE, ""),
         ] {
             fs::write(folder.join(name), text).unwrap();
         }
-        let page = list_files(folder, HEAD).unwrap();
-        let worker = fs::read_to_string(folder.join(WORKER)).unwrap();
+        let page = enable_caching(folder, HEAD).unwrap();
+        let worker = fs::read_to_string(folder.join(SERVICE_WORKER)).unwrap();
         (page, worker)
     }
 
@@ -107,7 +115,7 @@ mod tests {
     #[test]
     fn the_page_has_what_is_changed() {
         let page = include_str!("../../../../index.html");
-        assert_eq!(page.matches(&format!("href=\"./{SEARCHER}\"")).count(), 1);
+        assert_eq!(page.matches(&format!("href=\"./{SEARCH_WORKER}\"")).count(), 1);
         assert_eq!(page.matches("</head>").count(), 1);
     }
 }

@@ -1,9 +1,9 @@
-//! Merges the style sheets of a release: dozens of files would need as many requests, and would
-//! compress worse separately.
+//! Merges the style sheets of a release, because dozens of separate files would need as many
+//! requests and would compress worse.
 //!
-//! A page whose module is split (`split`) starts with one file that has only the styles of the
-//! first part. The later files contain all styles, so that the rules keep their order, and replace
-//! the first (`src/browser/deferred_styles.rs`).
+//! If the WebAssembly module is split, the app starts with only the styles that the first module
+//! needs. The deferred files then replace those (`src/browser/deferred_styles.rs`). They contain
+//! every style sheet, including the initial ones, so that the rules keep their order.
 
 use std::fs;
 use std::path::Path;
@@ -11,7 +11,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use xtask::app::files::{fingerprint, linked_files};
 
-/// The file stems of the styles that only the second part of the module needs.
+/// The file stems of the style sheets that only the deferred module needs.
 const LATER: &[&str] = &[
     "answers",
     "blackboard",
@@ -62,59 +62,80 @@ const LATER: &[&str] = &[
     "walkthrough",
 ];
 
-/// The maximum size of each later file, before minifying. A browser parses a file in one task,
-/// while the cluster plays.
+/// The maximum size of a deferred file before it's minified. A browser parses each file in a single
+/// task, and the cluster's animation is running by then.
 const MAX_BYTES: usize = 60_000;
 
-/// Gathers the styles that the page links, in the order of their links.
-pub(crate) fn merge(folder: &Path, page: &str) -> Result<String> {
-    let (mut all, mut first, mut rest) = (Vec::<String>::new(), String::new(), String::new());
-    for line in page.split_inclusive('\n') {
-        let Some(name) = linked(line) else {
-            rest.push_str(line);
+/// Marks where the links to the merged files go in the HTML.
+const LINKS_PLACEHOLDER: &str = "@styles@";
+
+/// Replaces the style sheets that `html` links to with merged files, keeping the rules in order.
+/// Returns `html` with the new links in place of the old ones.
+pub(crate) fn merge(folder: &Path, html: &str) -> Result<String> {
+    let mut new_html = String::new();
+    let mut initial_css = String::new();
+    let mut chunks: Vec<String> = Vec::new();
+    for line in html.split_inclusive('\n') {
+        let Some(name) = linked_style_sheet(line) else {
+            new_html.push_str(line);
             continue;
         };
-        let file = folder.join(name);
-        let style = fs::read_to_string(&file).with_context(|| format!("{name} is missing."))?;
-        fs::remove_file(&file)?;
-        if all.is_empty() {
-            rest.push_str("@styles@");
+        if chunks.is_empty() {
+            new_html.push_str(LINKS_PLACEHOLDER);
         }
-        if !name.rsplit_once('-').is_some_and(|(stem, _)| LATER.contains(&stem)) {
-            first.push_str(&style);
+
+        let path = folder.join(name);
+        let css = fs::read_to_string(&path).with_context(|| format!("{name} is missing."))?;
+        fs::remove_file(&path)?;
+
+        let is_deferred = name.rsplit_once('-').is_some_and(|(stem, _)| LATER.contains(&stem));
+        if !is_deferred {
+            initial_css.push_str(&css);
         }
-        match all.last_mut().filter(|part| part.len() + style.len() <= MAX_BYTES) {
-            Some(part) => part.push_str(&style),
-            None => all.push(style),
+        match chunks.last_mut() {
+            Some(chunk) if chunk.len() + css.len() <= MAX_BYTES => chunk.push_str(&css),
+            _ => chunks.push(css),
         }
     }
-    ensure!(!all.is_empty(), "index.html doesn't link to any style sheets.");
-    let write = |stem: &str, styles: &str| -> Result<String> {
-        let name = format!("{stem}-{}.css", fingerprint(styles.as_bytes()));
-        fs::write(folder.join(&name), styles)?;
-        Ok(name)
-    };
-    let links = if page.contains("id=\"kvorum-later\"") {
-        let first = write("kvorum", &first)?;
-        let mut links =
-            format!("<link rel=\"stylesheet\" id=\"kvorum-first-styles\" href=\"./{first}\">\n");
-        for part in &all {
-            let part = write("later", part)?;
-            links += &format!(
-                "<link rel=\"alternate\" class=\"kvorum-styles\" media=\"not all\" \
-                 href=\"./{part}\">\n"
-            );
-        }
-        links
+    ensure!(!chunks.is_empty(), "index.html doesn't link to any style sheets.");
+
+    let is_module_split = html.contains("id=\"kvorum-later\"");
+    let links = if is_module_split {
+        write_split_styles(folder, &initial_css, &chunks)?
     } else {
-        format!("<link rel=\"stylesheet\" href=\"./{}\">\n", write("kvorum", &all.concat())?)
+        let name = write_style_sheet(folder, "kvorum", &chunks.concat())?;
+        format!("<link rel=\"stylesheet\" href=\"./{name}\">\n")
     };
-    Ok(rest.replace("@styles@", &links))
+    Ok(new_html.replace(LINKS_PLACEHOLDER, &links))
 }
 
-/// The file of a style, if a line links one.
-fn linked(line: &str) -> Option<&str> {
-    linked_files(line.split_once("rel=\"stylesheet\"")?.1).next()
+/// Writes the initial style sheet and a deferred file for each chunk, and returns their `<link>`
+/// elements. The deferred links are inactive, so they don't delay startup.
+fn write_split_styles(folder: &Path, initial_css: &str, chunks: &[String]) -> Result<String> {
+    let name = write_style_sheet(folder, "kvorum", initial_css)?;
+    let mut links =
+        format!("<link rel=\"stylesheet\" id=\"kvorum-first-styles\" href=\"./{name}\">\n");
+
+    for chunk in chunks {
+        let name = write_style_sheet(folder, "later", chunk)?;
+        links += &format!(
+            "<link rel=\"alternate\" class=\"kvorum-styles\" media=\"not all\" href=\"./{name}\">\n"
+        );
+    }
+    Ok(links)
+}
+
+/// Writes `css` to `STEM-FINGERPRINT.css`, and returns that file name.
+fn write_style_sheet(folder: &Path, stem: &str, css: &str) -> Result<String> {
+    let name = format!("{stem}-{}.css", fingerprint(css.as_bytes()));
+    fs::write(folder.join(&name), css)?;
+    Ok(name)
+}
+
+/// Returns the file name of the style sheet that a line of HTML links to, if any.
+fn linked_style_sheet(line: &str) -> Option<&str> {
+    let (_, later_attributes) = line.split_once("rel=\"stylesheet\"")?;
+    linked_files(later_attributes).next()
 }
 
 #[cfg(test)]

@@ -1,16 +1,31 @@
-//! Splits the WebAssembly module of a release in two: the code that draws the first cards, and the
-//! rest, which the page loads when it is idle or on demand (`src/browser/deferred.rs`).
+//! Splits the app's WebAssembly module in two, so that the app starts sooner.
 //!
-//! The second part consists of Rust modules that run only at the user's request, plus everything
-//! that only they refer to. The reference graph comes from the linker (`graph.rs`), so data can
-//! move, too. If the first part calls a function that is not loaded yet, a stub loads the rest
-//! synchronously. That is correct but blocks the page, so the page avoids it
-//! (`src/browser/deferred.rs`).
+//! Most of the code runs only when the user asks for a feature. That code moves to the *deferred
+//! module*, which the app loads when it's idle or needs it (`src/browser/deferred.rs`). The rest is
+//! the *first module*. Development builds aren't split.
 //!
-//! `later.txt` lists the names of the functions that load later. The compiler merges a function
-//! that has only one caller into its caller, and then it can't load later: `#[inline(never)]`
-//! prevents that for the functions in the list. `cargo xtask build` fails on a line that matches no
-//! function. A development page is not cut.
+//! # The algorithm
+//!
+//! Suppose that `main` calls `draw` and `search`, and that `search` calls `draw` and `rank`.
+//!
+//! 1. `later.txt` lists the entry points of the features to defer, in this case `search`.
+//! 2. `graph.rs` uses the linker's relocations to find out which functions and constants refer to
+//!    which others.
+//! 3. `cut::plan` walks that graph from the roots, such as `main`, without entering a listed
+//!    function. Everything that it misses is deferred: `search`, `rank`, and the constants that
+//!    only they use.
+//! 4. `cut::cut` writes both modules. The deferred one imports `draw`, and `main` now calls
+//!    `search` through the function table. Until the deferred module fills that slot, it holds a
+//!    stub that loads the module synchronously. Listing too much therefore freezes the app for a
+//!    moment, but doesn't break it.
+//! 5. `imports.rs` shortens the first module's import names, and wasm-opt optimizes both modules.
+//!
+//! The graph comes from the linker's output, but the module that gets split is wasm-bindgen's
+//! rewrite of it. Function indices differ between the two, so functions are matched by name.
+//!
+//! The compiler inlines a function that has only one caller, which leaves nothing to defer. Listed
+//! functions prevent that with `#[inline(never)]`, and `cargo xtask build` rejects a line of
+//! `later.txt` that matches no function.
 
 mod cut;
 mod graph;
@@ -28,81 +43,83 @@ use xtask::tools::{Toolbox, WASM_TARGET, run as run_command, rust, wasm_opt};
 use crate::split::graph::Graph;
 use crate::split::module::ParsedModule;
 
-/// The name prefixes of the functions that load later.
-const LATER: &str = include_str!("later.txt");
+const LATER_TXT: &str = include_str!("later.txt");
 
-/// The function that loads the second part synchronously.
+/// The function that loads the deferred module synchronously.
 const LOADER: &str = "page::browser::deferred::load_now";
 
-/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need
-/// Node.js.
+/// Whether to optimize and minify a release. That requires Binaryen and esbuild, and thus Node.js.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Minification {
     Yes,
     No,
 }
 
-/// Splits the module in a build's folder, and links the second part in the page. A module that was
-/// linked without relocations stays whole, and so does one that can't be split.
-pub(crate) fn release(
+/// Replaces the module in `folder` with the first and deferred modules, and returns `html` with
+/// links to both. The module stays whole if it has no relocations or can't be split.
+pub(crate) fn split_app(
     toolbox: &Toolbox,
     minification: Minification,
     folder: &Path,
-    page: &str,
+    html: &str,
 ) -> Result<String> {
-    let name = linked_file(page, "kvorum-wasm")?;
-    let whole =
-        fs::read(folder.join(name)).context("Couldn't read the app's WebAssembly module.")?;
-    fs::remove_file(folder.join(name))?;
-    let linked = toolbox.target()?.join(WASM_TARGET).join("web/page.wasm");
-    let linked = fs::read(linked).context("Couldn't read the linker's output, page.wasm.")?;
-    let file = folder.join(linked_file(page, "kvorum-js")?);
-    let Some(SplitPage { parts, script, unmatched }) =
-        split(&whole, &linked, &fs::read_to_string(&file)?)
-    else {
-        let whole = write_module(toolbox, minification, folder, "kvorum", &whole)?;
-        return Ok(page.replace(name, &whole));
+    let original_name = linked_file(html, "kvorum-wasm")?;
+    let original_path = folder.join(original_name);
+    let original =
+        fs::read(&original_path).context("Couldn't read the app's WebAssembly module.")?;
+    fs::remove_file(&original_path)?;
+
+    let linker_output = fs::read(toolbox.target()?.join(WASM_TARGET).join("web/page.wasm"))
+        .context("Couldn't read the linker's output, page.wasm.")?;
+    let glue_path = folder.join(linked_file(html, "kvorum-js")?);
+    let glue = fs::read_to_string(&glue_path)?;
+
+    let write = |stem: &str, wasm: &[u8]| write_module(toolbox, minification, folder, stem, wasm);
+    let Some(app) = split_or_warn(&original, &linker_output, &glue) else {
+        return Ok(html.replace(original_name, &write("kvorum", &original)?));
     };
-    // Another compiler may inline other functions. That must stop no build, least of all that of
-    // `cargo install`.
-    report_unmatched(&unmatched, minification == Minification::Yes && rust::is_pinned())?;
-    fs::write(file, script)?;
-    let (first, later) = thread::scope(|scope| {
-        let later = scope
-            .spawn(|| write_module(toolbox, minification, folder, "kvorum-later", &parts.later));
-        let first = write_module(toolbox, minification, folder, "kvorum", &parts.first);
-        (first, later.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked."))))
+
+    // Other compiler versions may inline other functions, and that must not break a build,
+    // especially under `cargo install`.
+    let is_error = minification == Minification::Yes && rust::is_pinned();
+    report_unmatched(&app.unmatched_lines, is_error)?;
+    fs::write(glue_path, &app.glue)?;
+
+    let (first_name, deferred_name) = thread::scope(|scope| {
+        let deferred = scope.spawn(|| write("kvorum-later", &app.modules.deferred));
+        let first_name = write("kvorum", &app.modules.first);
+        (first_name, deferred.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked."))))
     });
-    let (first, later) = (first?, later?);
-    let link = format!(
-        "<link rel=\"alternate\" type=\"application/wasm\" id=\"kvorum-later\" \
-         href=\"./{later}\">\n"
+    let html = html.replace(original_name, &first_name?);
+    let deferred_link = format!(
+        "<link rel=\"alternate\" type=\"application/wasm\" id=\"kvorum-later\" href=\"./{}\">\n",
+        deferred_name?
     );
-    add_to_head(&page.replace(name, &first), &link)
+    add_to_head(&html, &deferred_link)
 }
 
-/// The file that a link of the page names.
-fn linked_file<'p>(page: &'p str, id: &str) -> Result<&'p str> {
-    let link = page.split("<link ").find(|link| link.contains(&format!("id=\"{id}\"")));
+/// Returns the name of the file that the `<link>` element with this ID points to.
+fn linked_file<'h>(html: &'h str, id: &str) -> Result<&'h str> {
+    let link = html.split("<link ").find(|link| link.contains(&format!("id=\"{id}\"")));
     link.and_then(|link| linked_files(link).next())
         .context("A required <link> element is missing from index.html.")
 }
 
-struct SplitPage {
-    parts: cut::Parts,
-    /// The script that loads the first part.
-    script: String,
+struct SplitApp {
+    modules: cut::Modules,
+    /// The JavaScript from wasm-bindgen, updated for the first module's shortened import names.
+    glue: String,
     /// The lines of `later.txt` that match no function.
-    unmatched: Vec<String>,
+    unmatched_lines: Vec<String>,
 }
 
-/// A newer compiler may write a module that this code can't read, and that must not keep anybody
-/// from building the page.
-fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<SplitPage> {
-    let attempt = || try_split(whole, linked, script);
-    // The readers index by the numbers in the module.
-    let result =
-        panic::catch_unwind(attempt).unwrap_or_else(|_| Err(anyhow!("the splitter panicked")));
+/// Like [`try_split`], but turns any failure into a warning. A newer compiler may produce a module
+/// that we can't read, and that must not keep anyone from building the app.
+fn split_or_warn(original: &[u8], linker_output: &[u8], glue: &str) -> Option<SplitApp> {
+    // The splitter trusts the indices in the module, so an unexpected one causes a panic.
+    let result = panic::catch_unwind(|| try_split(original, linker_output, glue))
+        .unwrap_or_else(|_| Err(anyhow!("the splitter panicked")));
+
     result.unwrap_or_else(|error| {
         println!(
             "warning: The app will start a little more slowly because the WebAssembly module from \
@@ -112,81 +129,103 @@ fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<SplitPage> {
     })
 }
 
-fn try_split(whole: &[u8], linked: &[u8], script: &str) -> Result<Option<SplitPage>> {
-    let Some(graph) = Graph::read(linked)? else { return Ok(None) };
-    let demangled: BTreeMap<&str, String> =
-        graph.names().map(|name| (name, format!("{:#}", rustc_demangle::demangle(name)))).collect();
-    let list = LaterList::read(LATER);
-    let unmatched = list.unmatched(&Vec::from_iter(demangled.values().map(String::as_str)));
-    let is_later = |name: &str| demangled.get(name).is_some_and(|name| list.is_later(name));
-    let loads = demangled.iter().find(|(_, demangled)| *demangled == LOADER);
-    let loads = *loads.with_context(|| format!("Couldn't find {LOADER} in the module."))?.0;
-    let module = ParsedModule::read(whole)?;
-    let parts = cut::cut(&module, &cut::plan(&module, &graph, is_later, loads)?)?;
-    let (first, script) = imports::numbered(&parts.first, script)?;
-    Ok(Some(SplitPage { parts: cut::Parts { first, ..parts }, script, unmatched }))
+/// Splits `original`, the module that wasm-bindgen made from `linker_output`, according to
+/// `later.txt`. Returns `None` if the linker didn't keep its relocations.
+fn try_split(original: &[u8], linker_output: &[u8], glue: &str) -> Result<Option<SplitApp>> {
+    let Some(graph) = Graph::read(linker_output)? else { return Ok(None) };
+
+    // The module has mangled names, whereas `later.txt` and `LOADER` use Rust paths.
+    let paths_by_name: BTreeMap<&str, String> = graph
+        .function_names()
+        .map(|name| (name, format!("{:#}", rustc_demangle::demangle(name))))
+        .collect();
+    let (&loader, _) = paths_by_name
+        .iter()
+        .find(|(_, path)| *path == LOADER)
+        .with_context(|| format!("Couldn't find {LOADER} in the module."))?;
+
+    let list = LaterList::parse(LATER_TXT);
+    let paths: Vec<&str> = paths_by_name.values().map(String::as_str).collect();
+    let unmatched_lines = list.unmatched_lines(&paths);
+    let is_listed = |name: &str| paths_by_name.get(name).is_some_and(|path| list.defers(path));
+
+    let original = ParsedModule::read(original)?;
+    let plan = cut::plan(&original, &graph, is_listed, loader)?;
+    let modules = cut::cut(&original, &plan)?;
+    let (first, glue) = imports::shorten_names(&modules.first, glue)?;
+    Ok(Some(SplitApp { modules: cut::Modules { first, ..modules }, glue, unmatched_lines }))
 }
 
-/// Refuses lines of `later.txt` that match no function, or only warns of them.
+/// Reports any lines of `later.txt` that match no function, as an error or as a warning.
 fn report_unmatched(lines: &[String], is_error: bool) -> Result<()> {
-    if !lines.is_empty() {
-        let message = format!(
-            "The following lines in xtask/release/src/split/later.txt don't match any function. \
-             Fix or delete them, or mark the functions `#[inline(never)]`:\n  {}",
-            lines.join("\n  ")
-        );
-        ensure!(!is_error, message);
-        println!("warning: {message}");
+    if lines.is_empty() {
+        return Ok(());
     }
+
+    let message = format!(
+        "The following lines in xtask/release/src/split/later.txt don't match any function. \
+         Fix or delete them, or mark the functions `#[inline(never)]`:\n  {}",
+        lines.join("\n  ")
+    );
+    ensure!(!is_error, message);
+    println!("warning: {message}");
     Ok(())
 }
 
-/// The name prefixes of the functions that load later, and the exceptions that stay.
+/// The lines of `later.txt`, each of which is a prefix of function paths.
 struct LaterList<'a> {
-    later: Vec<&'a str>,
-    stays: Vec<&'a str>,
+    deferred: Vec<&'a str>,
+    /// The lines that start with `!`, which keep their matches in the first module.
+    exceptions: Vec<&'a str>,
 }
 
 impl<'a> LaterList<'a> {
-    fn read(text: &'a str) -> Self {
-        let lines = text.lines().filter(|line| !line.starts_with('#') && !line.is_empty());
-        let (stays, later): (Vec<_>, Vec<_>) = lines.partition(|line| line.starts_with('!'));
-        Self { later, stays: stays.into_iter().map(|line| &line[1..]).collect() }
+    fn parse(text: &'a str) -> Self {
+        let mut list = Self { deferred: Vec::new(), exceptions: Vec::new() };
+        for line in text.lines().filter(|line| !line.starts_with('#') && !line.is_empty()) {
+            match line.strip_prefix('!') {
+                Some(prefix) => list.exceptions.push(prefix),
+                None => list.deferred.push(line),
+            }
+        }
+        list
     }
 
-    /// The lines that match none of these functions.
-    fn unmatched(&self, names: &[&str]) -> Vec<String> {
-        let is_unmatched =
-            |prefix: &&&str| !names.iter().any(|name| from_module_path(name).starts_with(**prefix));
-        let stays = self.stays.iter().filter(is_unmatched).map(|prefix| format!("!{prefix}"));
-        self.later.iter().filter(is_unmatched).map(ToString::to_string).chain(stays).collect()
+    /// Returns the lines that match none of the function `paths`, as they're written in the file.
+    fn unmatched_lines(&self, paths: &[&str]) -> Vec<String> {
+        let is_unmatched = |prefix: &&str| !paths.iter().any(|path| matches_prefix(path, prefix));
+        let deferred = self.deferred.iter().copied().filter(is_unmatched);
+        let exceptions = self.exceptions.iter().copied().filter(is_unmatched);
+        deferred.map(str::to_owned).chain(exceptions.map(|prefix| format!("!{prefix}"))).collect()
     }
 
-    fn is_later(&self, name: &str) -> bool {
-        // The linker merges identical functions, which derived impls and slice copies often are.
-        // Such a function loads later only if the list names its trait.
-        let is_derived = name.contains(" as core::") && !name.contains(" as core::fmt");
-        let may_be_shared = is_derived || name.contains(" as <[_]>::");
-        let begins = |with: &&str| from_module_path(name).starts_with(with);
-        let is_listed = |with: &&str| begins(with) && (!may_be_shared || with.contains(" as "));
+    /// Whether the list asks to defer the function at `path`.
+    fn defers(&self, path: &str) -> bool {
+        // The linker merges identical functions, which derived impls and slice copies often are, so
+        // other types may depend on this one. Only a line that names the trait can defer it.
+        let may_be_derived = path.contains(" as core::") && !path.contains(" as core::fmt");
+        let may_be_merged = may_be_derived || path.contains(" as <[_]>::");
+        let can_defer = |prefix: &&str| !may_be_merged || prefix.contains(" as ");
 
         // The most specific line wins, so that an exception can have exceptions of its own.
-        let longest_later = self.later.iter().copied().filter(is_listed).map(str::len).max();
-        let longest_stay = self.stays.iter().copied().filter(begins).map(str::len).max();
-        longest_later > longest_stay
+        let is_match = |prefix: &&str| matches_prefix(path, prefix);
+        let deferring = self.deferred.iter().copied().filter(is_match).filter(can_defer);
+        let exceptions = self.exceptions.iter().copied().filter(is_match);
+        deferring.map(str::len).max() > exceptions.map(str::len).max()
     }
 }
 
-/// A function's name, stripped to begin with its module path, also for methods and Yew's component
-/// wrappers.
-fn from_module_path(name: &str) -> &str {
-    let name = name.trim_start_matches('<');
-    name.strip_prefix("yew::virtual_dom::vcomp::PropsWrapper<").unwrap_or(name)
+/// Whether a function's path starts with `prefix`. This skips the `<` before a method's type and
+/// Yew's wrapper around a component, so that a module's prefix matches those functions too.
+fn matches_prefix(path: &str, prefix: &str) -> bool {
+    let path = path.trim_start_matches('<');
+    let path = path.strip_prefix("yew::virtual_dom::vcomp::PropsWrapper<").unwrap_or(path);
+    path.starts_with(prefix)
 }
 
 /// The WebAssembly features of `wasm32-unknown-unknown`. wasm-opt needs them as flags, because a
-/// split module does not declare them.
-const FEATURES: [&str; 7] = [
+/// split module doesn't declare them.
+const FEATURE_FLAGS: [&str; 7] = [
     "--enable-bulk-memory",
     "--enable-bulk-memory-opt",
     "--enable-multivalue",
@@ -196,65 +235,70 @@ const FEATURES: [&str; 7] = [
     "--enable-sign-ext",
 ];
 
-/// The lowest addresses are the far end of the stack, so constants can become offsets. A long
-/// function compresses worse inside its only caller, and a browser would compile both at once.
-const OPTIMIZATIONS: [&str; 3] =
-    ["-O3", "--low-memory-unused", "--one-caller-inline-max-function-size=20"];
+const OPTIMIZATION_FLAGS: [&str; 3] = [
+    "-O3",
+    // The lowest addresses are the far end of the stack, so constants can become offsets.
+    "--low-memory-unused",
+    // A long function compresses worse inside its caller, and a browser would compile both at once.
+    "--one-caller-inline-max-function-size=20",
+];
 
-/// Writes a module, and returns the name of its file.
+/// Writes a module to `STEM-FINGERPRINT.wasm`, optimized if requested, and returns that file name.
 fn write_module(
     toolbox: &Toolbox,
     minification: Minification,
     folder: &Path,
-    name: &str,
-    program: &[u8],
+    stem: &str,
+    wasm: &[u8],
 ) -> Result<String> {
-    let program = match minification {
-        Minification::Yes => optimized(toolbox, name, program)?,
-        Minification::No => program.to_owned(),
+    let wasm = match minification {
+        Minification::Yes => optimize(toolbox, stem, wasm)?,
+        Minification::No => wasm.to_owned(),
     };
-    let name = format!("{name}-{}.wasm", fingerprint(&program));
-    println!("{:>5} kB {name}", program.len() / 1_000);
-    fs::write(folder.join(&name), program)?;
+
+    let name = format!("{stem}-{}.wasm", fingerprint(&wasm));
+    println!("{:>5} kB {name}", wasm.len() / 1_000);
+    fs::write(folder.join(&name), wasm)?;
     Ok(name)
 }
 
-/// Optimizes a module with wasm-opt, or takes the result from the cache.
-fn optimized(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
+/// Optimizes a module with wasm-opt. The result is cached, because this takes a minute of CPU time,
+/// and changing a style or serving the app builds the same module again.
+fn optimize(toolbox: &Toolbox, stem: &str, wasm: &[u8]) -> Result<Vec<u8>> {
     let cache = toolbox.intermediate()?.join("small");
     fs::create_dir_all(&cache)?;
-    let file = cache.join(format!("{}-{}.wasm", fingerprint(program), wasm_opt().version));
-    if !file.exists() {
-        optimize(toolbox, &cache, name, program, &file)?;
+    let cached = cache.join(format!("{}-{}.wasm", fingerprint(wasm), wasm_opt().version));
+    if cached.exists() {
+        return Ok(fs::read(&cached)?);
     }
-    Ok(fs::read(&file)?)
+
+    evict_old_modules(&cache)?;
+    let input = cache.join(format!("{stem}-{}.large", process::id()));
+    let output = cache.join(format!("{stem}-{}.small", process::id()));
+    fs::write(&input, wasm)?;
+
+    // wasm-opt uses every core, which could disturb tests that are running real processes.
+    let mut command = toolbox.in_background().command("wasm-opt")?;
+    command.args(FEATURE_FLAGS).args(OPTIMIZATION_FLAGS).arg("-o").args([&output, &input]);
+    run_command(&mut command)?;
+
+    fs::remove_file(&input)?;
+    fs::rename(&output, &cached)?;
+    Ok(fs::read(&cached)?)
 }
 
-/// Runs wasm-opt into the cache folder. It takes a minute of one core, and changing a style or
-/// serving the page builds the same module again.
-fn optimize(
-    toolbox: &Toolbox,
-    cache: &Path,
-    name: &str,
-    program: &[u8],
-    into: &Path,
-) -> Result<()> {
-    /// Each build adds two files.
+/// Deletes the oldest files in the cache to make room for this build's modules.
+fn evict_old_modules(cache: &Path) -> Result<()> {
     const MAX_CACHED_FILES: usize = 8;
+    const FILES_PER_BUILD: usize = 2;
+
     let mut files = fs::read_dir(cache)?.collect::<io::Result<Vec<_>>>()?;
     files.sort_by_cached_key(|file| file.metadata().and_then(|metadata| metadata.modified()).ok());
-    for old in files.iter().rev().skip(MAX_CACHED_FILES - 2) {
+    for old in files.iter().rev().skip(MAX_CACHED_FILES - FILES_PER_BUILD) {
         // Another build may have deleted it already.
         let _ = fs::remove_file(old.path());
     }
-    let [from, to] =
-        ["large", "small"].map(|end| cache.join(format!("{name}-{}.{end}", process::id())));
-    fs::write(&from, program)?;
-    // wasm-opt uses all cores, and tests with real processes may be running.
-    let mut command = toolbox.in_background().command("wasm-opt")?;
-    run_command(command.args(FEATURES).args(OPTIMIZATIONS).arg("-o").args([&to, &from]))?;
-    fs::remove_file(&from)?;
-    Ok(fs::rename(&to, into)?)
+    Ok(())
 }
 
 #[cfg(test)]
@@ -263,12 +307,12 @@ mod tests {
 
     #[test]
     fn what_is_named_comes_later_but_not_what_others_may_share() {
-        let list = LaterList::read("# words\n\na::b::\na::T>::far\n!a::b::near\n");
+        let list = LaterList::parse("# words\n\na::b::\na::T>::far\n!a::b::near\n");
         for name in ["a::b::c::far", "<a::b::T>::far", "<a::b::T as core::fmt::Display>::fmt"] {
-            assert!(list.is_later(name), "{name}");
+            assert!(list.defers(name), "{name}");
         }
-        assert!(list.is_later("<a::T>::far::{closure#0}"));
-        assert!(list.is_later("<yew::virtual_dom::vcomp::PropsWrapper<a::b::T> as M>::mount"));
+        assert!(list.defers("<a::T>::far::{closure#0}"));
+        assert!(list.defers("<yew::virtual_dom::vcomp::PropsWrapper<a::b::T> as M>::mount"));
         for name in [
             "a::c",
             "a::b::near",
@@ -276,22 +320,22 @@ mod tests {
             "<a::b::T as <[_]>::to_vec_in::ConvertVec>::to_vec",
             "core::f::<a::b::T>",
         ] {
-            assert!(!list.is_later(name), "{name}");
+            assert!(!list.defers(name), "{name}");
         }
     }
 
     #[test]
     fn an_exception_can_have_exceptions() {
-        let list = LaterList::read("a::\n!a::state::\na::state::update\n");
-        assert!(list.is_later("a::menu::view"));
-        assert!(!list.is_later("a::state::is_open"));
-        assert!(list.is_later("a::state::update"));
+        let list = LaterList::parse("a::\n!a::state::\na::state::update\n");
+        assert!(list.defers("a::menu::view"));
+        assert!(!list.defers("a::state::is_open"));
+        assert!(list.defers("a::state::update"));
     }
 
     #[test]
     fn a_line_or_an_exception_that_matches_nothing_is_an_error() {
-        let list = LaterList::read("a::T>::\n!a::T>::near\n!a::T>::renamed\ngone::\n");
-        let lines = list.unmatched(&["<a::T>::far", "<a::T>::near"]);
+        let list = LaterList::parse("a::T>::\n!a::T>::near\n!a::T>::renamed\ngone::\n");
+        let lines = list.unmatched_lines(&["<a::T>::far", "<a::T>::near"]);
         let error = report_unmatched(&lines, true).unwrap_err().to_string();
         assert!(error.ends_with(":\n  gone::\n  !a::T>::renamed"), "{error}");
         report_unmatched(&lines, false).unwrap();
@@ -302,7 +346,7 @@ mod tests {
     fn a_module_that_cannot_be_read_stays_whole() {
         let later_version = b"\0asm\x02\0\0\0";
         assert!(try_split(later_version, later_version, "").is_err());
-        assert!(split(later_version, later_version, "").is_none());
+        assert!(split_or_warn(later_version, later_version, "").is_none());
     }
 
     #[test]

@@ -63,17 +63,17 @@ fn program() -> Vec<u8> {
 #[test]
 fn a_function_goes_with_its_data_and_is_called_through_the_table() {
     let plan = Plan {
-        later: ["far"].into(),
-        border: ["far"].into(),
-        data: std::iter::once(100..103).collect(),
-        loads: "load",
+        deferred_functions: ["far"].into(),
+        entry_points: ["far"].into(),
+        deferred_data: std::iter::once(100..103).collect(),
+        loader: "load",
     };
     let parts = cut(&ParsedModule::read(&program()).unwrap(), &plan).unwrap();
-    let (first, later) = (ParsedModule::read(&parts.first).unwrap(), parts.later);
+    let (first, later) = (ParsedModule::read(&parts.first).unwrap(), parts.deferred);
     // Three functions stay, plus a stub that calls through the table and a stub that loads the
     // second part.
     assert_eq!((first.bodies.len(), first.tables[0].initial), (5, 2));
-    assert_eq!(first.table().unwrap(), [(1, 4)].into());
+    assert_eq!(first.function_table().unwrap(), [(1, 4)].into());
     assert_eq!(first.data, [(100, &b"\0\0\0near"[..])]);
     let names: Vec<_> = first.exports.iter().map(|export| export.name).collect();
     assert_eq!(names, ["main", "0", "$0", "#0", "@0"]);
@@ -97,6 +97,11 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
 
 #[test]
 fn a_program_without_the_function_that_loads_is_refused() {
-    let plan = Plan { later: [].into(), border: [].into(), data: Vec::new(), loads: "gone" };
+    let plan = Plan {
+        deferred_functions: [].into(),
+        entry_points: [].into(),
+        deferred_data: Vec::new(),
+        loader: "gone",
+    };
     assert!(cut(&ParsedModule::read(&program()).unwrap(), &plan).is_err());
 }
