@@ -13,35 +13,41 @@ use serde::de::DeserializeOwned;
 
 const MAX_MESSAGE_BYTES: usize = 1_000_000;
 
-/// Decodes a message, if the bytes hold one, and checks its round trip.
-fn read_again<T: Message + DeserializeOwned + PartialEq + Debug>(bytes: &[u8]) -> Option<T> {
+/// Decodes a message if the bytes contain one, and asserts that it survives a round trip.
+fn decode_and_check<T: Message + DeserializeOwned + PartialEq + Debug>(bytes: &[u8]) -> Option<T> {
     let message = read::<T>(bytes, MAX_MESSAGE_BYTES).ok()?;
     assert_eq!(read(&write(&message), MAX_MESSAGE_BYTES).as_ref(), Ok(&message));
     Some(message)
 }
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    if let Some(FromPage::Shows(news)) = read_again(bytes) {
-        // Neither the hub nor a follower may panic on a malformed run.
-        let mut kept: Archive = Playground::new(3, 1).archive();
-        let _ = news.note_in(&mut kept);
-        let _ = news.for_mirror(&Playground::new(3, 1));
+    if let Some(FromPage::Shows(update)) = decode_and_check(bytes) {
+        // Neither the server nor a follower may panic on a malformed run.
+        let mut archive: Archive = Playground::new(3, 1).archive();
+        let _ = update.note_in(&mut archive);
+        let _ = update.for_mirror(&Playground::new(3, 1));
     }
-    if let Some(FromHub::Ask { request, .. }) = read_again(bytes) {
-        // Any request is either parsed or refused.
+
+    if let Some(FromHub::Ask { request, .. }) = decode_and_check(bytes) {
+        // Any request is either parsed or rejected.
         let _ = kvorum_script::Curl::from_request(&request.path, &request.parameters);
     }
-    if let Some(FromParticipant::Request(line)) = read_again(bytes)
+
+    if let Some(FromParticipant::Request(line)) = decode_and_check(bytes)
         && let Ok(request) = ClientRequest::parse(&line)
         // Escapes can make a long line too long.
         && line.len() < 1_000
     {
         assert_eq!(ClientRequest::parse(&request.to_string()).as_ref(), Ok(&request));
     }
-    read_again::<ToParticipant>(bytes);
+
+    decode_and_check::<ToParticipant>(bytes);
+
     if let Some(messages) = split(bytes) {
-        let mut again = Vec::new();
-        messages.iter().for_each(|message| add(&mut again, message));
-        assert_eq!(again, bytes);
+        let mut rejoined = Vec::new();
+        for message in &messages {
+            add(&mut rejoined, message);
+        }
+        assert_eq!(rejoined, bytes);
     }
 });

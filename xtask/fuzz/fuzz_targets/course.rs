@@ -6,20 +6,21 @@ use kvorum_course::{Answer, Assignment, CourseFile, Part, Progress};
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let _ = CourseFile::parse(text);
-    let _ = (Assignment::parse(text), Answer::parse(text));
-    let _ = (
-        kvorum_hub_protocol::PreparedQuestion::read_all(text),
-        kvorum_course::Tallies::parse(text),
-    );
+    let _ = Assignment::parse(text);
+    let _ = Answer::parse(text);
+    let _ = kvorum_hub_protocol::PreparedQuestion::read_all(text);
+    let _ = kvorum_course::Tallies::parse(text);
+
     if let Some(progress) = Progress::parse(text) {
         assert_eq!(Progress::parse(&progress.to_text()), Some(progress));
     }
+
     let assignment = Assignment {
         title: text.chars().take(100).collect(),
         parts: vec![Part::Own(text.to_string())],
         ..Assignment::default()
     };
-    if let Ok(read) = Assignment::parse(&assignment.to_fragment()) {
-        assert_eq!(read, assignment);
+    if let Ok(parsed) = Assignment::parse(&assignment.to_fragment()) {
+        assert_eq!(parsed, assignment);
     }
 });

@@ -8,35 +8,42 @@ use kvorum_sim::cluster::{Action, Cluster, ClusterConfig};
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let _ = parse_script(text);
-    for word in complete(text, &["n1".to_string()], &["color".to_string()]) {
-        let begun = text
-            .rfind(char::is_whitespace)
-            .map_or(0, |at| at + text[at..].chars().next().map_or(0, char::len_utf8));
-        let read = parse_statement(&format!("{}{word}", &text[..begun]));
-        assert!(read.map_or_else(|mistake| mistake.found.is_empty(), |command| command.is_some()));
-    }
+    check_completions(text);
     if let Ok(Some(command)) = parse_command(text) {
-        check(command);
+        check_command(command);
     }
 });
 
-fn check(command: Command) {
+/// Replaces the last word of `text` with each suggested completion, and asserts that the result
+/// either parses or is merely incomplete.
+fn check_completions(text: &str) {
+    let before_last_word = text.trim_end_matches(|c: char| !c.is_whitespace());
+    for word in complete(text, &["n1".to_string()], &["color".to_string()]) {
+        match parse_statement(&format!("{before_last_word}{word}")) {
+            Ok(statement) => assert!(statement.is_some()),
+            Err(error) => assert!(error.found.is_empty()),
+        }
+    }
+}
+
+/// Asserts that every action in `command` survives a round trip, after resolving symbolic names.
+fn check_command(command: Command) {
     match command {
-        Command::Act { action, .. } | Command::At { action, .. } => reads_again(action),
-        Command::Together(actions) => actions.into_iter().for_each(reads_again),
-        Command::Repeat(repeat) => repeat.commands.into_iter().for_each(check),
+        Command::Act { action, .. } | Command::At { action, .. } => assert_round_trip(action),
+        Command::Together(actions) => actions.into_iter().for_each(assert_round_trip),
+        Command::Repeat(repeat) => repeat.commands.into_iter().for_each(check_command),
         Command::Unresolved(unresolved) => {
             let cluster = Cluster::new(ClusterConfig { nodes: 3, seed: 1 });
             if let Ok(command) = unresolved.resolve(&cluster) {
                 assert!(!matches!(command, Command::Unresolved(_)));
-                check(command);
+                check_command(command);
             }
         }
         _ => {}
     }
 }
 
-fn reads_again(action: Action) {
-    let again = parse_command(&action.to_string());
-    assert_eq!(again, Ok(Some(Command::Act { action, background: false })));
+fn assert_round_trip(action: Action) {
+    let reparsed = parse_command(&action.to_string());
+    assert_eq!(reparsed, Ok(Some(Command::Act { action, background: false })));
 }

@@ -8,10 +8,11 @@ use kvorum_sim::cluster::decode_write;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _ = decode_write(bytes);
+
     let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_le_bytes();
     let checksum = Digest::of(bytes).0.to_le_bytes();
-    let whole = [&length[..], &checksum[..], bytes].concat();
-    if let Ok((_, after)) = decode_write(&whole) {
-        assert!(after.is_empty());
+    let record = [&length[..], &checksum[..], bytes].concat();
+    if let Ok((_, remaining)) = decode_write(&record) {
+        assert!(remaining.is_empty());
     }
 });

@@ -7,8 +7,9 @@ use kvorum_raft::store::Store;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _ = Store::restore(bytes);
-    let whole = [b"kvorumS\x01", &Digest::of(bytes).0.to_le_bytes()[..], bytes].concat();
-    if let Ok(store) = Store::restore(&whole) {
+
+    let snapshot = [b"kvorumS\x01", &Digest::of(bytes).0.to_le_bytes()[..], bytes].concat();
+    if let Ok(store) = Store::restore(&snapshot) {
         assert_eq!(Store::restore(&store.snapshot(true)).as_ref(), Ok(&store));
     }
 });

@@ -8,16 +8,19 @@ use kvorum_trace::Observation;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     for stream in [Stream::Message, Stream::Append] {
-        let mut frames = Frames::new(stream);
-        frames.add(bytes);
-        let cut: Vec<Frame> = frames.collect();
-        let joined: Vec<u8> = cut.iter().flat_map(|frame| frame.bytes.clone()).collect();
-        assert!(bytes.starts_with(&joined));
-        cut.iter().for_each(|frame| drop((frame.message(), frame.whole(1, 2))));
+        let mut splitter = Frames::new(stream);
+        splitter.add(bytes);
+        let frames: Vec<Frame> = splitter.collect();
+        let rejoined: Vec<u8> = frames.iter().flat_map(|frame| frame.bytes.clone()).collect();
+        assert!(bytes.starts_with(&rejoined));
+
+        for frame in &frames {
+            let _ = (frame.message(), frame.whole(1, 2));
+        }
     }
-    if let Ok(observation) = std::str::from_utf8(bytes)
-        .map_err(drop)
-        .and_then(|text| Observation::of_file(text).map_err(drop))
+
+    if let Ok(text) = std::str::from_utf8(bytes)
+        && let Ok(observation) = Observation::of_file(text)
     {
         let _ = (observation.view(), observation.motion(), observation.spacetime());
     }
