@@ -30,7 +30,7 @@ const MAX_EMBEDDED_BYTES: usize = 16 << 20;
 /// In a saved run, each line of the trace starts with this prefix, which makes it a comment.
 const COMMENT_PREFIX: &str = "#+ ";
 
-/// Describes the program whose run is being converted to a trace.
+/// The program whose run is being converted to a trace.
 pub struct TracedProgram {
     pub title: String,
     pub dialect: Dialect,

@@ -92,7 +92,6 @@ fn fast_forward(playground: &mut Playground, span: Duration) {
     }
 }
 
-/// Performs an action on the twin, unless the simulated cluster rejects it.
 fn act(playground: &mut Playground, action: Action) {
     apply_or_skip(playground, Input::Act(action));
 }

@@ -38,7 +38,8 @@ impl Judges {
         &mut self,
         when: EventStamp,
         request: RequestId,
-        (key, operation): (Option<&Key>, &str),
+        key: Option<&Key>,
+        operation: &str,
         response: &Answer,
         is_linearizable: bool,
     ) {

@@ -279,7 +279,6 @@ impl Judges {
         system.is_etcd() || evidence_count > 0
     }
 
-    /// Whether at least one property has a verdict.
     pub(super) fn judges_any(&self, system: System) -> bool {
         !self.violations.is_empty()
             || CHECKED_PROPERTIES.iter().any(|(property, _)| self.has_verdict(*property, system))

@@ -12,12 +12,12 @@ const MAX_LINE_CHARS: usize = 500;
 
 /// The time of the latest trace event, and the facts that it adds to the event log.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct EventLog {
+pub(crate) struct EventFacts {
     pub(crate) now: Time,
     pub(crate) facts: Vec<Fact>,
 }
 
-impl EventLog {
+impl EventFacts {
     /// Reports a fact at the time of the current event.
     pub(crate) fn add(&mut self, what: FactKind) {
         self.facts.push(Fact { at: self.now, what });
@@ -40,7 +40,6 @@ impl EventLog {
     }
 }
 
-/// Shortens a line for display, if it's too long.
 pub(crate) fn shorten(line: &str) -> Arc<str> {
     excerpt(&line, MAX_LINE_CHARS).into()
 }

@@ -23,11 +23,11 @@ impl Cluster {
     /// what this event produced.
     pub fn apply(&mut self, event: &TraceEvent) {
         // Discard what the previous event produced.
-        self.event_log.facts.clear();
+        self.event_facts.facts.clear();
         self.requests.calls.clear();
         self.ended = None;
 
-        self.event_log.now = self.event_log.now.max(event.at);
+        self.event_facts.now = self.event_facts.now.max(event.at);
         self.taken += 1;
 
         self.dispatch_event(&event.what);
@@ -37,7 +37,6 @@ impl Cluster {
         self.mark_old_leaders();
     }
 
-    /// Passes an event to the code that handles its kind.
     fn dispatch_event(&mut self, event: &TraceEventKind) {
         match event {
             TraceEventKind::Begun(about) => {
@@ -69,14 +68,14 @@ impl Cluster {
             TraceEventKind::Reported(report) => {
                 self.judges.record_report(self.when(), report);
                 if let Some(member) = self.members.get_mut(&NodeId(report.node)) {
-                    member.apply_report(report, &mut self.event_log);
+                    member.apply_report(report, &mut self.event_facts);
                 }
             }
             TraceEventKind::Health(health) => {
                 let node = NodeId(health.node);
-                let now = self.event_log.now;
+                let now = self.event_facts.now;
                 let member = self.members.entry(node).or_insert_with(|| Member::new(now));
-                member.apply_health(health, &mut self.event_log);
+                member.apply_health(health, &mut self.event_facts);
             }
             TraceEventKind::Stored { node, entries, len, digest } => {
                 let stored =
@@ -151,15 +150,15 @@ impl Cluster {
             self.removed.insert(node);
             self.members.remove(&node);
             if self.system().is_endpoints() {
-                self.event_log.remark(node, "it is no longer a member.");
+                self.event_facts.remark(node, "it is no longer a member.");
             } else {
-                self.event_log.add(FactKind::SwitchedOff(node));
+                self.event_facts.add(FactKind::SwitchedOff(node));
             }
         }
 
         for node in voters.iter().chain(&learners) {
             self.removed.remove(node);
-            self.members.entry(*node).or_insert_with(|| Member::new(self.event_log.now));
+            self.members.entry(*node).or_insert_with(|| Member::new(self.event_facts.now));
         }
         self.voters = voters;
         self.learners = learners;
@@ -172,7 +171,7 @@ impl Cluster {
         if !self.system().is_endpoints() {
             self.judges.status(self.when(), node, status.term, status.commit_index);
             if let Some(member) = self.members.get_mut(&node) {
-                member.apply_status(status, &mut self.event_log);
+                member.apply_status(status, &mut self.event_facts);
             }
             return;
         }
@@ -183,7 +182,7 @@ impl Cluster {
             member.term == status.term && member.leader.is_some_and(|leader| leader != node)
         });
         if let Some(member) = self.members.get_mut(&node) {
-            member.apply_api_status(status, term_has_other_leader, &mut self.event_log);
+            member.apply_api_status(status, term_has_other_leader, &mut self.event_facts);
         }
     }
 
@@ -191,11 +190,11 @@ impl Cluster {
     /// existing cluster.
     fn start_process(&mut self, node: NodeId) {
         let is_new = !self.members.contains_key(&node);
-        let now = self.event_log.now;
+        let now = self.event_facts.now;
         self.members.entry(node).or_insert_with(|| Member::new(now)).mark_started(now);
 
         if is_new && !self.voters.is_empty() {
-            self.event_log.add(FactKind::Started(node));
+            self.event_facts.add(FactKind::Started(node));
         }
     }
 
@@ -207,7 +206,7 @@ impl Cluster {
         member.exit_message = Some(Arc::clone(&said));
 
         self.judges.restarts(node);
-        self.event_log.add(FactKind::Fault(Fault::Ended { node, said }));
+        self.event_facts.add(FactKind::Fault(Fault::Ended { node, said }));
     }
 
     /// Records a line that a process printed. If `is_problem` is true, the line instead describes
@@ -215,7 +214,7 @@ impl Cluster {
     fn record_output(&mut self, node: NodeId, line: &str, is_problem: bool) {
         let words = shorten(line);
         if let Some(member) = self.members.get_mut(&node) {
-            member.record_output(self.event_log.now, Arc::clone(&words), is_problem);
+            member.record_output(self.event_facts.now, Arc::clone(&words), is_problem);
         }
 
         // In an imported trace, the line may describe a symptom that was found in the log files.
@@ -225,7 +224,7 @@ impl Cluster {
         }
 
         let is_problem = is_problem || symptom.is_some_and(|symptom| symptom.kind.is_problem());
-        self.event_log.add(FactKind::Printed { node, words, is_problem });
+        self.event_facts.add(FactKind::Printed { node, words, is_problem });
     }
 
     /// Mirrors an action that was performed on the real cluster, and reports the fault that it
@@ -264,13 +263,13 @@ impl Cluster {
             }
             _ => return,
         };
-        self.event_log.add(FactKind::Fault(fault));
+        self.event_facts.add(FactKind::Fault(fault));
     }
 
     /// Pauses, resumes, restarts, wipes, or kills a member, as `action` says. Returns the fault to
     /// report, or `None` if the node isn't a member.
     fn apply_to_process(&mut self, node: NodeId, action: &Action) -> Option<Fault> {
-        let now = self.event_log.now;
+        let now = self.event_facts.now;
         let is_etcd = self.system().is_etcd();
         let member = self.members.get_mut(&node)?;
         self.judges.restarts(node);

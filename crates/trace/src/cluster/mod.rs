@@ -26,7 +26,7 @@ use kvorum_raft::{MessageKind, NodeId};
 use kvorum_sim::check::MissingEvidence;
 use kvorum_sim::cluster::{Action, CallEvent, Fact, MailKind, Status as Process};
 
-use self::event_facts::EventLog;
+use self::event_facts::EventFacts;
 use self::in_flight::Flight;
 use self::member::{Member, StoreContents};
 use self::requests::{Request, Requests};
@@ -52,7 +52,7 @@ pub struct Cluster {
     pub(super) judges: Judges,
     /// Whether any node has ever been seen in a Raft role.
     pub(super) has_roles: bool,
-    pub(super) event_log: EventLog,
+    pub(super) event_facts: EventFacts,
     /// The message that arrived or was lost in the latest event, if any.
     pub(super) ended: Option<(Flight, Fate)>,
 }
@@ -92,12 +92,12 @@ impl Cluster {
 
     /// The time of the last event.
     pub fn now(&self) -> Time {
-        self.event_log.now
+        self.event_facts.now
     }
 
     /// The time and number of the last event.
     pub(super) fn when(&self) -> EventStamp {
-        EventStamp { at: self.event_log.now, taken: self.taken }
+        EventStamp { at: self.event_facts.now, taken: self.taken }
     }
 
     /// The running leader with the highest term.
@@ -233,7 +233,7 @@ impl Cluster {
     /// point, so that a long trace can drop its beginning.
     pub fn retell(&self) -> Vec<TraceEventKind> {
         let pending = self.requests.pending.values().filter_map(Request::as_write);
-        let writes = self.requests.visible_writes.summarize(pending, self.event_log.now);
+        let writes = self.requests.visible_writes.summarize(pending, self.event_facts.now);
 
         // Any write that the summary leaves out will look like data from an earlier run.
         let has_old_data =
@@ -283,7 +283,7 @@ impl Cluster {
 
     /// The facts that the last event produced.
     pub fn facts(&self) -> &[Fact] {
-        &self.event_log.facts
+        &self.event_facts.facts
     }
 
     /// The client operations that began or ended with the last event.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, VecDeque};
 use kvorum_raft::{NodeId, Position};
 use kvorum_sim::cluster::{Answer, CallEvent, FactKind, Hop, Operation, RequestTrace};
 
-use super::event_facts::EventLog;
+use super::event_facts::EventFacts;
 use super::visible_writes::{VisibleWrites, Write};
 use crate::format::message::brief;
 
@@ -82,7 +82,7 @@ impl Requests {
         leader: NodeId,
         position: Position,
         entry_text: &str,
-        event_log: &mut EventLog,
+        event_facts: &mut EventFacts,
     ) {
         let is_match = |request: &&mut Request| {
             let is_write = matches!(request.trace.operation, Operation::Write(_));
@@ -94,7 +94,7 @@ impl Requests {
 
         request.position = Some(position);
         let number = request.trace.id.0;
-        self.record_hop(number, Hop::Appended { by: leader, position }, event_log);
+        self.record_hop(number, Hop::Appended { by: leader, position }, event_facts);
     }
 
     /// Marks the pending requests whose entries are at or below `commit_index` as committed.
@@ -102,7 +102,7 @@ impl Requests {
         &mut self,
         leader: NodeId,
         commit_index: u64,
-        event_log: &mut EventLog,
+        event_facts: &mut EventFacts,
     ) {
         let mut newly_committed = Vec::new();
         for request in self.pending.values_mut() {
@@ -116,18 +116,18 @@ impl Requests {
         }
 
         for (number, position) in newly_committed {
-            self.record_hop(number, Hop::Committed { by: leader, position }, event_log);
+            self.record_hop(number, Hop::Committed { by: leader, position }, event_facts);
         }
     }
 
     /// Adds a step to the path of the pending request `number`, and reports it in the event log.
-    pub(crate) fn record_hop(&mut self, number: u64, hop: Hop, event_log: &mut EventLog) {
+    pub(crate) fn record_hop(&mut self, number: u64, hop: Hop, event_facts: &mut EventFacts) {
         let Some(request) = self.pending.get_mut(&number) else { return };
         let trace = &mut request.trace;
-        trace.hops.push((event_log.now, hop));
+        trace.hops.push((event_facts.now, hop));
 
         let operation = trace.operation.clone();
-        event_log.add(FactKind::Request { id: trace.id, client: trace.client, operation, hop });
+        event_facts.add(FactKind::Request { id: trace.id, client: trace.client, operation, hop });
     }
 
     /// Reports a request's result, and keeps its path among the recently finished requests.
@@ -135,11 +135,11 @@ impl Requests {
         &mut self,
         mut trace: RequestTrace,
         answer: Answer,
-        event_log: &mut EventLog,
+        event_facts: &mut EventFacts,
     ) {
-        trace.answer = Some((event_log.now, answer.clone()));
+        trace.answer = Some((event_facts.now, answer.clone()));
         let operation = trace.operation.clone();
-        event_log.add(FactKind::Answered { id: trace.id, client: trace.client, operation, answer });
+        event_facts.add(FactKind::Answered { id: trace.id, client: trace.client, operation, answer });
 
         self.ended.push_front(trace);
         self.ended.truncate(MAX_ENDED);

@@ -10,7 +10,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{NodeId, Note, StepDown, Term};
 use kvorum_sim::cluster::{RaftChange, RoleKind};
 
-use super::event_facts::EventLog;
+use super::event_facts::EventFacts;
 use super::member::{Log, Member};
 use crate::format::{Health, Report, Role, Status};
 
@@ -23,7 +23,7 @@ const MAX_STATUS_AGE: Duration = Duration::from_millis(1_500);
 impl Member {
     /// Merges a polled status into what this member's messages have shown. The messages may be more
     /// recent, so the status never lowers the term or an index.
-    pub(crate) fn apply_status(&mut self, status: &Status, event_log: &mut EventLog) {
+    pub(crate) fn apply_status(&mut self, status: &Status, event_facts: &mut EventFacts) {
         if status.term < self.term {
             return;
         }
@@ -41,11 +41,11 @@ impl Member {
         let claims_leadership = status.leader == Some(status.node);
         if claims_leadership && !self.is_leader() {
             self.role = Some(Role::Leader);
-            self.became_leader_at = event_log.now;
+            self.became_leader_at = event_facts.now;
         } else if !claims_leadership && self.is_leader() {
             // A new leader may have been polled just before it was elected.
-            if event_log.now.since(self.became_leader_at) > MAX_STATUS_AGE {
-                self.step_down(status, event_log);
+            if event_facts.now.since(self.became_leader_at) > MAX_STATUS_AGE {
+                self.step_down(status, event_facts);
             }
         } else if self.role.is_none() {
             self.role = Some(Role::Follower);
@@ -53,7 +53,7 @@ impl Member {
     }
 
     /// Turns a leader into a follower because its status says that it's no longer the leader.
-    fn step_down(&mut self, status: &Status, event_log: &mut EventLog) {
+    fn step_down(&mut self, status: &Status, event_facts: &mut EventFacts) {
         self.role = Some(Role::Follower);
         self.leader = status.leader.map(NodeId);
 
@@ -65,7 +65,7 @@ impl Member {
             }
             _ => (Term(status.term), StepDown::NoQuorum),
         };
-        event_log.note(NodeId(status.node), Note::SteppedDown { led: true, term, why });
+        event_facts.note(NodeId(status.node), Note::SteppedDown { led: true, term, why });
     }
 
     /// Replaces this member's state with a polled status, for a cluster whose messages we can't
@@ -75,7 +75,7 @@ impl Member {
         &mut self,
         status: &Status,
         term_has_other_leader: bool,
-        event_log: &mut EventLog,
+        event_facts: &mut EventFacts,
     ) {
         let is_leader = status.leader == Some(status.node);
         let was_leader = self.is_leader();
@@ -103,19 +103,19 @@ impl Member {
         let node = NodeId(status.node);
         let term = Term(status.term);
         if is_leader && (!was_leader || has_new_term) {
-            event_log.change(node, RaftChange::Became { stance: RoleKind::Leader, term });
+            event_facts.change(node, RaftChange::Became { stance: RoleKind::Leader, term });
         } else if is_leader && has_new_commits {
             let last = status.commit_index;
-            event_log.change(node, RaftChange::Committed { last, leads: true });
+            event_facts.change(node, RaftChange::Committed { last, leads: true });
         } else if was_leader && self.role.is_none() {
-            event_log.remark(node, "it's no longer the leader.");
+            event_facts.remark(node, "it's no longer the leader.");
         } else if was_leader && !is_leader {
-            event_log.change(node, RaftChange::Became { stance: RoleKind::Follower, term });
+            event_facts.change(node, RaftChange::Became { stance: RoleKind::Follower, term });
         }
     }
 
     /// Stores the result of a health check, and reports how it differs from the previous one.
-    pub(crate) fn apply_health(&mut self, health: &Health, event_log: &mut EventLog) {
+    pub(crate) fn apply_health(&mut self, health: &Health, event_facts: &mut EventFacts) {
         let node = NodeId(health.node);
         let previous = self.health.replace(Arc::new(health.clone())).unwrap_or_default();
 
@@ -131,23 +131,23 @@ impl Member {
             } else {
                 health.problem.as_deref().unwrap_or("it's reachable again")
             };
-            event_log.remark(node, &format!("{}.", description.trim_end_matches('.')));
+            event_facts.remark(node, &format!("{}.", description.trim_end_matches('.')));
         }
 
         let new_errors = health.errors.iter().filter(|error| !previous.errors.contains(error));
         for error in new_errors {
             if error == NO_LEADER_ERROR {
-                event_log
+                event_facts
                     .remark(node, "it has no known leader, and it takes a majority to elect one.");
             } else {
-                event_log.remark(node, &format!("it reports an error: {error}"));
+                event_facts.remark(node, &format!("it reports an error: {error}"));
             }
         }
     }
 
     /// Applies the state that a node recorded in its log file or trace, and reports what changed.
     /// We trust the report even if it goes backward. Omitted fields keep their values.
-    pub(crate) fn apply_report(&mut self, report: &Report, event_log: &mut EventLog) {
+    pub(crate) fn apply_report(&mut self, report: &Report, event_facts: &mut EventFacts) {
         let node = NodeId(report.node);
         let had_role = self.role.is_some();
         if let Some(term) = report.term {
@@ -161,20 +161,20 @@ impl Member {
         if let Some(role) = self.role_implied_by(report)
             && Some(role) != self.role
         {
-            self.set_role(node, role, event_log.now);
+            self.set_role(node, role, event_facts.now);
             if let Some(stance) = role_to_announce(role, had_role) {
-                event_log.change(node, RaftChange::Became { stance, term });
+                event_facts.change(node, RaftChange::Became { stance, term });
             }
         }
         self.leader = report.leader.map(NodeId).or(self.leader);
 
         if let Some(candidate) = new_vote {
-            event_log.change(node, RaftChange::Voted { candidate, term });
+            event_facts.change(node, RaftChange::Voted { candidate, term });
         }
 
         if let Some(last) = report.commit_index {
             if last > self.commit_index {
-                event_log.change(node, RaftChange::Committed { last, leads: self.is_leader() });
+                event_facts.change(node, RaftChange::Committed { last, leads: self.is_leader() });
             }
             self.commit_index = last;
         }

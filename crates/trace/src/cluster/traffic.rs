@@ -25,13 +25,13 @@ impl Cluster {
         let to = NodeId(mail.to);
         self.judges.record_message(self.when(), from, to, &mail.message);
         self.inference().on_send(from, to, &mail.message);
-        self.add_flight(Flight::of(mail, self.event_log.now));
+        self.add_flight(Flight::of(mail, self.event_facts.now));
     }
 
     /// Puts a copy of the message `id` in flight, with the new ID `copy_id`.
     pub(super) fn duplicate_message(&mut self, id: u64, copy_id: u64, arrives_at: Time) {
         let Some(original) = self.flights.get(&id).cloned() else { return };
-        let sent_at = self.event_log.now;
+        let sent_at = self.event_facts.now;
         self.add_flight(Flight { id: copy_id, sent_at, arrives_at, is_held: false, ..original });
     }
 
@@ -53,7 +53,7 @@ impl Cluster {
         match handling {
             MessageAction::Deliver => {
                 flight.is_held = false;
-                flight.arrives_at = self.event_log.now;
+                flight.arrives_at = self.event_facts.now;
             }
             MessageAction::Delay(delay) => {
                 // The app uses these delays to hold and release a message that the user is only
@@ -66,7 +66,7 @@ impl Cluster {
             MessageAction::Drop => return,
             MessageAction::Duplicate => {}
         }
-        self.event_log.add(FactKind::Handled { kind, from, to, handling });
+        self.event_facts.add(FactKind::Handled { kind, from, to, handling });
     }
 
     /// Takes a message out of flight, and either delivers it or reports how it was lost.
@@ -81,9 +81,9 @@ impl Cluster {
             };
             match fate {
                 Fate::Arrived => self.inference().on_arrival(from, to, message),
-                Fate::Dropped => self.event_log.add(lost(Loss::Dropped)),
-                Fate::Cut => self.event_log.add(lost(Loss::Cut)),
-                Fate::Unreachable => self.event_log.add(lost(Loss::Unreachable)),
+                Fate::Dropped => self.event_facts.add(lost(Loss::Dropped)),
+                Fate::Cut => self.event_facts.add(lost(Loss::Cut)),
+                Fate::Unreachable => self.event_facts.add(lost(Loss::Unreachable)),
                 Fate::Unknown => {}
             }
         }
@@ -93,8 +93,8 @@ impl Cluster {
     /// Borrows the parts of the cluster that are needed to infer state from a message.
     fn inference(&mut self) -> Inference<'_> {
         let knows_voters = self.knows_voters();
-        let Self { about, voters, members, requests, event_log, .. } = self;
-        Inference { about, voters, knows_voters, members, requests, event_log }
+        let Self { about, voters, members, requests, event_facts, .. } = self;
+        Inference { about, voters, knows_voters, members, requests, event_facts }
     }
 }
 
@@ -109,7 +109,7 @@ impl Cluster {
             id: request_flight(number),
             from: client.into(),
             to: MessageEnd::Node(to),
-            sent_at: self.event_log.now,
+            sent_at: self.event_facts.now,
             arrives_at,
             is_held: false,
             body: Body::Request(operation.to_string()),
@@ -136,7 +136,7 @@ impl Cluster {
 
         let trace = RequestTrace { id, client, operation, hops: Vec::new(), answer: None };
         self.requests.pending.insert(number, Request::new(trace, to, self.taken));
-        self.requests.record_hop(number, Hop::Sent { to, attempt: 1 }, &mut self.event_log);
+        self.requests.record_hop(number, Hop::Sent { to, attempt: 1 }, &mut self.event_facts);
     }
 
     /// Puts a node's response in flight. The response implies that the request has arrived.
@@ -149,13 +149,13 @@ impl Cluster {
             id: answer_flight(number),
             from: MessageEnd::Node(node),
             to: request.trace.client.into(),
-            sent_at: self.event_log.now,
+            sent_at: self.event_facts.now,
             arrives_at,
             is_held: false,
             body: Body::Answer(request.trace.operation.to_string()),
         };
         self.flights.insert(flight.id, flight);
-        self.requests.record_hop(number, Hop::Answered { by: node }, &mut self.event_log);
+        self.requests.record_hop(number, Hop::Answered { by: node }, &mut self.event_facts);
     }
 
     /// Ends a request whose client has received a response or given up, and checks the result.
@@ -163,14 +163,14 @@ impl Cluster {
         self.mark_arrived(request_flight(number));
         self.mark_arrived(answer_flight(number));
         if !answer.has_come() {
-            self.requests.record_hop(number, Hop::GaveUp, &mut self.event_log);
+            self.requests.record_hop(number, Hop::GaveUp, &mut self.event_facts);
         }
 
         let Some(request) = self.requests.pending.remove(&number) else { return };
         if self.checks_linearizability() {
             self.check_response(&request, answer);
         }
-        self.requests.finish(request.trace, answer.clone(), &mut self.event_log);
+        self.requests.finish(request.trace, answer.clone(), &mut self.event_facts);
     }
 
     /// Checks that a request's result is linearizable, and adds it to the clients' history.
@@ -181,7 +181,7 @@ impl Cluster {
         let when = self.when();
         let key = request.trace.operation.key();
         let description = request.trace.operation.to_string();
-        self.judges.record_answer(when, id, (key, description.as_str()), answer, is_linearizable);
+        self.judges.record_answer(when, id, key, &description, answer, is_linearizable);
 
         self.requests.calls.push(CallEvent::Ended { id, answer: answer.clone(), wrote: None });
         if let Some(write) = request.as_write() {

@@ -30,13 +30,13 @@ impl Inference<'_> {
         member.campaign_log_end = EntryId::named_in(request);
         member.pre_vote_term = request.term;
 
-        let waited = self.event_log.now.since(member.timer_reset_at);
-        self.event_log.note(node, Note::AskedForPreVotes { term: Term(request.term), waited });
+        let waited = self.event_facts.now.since(member.timer_reset_at);
+        self.event_facts.note(node, Note::AskedForPreVotes { term: Term(request.term), waited });
     }
 
     /// Marks `node` as a candidate that has voted for itself, because it has requested a vote.
     pub(super) fn on_vote_request_sent(&mut self, node: NodeId, request: &RaftMessage) {
-        let now = self.event_log.now;
+        let now = self.event_facts.now;
         let Some(member) = self.members.get_mut(&node) else { return };
         member.campaign_log_end = EntryId::named_in(request);
 
@@ -61,9 +61,9 @@ impl Inference<'_> {
         let term = Term(request.term);
         if self.about.system.is_etcd() {
             let transfer = request.transfer;
-            self.event_log.note(node, Note::StoodForElection { term, waited, transfer });
+            self.event_facts.note(node, Note::StoodForElection { term, waited, transfer });
         } else {
-            self.event_log.change(node, RaftChange::Became { stance: RoleKind::Candidate, term });
+            self.event_facts.change(node, RaftChange::Became { stance: RoleKind::Candidate, term });
         }
     }
 
@@ -87,7 +87,7 @@ impl Inference<'_> {
         };
 
         let term = Term(response.term);
-        self.event_log.note(voter, Note::AnsweredPreVote { candidate, term, refused });
+        self.event_facts.note(voter, Note::AnsweredPreVote { candidate, term, refused });
     }
 
     /// Records the vote that `voter` has granted, or reports a denial if we can work out why.
@@ -100,7 +100,7 @@ impl Inference<'_> {
         let term = Term(response.term);
         if response.reject {
             if let Some(why) = self.reason_for_denial(voter, candidate, response) {
-                self.event_log.note(voter, Note::RefusedVote { candidate, term, why });
+                self.event_facts.note(voter, Note::RefusedVote { candidate, term, why });
             }
             return;
         }
@@ -125,7 +125,7 @@ impl Inference<'_> {
         } else {
             Note::GaveVote { candidate, term }
         };
-        self.event_log.note(voter, note);
+        self.event_facts.note(voter, note);
     }
 
     /// Works out why a vote or pre-vote was denied by repeating the voter's checks (Figure 2,
@@ -178,7 +178,7 @@ impl Inference<'_> {
         let is_new_vote = member.votes.insert(voter);
         if is_new_vote && self.knows_voters {
             let votes = agreement(self.voters, member.votes.len());
-            self.event_log.note(candidate, Note::CountedVote { from: voter, votes });
+            self.event_facts.note(candidate, Note::CountedVote { from: voter, votes });
         }
     }
 
@@ -194,15 +194,15 @@ impl Inference<'_> {
 
         member.role = Some(Role::Leader);
         member.leader = Some(node);
-        member.became_leader_at = self.event_log.now;
+        member.became_leader_at = self.event_facts.now;
         member.votes.clear();
         member.match_indexes.clear();
 
         let term = Term(member.term);
         if was_seen_to_win {
-            self.event_log.note(node, Note::BecameLeader { term, votes });
+            self.event_facts.note(node, Note::BecameLeader { term, votes });
         } else if !self.about.system.is_etcd() {
-            self.event_log.change(node, RaftChange::Became { stance: RoleKind::Leader, term });
+            self.event_facts.change(node, RaftChange::Became { stance: RoleKind::Leader, term });
         }
     }
 
@@ -220,7 +220,7 @@ impl Inference<'_> {
         if was_candidate {
             let term = Term(member.term);
             let why = StepDown::LeaderExists(leader);
-            self.event_log.note(node, Note::SteppedDown { led: false, term, why });
+            self.event_facts.note(node, Note::SteppedDown { led: false, term, why });
         }
     }
 }

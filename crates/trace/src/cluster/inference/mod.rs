@@ -33,7 +33,7 @@ use std::collections::BTreeMap;
 use kvorum_raft::{Agreement, NodeId, Note, QuorumCount, StepDown, Term, majority};
 use kvorum_sim::cluster::Status;
 
-use super::event_facts::EventLog;
+use super::event_facts::EventFacts;
 use super::member::{HigherTerm, Member};
 use super::requests::Requests;
 use crate::format::message::{Kind, RaftMessage};
@@ -47,13 +47,13 @@ pub(crate) struct Inference<'a> {
     pub(crate) knows_voters: bool,
     pub(crate) members: &'a mut BTreeMap<NodeId, Member>,
     pub(crate) requests: &'a mut Requests,
-    pub(crate) event_log: &'a mut EventLog,
+    pub(crate) event_facts: &'a mut EventFacts,
 }
 
 impl Inference<'_> {
     /// Updates the sender's term, role, and log with whatever its message reveals about them.
     pub(crate) fn on_send(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
-        let now = self.event_log.now;
+        let now = self.event_facts.now;
         let sender = self.members.entry(from).or_insert_with(|| Member::new(now));
 
         // Unlike etcd, another program may send messages that say nothing about its Raft state, or
@@ -127,7 +127,7 @@ impl Inference<'_> {
         let was_leader = old_role == Some(Role::Leader);
         if was_leader || gave_up_election {
             let why = source.map_or(StepDown::NewTerm, |from| StepDown::HigherTerm { from });
-            self.event_log.note(node, Note::SteppedDown { led: was_leader, term: Term(term), why });
+            self.event_facts.note(node, Note::SteppedDown { led: was_leader, term: Term(term), why });
         }
     }
 

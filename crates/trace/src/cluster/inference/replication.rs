@@ -29,7 +29,7 @@ impl Inference<'_> {
         }
 
         let Some(member) = self.members.get_mut(&leader) else { return };
-        member.timer_reset_at = self.event_log.now;
+        member.timer_reset_at = self.event_facts.now;
         if matches!(message.kind, Kind::App | Kind::Snap) {
             member.log.extend_to(message.index);
         }
@@ -37,10 +37,10 @@ impl Inference<'_> {
         match message.kind {
             Kind::Snap => {
                 if let Some(last) = EntryId::named_in(message).position() {
-                    self.event_log.note(leader, Note::SendsSnapshot { follower: to, last });
+                    self.event_facts.note(leader, Note::SendsSnapshot { follower: to, last });
                 }
             }
-            Kind::TimeoutNow => self.event_log.note(leader, Note::AskedToStand { to }),
+            Kind::TimeoutNow => self.event_facts.note(leader, Note::AskedToStand { to }),
             _ => self.advance_leader_commit(leader, message.commit),
         }
     }
@@ -53,8 +53,8 @@ impl Inference<'_> {
         member.log.insert(entry);
 
         if is_new_proposal && let Some(position) = EntryId::of(entry).position() {
-            self.event_log.note(leader, Note::Proposed { position, noop: entry.is_noop() });
-            self.requests.mark_appended(leader, position, &entry.what, self.event_log);
+            self.event_facts.note(leader, Note::Proposed { position, noop: entry.is_noop() });
+            self.requests.mark_appended(leader, position, &entry.what, self.event_facts);
         }
     }
 
@@ -83,13 +83,13 @@ impl Inference<'_> {
         let is_justified = copies.decides() && (is_etcd || own_term);
         if is_justified && let Some(last) = Index::new(commit_index) {
             let note = Note::Committed { last, copies, own_term, on_disk: is_etcd };
-            self.event_log.note(leader, note);
+            self.event_facts.note(leader, note);
         } else if !is_etcd {
             let change = RaftChange::Committed { last: commit_index, leads: true };
-            self.event_log.change(leader, change);
+            self.event_facts.change(leader, change);
         }
 
-        self.requests.mark_committed(leader, commit_index, self.event_log);
+        self.requests.mark_committed(leader, commit_index, self.event_facts);
     }
 
     /// Handles a follower's response that has reached `leader` in its current term. A success
@@ -111,7 +111,7 @@ impl Inference<'_> {
         } else if self.about.system.is_etcd() {
             let last_possible_match = response.reject_hint.min(response.index.saturating_sub(1));
             if let Some(next_index) = Index::new(last_possible_match + 1) {
-                self.event_log.note(leader, Note::SteppedBack { follower, next_index });
+                self.event_facts.note(leader, Note::SteppedBack { follower, next_index });
             }
         }
     }
@@ -123,7 +123,7 @@ impl Inference<'_> {
     /// may raise its commit index. Its log stays the same until it responds.
     pub(super) fn on_leader_message_received(&mut self, follower: NodeId, message: &RaftMessage) {
         let Some(member) = self.members.get_mut(&follower) else { return };
-        member.timer_reset_at = self.event_log.now;
+        member.timer_reset_at = self.event_facts.now;
         if message.kind == Kind::Snap {
             member.snapshot = message.index;
         }
@@ -144,7 +144,7 @@ impl Inference<'_> {
 
         member.commit_and_apply(commit_index);
         if let Some(last) = Index::new(commit_index) {
-            self.event_log.note(follower, Note::LearnedCommit { last });
+            self.event_facts.note(follower, Note::LearnedCommit { last });
         }
     }
 
@@ -196,7 +196,7 @@ impl Inference<'_> {
 
         let found = member.log.get(prev_index).map(|entry| Term(entry.term));
         if found != Some(prev.term) {
-            self.event_log.note(follower, Note::Conflicted { leader, prev, found });
+            self.event_facts.note(follower, Note::Conflicted { leader, prev, found });
         } else if !self.about.system.is_etcd() {
             // It used to have the entry, so assume that its program doesn't save the log.
             member.log.truncate_from(prev_index);
@@ -223,14 +223,14 @@ impl Inference<'_> {
             && let Some(first) = Index::new(truncation.first)
             && let Some(last) = Index::new(truncation.last)
         {
-            self.event_log.note(follower, Note::Truncated { first, last });
+            self.event_facts.note(follower, Note::Truncated { first, last });
         }
 
         // A snapshot is acknowledged just like entries are, so check whether one filled the gap.
         let snapshot_end = EntryId { term: response.term, index: member.snapshot };
         let used_snapshot = old_last_index < member.snapshot && member.snapshot <= match_index;
         if used_snapshot && let Some(last) = snapshot_end.position() {
-            self.event_log.note(follower, Note::InstalledSnapshot { from: leader, last, kept: 0 });
+            self.event_facts.note(follower, Note::InstalledSnapshot { from: leader, last, kept: 0 });
             return;
         }
 
@@ -239,7 +239,7 @@ impl Inference<'_> {
             && let Some(last) = Index::new(match_index)
             && first <= last
         {
-            self.event_log.note(follower, Note::Appended { from: leader, first, last });
+            self.event_facts.note(follower, Note::Appended { from: leader, first, last });
         }
     }
 
