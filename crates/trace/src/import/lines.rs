@@ -198,7 +198,6 @@ pub(super) fn quote(place: SourceLine<'_>, files: &[LogFile<'_>]) -> String {
     format!("{}, line {}: {}", files[place.file].title(), place.line, printable(&text))
 }
 
-/// Returns a file's name without its folder.
 pub(super) fn file_name(path: &str) -> &str {
     path.rsplit(['/', '\\']).next().unwrap_or(path)
 }

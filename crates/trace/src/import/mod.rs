@@ -324,7 +324,6 @@ fn choose_run(traces: &[MergedTrace], requested: Option<usize>) -> Result<usize,
     }
 }
 
-/// Replays a trace to find out whether it violates any property.
 fn has_violation(events: &[TraceEvent]) -> bool {
     let mut cluster = Cluster::default();
     for event in events {

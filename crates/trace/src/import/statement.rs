@@ -189,7 +189,7 @@ pub(super) fn message(kind: Kind, term: u64) -> RaftMessage {
 pub(super) struct Run<'a> {
     /// The line that announces the run, such as the name of a test.
     pub(super) title: Option<SourceLine<'a>>,
-    /// A description of the cluster, if the files mix several.
+    /// Which cluster this is, such as `the cluster of Nomad`, if the files mix several.
     pub(super) cluster: Option<String>,
     /// The names of its nodes, if they are not in [`ParsedLogs::names`].
     pub(super) own_names: Option<Vec<String>>,

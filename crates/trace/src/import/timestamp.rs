@@ -164,14 +164,12 @@ pub(super) fn scaled(count: f64, micros_per_unit: f64) -> Option<u64> {
     (0.0..MAX_MICROS).contains(&micros).then_some(micros as u64)
 }
 
-/// A timestamp that was found in plain text.
 struct TextTimestamp {
     micros: u64,
     precision: Precision,
     has_fraction: bool,
 }
 
-/// Returns the time in microseconds of the most complete timestamp near the start of `text`.
 fn of_text(text: &str) -> Option<u64> {
     most_complete_timestamp(text).map(|timestamp| timestamp.micros)
 }
@@ -182,7 +180,6 @@ fn most_complete_timestamp(text: &str) -> Option<TextTimestamp> {
     timestamps_in(text).rev().max_by_key(|timestamp| (timestamp.precision, timestamp.has_fraction))
 }
 
-/// Finds all timestamps near the start of `text`.
 fn timestamps_in(text: &str) -> impl DoubleEndedIterator<Item = TextTimestamp> {
     let offsets = 0..text.len().min(MAX_TIMESTAMP_OFFSET);
     offsets.filter_map(|offset| parse_timestamp(text.as_bytes(), offset))

@@ -116,7 +116,6 @@ struct NodeHistory {
     has_asked_for_votes: bool,
 }
 
-/// An election that a node has started.
 #[derive(Clone, Copy, Default)]
 struct Candidacy {
     /// 0 if the term is unknown.

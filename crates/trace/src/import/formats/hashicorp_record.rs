@@ -170,7 +170,8 @@ impl Message {
         (line.logger == "agent" && is_shutdown).then_some(Self { product: None, text })
     }
 
-    /// Accepts the same messages as [`Self::from_structured`], but in plain text.
+    /// Accepts the same messages as [`Self::from_structured`], but in plain text rather than in
+    /// hclog's JSON.
     fn from_text(line: &str) -> Option<Self> {
         let (product, text) = if line.ends_with(SHUTDOWN_LINE) {
             (None, line.contains(" agent: ").then_some(SHUTDOWN_LINE)?)

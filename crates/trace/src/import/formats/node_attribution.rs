@@ -63,8 +63,8 @@ pub(super) struct WriterGuess {
 }
 
 impl<'a> Writers<'a> {
-    /// Also starts a section at each heading. Use this only for logs in which every line has a
-    /// time.
+    /// Also starts a section at each heading. Headings are recognized by their lack of a time, so
+    /// use this only for formats that put a time on every line.
     pub(super) fn with_headings(files: &[LogFile<'_>]) -> Self {
         Self { headings: files.iter().map(|file| headings(file.text)).collect(), ..Self::default() }
     }
@@ -168,8 +168,8 @@ impl<'a> Writers<'a> {
     }
 }
 
-/// Returns the numbers of the lines that may separate pasted logs, such as `==> b.log <==`, `Node
-/// 2:`, or a blank line.
+/// Returns the numbers of the lines that may separate pasted logs, such as `==> b.log <==`,
+/// `Node 2:`, or a blank line.
 pub(super) fn headings(text: &str) -> Vec<usize> {
     let rows = || text.lines().map(str::trim);
     let is_double_spaced =

@@ -120,14 +120,11 @@ impl RaftTraceReader<'_, '_> {
         }
         if event.name == "BecomeLeader" {
             // The event lacks the last entry's term, but the node's vote requests included it.
-            let as_candidate = self
-                .last_entries
-                .get(&(*term, Some(node)))
-                .filter(|known| known.index == event.log);
-            self.last_entries.insert(
-                (*term, None),
-                as_candidate.copied().unwrap_or(LastEntry { index: event.log, term: 0 }),
-            );
+            let last_entry = match self.last_entries.get(&(*term, Some(node))) {
+                Some(as_candidate) if as_candidate.index == event.log => *as_candidate,
+                _ => LastEntry { index: event.log, term: 0 },
+            };
+            self.last_entries.insert((*term, None), last_entry);
         }
         facts.extend(self.voter_changes(node, event));
 
@@ -192,10 +189,8 @@ impl RaftTraceReader<'_, '_> {
             _ => Kind::Other,
         };
         if kind == Kind::Vote {
-            self.last_entries.insert(
-                (traced.term, Some(from)),
-                LastEntry { index: traced.index, term: traced.log_term },
-            );
+            let last_entry = LastEntry { index: traced.index, term: traced.log_term };
+            self.last_entries.insert((traced.term, Some(from)), last_entry);
         }
 
         // For a snapshot, the field `entries` holds the index of its last entry.

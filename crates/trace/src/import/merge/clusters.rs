@@ -74,7 +74,6 @@ struct FreshStart {
     is_restore: bool,
 }
 
-/// Finds the places where a node starts with an empty disk or from a snapshot.
 fn fresh_starts(stream: &[Statement<'_>]) -> Vec<FreshStart> {
     let mut starts = Vec::new();
     let mut highest_term = 0;

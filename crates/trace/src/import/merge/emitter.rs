@@ -150,7 +150,6 @@ impl<'a> EventEmitter<'a> {
         self.nodes.entry(name).or_default()
     }
 
-    /// Emits the events that follow from one step.
     fn emit_step(&mut self, step: &Step<'_>, delivery: Delivery) {
         let Delivery { message_id: id, arrives_at, is_paired } = delivery;
         let speaker = step.statement.speaker;

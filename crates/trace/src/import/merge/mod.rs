@@ -189,7 +189,6 @@ fn opening_events(info: SystemInfo, roster: &Roster, nodes: &[(u32, String)]) ->
     events
 }
 
-/// Returns a note for each node in the roster whose clock had to be corrected.
 fn clock_shift_notes(clock_shifts: &[ClockShift], roster: &Roster) -> Vec<String> {
     let mut notes = Vec::new();
     for shift in clock_shifts {

@@ -139,7 +139,6 @@ struct Linker {
 }
 
 impl Linker {
-    /// Returns a link for each statement in a stream.
     fn link_stream(&mut self, stream: &[Statement<'_>]) -> Vec<Link> {
         let mut links = Vec::with_capacity(stream.len());
         let mut last_term = None;

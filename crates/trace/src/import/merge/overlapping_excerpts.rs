@@ -35,7 +35,6 @@ pub(super) fn repair<'a>(
     sort_excerpts(split_into_excerpts(stream), notes)
 }
 
-/// The terms that the statements report, in order.
 fn terms(statements: &[Statement<'_>]) -> impl DoubleEndedIterator<Item = u64> {
     statements.iter().filter_map(|statement| statement.fact.term())
 }

@@ -100,8 +100,8 @@ fn join_files<'a>(mut files: Vec<Stream<'a>>, notes: &mut LineNotes<'a>) -> Stre
     stream
 }
 
-/// Retracts a follower state that directly precedes a start by at most a second. etcd logs `became
-/// follower` just before the line that shows its start, so that state belongs to the new process.
+/// Retracts a follower state that directly precedes a start by at most a second. etcd logs
+/// `became follower` just before the line that shows its start, so it belongs to the new process.
 fn retract_states_before_starts(stream: &mut [Statement<'_>]) {
     for index in 1..stream.len() {
         let previous = &stream[index - 1];
