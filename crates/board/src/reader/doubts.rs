@@ -1,4 +1,4 @@
-//! Refuses texts that could be read as logs, but probably mean something else.
+//! Rejects texts that could be read as logs, but probably mean something else.
 
 use super::lines::Line;
 use super::row::{Item, ParsedRow};
@@ -11,8 +11,8 @@ const TRANSPOSED: &str =
 const OTHER_COLUMNS: &str =
     "This table has extra columns. Keep only the node names and each entry's term.";
 
-/// Refuses the output of a logger, whose lines may be of different instants. A single date among
-/// several lines belongs to a title.
+/// Rejects timestamped program output, because its lines may show different moments. A single date
+/// among several lines is assumed to be part of a title.
 pub(super) fn check_times(lines: &[&str]) -> Result<(), String> {
     let times: Vec<&str> = lines.iter().filter_map(|line| leading_time(line)).collect();
     match times.first() {
@@ -24,16 +24,19 @@ pub(super) fn check_times(lines: &[&str]) -> Result<(), String> {
     }
 }
 
+/// Finds a date or a time among the first words of a line.
 fn leading_time(line: &str) -> Option<&str> {
     const SHAPES: [&str; 5] = ["0000/00/00", "0000-00-00", "00/00/0000", "00:00:00", "0:00:00"];
-    let shape_of = |word: &str| word.replace(|letter: char| letter.is_ascii_digit(), "0");
-    // Before a term, `10:15` may be a name and the first term.
+    let shape_of = |word: &str| word.replace(|c: char| c.is_ascii_digit(), "0");
+
+    // `10:15` is only a time if a word follows. Otherwise, it could be a name and the first term.
     if let Some((first, rest)) = line.split_once(' ')
         && shape_of(first) == "00:00"
         && rest.starts_with(char::is_alphabetic)
     {
         return Some(first);
     }
+
     let before_remark = line.split('(').next()?;
     before_remark.split_whitespace().take(3).find_map(|word| {
         let shape = shape_of(word);
@@ -41,25 +44,29 @@ fn leading_time(line: &str) -> Option<&str> {
     })
 }
 
-/// Refuses entries such as `2/1`, at which a row would end. A slash is inside an entry only if
-/// something else separates the rows.
+/// Rejects entries such as `2/1`, which would otherwise be split into two rows. A slash is only
+/// taken to be part of an entry if something else separates the rows.
 pub(super) fn check_slashes(lines: &[&str]) -> Result<(), String> {
     let has_lines = lines.len() > 1;
-    let ends_row = |letter| !has_lines && matches!(letter, ';' | '|');
+    let ends_row = |c| !has_lines && matches!(c, ';' | '|');
     let rows = lines.iter().flat_map(|line| line.split(" / ")).flat_map(|row| row.split(ends_row));
     let rows: Vec<ParsedRow> =
         rows.map(|row| ParsedRow::parse(Line { text: row.into(), ..Line::default() })).collect();
+
     let mut pairs = Vec::new();
     let mut is_in_named_line = false;
     for row in &rows {
-        let (own, others): (Vec<_>, Vec<_>) =
+        let (row_pairs, others): (Vec<_>, Vec<_>) =
             row.cells().into_iter().partition(|cell| is_pair(cell));
         let is_named_line = has_lines && is_usual_name(&row.label);
-        is_in_named_line |= is_named_line && !own.is_empty();
+        if is_named_line && !row_pairs.is_empty() {
+            is_in_named_line = true;
+        }
         if is_named_line || !others.iter().any(|cell| is_number(cell)) {
-            pairs.extend(own);
+            pairs.extend(row_pairs);
         }
     }
+
     match pairs.first() {
         Some(pair) if is_in_named_line || pairs.len() > 1 && rows.len() > 1 => Err(format!(
             "`{pair}` looks like one entry with two values, but `/` separates nodes. Enter only \
@@ -69,7 +76,7 @@ pub(super) fn check_slashes(lines: &[&str]) -> Result<(), String> {
     }
 }
 
-/// A term with an index or a command: `2/1`, `2/T1`, `1/x`.
+/// Whether a cell combines a term with an index or a command, as in `2/1`, `2/T1`, or `1/x`.
 fn is_pair(cell: &str) -> bool {
     let Some((left, right)) = cell.split_once('/') else { return false };
     let is_value = |side: &str| term_digits(side).is_some() || side.starts_with(char::is_lowercase);
@@ -77,7 +84,7 @@ fn is_pair(cell: &str) -> bool {
     has_term && is_value(left) && is_value(right) && !right.contains(':')
 }
 
-/// Refuses a table whose head, with these words, shows that its rows are not logs.
+/// Rejects a table if the `names` in its header show that its rows aren't just logs.
 pub(super) fn check_columns(names: &[&str], has_columns: bool) -> Result<(), &'static str> {
     let is_node = |word: &&str| {
         is_usual_name(word)
@@ -93,6 +100,7 @@ pub(super) fn check_columns(names: &[&str], has_columns: bool) -> Result<(), &'s
     {
         return Err(TRANSPOSED);
     }
+
     let has_variable = has(VARIABLES) || has("term") && has("log index");
     if has_columns && has_variable && names.first().is_some_and(|first| is_in(NODES, first)) {
         return Err(OTHER_COLUMNS);
@@ -100,59 +108,61 @@ pub(super) fn check_columns(names: &[&str], has_columns: bool) -> Result<(), &'s
     Ok(())
 }
 
-/// Refuses rows that have more than one log.
+/// Rejects rows that have an extra column, or that name several nodes.
 pub(super) fn check_rows(rows: &[ParsedRow]) -> Result<(), String> {
     if rows.len() > 1
         && rows.iter().all(|row| matches!(row.items[..], [Item::Cell(_), Item::List(_)]))
     {
         return Err(OTHER_COLUMNS.to_string());
     }
-    match rows.iter().position(names_several) {
-        Some(place) => {
-            Err(format!("Row {} lists several nodes. Give each node its own row.", place + 1))
+    match rows.iter().position(names_several_nodes) {
+        Some(position) => {
+            Err(format!("Row {} lists several nodes. Give each node its own row.", position + 1))
         }
         None => Ok(()),
     }
 }
 
-/// A repeated name may belong to a second board, and a row without one may be a wrapped line.
+/// Rejects a repeated name, which may belong to a second board, and an unnamed row among named
+/// ones, which may be a wrapped line.
 pub(super) fn check_names(rows: &[ParsedRow]) -> Result<(), String> {
     let is_named = |row: &ParsedRow| !row.label.is_empty() && !is_in(ROLES, &row.label);
     let highest_term = |rows: &[ParsedRow]| {
         rows.iter().flat_map(ParsedRow::cells).filter_map(|cell| cell.parse::<u64>().ok()).max()
     };
-    for (place, row) in rows.iter().enumerate() {
-        let (above, below) = (&rows[..place], &rows[place + 1..]);
+    for (position, row) in rows.iter().enumerate() {
+        let (above, below) = (&rows[..position], &rows[position + 1..]);
         let label = &row.label;
-        let is_id = label.ends_with(|letter: char| letter.is_ascii_digit() || letter == ')');
+        let is_id = label.ends_with(|c: char| c.is_ascii_digit() || c == ')');
         if is_id && below.iter().any(|other| other.label == *label) {
             return Err(format!(
                 "{label} has two rows. The blackboard shows a single moment, so list each node \
                  only once."
             ));
         }
+
         let is_page_number = below.is_empty()
             && row.line.text.parse().is_ok_and(|number| Some(number) > highest_term(above));
         let is_stray = above.iter().any(is_named) && (is_page_number || below.iter().any(is_named));
-        // An unknown command of LaTeX may hide the name, and gets a sentence of its own.
+        // An unknown LaTeX command may be hiding the name, and it's reported separately.
         let lacks_name = row.label.is_empty() && !row.line.text.starts_with('\\');
         if is_stray && row.line.stands_alone && lacks_name {
             return Err(format!(
                 "Row {} has no name, but other rows do. Give it a name, merge it with the line \
                  above, or remove it.",
-                place + 1
+                position + 1
             ));
         }
     }
     Ok(())
 }
 
-/// `S1, S2:`, `A and B:` or `Servers 3-5:`.
-fn names_several(row: &ParsedRow) -> bool {
+/// Whether a row is labeled with several nodes, as in `S1, S2:`, `A and B:`, or `Servers 3-5:`.
+fn names_several_nodes(row: &ParsedRow) -> bool {
     let head = row.line.text.split([':', '=', '(', '[']).next().unwrap_or_default();
     let is_id = |word: &&str| is_usual_name(word) && !is_in(NODES, word) && !is_in(ROLES, word);
     let ids: Vec<&str> = words(head).into_iter().filter(is_id).collect();
-    let has_digits = |id: &str| id.contains(|letter: char| letter.is_ascii_digit());
+    let has_digits = |id: &str| id.contains(|c: char| c.is_ascii_digit());
     let is_joined =
         [",", "-", "–", "|", "+", "..", " and ", " to "].iter().any(|sign| head.contains(sign));
     row.has_colon && is_joined && ids.len() > 1 && has_digits(ids[0]) == has_digits(ids[1])

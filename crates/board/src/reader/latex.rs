@@ -1,8 +1,8 @@
-//! Removes LaTeX's rules and styles. An unknown command stays, so that a mistake can name it.
+//! Converts LaTeX to plain text. Unknown commands are kept, so that an error can quote them.
 
 use super::vocabulary::{is_in, is_number};
 
-/// Commands, the number of their arguments that are no content, and their replacement.
+/// Each row lists some commands, how many of their arguments to ignore, and their replacement.
 const COMMANDS: [(&str, usize, &str); 11] = [
     ("\\ tabularnewline", 0, "\n"),
     ("hline toprule midrule bottomrule addlinespace centering item , ; quad qquad", 0, " "),
@@ -17,6 +17,8 @@ const COMMANDS: [(&str, usize, &str); 11] = [
     ("left right big bigl bigr bigg biggl biggr ! : [ ]", 0, ""),
 ];
 
+/// Replaces the known commands in `text`, and drops comments and lines that start with any other
+/// command, except for table rows.
 pub(super) fn to_plain(text: &str) -> String {
     let mut text = text.to_string();
     while let Some((before, subscript, after)) = split_subscript(&text) {
@@ -25,13 +27,15 @@ pub(super) fn to_plain(text: &str) -> String {
     if !text.contains('\\') {
         return text;
     }
-    let mut done = 0;
-    while let Some(at) = text[done..].find('\\').map(|at| done + at) {
-        match without_command(&text[at + 1..]) {
+
+    let mut searched_to = 0;
+    while let Some(at) = text[searched_to..].find('\\').map(|at| searched_to + at) {
+        match replace_command(&text[at + 1..]) {
             Some(rest) => text.replace_range(at.., &rest),
-            None => done = at + 1,
+            None => searched_to = at + 1,
         }
     }
+
     let plain_line = |line: &str| match line.trim_start().chars().next() {
         Some('%') => None,
         _ if line.contains('&') => {
@@ -43,42 +47,56 @@ pub(super) fn to_plain(text: &str) -> String {
     text.lines().filter_map(plain_line).collect::<Vec<_>>().join("\n")
 }
 
+/// Splits `text` into the parts before, inside, and after its first `_{…}`.
 fn split_subscript(text: &str) -> Option<(&str, &str, &str)> {
     let at = text.find("_{")?;
-    let (subscript, after) = argument(&text[at + 1..], '{', '}')?;
+    let (subscript, after) = split_argument(&text[at + 1..], '{', '}')?;
     Some((&text[..at], subscript, after))
 }
 
-/// The text after a backslash, with its first command replaced; `None` if that is unknown.
-fn without_command(text: &str) -> Option<String> {
+/// Replaces the command at the start of `text`, which is what follows a backslash. Returns `None`
+/// if the command is unknown or ambiguous.
+fn replace_command(text: &str) -> Option<String> {
     let letters = text.bytes().take_while(u8::is_ascii_alphabetic).count();
     let (name, mut rest) = text.split_at_checked(letters.max(1))?;
-    let (_, settings, plain) = COMMANDS.iter().find(|(names, ..)| is_in(names, name))?;
-    // In `\\[2pt]` the brackets have a length, and in `\\[1, 2]` a log.
-    if let Some((length, after)) = argument(rest, '[', ']')
+    let (_, ignored_arguments, plain) = COMMANDS.iter().find(|(names, ..)| is_in(names, name))?;
+
+    // The brackets in `\\[2pt]` contain a length, but those in `\\[1, 2]` contain a log.
+    if let Some((length, after)) = split_argument(rest, '[', ']')
         && ["pt", "ex", "em", "mm", "cm"].iter().any(|unit| length.ends_with(unit))
     {
         rest = after;
     }
-    for _ in 0..*settings {
+    for _ in 0..*ignored_arguments {
         for (open, close) in [('[', ']'), ('(', ')'), ('{', '}')] {
-            rest = argument(rest, open, close).map_or(rest, |(_, after)| after);
+            rest = split_argument(rest, open, close).map_or(rest, |(_, after)| after);
         }
     }
-    let (content, after) = argument(rest, '{', '}').unwrap_or(("", rest));
-    // A term across several squares may be one entry or several.
-    let spans_squares = name.starts_with("multi") && is_number(content);
-    let is_single = text[name.len()..].starts_with("{1}");
-    // `\fbox{1}\fbox{2}` has two terms.
+
+    let (content, after) = split_argument(rest, '{', '}').unwrap_or(("", rest));
+
+    // A term that spans several columns or rows could mean one entry or several.
+    let is_merged_term = name.starts_with("multi") && is_number(content);
+    let spans_one_cell = text[name.len()..].starts_with("{1}");
+    if is_merged_term && !spans_one_cell {
+        return None;
+    }
+
+    // Keep the two terms in `\fbox{1}\fbox{2}` apart.
     let gap = if is_number(content) { " " } else { "" };
-    (is_single || !spans_squares).then(|| format!("{plain}{content}{gap}{after}"))
+    Some(format!("{plain}{content}{gap}{after}"))
 }
 
-/// The contents of the brackets with which a text begins, and the text after them.
-fn argument(text: &str, open: char, close: char) -> Option<(&str, &str)> {
-    let (inside, mut depth) = (text.strip_prefix(open)?, 1);
-    let end = inside.find(|letter| {
-        depth += i32::from(letter == open) - i32::from(letter == close);
+/// If `text` starts with `open`, returns what's inside those brackets and what follows them.
+fn split_argument(text: &str, open: char, close: char) -> Option<(&str, &str)> {
+    let inside = text.strip_prefix(open)?;
+    let mut depth = 1;
+    let end = inside.find(|character: char| {
+        if character == open {
+            depth += 1;
+        } else if character == close {
+            depth -= 1;
+        }
         depth == 0
     })?;
     Some((&inside[..end], &inside[end + 1..]))

@@ -1,10 +1,10 @@
-//! Splits pasted text into the texts of its rows, without the markup of its source.
+//! Splits pasted text into rows, and removes the markup that came with it.
 
 use super::vocabulary::{TITLES, counts_from, is_in, is_number, is_usual_name, term_digits, words};
 use super::{doubts, latex, lists};
 use crate::plain_character;
 
-/// Markdown, LaTeX and slides, in the order of their replacement.
+/// Notation from Markdown, LaTeX, and slides, with its replacement. These are applied in order.
 const MARKUP: [(&str, &str); 8] = [
     ("S_", "S"),
     ("logs =", "logs:"),
@@ -24,41 +24,28 @@ const COMMENTS: [&str; 6] = ["//", " # ", " % ", " <- ", " <-- ", " ← "];
 pub(super) struct Line {
     pub(super) text: String,
     pub(super) comment: String,
-    /// Whether it has a line of its own in a text of several.
+    /// Whether the text has several lines, and this row has one of them to itself.
     pub(super) stands_alone: bool,
-    /// Whether it is the head of a table in Markdown.
+    /// Whether this is the header of a Markdown table.
     pub(super) is_table_head: bool,
 }
 
+/// Splits `text` into rows. Fails if it seems to contain timestamps, or entries such as `2/1`.
 pub(super) fn split(text: &str) -> Result<Vec<Line>, String> {
-    let mut text = latex::to_plain(text);
-    for (markup, plain) in MARKUP {
-        text = text.replace(markup, plain);
-    }
-    let text = text.trim_start_matches([' ', '\n', '\u{feff}']);
-    let lines = text.strip_prefix("logs ").unwrap_or(text).split(['\n', '\r', '\u{b}', '\u{2028}']);
-    let is_fence = |line: &str| line.starts_with("```") && words(line).len() <= 1;
-    let lines = lines.filter(|line| !is_fence(line));
-    let lines = lines.map(|line| line.chars().filter_map(plain).collect::<String>());
-    let mut lines: Vec<String> = lines.map(|line| lists::with_square_brackets(&line)).collect();
-    // A spreadsheet copies an empty row as tabs, as many as in the other rows.
-    let tabs = |line: &str| line.matches('\t').count();
-    let columns =
-        lines.iter().filter(|line| line.trim().contains('\t')).map(|line| tabs(line)).max();
-    lines.retain(|line| {
-        !matches!(line.trim(), "" | "[" | "]" | "{" | "}") || Some(tabs(line)) == columns
-    });
-
+    let mut lines = plain_lines(text);
+    remove_blank_lines(&mut lines);
     name_empty_corner(&mut lines);
     lists::split_nested_list(&mut lines);
-    let has_lines = lines.iter().filter(|line| !is_rule(line)).count() > 1;
+
+    let has_lines = lines.iter().filter(|line| !is_horizontal_rule(line)).count() > 1;
     let texts: Vec<&str> =
         lines.iter().map(|line| split_comment(without_bullet(line.trim()), has_lines).0).collect();
     doubts::check_times(&texts)?;
     doubts::check_slashes(&texts)?;
+
     let mut rows: Vec<Line> = Vec::new();
     for line in &lines {
-        if !is_rule(line) {
+        if !is_horizontal_rule(line) {
             rows.extend(split_line(line, has_lines));
         } else if let Some(above) = rows.last_mut() {
             above.is_table_head = line.contains('|') && line.contains("--");
@@ -67,7 +54,37 @@ pub(super) fn split(text: &str) -> Result<Vec<Line>, String> {
     Ok(rows)
 }
 
-/// A spreadsheet whose first cell is empty has indexes beside it, and names below it.
+/// Splits `text` into lines, without markup, code fences, or unusual characters.
+fn plain_lines(text: &str) -> Vec<String> {
+    let mut text = latex::to_plain(text);
+    for (markup, plain) in MARKUP {
+        text = text.replace(markup, plain);
+    }
+    let text = text.trim_start_matches([' ', '\n', '\u{feff}']);
+    let text = text.strip_prefix("logs ").unwrap_or(text);
+
+    let is_fence = |line: &str| line.starts_with("```") && words(line).len() <= 1;
+    text.split(['\n', '\r', '\u{b}', '\u{2028}'])
+        .filter(|line| !is_fence(line))
+        .map(|line| line.chars().filter_map(normalize).collect::<String>())
+        .map(|line| lists::with_square_brackets(&line))
+        .collect()
+}
+
+/// Removes the lines that are blank or contain only a bracket.
+fn remove_blank_lines(lines: &mut Vec<String>) {
+    // Keep a spreadsheet's empty rows, which have as many tabs as its other rows.
+    let tabs = |line: &str| line.matches('\t').count();
+    let tabs_per_row =
+        lines.iter().filter(|line| line.trim().contains('\t')).map(|line| tabs(line)).max();
+
+    lines.retain(|line| {
+        !matches!(line.trim(), "" | "[" | "]" | "{" | "}") || Some(tabs(line)) == tabs_per_row
+    });
+}
+
+/// Writes `node` in a spreadsheet's empty top left cell if there are indexes beside it and names
+/// below it. That lets the reader recognize the row as a header.
 fn name_empty_corner(lines: &mut [String]) {
     let mut rows = lines.iter_mut().filter(|line| line.contains('\t') && !line.trim().is_empty());
     let Some(head) = rows.next().filter(|head| head.starts_with('\t')) else { return };
@@ -77,48 +94,37 @@ fn name_empty_corner(lines: &mut [String]) {
     }
 }
 
-/// The ASCII form of a character; `None` for quotes and invisible ones.
-fn plain(letter: char) -> Option<char> {
-    match letter {
+/// Converts a character to its ASCII equivalent, if it has one. Returns `None` for quotes, `$`, and
+/// invisible characters.
+fn normalize(character: char) -> Option<char> {
+    match character {
         '"' | '\'' | '`' | '“' | '”' | '‘' | '’' | '$' => None,
         '、' => Some(','),
         '⟨' | '〈' | '【' => Some('['),
         '⟩' | '〉' | '】' => Some(']'),
         '&' | '│' | '┃' | '║' => Some('|'),
         '─'..='╿' => Some('='),
-        _ => plain_character(letter),
+        _ => plain_character(character),
     }
 }
 
-fn is_rule(line: &str) -> bool {
+fn is_horizontal_rule(line: &str) -> bool {
     ["--", "==", ":-", "|-|"].iter().any(|stroke| line.contains(stroke)) && words(line).is_empty()
 }
 
+/// Splits one line into its rows. `has_lines` says whether the whole text has several lines.
 fn split_line(line: &str, has_lines: bool) -> Vec<Line> {
     let (text, comment) = split_comment(without_bullet(line.trim()), has_lines);
     if text.is_empty() && !comment.is_empty() {
         return vec![Line { text: format!("# {comment}"), stands_alone: true, ..Line::default() }];
     }
-    // A single arrow before several terms follows a name. Others are between terms.
-    let follows_name = text.split_once('→').is_some_and(|(before, after)| {
-        !before.contains(':')
-            && !after.contains('→')
-            && words(after).into_iter().filter(|word| is_number(word)).count() > 1
-    });
-    let mut text = text.replace('→', if follows_name { ":" } else { " " });
-    // In a table, bars and semicolons separate columns.
-    let is_cell = |part: &str| words(part).into_iter().filter(|word| is_number(word)).count() <= 1;
-    if has_lines && text.matches(':').count() <= 1 && text.split(';').all(is_cell) {
-        text = text.replace(';', "|");
-    }
-    // The lists in a line of JSON are logs, but those after a single name are entries.
-    if text.matches(':').count() > 1 || text.starts_with('[') {
-        text = text.replace("],", "]/");
-    }
-    // `Slide 3/12` has no logs.
+    let text = normalize_separators(text, has_lines);
+
+    // The slash in a title such as `Slide 3/12` doesn't separate logs.
     let is_title = has_lines && matches!(words(&text)[..], [word, _, _] if is_in(TITLES, word));
-    let ends_row = |letter| matches!(letter, '/' | ';') && !is_title || letter == '|' && !has_lines;
+    let ends_row = |c| matches!(c, '/' | ';') && !is_title || c == '|' && !has_lines;
     let parts: Vec<&str> = text.trim_matches(ends_row).split(ends_row).collect();
+
     let stands_alone = has_lines && parts.len() == 1;
     let row = |part: &str| Line { text: part.trim().to_string(), stands_alone, ..Line::default() };
     let mut rows: Vec<Line> = parts.into_iter().map(row).collect();
@@ -128,7 +134,31 @@ fn split_line(line: &str, has_lines: bool) -> Vec<Line> {
     rows
 }
 
-/// A dash before a term, or by itself, is an empty square.
+/// Rewrites arrows, semicolons, and the commas between lists as the separators that they stand for.
+fn normalize_separators(text: &str, has_lines: bool) -> String {
+    let count_numbers = |part: &str| words(part).into_iter().filter(|word| is_number(word)).count();
+
+    // A single arrow before several terms follows a name. Any other arrow separates terms.
+    let follows_name = text.split_once('→').is_some_and(|(before, after)| {
+        !before.contains(':') && !after.contains('→') && count_numbers(after) > 1
+    });
+    let mut text = text.replace('→', if follows_name { ":" } else { " " });
+
+    // In a table, semicolons separate columns rather than rows.
+    let is_cell = |part: &str| count_numbers(part) <= 1;
+    if has_lines && text.matches(':').count() <= 1 && text.split(';').all(is_cell) {
+        text = text.replace(';', "|");
+    }
+
+    // The lists in a line of JSON are logs, but those after a single name are entries.
+    if text.matches(':').count() > 1 || text.starts_with('[') {
+        text = text.replace("],", "]/");
+    }
+    text
+}
+
+/// Removes a leading bullet. A dash only counts as one before a name, because otherwise it stands
+/// for an empty square.
 fn without_bullet(line: &str) -> &str {
     let is_name = |word: &str| {
         word.starts_with(char::is_alphabetic) && is_usual_name(word) && term_digits(word).is_none()
@@ -141,6 +171,7 @@ fn without_bullet(line: &str) -> &str {
     }
 }
 
+/// Splits a line into its text and its trailing comment, which may be empty.
 fn split_comment(line: &str, has_lines: bool) -> (&str, &str) {
     let splits = COMMENTS.iter().filter_map(|mark| line.split_once(mark));
     let is_comment = |(before, after): &(&str, &str)| {

@@ -5,11 +5,12 @@ const BRACKETS: [(char, char); 3] = [('[', ']'), ('(', ')'), ('{', '}')];
 /// Replaces the angle brackets in `<1, 2>` and in TLA+'s `<<1, 2>>` with square ones. Arrows and
 /// Go's `<nil>` stay as they are.
 pub(super) fn with_square_brackets(line: &str) -> String {
-    let is_in_tuple = |letter: char| letter.is_ascii_digit() || "<>, ".contains(letter);
+    let is_in_tuple = |c: char| c.is_ascii_digit() || "<>, ".contains(c);
     let Some((start, end)) = line.find('<').zip(line.rfind('>')) else { return line.to_string() };
     let Some(tuple) = line.get(start..=end).filter(|tuple| tuple.chars().all(is_in_tuple)) else {
         return line.to_string();
     };
+
     // `<<1, 2>, <1>>` has single brackets, and `<<<<1, 2>>, <<1>>>>` has double ones.
     let halved = tuple.replace("<<", "[").replace(">>", "]");
     let square = if halved.contains(['<', '>']) {
@@ -39,11 +40,12 @@ fn without_title(line: &str) -> &str {
     line.strip_prefix("logs:").unwrap_or(line).trim_start()
 }
 
-/// The inner lists must have the same brackets as the outer one, because `[{1 7} {2 8}]` is how Go
-/// prints a single log.
+/// Returns the logs in a list of several lists. The inner lists must have the same brackets as the
+/// outer one, because `[{1 7} {2 8}]` is how Go prints a single log.
 fn inner_lists(text: &str) -> Option<Vec<String>> {
     let (open, close) = BRACKETS.into_iter().find(|(open, _)| text.starts_with(*open))?;
     let inside = text.trim_end_matches([';', ',', '.']).strip_prefix(open)?.strip_suffix(close)?;
+
     let log = |list: &str| {
         let terms =
             list.trim_start_matches([' ', ',', ';']).strip_prefix(open)?.strip_suffix(close)?;

@@ -1,8 +1,9 @@
-//! Reads logs as people paste them: from slides, exams, spreadsheets and source code.
+//! Reads logs that were pasted from slides, exams, spreadsheets, or source code.
 //!
-//! `lines.rs` finds the rows, and `row.rs` takes each apart. This file decides what only the rows
-//! together can tell: which are titles or indexes, and what a pair of numbers means. Whatever is
-//! left out is listed for the user, and a text with two meanings is refused.
+//! `lines.rs` splits the text into rows, and `row.rs` parses each row. This file makes the
+//! decisions that depend on several rows, such as which rows are titles or indexes, and what a pair
+//! of numbers means. The user is told about any text that's ignored, and ambiguous text is rejected
+//! (`doubts.rs`).
 
 mod dotted;
 mod doubts;
@@ -31,14 +32,14 @@ const MAX_SKIPPED_CHARS: usize = 40;
 const UNCLEAR_LISTS: &str = "One row contains several lists, so it's unclear which numbers are the \
     terms. Enter only the terms, with `/` between nodes, such as `1 1 2 / 1 1`.";
 
-/// The treatment of two rows with one name, and of an unnamed row among named ones.
+/// Whether to allow two rows with the same name, or an unnamed row among named ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum UnclearNames {
     Refuse,
     Accept,
 }
 
-/// Fails with a sentence if the text as a whole can't be read.
+/// Parses `text` into a draft. Returns an error message if the text as a whole can't be read.
 pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Draft, String> {
     if text.len() > MAX_TEXT_BYTES {
         return Err(format!(
@@ -46,16 +47,19 @@ pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Draft, Str
              {MAX_ENTRIES} entries each."
         ));
     }
+
     let rows: Vec<ParsedRow> = lines::split(text)?.into_iter().map(ParsedRow::parse).collect();
     let has_lines = rows.iter().any(|row| row.line.stands_alone);
     let draft = Draft { has_lines, ..Draft::default() };
     let mut reader = Reader { rows, draft, has_placeholders: false };
+
     reader.take_headings()?;
     reader.join_names_with_terms();
     reader.skip_titles();
     reader.take_unnamed_indexes();
-    reader.take_dashes_after_names();
-    reader.number_equal_names();
+    reader.treat_dashes_as_colons();
+    reader.number_duplicate_names();
+
     reader.skip_placeholders();
     reader.resolve_pairs()?;
     doubts::check_rows(&reader.rows)?;
@@ -74,18 +78,20 @@ struct Reader {
 }
 
 impl Reader {
+    /// Adds `text` to the list that tells the user what was ignored.
     fn skip(&mut self, text: &str) {
         let mut short: String = text.chars().take(MAX_SKIPPED_CHARS).collect();
         if short.len() < text.len() {
             short.push('…');
         }
+
         let skipped = &mut self.draft.skipped;
         if skipped.len() < MAX_SKIPPED && !words(text).is_empty() && !skipped.contains(&short) {
             skipped.push(short);
         }
     }
 
-    /// Removes the heads of tables, and the rows that call themselves indexes.
+    /// Removes table headers and rows that are labeled as indexes, and records the first index.
     fn take_headings(&mut self) -> Result<(), &'static str> {
         let mut has_column_of_names = false;
         let named_nodes = self.rows.iter().filter(|row| mentions(&row.label, NODES)).count();
@@ -93,38 +99,44 @@ impl Reader {
             let text = &row.line.text;
             let (numbers, names): (Vec<_>, Vec<_>) =
                 words(text).into_iter().partition(|word| is_number(word));
+
             let is_on_top = row.line.stands_alone && !self.rows.iter().any(is_log);
             let has_columns = text.contains(['|', '\t', ',']) && !text.ends_with(['.', ':', '?']);
-            let is_nodes = |word: &&str| is_in(NODES, word) || is_in("name", word);
+            let is_name_heading = |word: &&str| is_in(NODES, word) || is_in("name", word);
             if is_on_top && !row.has_colon {
                 doubts::check_columns(&names, has_columns)?;
             }
-            // `Server 1 2 3` has indexes, unless it is the first of several servers.
+
+            // A word such as `Server` may be the table's top left corner. So `Server 1 2 3` lists
+            // the indexes, unless it's the first of several servers.
             let corner =
                 text.trim_start_matches('|').split(['|', '\t', ',']).next().unwrap_or_default();
-            let is_corner = names.first().is_some_and(is_nodes)
+            let is_corner = names.first().is_some_and(is_name_heading)
                 && !row.has_colon
                 && (words(corner).len() == 1
                     || named_nodes == 1 && counts_from(&numbers).is_some());
-            let is_head = row.line.is_table_head && !is_usual_name(&row.label);
+            let is_table_header = row.line.is_table_head && !is_usual_name(&row.label);
             let is_indexes = names.iter().any(|word| is_in(INDEXES, word))
-                && names.iter().all(|word| is_in(INDEXES, word) || is_nodes(word));
+                && names.iter().all(|word| is_in(INDEXES, word) || is_name_heading(word));
             let is_numbered = names.is_empty() && text.starts_with('#');
-            if is_indexes || is_on_top && (is_corner || is_head || is_numbered) {
+            if is_indexes || is_on_top && (is_corner || is_table_header || is_numbered) {
                 has_column_of_names |= is_corner && has_columns && !is_in("log", names[0]);
                 self.take_indexes(text, &numbers)?;
                 continue;
             }
+
+            // In a column of names, or in `2 [1 1 3]`, the first number identifies the node.
             let is_numbered_list =
                 text.contains('[') && matches!(row.items[..], [Item::Cell(_), Item::List(_)]);
             if (has_column_of_names || is_numbered_list) && row.label.is_empty() {
-                extend_label(&mut row, "node");
+                move_number_to_label(&mut row, "node");
             }
             self.rows.push(row);
         }
         Ok(())
     }
 
+    /// Records the first index if a heading's `numbers` count up, and skips the heading otherwise.
     fn take_indexes(&mut self, text: &str, numbers: &[&str]) -> Result<(), &'static str> {
         match (counts_from(numbers), self.draft.first_index) {
             (Some(first), Some(known)) if first != known => {
@@ -138,17 +150,20 @@ impl Reader {
         Ok(())
     }
 
-    /// Joins `S1:` with the terms in the next line, if all names are written like that.
+    /// Joins a name such as `S1:` with the terms on the next line, if every name is on its own
+    /// line.
     fn join_names_with_terms(&mut self) {
         let is_terms = |row: &ParsedRow| row.label.is_empty() || is_in(TERMS, &row.label);
         let is_name = |row: &ParsedRow| is_usual_name(&row.label) && !is_terms(row);
         let is_bare = |row: &ParsedRow| {
             row.line.stands_alone && words(&row.line.text).len() <= 3 && row.items.is_empty()
         };
+
         let names: Vec<&ParsedRow> = self.rows.iter().filter(|row| is_name(row)).collect();
         if names.len() < 2 || !names.into_iter().all(is_bare) {
             return;
         }
+
         for row in std::mem::take(&mut self.rows) {
             match self.rows.last_mut() {
                 Some(above) if is_name(above) && is_bare(above) && is_terms(&row) => {
@@ -160,29 +175,30 @@ impl Reader {
         }
     }
 
-    /// Removes the lines before the first log and after the last. Between logs, an odd line is more
-    /// likely a mistake, which gets its sentence.
+    /// Removes titles, and any lines before the first log or after the last. Other odd lines
+    /// between logs are kept, because they're more likely to be mistakes that should be reported.
     fn skip_titles(&mut self) {
         let is_usual = |row: &ParsedRow| row.label.is_empty() || is_usual_name(&row.label);
         let logs = || self.rows.iter().filter(|row| is_log(row));
         let has_usual_names = logs().filter(|row| is_usual(row)).count() > 1;
         let has_colons = logs().filter(|row| row.has_colon).count() > 1;
         let is_node = |row: &ParsedRow| {
-            // `Aufgabe 3` and `Gegeben:` look like logs, but not like the other logs.
-            let is_odd = match (row.has_colon, row.cells().len()) {
+            // `Aufgabe 3` and `Gegeben:` could be logs, but they don't resemble the other rows.
+            let is_unlike_others = match (row.has_colon, row.cells().len()) {
                 (true, 0) => has_usual_names && !row.line.text.contains(['-', '[']),
                 (false, 0 | 1) => has_usual_names || has_colons,
                 _ => false,
             };
-            is_log(row) && (is_usual(row) || !is_odd || !row.line.stands_alone)
+            is_log(row) && (is_usual(row) || !is_unlike_others || !row.line.stands_alone)
         };
+
         let Some(first) = self.rows.iter().position(is_node) else { return };
         let last = self.rows.iter().rposition(is_node).unwrap_or(first);
         let has_names = self.rows[first..=last].iter().any(|row| !row.label.is_empty());
-        for (place, row) in std::mem::take(&mut self.rows).into_iter().enumerate() {
+        for (position, row) in std::mem::take(&mut self.rows).into_iter().enumerate() {
             let is_gap = row.line.text.trim_matches([',', '|', ' ']).is_empty() && has_names;
-            let is_other = row.line.stands_alone && (is_gap || is_title(&row));
-            if is_other || !(first..=last).contains(&place) {
+            let is_extra = row.line.stands_alone && (is_gap || is_title(&row));
+            if is_extra || !(first..=last).contains(&position) {
                 self.skip(&row.line.text);
             } else {
                 self.rows.push(row);
@@ -190,47 +206,55 @@ impl Reader {
         }
     }
 
-    /// A row that counts up, above or below rows that all have names, has the indexes.
+    /// Treats the first or last row as the indexes if it counts up and is the only unnamed row.
     fn take_unnamed_indexes(&mut self) {
-        // `LSN 1 2 3` above `A` and `B` has no name of a node either.
+        // Above rows named `A` and `B`, a row such as `LSN 1 2 3` also counts as unnamed.
         let has_usual_names = self.rows.iter().skip(1).all(|row| is_usual_name(&row.label));
-        let lacks_name = |place: &usize| {
-            let label = &self.rows[*place].label;
+        let lacks_name = |position: &usize| {
+            let label = &self.rows[*position].label;
             label.is_empty() || has_usual_names && !is_usual_name(label)
         };
         let unnamed: Vec<usize> = (0..self.rows.len()).filter(lacks_name).collect();
-        let [place] = unnamed[..] else { return };
-        let row = &self.rows[place];
+        let [position] = unnamed[..] else { return };
+        let row = &self.rows[position];
         if row.is_leader() || row.is_down() {
             return;
         }
+
         let numbers = row.cells();
-        let is_outer = self.rows.len() > 2 && (place == 0 || place + 1 == self.rows.len());
+        let is_outer = self.rows.len() > 2 && (position == 0 || position + 1 == self.rows.len());
         let is_longest = self.rows.iter().all(|other| other.items.len() <= numbers.len());
         let is_heading =
-            is_outer && row.line.stands_alone && numbers.len() > 1 && (is_longest || place == 0);
+            is_outer && row.line.stands_alone && numbers.len() > 1 && (is_longest || position == 0);
         if is_heading
             && self.draft.first_index.is_none()
             && let Some(first) = counts_from(&numbers)
         {
             self.draft.first_index = Some(first);
-            let heading = self.rows.remove(place);
+            let heading = self.rows.remove(position);
             self.skip(&heading.label);
         }
     }
 
-    /// A dash after every name stands for a colon. After only some names, it is a hole.
-    fn take_dashes_after_names(&mut self) {
+    /// Reads `S1 - 1 2` as `S1: 1 2` if every row with terms is written that way. A dash after only
+    /// some of the names is a gap in the log.
+    fn treat_dashes_as_colons(&mut self) {
         let named: Vec<_> = self.rows.iter().map(ParsedRow::with_colon_for_dash).collect();
-        let mut rows = self.rows.iter().zip(&named);
         let has_terms = named.iter().flatten().any(|row| !row.items.is_empty());
-        if has_terms && rows.all(|(row, named)| named.is_some() || row.items.is_empty()) {
+        let all_have_dashes = self
+            .rows
+            .iter()
+            .zip(&named)
+            .all(|(row, named)| named.is_some() || row.items.is_empty());
+
+        if has_terms && all_have_dashes {
             let rows = std::mem::take(&mut self.rows).into_iter().zip(named);
             self.rows = rows.map(|(row, named)| named.unwrap_or(row)).collect();
         }
     }
 
-    /// Many programs begin each log with an entry of term 0, so that the next one has index 1.
+    /// Removes the term 0 entry if every log starts with one. Many programs add this placeholder so
+    /// that the first real entry has index 1.
     fn skip_placeholders(&mut self) {
         let logs: Option<Vec<_>> = self.rows.iter().map(ParsedRow::after_placeholder).collect();
         let Some(logs) = logs.filter(|logs| !logs.is_empty()) else { return };
@@ -242,44 +266,39 @@ impl Reader {
         self.skip("term 0 at the start of each log");
     }
 
-    /// In `Follower 1 …` and `Follower 2 …`, the number belongs to the name.
-    fn number_equal_names(&mut self) {
-        for place in 0..self.rows.len().min(MAX_NODES) {
-            let label = self.rows[place].label.clone();
-            let equals: Vec<_> = self.rows.iter_mut().filter(|row| row.label == label).collect();
-            if label.is_empty() || equals.len() == 1 {
+    /// Makes the first number part of the name in rows such as `Follower 1 …` and `Follower 2 …`.
+    fn number_duplicate_names(&mut self) {
+        for position in 0..self.rows.len().min(MAX_NODES) {
+            let label = self.rows[position].label.clone();
+            let namesakes: Vec<_> = self.rows.iter_mut().filter(|row| row.label == label).collect();
+            if label.is_empty() || namesakes.len() == 1 {
                 continue;
             }
+
             let first_cell =
                 |row: &&mut ParsedRow| row.cells().into_iter().next().unwrap_or_default();
-            let numbers: Vec<String> = equals.iter().map(first_cell).collect();
-            if !equals[0].has_colon && counts_from(&numbers).is_some() {
-                for row in equals {
-                    extend_label(row, &label);
+            let numbers: Vec<String> = namesakes.iter().map(first_cell).collect();
+            if !namesakes[0].has_colon && counts_from(&numbers).is_some() {
+                for row in namesakes {
+                    move_number_to_label(row, &label);
                 }
             }
         }
     }
 
-    /// In `(1,1) (2,1) (3,2)`, the numbers that count up in every row are the indexes.
+    /// Replaces entries such as `(1,1) (2,1) (3,2)` with their terms. The half of each pair that
+    /// counts up in every row is taken to be the index.
     fn resolve_pairs(&mut self) -> Result<(), &'static str> {
         let is_list = |item: &&Item| matches!(item, Item::List(cells) if cells.len() > 1);
         if self.rows.iter().all(|row| row.items.iter().filter(is_list).count() <= 1) {
             return Ok(());
         }
-        let side = |side: usize| -> Option<Vec<Vec<String>>> {
-            let half = |item: &Item| match item {
-                Item::List(pair) if pair.len() == 2 => Some(pair[side].clone()),
-                _ => None,
-            };
-            let is_entry = |item: &&Item| **item != Item::List(Vec::new());
-            self.rows
-                .iter()
-                .map(|row| row.items.iter().filter(is_entry).map(half).collect())
-                .collect()
-        };
-        let (left, right) =
-            side(0).zip(side(1)).filter(|_| self.rows.len() > 1).ok_or(UNCLEAR_LISTS)?;
+        if self.rows.len() <= 1 {
+            return Err(UNCLEAR_LISTS);
+        }
+
+        let left = self.halves_of_pairs(0).ok_or(UNCLEAR_LISTS)?;
+        let right = self.halves_of_pairs(1).ok_or(UNCLEAR_LISTS)?;
         let is_command = |cell: &String| !cell.parse().is_ok_and(|term: Term| term <= MAX_TERM);
         let (first, logs) = match (common_first_index(&left), common_first_index(&right)) {
             _ if self.has_placeholders && right.iter().flatten().all(is_command) => (1, left),
@@ -289,6 +308,7 @@ impl Reader {
             (Some(first), Some(_)) if left == right => (first, left),
             _ => return Err(UNCLEAR_LISTS),
         };
+
         if !self.has_placeholders {
             self.draft.first_index = Some(first);
         }
@@ -296,6 +316,16 @@ impl Reader {
             row.items = vec![Item::List(log)];
         }
         Ok(())
+    }
+
+    /// Returns each row's left (0) or right (1) halves, or `None` unless every entry is a pair.
+    fn halves_of_pairs(&self, side: usize) -> Option<Vec<Vec<String>>> {
+        let half = |item: &Item| match item {
+            Item::List(pair) if pair.len() == 2 => Some(pair[side].clone()),
+            _ => None,
+        };
+        let is_entry = |item: &&Item| **item != Item::List(Vec::new());
+        self.rows.iter().map(|row| row.items.iter().filter(is_entry).map(half).collect()).collect()
     }
 
     /// Replaces entries such as `2.1` with their terms.
@@ -321,15 +351,16 @@ impl Reader {
             }
             let mut cells = row.cells();
             while cells.pop_if(|cell| cell.is_empty()).is_some() {}
-            let (is_down, is_leader) = (row.is_down(), row.is_leader());
+            let is_down = row.is_down();
+            let is_leader = row.is_leader();
             self.draft.rows.push(Row { label: row.label, is_down, is_leader, cells });
         }
         self.draft
     }
 }
 
-/// Makes the number in the first square a part of the row's name.
-fn extend_label(row: &mut ParsedRow, word: &str) {
+/// If the row's first square is a number, removes it and names the row `word` plus that number.
+fn move_number_to_label(row: &mut ParsedRow, word: &str) {
     if let Some(Item::Cell(number)) = row.items.first()
         && is_number(number)
     {
@@ -345,7 +376,7 @@ fn is_title(row: &ParsedRow) -> bool {
         || words(&row.line.text).first().is_some_and(is_title_word)
 }
 
-/// Whether a line is a log, perhaps with a mistake, and neither a title nor a sentence.
+/// Whether a row is meant as a log, even one with a mistake, rather than a title or a sentence.
 fn is_log(row: &ParsedRow) -> bool {
     let cells = row.cells();
     let long_words =
