@@ -1,5 +1,5 @@
-//! Logs as they were typed or pasted. Any text is a draft, so that a mistake can be shown on its
-//! square.
+//! The logs as the user typed or pasted them, before they're validated. Any text can be a draft,
+//! which lets the blackboard highlight the square that contains a mistake.
 
 use std::fmt;
 
@@ -10,10 +10,11 @@ use crate::{Board, MAX_ENTRIES, MAX_NODES, MAX_TERM, Naming, Square, reader};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Draft {
     pub rows: Vec<Row>,
-    /// The titles and comments of the text.
+    /// The titles and comments that were ignored.
     pub skipped: Vec<String>,
     /// The first number in the row of indexes, if there is one.
     pub(crate) first_index: Option<usize>,
+    /// Whether the rows are on separate lines, rather than separated by slashes.
     pub(crate) has_lines: bool,
     /// Why the text as a whole can't be read.
     pub(crate) refusal: Option<String>,
@@ -21,19 +22,19 @@ pub struct Draft {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Row {
-    /// The name that was typed, such as `S1`, or nothing.
+    /// The name that was typed, such as `S1`. It's empty if the row has none.
     pub label: String,
     pub is_down: bool,
     pub is_leader: bool,
-    /// The text of each square. A hole is empty.
+    /// The text in each square. A gap in the log is an empty string.
     pub cells: Vec<String>,
 }
 
-/// Why a draft is no board.
+/// Why a draft can't be turned into a board.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mistake {
     pub square: Option<Square>,
-    /// It names the square.
+    /// The error message, which also says where the mistake is.
     pub sentence: String,
 }
 
@@ -76,16 +77,19 @@ impl Draft {
             if !label.is_empty() && self.rows[..node].iter().all(|row| row.label != *label) {
                 continue;
             }
+
             let label = if label.is_empty() { name(node) } else { label.clone() };
             let stem: String = label.chars().take(reader::MAX_WORD_CHARS - 1).collect();
+            // The suffix goes inside any parentheses, so a second `(a)` becomes `(a2)`.
             let variants =
                 ('b'..='z').zip(2..).map(|(letter, number)| match stem.strip_suffix(')') {
-                    Some(open) => format!("{open}{number})"),
+                    Some(unclosed) => format!("{unclosed}{number})"),
                     None => format!("{stem}{letter}"),
                 });
-            let is_free = |name: &String| self.rows.iter().all(|row| row.label != *name);
+
+            let is_unused = |name: &String| self.rows.iter().all(|row| row.label != *name);
             self.rows[node].label =
-                [label].into_iter().chain(variants).find(is_free).unwrap_or_default();
+                [label].into_iter().chain(variants).find(is_unused).unwrap_or_default();
         }
     }
 
@@ -94,7 +98,7 @@ impl Draft {
         (!self.skipped.is_empty()).then(|| format!("Ignored: “{}”.", self.skipped.join("”, “")))
     }
 
-    /// Changes a square, which may lie after the end of its log.
+    /// Changes a square, which may be past the end of its log. Trailing empty squares are removed.
     pub fn set(&mut self, Square { node, index }: Square, text: &str) {
         let Some(Row { cells, .. }) = self.rows.get_mut(node) else { return };
         cells.resize(cells.len().max(index + 1), String::new());
@@ -102,47 +106,46 @@ impl Draft {
         while cells.pop_if(|cell| cell.is_empty()).is_some() {}
     }
 
+    /// Validates the draft, and returns either the board or the first mistake.
     pub fn board(&self) -> Result<Board, Mistake> {
-        let fail = |square, sentence| Err(Mistake { square, sentence });
         if let Some(why) = &self.refusal {
-            return fail(None, why.clone());
+            return Err(Mistake { square: None, sentence: why.clone() });
         }
-        match self.rows.len() {
-            0 => fail(
-                None,
-                "Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`.".to_string(),
-            ),
-            count if count > MAX_NODES => fail(
-                Some(Square { node: MAX_NODES, index: 0 }),
-                format!(
-                    "You entered {count} nodes, but the blackboard supports at most {MAX_NODES}."
-                ),
-            ),
-            count => {
-                let naming = self.naming();
-                let logs = self.rows.iter().enumerate().map(|(node, row)| row.log(node, &naming));
-                Ok(Board {
-                    logs: logs.collect::<Result<_, _>>()?,
-                    down: self.rows.iter().map(|row| row.is_down).collect(),
-                    leaders: (0..count).filter(|node| self.rows[*node].is_leader).collect(),
-                    naming,
-                })
-            }
+
+        let count = self.rows.len();
+        if count == 0 {
+            let sentence = "Enter the terms in each node's log, such as `5 6 7 / 5 8 / 5 8`.";
+            return Err(Mistake { square: None, sentence: sentence.to_string() });
         }
+        if count > MAX_NODES {
+            let sentence = format!(
+                "You entered {count} nodes, but the blackboard supports at most {MAX_NODES}."
+            );
+            return Err(Mistake { square: Some(Square { node: MAX_NODES, index: 0 }), sentence });
+        }
+
+        let naming = self.naming();
+        let logs = self.rows.iter().enumerate().map(|(node, row)| row.parse_log(node, &naming));
+        Ok(Board {
+            logs: logs.collect::<Result<_, _>>()?,
+            down: self.rows.iter().map(|row| row.is_down).collect(),
+            leaders: (0..count).filter(|node| self.rows[*node].is_leader).collect(),
+            naming,
+        })
     }
 }
 
 impl Row {
-    /// The words after its terms, each with a space before it.
+    /// The `leader` and `down` marks that follow the row's terms, each with a leading space.
     pub fn marks(&self) -> String {
-        let is_said = self.label.eq_ignore_ascii_case("leader");
-        let leader = if self.is_leader && !is_said { " leader" } else { "" };
+        let is_named_leader = self.label.eq_ignore_ascii_case("leader");
+        let leader = if self.is_leader && !is_named_leader { " leader" } else { "" };
         format!("{leader}{}", if self.is_down { " down" } else { "" })
     }
 
-    fn log(&self, node: usize, naming: &Naming) -> Result<Log, Mistake> {
+    fn parse_log(&self, node: usize, naming: &Naming) -> Result<Log, Mistake> {
         let term = |(index, cell): (usize, &String)| {
-            read_term(index, cell).map_err(|problem| Mistake {
+            parse_term(index, cell).map_err(|problem| Mistake {
                 square: Some(Square { node, index }),
                 sentence: format!(
                     "{}, entry {}: {problem}.",
@@ -155,14 +158,15 @@ impl Row {
     }
 }
 
-fn read_term(index: usize, cell: &str) -> Result<Term, String> {
+fn parse_term(index: usize, cell: &str) -> Result<Term, String> {
+    if index == MAX_ENTRIES {
+        return Err(format!("the blackboard supports at most {MAX_ENTRIES} entries per log"));
+    }
+    if cell.is_empty() {
+        return Err("logs can't have gaps, so this square needs a term".to_string());
+    }
+
     match cell.parse::<u64>() {
-        _ if index == MAX_ENTRIES => {
-            Err(format!("the blackboard supports at most {MAX_ENTRIES} entries per log"))
-        }
-        _ if cell.is_empty() => {
-            Err("logs can't have gaps, so this square needs a term".to_string())
-        }
         Ok(0) if index == 0 => {
             Err("terms start at 1, so leave out the term 0 placeholder. Use `-` for an empty log"
                 .to_string())
@@ -181,15 +185,16 @@ fn read_term(index: usize, cell: &str) -> Result<Term, String> {
     }
 }
 
-/// A text that [`Draft::parse`] reads as the same squares.
+/// Formats the draft so that [`Draft::parse`] reads back the same squares.
 impl fmt::Display for Draft {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Without names, a word in a first square would become one, and a row that counts up the
-        // indexes.
+        // Unless every row is named, the reader could mistake a word in a first square for a name,
+        // or an unnamed row that counts up for the indexes.
         let needs_name = |row: &Row| {
             !row.label.is_empty() || row.cells.iter().any(|cell| cell.contains(char::is_alphabetic))
         };
         let has_names = self.rows.iter().any(needs_name);
+
         let mut lines = Vec::new();
         if let Some(first) = self.first_index.filter(|first| *first != 1) {
             lines.push(format!("index: {first}"));

@@ -1,4 +1,5 @@
-//! The three answers about a board, each with its reason.
+//! Answers the blackboard's three questions, and explains each answer: whether the logs are
+//! possible, which nodes could win an election, and which entries are safe.
 
 use std::cmp::Reverse;
 
@@ -21,7 +22,7 @@ const UNDECIDED: &str = "Kvorum can't decide whether it can still be committed, 
 pub struct Explanation {
     pub board: Board,
     possibility: Possibility,
-    /// `None` for an impossible board.
+    /// The terms of the safe entries, or `None` if the board is impossible.
     safe: Option<Vec<Term>>,
 }
 
@@ -30,16 +31,16 @@ pub struct Explanation {
 pub struct Ballot {
     pub candidate: String,
     pub wins: bool,
-    /// The nodes that vote for the candidate, and those that refuse.
+    /// The end of a sentence that lists which nodes would grant and deny their votes.
     pub votes: String,
 }
 
-/// An entry that a continuation loses.
+/// An entry that could still be overwritten.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnsafeEntry {
-    /// Its first copy.
+    /// The entry's square in the first row that has it.
     pub square: Square,
-    /// `entry 2 of term 3`.
+    /// For example, `entry 2 of term 3`.
     pub label: String,
     pub reason: String,
     pub fate: Fate,
@@ -58,19 +59,20 @@ pub enum Fate {
 impl Explanation {
     pub(crate) fn of(board: Board) -> Self {
         let Board { logs, naming, .. } = &board;
-        let mut possibility = contradiction::of_shape(logs, naming)
+        let mut possibility = contradiction::find_in_shape(logs, naming)
             .map_or_else(|| history::find(logs, naming), Possibility::Impossible);
         if let (Possibility::Possible(reigns), Some(marked)) =
             (&mut possibility, board.leaders.first())
         {
             prefer_leader(reigns, *marked);
         }
+
         let has_future = !matches!(possibility, Possibility::Impossible(_));
         let safe = has_future.then(|| safety::safe_entries(logs).to_vec());
         Self { board, possibility, safe }
     }
 
-    /// `None` if that is undecided.
+    /// Whether Raft could have produced the logs, or `None` if the search couldn't decide.
     pub fn is_possible(&self) -> Option<bool> {
         match self.possibility {
             Possibility::Possible(_) => Some(true),
@@ -79,7 +81,7 @@ impl Explanation {
         }
     }
 
-    /// `Yes.`, `No.` or `Undecided.`
+    /// The short answer to whether the logs are possible.
     pub fn verdict(&self) -> &'static str {
         self.is_possible().map_or("Undecided.", |possible| if possible { "Yes." } else { "No." })
     }
@@ -97,9 +99,9 @@ impl Explanation {
     /// Why the board is possible, impossible or undecided.
     pub fn reason(&self) -> String {
         match &self.possibility {
-            Possibility::Possible(reigns) => describe(reigns, &self.board.naming),
+            Possibility::Possible(reigns) => describe_history(reigns, &self.board.naming),
             Possibility::Impossible(contradiction) => {
-                contradiction.reason.clone() + &self.other_readings()
+                contradiction.reason.clone() + &self.suggestions()
             }
             Possibility::Undecided => {
                 "These logs could only come from a history in which some entries were later \
@@ -110,11 +112,13 @@ impl Explanation {
         }
     }
 
-    /// Sentences about what the author of an impossible board may have meant.
-    fn other_readings(&self) -> String {
+    /// Suggests what the user may have meant by an impossible board. Each sentence has a leading
+    /// space.
+    fn suggestions(&self) -> String {
         let Board { logs, naming, .. } = &self.board;
         let is_possible = |logs: Vec<Log>| Board::of(logs).explain().is_possible() == Some(true);
-        // An empty log refuses no candidate, so no other log could help more.
+
+        // A node with an empty log votes for any candidate, so no other padding could help more.
         let padded = |nodes: usize| [logs.clone(), vec![Log::new(); nodes - logs.len()]].concat();
         let mut text = String::new();
         if let Some(nodes) = (logs.len() + 1..=MAX_NODES).find(|nodes| is_possible(padded(*nodes)))
@@ -125,6 +129,7 @@ impl Explanation {
                 logs.len()
             );
         }
+
         let counts_up = logs[0].len() > 2 && logs[0].windows(2).all(|pair| pair[0] + 1 == pair[1]);
         let is_unnamed = *naming == Naming::plain(logs.len());
         if counts_up && is_unnamed && logs.len() > 2 && is_possible(logs[1..].to_vec()) {
@@ -133,8 +138,8 @@ impl Explanation {
         text
     }
 
-    /// The nodes that can win the next election, by their names in a cluster. One that is down is
-    /// no candidate and does not vote.
+    /// The nodes that could win the next election, under the names that a cluster uses. A node
+    /// that's down can neither run nor vote.
     pub fn electable(&self) -> Vec<String> {
         self.winning_nodes().into_iter().map(name).collect()
     }
@@ -144,31 +149,36 @@ impl Explanation {
         (0..ballots.len()).filter(|node| ballots[*node].wins).collect()
     }
 
-    /// A ballot for each node.
+    /// Returns how the election would go for each node.
     pub fn ballots(&self) -> Vec<Ballot> {
-        let Board { logs, down, naming, .. } = &self.board;
-        let gap = if naming.names.iter().any(|name| name.contains(' ')) { ", " } else { " " };
-        let ballot = |node: usize| {
-            let willing = voters(logs, node);
-            let running = (0..logs.len()).filter(|node| !down[*node]);
-            let (granted, refused): (Vec<usize>, Vec<usize>) =
-                running.partition(|voter| willing.contains(voter));
-            let spaced = |nodes: &[usize]| {
-                nodes.iter().map(|node| naming.node(*node)).collect::<Vec<_>>().join(gap)
-            };
-            let mut votes =
-                format!("with {} of {} votes: {}", granted.len(), logs.len(), spaced(&granted));
-            if !refused.is_empty() {
-                votes += &format!(" (not {})", spaced(&refused));
-            }
-            let wins = !down[node] && granted.len() >= majority(logs.len());
-            let votes = if down[node] { "because it's down".to_string() } else { votes };
-            Ballot { candidate: naming.node(node).to_string(), wins, votes }
-        };
-        (0..logs.len()).map(ballot).collect()
+        (0..self.board.logs.len()).map(|node| self.ballot(node)).collect()
     }
 
-    /// `n2 and n3.`, or `Nobody.`
+    fn ballot(&self, node: usize) -> Ballot {
+        let Board { logs, down, naming, .. } = &self.board;
+        let candidate = naming.node(node).to_string();
+        if down[node] {
+            return Ballot { candidate, wins: false, votes: "because it's down".to_string() };
+        }
+
+        let would_vote = voters(logs, node);
+        let running = (0..logs.len()).filter(|node| !down[*node]);
+        let (granted, denied): (Vec<usize>, Vec<usize>) =
+            running.partition(|voter| would_vote.contains(voter));
+
+        let separator = if naming.names.iter().any(|name| name.contains(' ')) { ", " } else { " " };
+        let list_names = |nodes: &[usize]| {
+            nodes.iter().map(|node| naming.node(*node)).collect::<Vec<_>>().join(separator)
+        };
+        let mut votes =
+            format!("with {} of {} votes: {}", granted.len(), logs.len(), list_names(&granted));
+        if !denied.is_empty() {
+            votes += &format!(" (not {})", list_names(&denied));
+        }
+        Ballot { candidate, wins: granted.len() >= majority(logs.len()), votes }
+    }
+
+    /// The short answer to who could win the next election, such as `n2 and n3.` or `Nobody.`
     pub fn winners(&self) -> String {
         let electable = self.winning_nodes();
         if electable.is_empty() {
@@ -199,7 +209,7 @@ impl Explanation {
         self.safe.as_ref().zip(own).is_some_and(|(safe, own)| safe.starts_with(own))
     }
 
-    /// The safe entries in a few words, and the reason.
+    /// Returns the short answer to which entries are safe, followed by the reason.
     pub fn safety(&self) -> (String, String) {
         let Some(safe) = &self.safe else {
             return (
@@ -213,6 +223,8 @@ impl Explanation {
                 "No entry is stored on every node that could become leader.".into(),
             );
         }
+
+        // The answer is a sentence, so capitalize "entry" or "entries".
         let which = self.board.naming.entries(0, safe.len()).replacen('e', "E", 1);
         let reason = format!(
             "Every node that could become leader has a log that starts with {} `{}`.",
@@ -222,8 +234,8 @@ impl Explanation {
         (format!("{which}."), reason)
     }
 
-    /// Each entry that is not safe, the one with most copies first. Nodes that are down count,
-    /// because they can restart.
+    /// Lists the entries that aren't safe, starting with the one that has the most copies. Nodes
+    /// that are down count too, because they can restart.
     pub fn unsafe_entries(&self) -> Vec<UnsafeEntry> {
         if self.safe.is_none() {
             return Vec::new();
@@ -309,6 +321,7 @@ impl Explanation {
             };
             return Some(format!("{} is the leader{more}.", name(node)));
         }
+
         let node = *self.board.leaders.first()?;
         let why = if self.board.down[node] {
             "it's down"
@@ -318,7 +331,8 @@ impl Explanation {
         Some(format!("{} isn't the leader because {why}.", name(node)))
     }
 
-    /// The history of a possible board. A node that is marked `leader` leads at its end, if it can.
+    /// Returns the story of how the logs came about, unless they're impossible or undecided. If a
+    /// node is marked `leader` and can win, it's the leader at the end.
     pub fn story(&self) -> Option<Story> {
         let mut history = self.history()?.to_vec();
         if let Some(leader) = self.marked_leader() {
@@ -330,8 +344,8 @@ impl Explanation {
         Some(Story::of_history(&self.board, &history))
     }
 
-    /// The history, and a continuation with this ending for the entry on a square. `None` if there
-    /// is no such continuation.
+    /// Returns a story in which the entry on `square` is lost or committed, or `None` if that can't
+    /// happen.
     pub fn story_with(&self, ending: Ending, square: Square) -> Option<Story> {
         let future = self.future(ending, square)?;
         Some(Story::of_future(&self.board, self.history()?, &future, ending, square))
@@ -347,12 +361,14 @@ impl Explanation {
     }
 }
 
-/// Two nodes that end with equal logs can trade their whole histories.
+/// Makes the `marked` node the last leader if it ends with the same log as that leader. Two such
+/// nodes can swap their whole histories without changing the board.
 fn prefer_leader(reigns: &mut [Reign], marked: usize) {
     let Some(last) = reigns.last().filter(|last| last.logs[last.leader] == last.logs[marked])
     else {
         return;
     };
+
     let other = last.leader;
     for reign in reigns {
         reign.logs.swap(marked, other);
@@ -364,11 +380,12 @@ fn prefer_leader(reigns: &mut [Reign], marked: usize) {
     }
 }
 
-/// Names the leaders of a history.
-fn describe(reigns: &[Reign], naming: &Naming) -> String {
+/// Names the leader of each term, and points out the terms in which nothing was written.
+fn describe_history(reigns: &[Reign], naming: &Naming) -> String {
     if reigns.is_empty() {
         return "Every cluster starts out like this.".to_string();
     }
+
     let leaders =
         reigns.iter().map(|reign| format!("{} in term {}", naming.node(reign.leader), reign.term));
     let mut text = format!(
@@ -376,13 +393,15 @@ fn describe(reigns: &[Reign], naming: &Naming) -> String {
         form(reigns.len(), "leader is", "leaders are"),
         and_list_without_serial_comma(leaders)
     );
-    let silent = reigns.iter().filter(|reign| reign.logs[reign.leader].last() != Some(&reign.term));
-    let silent: Vec<String> = silent.map(|reign| reign.term.to_string()).collect();
-    if !silent.is_empty() {
-        let which = form(silent.len(), "term", "terms");
+
+    let empty_terms =
+        reigns.iter().filter(|reign| reign.logs[reign.leader].last() != Some(&reign.term));
+    let empty_terms: Vec<String> = empty_terms.map(|reign| reign.term.to_string()).collect();
+    if !empty_terms.is_empty() {
+        let which = form(empty_terms.len(), "term", "terms");
         text += &format!(
             " In {which} {}, the leader replicates older entries without adding any of its own.",
-            and_list_without_serial_comma(&silent)
+            and_list_without_serial_comma(&empty_terms)
         );
     }
     text

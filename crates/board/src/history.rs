@@ -1,33 +1,34 @@
-//! Can this happen? The search for elections that lead to a board.
+//! Decides whether Raft could have produced a board, by searching for elections that lead to it.
 //!
-//! # Why it is right
+//! # Why the search is correct
 //!
 //! Only an election can fail, and only because too many nodes have a newer log than the candidate
-//! (`model.rs`). An empty log refuses nobody. So it never hurts a node to stay empty for as long as
-//! it can, and to receive its entries from the *last* leader that has them. That suggests going
-//! backward in time.
+//! (`model.rs`). A node with an empty log votes for anyone. So it never hurts for a node to stay
+//! empty as long as it can, and to receive its entries from the *last* leader that has them. That
+//! suggests going backward in time.
 //!
-//! At first every node is *pinned*: it must have its log of the board. To undo a term, remove that
-//! term's entries, and *free* each other node whose log is a prefix of the leader's: it may have
-//! received all of it in this term, and have been empty before. The leader stays pinned, and must
+//! At first every node is *pinned*, meaning that it must have the log shown on the board. To undo a
+//! term, remove that term's entries, and *free* each follower whose log is a prefix of the
+//! leader's, because it could have been empty until this term. The leader stays pinned, and must
 //! have been able to win against the pinned logs. A board is possible if all terms can be undone.
 //!
-//! A term with entries on the board leaves no choice: its leader is the pinned node with most of
-//! them. Any other term, also each one after the last on the board, may have had a leader that only
-//! passed old entries on. The search tries each pinned node for that. Its state is a term and a set
-//! of pinned nodes, so there are at most 29 × 512 states, and it needs no limit of work.
+//! If a term has entries on the board, its leader must be the pinned node with the most of them.
+//! Any other term, including those after the board's last, may have had a leader that only
+//! replicated old entries. The search tries each pinned node in that role. Its state is a term and
+//! a set of pinned nodes, so there are at most 29 × 512 states, and it needs no work limit.
 //!
 //! # Entries that were lost everywhere
 //!
 //! These histories never overwrite an entry. Could a lost entry help? It can only make its holder's
 //! log newer, so that this node wins where no pinned holder of the same old entries would. That
-//! takes more refusing nodes than a minority, two pinned nodes with those old entries (or nobody is
-//! freed), and the winner itself: at least `n - majority + 4` nodes. With up to five nodes there
-//! are not so many, and the search is complete.
+//! takes more than a minority of nodes that deny their votes, two pinned nodes with those old
+//! entries (or nobody is freed), and the winner itself: at least `n - majority + 4` nodes. A
+//! cluster of up to five nodes doesn't have that many, so the search is complete.
 //!
-//! With more, a failed search is repeated with [`Leaders::Boosted`], which grants every candidate
-//! the newest log that lost entries could have given it, at no cost. Each real history is among
-//! those, so a second failure is a proof. A success proves nothing, and the board is *undecided*.
+//! In a larger cluster, a failed search is repeated with [`Leaders::Boosted`], which gives every
+//! candidate the newest log that lost entries could have given it, at no cost. That covers every
+//! real history, so a second failure proves that the board is impossible. A success proves nothing,
+//! so the board is *undecided*.
 
 use crate::contradiction::{self, Contradiction, lost_election};
 use crate::model::{
@@ -52,40 +53,62 @@ enum Leaders {
     Boosted,
 }
 
-/// A set of nodes, a bit for each.
-type Nodes = usize;
+/// A set of nodes, with one bit per node.
+type NodeSet = usize;
 
 /// A leader, and the nodes that get their entries from it.
 #[derive(Clone, Copy)]
 struct Election {
     term: Term,
     leader: usize,
-    freed: Nodes,
+    freed: NodeSet,
 }
 
-/// The logs must have passed [`contradiction::of_shape`].
+/// For each set of pinned nodes, the shortest list of later elections that leads back to that set.
+type States = Vec<Option<Vec<Election>>>;
+
+/// How the other logs compare with that of a node that might have led a term.
+#[derive(Clone, Copy)]
+struct Candidate {
+    /// The nodes that could have received their whole log from the candidate.
+    prefixes: NodeSet,
+    /// The nodes whose logs were more up to date when the term began.
+    newer: NodeSet,
+    /// Like `newer`, but after any boost from [`Leaders::Boosted`].
+    newer_after_boost: NodeSet,
+}
+
+/// An election that a candidate would have lost.
+#[derive(Clone, Copy)]
+struct Defeat {
+    candidate: usize,
+    denied_by: NodeSet,
+}
+
+/// Searches for a history of the logs, which must have passed [`contradiction::find_in_shape`].
 pub(crate) fn find(logs: &[Log], naming: &Naming) -> Possibility {
-    if let Some(contradiction) = contradiction::of_votes(logs, naming) {
+    if let Some(contradiction) = contradiction::find_in_elections(logs, naming) {
         return Possibility::Impossible(contradiction);
     }
-    match search(logs, naming, Leaders::Plain) {
-        Ok(elections) => Possibility::Possible(history(logs, &elections)),
-        Err(_)
-            if logs.len() > MAX_COMPLETE_NODES
-                && search(logs, naming, Leaders::Boosted).is_ok() =>
-        {
-            Possibility::Undecided
-        }
-        Err(contradiction) => Possibility::Impossible(contradiction),
+
+    let contradiction = match search(logs, naming, Leaders::Plain) {
+        Ok(elections) => return Possibility::Possible(build_history(logs, &elections)),
+        Err(contradiction) => contradiction,
+    };
+
+    let can_lost_entries_matter = logs.len() > MAX_COMPLETE_NODES;
+    if can_lost_entries_matter && search(logs, naming, Leaders::Boosted).is_ok() {
+        return Possibility::Undecided;
     }
+    Possibility::Impossible(contradiction)
 }
 
-fn members(nodes: Nodes) -> impl Iterator<Item = usize> {
+fn nodes_in(nodes: NodeSet) -> impl Iterator<Item = usize> {
     (0..MAX_NODES).filter(move |node| nodes >> node & 1 == 1)
 }
 
-fn nodes_where(logs: &[Log], is_meant: impl Fn(&Log) -> bool) -> Nodes {
-    logs.iter().enumerate().map(|(node, log)| Nodes::from(is_meant(log)) << node).sum()
+fn nodes_where(logs: &[Log], predicate: impl Fn(&Log) -> bool) -> NodeSet {
+    logs.iter().enumerate().map(|(node, log)| NodeSet::from(predicate(log)) << node).sum()
 }
 
 fn last_term(logs: &[Log]) -> Term {
@@ -96,126 +119,172 @@ fn has_entries(logs: &[Log], term: Term) -> bool {
     logs.iter().any(|log| log.contains(&term))
 }
 
-/// The fewest elections that lead to the logs, the latest first, or the reason why the best attempt
-/// fails.
+/// Returns the shortest list of elections that leads to the logs, latest first. If there is none,
+/// the error explains why the closest attempt fails.
 fn search(logs: &[Log], naming: &Naming, leaders: Leaders) -> Result<Vec<Election>, Contradiction> {
-    let everybody: Nodes = (1 << logs.len()) - 1;
-    let minority = logs.len() - majority(logs.len());
-    // For each set of pinned nodes, the fewest later elections that leave it.
-    let mut states: Vec<Option<Vec<Election>>> = vec![None; everybody + 1];
-    states[everybody] = Some(Vec::new());
+    let all_nodes: NodeSet = (1 << logs.len()) - 1;
+    let mut states: States = vec![None; all_nodes + 1];
+    states[all_nodes] = Some(Vec::new());
+
     // Each leader after the board's last term frees a node, so there are fewer of them than nodes.
     for term in (1..=last_term(logs) + logs.len() as Term).rev() {
-        let is_written = has_entries(logs, term);
-        let newer_than = |own| nodes_where(logs, |log| rank(through(log, term - 1)) > own);
-        let candidate = |own: &Log| {
-            let prefixes = nodes_where(logs, |log| own.starts_with(through(log, term)));
-            let plain = newer_than(rank(through(own, term - 1)));
-            let is_boosted = leaders == Leaders::Boosted && !is_written;
-            let boosted =
-                if is_boosted { newer_than(boosted_rank(logs, own, term)) } else { plain };
-            (prefixes, plain, boosted)
-        };
-        let candidates: Vec<_> = logs.iter().map(candidate).collect();
-        let mut earlier = if is_written { vec![None; states.len()] } else { states.clone() };
-        let mut closest: Option<(usize, Nodes)> = None;
-        for (pinned, later) in states.iter().enumerate() {
-            let Some(later) = later else { continue };
-            let newest = |node: &usize| (rank(through(&logs[*node], term)), MAX_NODES - node);
-            let writer = members(pinned).max_by_key(newest);
-            for leader in members(pinned).filter(|node| !is_written || Some(*node) == writer) {
-                let (prefixes, plain, boosted) = candidates[leader];
-                let freed = pinned & prefixes & !(1 << leader);
-                let left = pinned & !freed;
-                // While all nodes are pinned, none can have a lost entry.
-                let refusing = left & if pinned == everybody { plain } else { boosted };
-                if refusing.count_ones() as usize > minority {
-                    let is_closer =
-                        |(_, known): (_, Nodes)| refusing.count_ones() < known.count_ones();
-                    if closest.is_none_or(is_closer) {
-                        closest = Some((leader, refusing));
-                    }
-                } else if earlier[left].as_ref().is_none_or(|known| known.len() > later.len() + 1) {
-                    earlier[left] = Some([later, &[Election { term, leader, freed }][..]].concat());
-                }
-            }
+        match undo_term(logs, term, leaders, &states) {
+            Ok(earlier_states) => states = earlier_states,
+            Err(defeat) => return Err(explain_defeat(logs, naming, term, defeat)),
         }
-        if let Some((node, refusing)) = closest.filter(|_| earlier.iter().all(Option::is_none)) {
-            let first = Square { node, index: through(&logs[node], term - 1).len() };
-            let why = "must already have been there, because later leaders couldn't have delivered \
-                them all";
-            return Err(lost_election(
-                logs,
-                naming,
-                first,
-                &members(refusing).collect::<Vec<_>>(),
-                why,
-            ));
-        }
-        states = earlier;
     }
-    // Of two equally short histories, the one that ends sooner is the more natural.
+
+    // Of two equally short histories, the one that ends sooner is more natural.
     let cost = |elections: &Vec<Election>| {
         (elections.len(), elections.first().map(|election| election.term))
     };
     Ok(states.into_iter().flatten().min_by_key(cost).unwrap_or_default())
 }
 
-/// An upper bound of the rank, before `term`, of a log that consists of a prefix of `own` and lost
-/// entries.
+/// Works out the states before `term` from those after it. If the term needs a leader but no node
+/// could have won, returns the narrowest defeat.
+fn undo_term(
+    logs: &[Log],
+    term: Term,
+    leaders: Leaders,
+    states: &States,
+) -> Result<States, Defeat> {
+    let all_nodes: NodeSet = (1 << logs.len()) - 1;
+    let minority = logs.len() - majority(logs.len());
+    let needs_leader = has_entries(logs, term);
+    let is_boosted = leaders == Leaders::Boosted && !needs_leader;
+    let candidates: Vec<Candidate> =
+        logs.iter().map(|own| compare_logs(logs, own, term, is_boosted)).collect();
+
+    // A term without entries may have had no leader, which leaves every state as it is.
+    let mut earlier = if needs_leader { vec![None; states.len()] } else { states.clone() };
+    let mut narrowest: Option<Defeat> = None;
+    for (pinned, later) in states.iter().enumerate() {
+        let Some(later) = later else { continue };
+
+        // The term's entries were written by the node with the most of them. Ties go to the first.
+        let priority = |node: &usize| (rank(through(&logs[*node], term)), MAX_NODES - node);
+        let writer = nodes_in(pinned).max_by_key(priority);
+
+        for leader in nodes_in(pinned).filter(|node| !needs_leader || Some(*node) == writer) {
+            let Candidate { prefixes, newer, newer_after_boost } = candidates[leader];
+            let freed = pinned & prefixes & !(1 << leader);
+            let still_pinned = pinned & !freed;
+
+            // While all nodes are pinned, none can have a lost entry.
+            let denied_by =
+                still_pinned & if pinned == all_nodes { newer } else { newer_after_boost };
+            let denials = denied_by.count_ones();
+            if denials as usize > minority {
+                if narrowest.is_none_or(|known| denials < known.denied_by.count_ones()) {
+                    narrowest = Some(Defeat { candidate: leader, denied_by });
+                }
+                continue;
+            }
+
+            let shortest = &mut earlier[still_pinned];
+            if shortest.as_ref().is_none_or(|known| known.len() > later.len() + 1) {
+                *shortest = Some([later, &[Election { term, leader, freed }][..]].concat());
+            }
+        }
+    }
+
+    match narrowest {
+        Some(defeat) if earlier.iter().all(Option::is_none) => Err(defeat),
+        _ => Ok(earlier),
+    }
+}
+
+/// Compares every log with `own`, the log of a candidate for `term`.
+fn compare_logs(logs: &[Log], own: &Log, term: Term, is_boosted: bool) -> Candidate {
+    let newer_than = |limit: Rank| nodes_where(logs, |log| rank(through(log, term - 1)) > limit);
+
+    let prefixes = nodes_where(logs, |log| own.starts_with(through(log, term)));
+    let newer = newer_than(rank(through(own, term - 1)));
+    let newer_after_boost =
+        if is_boosted { newer_than(boosted_rank(logs, own, term)) } else { newer };
+    Candidate { prefixes, newer, newer_after_boost }
+}
+
+fn explain_defeat(logs: &[Log], naming: &Naming, term: Term, defeat: Defeat) -> Contradiction {
+    let node = defeat.candidate;
+    let first_entry = Square { node, index: through(&logs[node], term - 1).len() };
+    let newer: Vec<usize> = nodes_in(defeat.denied_by).collect();
+    let why = "must already have been there, because later leaders couldn't have delivered \
+        them all";
+    lost_election(logs, naming, first_entry, &newer, why)
+}
+
+/// Returns an upper bound on the rank that a log could have had before `term`, if it consisted of a
+/// prefix of `own` followed by entries that were later lost.
 fn boosted_rank(logs: &[Log], own: &Log, term: Term) -> Rank {
     let minority = logs.len() - majority(logs.len());
     (1..term).fold(rank(&[]), |best, earlier| {
         let is_newer = |node: &usize| rank(through(&logs[*node], earlier - 1)) > best;
         let may_lead = !has_entries(logs, earlier)
             && branch_ends(logs, earlier).into_iter().filter(is_newer).count() <= minority;
+
+        // A node that led a term with no surviving entries could have written some that were lost.
         if may_lead { (earlier, 0) } else { best.max(rank(through(own, earlier))) }
     })
 }
 
-/// A leader, and for each node the number of its entries that it receives in this term.
+/// What should happen in one term of a history.
 struct Plan {
     term: Term,
     leader: usize,
+    /// For each node, how long a prefix of its final log it receives in this term.
     lengths: Vec<usize>,
 }
 
-/// The search delivers every entry as late as possible. A story is more natural if each arrives as
-/// early as the elections allow.
-fn history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
+/// Turns the search's elections, which are listed latest first, into a history.
+fn build_history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
     let mut plans: Vec<Plan> = Vec::new();
     for Election { term, leader, freed } in elections.iter().rev().copied() {
-        let after_last = plans.last().map_or(1, |plan| plan.term + 1);
-        let term = if term > last_term(logs) { after_last } else { term };
-        let gets = |node: usize| node == leader || freed >> node & 1 == 1;
-        let length = |node| if gets(node) { through(&logs[node], term).len() } else { 0 };
+        // After the board's last term, there's no reason to skip any terms.
+        let next_term = plans.last().map_or(1, |plan| plan.term + 1);
+        let term = if term > last_term(logs) { next_term } else { term };
+
+        let gets_entries = |node: usize| node == leader || freed >> node & 1 == 1;
+        let length = |node| if gets_entries(node) { through(&logs[node], term).len() } else { 0 };
         plans.push(Plan { term, leader, lengths: (0..logs.len()).map(length).collect() });
     }
-    for place in 0..plans.len() {
-        let offered = through(&logs[plans[place].leader], plans[place].term);
+
+    deliver_early(logs, &mut plans);
+    replay(logs, &plans).expect("the search has checked each election")
+}
+
+/// Delivers each entry as early as the elections allow. The search delivers entries as late as
+/// possible, which makes for an unnatural story.
+fn deliver_early(logs: &[Log], plans: &mut [Plan]) {
+    for step in 0..plans.len() {
+        let leader_log = through(&logs[plans[step].leader], plans[step].term);
         for (node, log) in logs.iter().enumerate() {
-            let needed = plans[place].lengths[node];
-            for length in (needed..=common_length(offered, log)).rev() {
-                plans[place].lengths[node] = length;
-                if length == needed || play(logs, &plans).is_some() {
+            // Keep the longest prefix with which every leader still wins.
+            let needed = plans[step].lengths[node];
+            for length in (needed..=common_length(leader_log, log)).rev() {
+                plans[step].lengths[node] = length;
+                if length == needed || replay(logs, plans).is_some() {
                     break;
                 }
             }
         }
     }
-    play(logs, &plans).expect("the search has checked each election")
 }
 
-/// `None` if a leader can't win.
-fn play(board: &[Log], plans: &[Plan]) -> Option<Vec<Reign>> {
-    let mut logs = vec![Log::new(); board.len()];
-    let reign = |Plan { term, leader, lengths }: &Plan| {
-        can_win(&logs, *leader).then(|| {
-            for ((log, last), length) in logs.iter_mut().zip(board).zip(lengths) {
-                receive(log, &last[..*length]);
-            }
-            Reign { term: *term, leader: *leader, logs: logs.clone() }
-        })
-    };
-    plans.iter().map(reign).collect()
+/// Carries out the plans, starting from empty logs. Returns `None` if a leader can't win.
+fn replay(final_logs: &[Log], plans: &[Plan]) -> Option<Vec<Reign>> {
+    let mut logs = vec![Log::new(); final_logs.len()];
+    let mut reigns = Vec::new();
+    for Plan { term, leader, lengths } in plans {
+        if !can_win(&logs, *leader) {
+            return None;
+        }
+
+        for ((log, final_log), length) in logs.iter_mut().zip(final_logs).zip(lengths) {
+            receive(log, &final_log[..*length]);
+        }
+        reigns.push(Reign { term: *term, leader: *leader, logs: logs.clone() });
+    }
+    Some(reigns)
 }

@@ -51,7 +51,7 @@ pub struct Board {
     naming: Naming,
 }
 
-/// The place of an entry. Both numbers count from 0.
+/// The position of an entry on the board. Both numbers count from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Square {
     pub node: usize,
@@ -64,7 +64,7 @@ impl Board {
         Draft::parse(text).board()
     }
 
-    /// A board on which all nodes run.
+    /// Creates a board with the default names, on which no node is down.
     fn of(logs: Vec<Log>) -> Self {
         let naming = Naming::plain(logs.len());
         Self { down: vec![false; logs.len()], leaders: Vec::new(), naming, logs }
@@ -78,7 +78,8 @@ impl Board {
         &self.naming
     }
 
-    /// One line with names, indexes and marks, which [`Board::parse`] reads as the same board.
+    /// Formats the board as one line that [`Board::parse`] can read back, including the names,
+    /// indexes, and marks.
     pub fn to_text(&self) -> String {
         Draft::of(self).to_string()
     }
@@ -88,8 +89,8 @@ impl Board {
     }
 }
 
-/// Migrates the text of a link or a script. Version 0.3 allowed equal and missing names, so in a
-/// text that is refused only for those, each row gets a name of its own.
+/// Updates the logs in an old link or script. Version 0.3 allowed duplicate and missing names, so
+/// if those are the text's only problem, each row is given a unique name.
 pub fn migrate(text: &str) -> String {
     if Board::parse(text).is_err()
         && let Ok(mut draft) = reader::read(text, reader::UnclearNames::Accept)
@@ -102,7 +103,7 @@ pub fn migrate(text: &str) -> String {
     text.to_string()
 }
 
-/// The logs alone, in one line.
+/// Formats the logs on one line, without names or indexes.
 impl fmt::Display for Board {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let row = |(log, is_down): (&Log, &bool)| {

@@ -1,24 +1,24 @@
-//! Raft, one whole term at a time.
+//! A simplified model of Raft that advances a whole term at a time.
 //!
-//! A node's term never falls, so the steps of any run can be sorted by term without changing a log.
-//! In one term, a node whose log is at least as new as those of a majority may lead. It appends
-//! entries, and each other node receives some prefix of its log.
+//! A node's term never decreases, so the steps of any run can be sorted by term without changing
+//! the resulting logs. In each term, a node may become the leader if its log is at least as up to
+//! date as a majority's. It appends entries, and every other node receives some prefix of its log.
 
 pub type Term = u8;
 
 /// The terms of a log's entries.
 pub type Log = Vec<Term>;
 
-/// The order of the election restriction (paper, section 5.4.1): the last term, and then the
-/// length.
+/// A log's last term and its length. A higher rank means a more up-to-date log (paper, section
+/// 5.4.1).
 pub(crate) type Rank = (Term, usize);
 
-/// A term that has a leader.
+/// One leader's term in a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Reign {
     pub(crate) term: Term,
     pub(crate) leader: usize,
-    /// All logs at its end.
+    /// Every node's log at the end of the term.
     pub(crate) logs: Vec<Log>,
 }
 
@@ -39,7 +39,8 @@ pub(crate) fn can_win(logs: &[Log], candidate: usize) -> bool {
     voters(logs, candidate).len() >= majority(logs.len())
 }
 
-/// A follower keeps a log that has the prefix already, and otherwise drops what conflicts with it.
+/// Delivers a prefix of the leader's log to a follower. If the follower already has that prefix, it
+/// keeps any entries after it.
 pub(crate) fn receive(log: &mut Log, prefix: &[Term]) {
     if !log.starts_with(prefix) {
         *log = prefix.to_vec();
@@ -51,15 +52,16 @@ pub(crate) fn through(log: &[Term], term: Term) -> &[Term] {
     &log[..log.partition_point(|own| *own <= term)]
 }
 
-/// The number of entries at the start of two logs that are equal.
+/// The length of the prefix that two logs share.
 pub(crate) fn common_length(one: &[Term], other: &[Term]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
-/// One holder of each log that no other log extends, among the entries before `term`. No node can
-/// have two of these logs.
+/// Views the entries from before `term` as a tree, and returns one node for each leaf. No single
+/// log can contain two leaves, so each needed a different node to store it.
 pub(crate) fn branch_ends(logs: &[Log], term: Term) -> Vec<usize> {
     let earlier = |node: usize| through(&logs[node], term - 1);
+    // Of several equal logs, the first one stands for them all.
     let covers = |other: usize, node: usize| {
         earlier(other).starts_with(earlier(node))
             && (other < node || earlier(other).len() > earlier(node).len())

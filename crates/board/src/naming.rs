@@ -1,4 +1,4 @@
-//! The teacher's names of the nodes, and numbers of the entries.
+//! The node names and entry indexes that the user typed, which may differ from a cluster's.
 
 use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
@@ -6,27 +6,30 @@ use crate::words::name;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Naming {
-    /// One for each node. No two are equal.
+    /// A unique name for each node.
     pub names: Vec<String>,
-    /// The number of the first entry that is shown. All nodes are taken to agree before it.
+    /// The index of the first entry shown. All logs are assumed to match before it.
     pub first_index: usize,
 }
 
 impl Naming {
-    /// A row without a label of its own gets the name of its node in a cluster.
+    /// Uses each row's label as its name. A row whose label is missing or duplicated gets its
+    /// default name, such as `n2`. If that causes a clash, all rows get their default names.
     pub(crate) fn new(labels: &[&str], first_index: usize) -> Self {
         let name_of = |(node, label): (usize, &&str)| {
             let is_unique = labels.iter().filter(|other| *other == label).count() == 1;
             if is_unique && !label.is_empty() { label.to_string() } else { name(node) }
         };
         let names: Vec<String> = labels.iter().enumerate().map(name_of).collect();
-        if (0..names.len()).any(|node| names[..node].contains(&names[node])) {
+
+        let has_clash = (0..names.len()).any(|node| names[..node].contains(&names[node]));
+        if has_clash {
             return Self { first_index, ..Self::plain(labels.len()) };
         }
         Self { names, first_index }
     }
 
-    /// The names and numbers of a cluster.
+    /// The naming that a cluster uses: `n1`, `n2`, and so on, with indexes starting at 1.
     pub(crate) fn plain(nodes: usize) -> Self {
         Self { names: (0..nodes).map(name).collect(), first_index: 1 }
     }
@@ -35,18 +38,17 @@ impl Naming {
         &self.names[node]
     }
 
-    /// `S1`, `S1 and S2`, `S1, S2 and S3`.
+    /// Lists the nodes' names, as in `S1, S2 and S3`.
     pub(crate) fn nodes(&self, nodes: &[usize]) -> String {
         and_list_without_serial_comma(nodes.iter().map(|node| &self.names[*node]))
     }
 
-    /// The number of the entry at a position, which counts from 0.
+    /// Converts a zero-based position in a log to the index that the user sees.
     pub fn index(&self, position: usize) -> usize {
         self.first_index + position
     }
 
-    /// `entry 3`, `entries 3 and 4` or `entries 3 to 5`, for the positions from `start` to before
-    /// `end`.
+    /// Describes the positions `start..end` as `entry 3`, `entries 3 and 4`, or `entries 3 to 5`.
     pub(crate) fn entries(&self, start: usize, end: usize) -> String {
         let (first, last) = (self.index(start), self.index(end - 1));
         match last - first {
@@ -56,10 +58,12 @@ impl Naming {
         }
     }
 
-    /// Sentences that say what a cluster calls things, where that differs.
+    /// Explains how these names and indexes map to a cluster's. It's empty if they're the same.
     pub(crate) fn legend(&self) -> String {
         let nodes: Vec<usize> = (0..self.names.len()).collect();
-        let (own, plain) = (self.nodes(&nodes), Self::plain(nodes.len()).nodes(&nodes));
+        let own = self.nodes(&nodes);
+        let plain = Self::plain(nodes.len()).nodes(&nodes);
+
         let mut text = String::new();
         if own != plain {
             text += &format!(" In the cluster, the nodes {own} appear as {plain}.");

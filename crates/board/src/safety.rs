@@ -1,7 +1,7 @@
 //! Which entries are safe? An entry is safe if no continuation loses it, that is, if every node
 //! that can ever lead has it.
 //!
-//! # Why it is right
+//! # Why the search is correct
 //!
 //! It is not enough to ask who can win now, because a leader can make a voter's log *older*: with
 //! `1 2 2 5`, it may send only `1 2 2` to a node with `1 2 4`, which then votes for `1 3`.
@@ -23,15 +23,16 @@
 
 use crate::model::{Log, Rank, Reign, Term, can_win, common_length, majority, rank, receive};
 
-/// The nodes that can ever lead with their present log, the newest log first.
+/// The nodes that could ever become the leader with their current log, newest log first.
 pub(crate) fn contenders(logs: &[Log]) -> Vec<usize> {
     let mut nodes: Vec<usize> = (0..logs.len()).collect();
     nodes.sort_by_key(|node| std::cmp::Reverse(rank(&logs[*node])));
-    let is_out = |place: &usize| {
-        let node = nodes[*place];
-        !can_win(logs, node) && dissenter(logs, &nodes[..*place], rank(&logs[node])).is_none()
+    let can_never_lead = |position: &usize| {
+        let node = nodes[*position];
+        !can_win(logs, node)
+            && first_with_other_old_part(logs, &nodes[..*position], rank(&logs[node])).is_none()
     };
-    let count = (0..nodes.len()).find(is_out).unwrap_or(nodes.len());
+    let count = (0..nodes.len()).find(can_never_lead).unwrap_or(nodes.len());
     nodes.truncate(count);
     nodes
 }
@@ -44,54 +45,62 @@ pub(crate) fn safe_entries(logs: &[Log]) -> &[Term] {
     &first[..lengths.min().unwrap_or(0)]
 }
 
+/// The longest prefix of `log` whose rank is at most `limit`.
 fn old_part(log: &[Term], limit: Rank) -> &[Term] {
     &log[..(0..=log.len()).rfind(|length| rank(&log[..*length]) <= limit).unwrap_or(0)]
 }
 
-/// The first of these nodes whose old part differs from that of the first one.
-fn dissenter(logs: &[Log], nodes: &[usize], limit: Rank) -> Option<usize> {
+/// Finds the first of `nodes` whose old part differs from that of `nodes[0]`.
+fn first_with_other_old_part(logs: &[Log], nodes: &[usize], limit: Rank) -> Option<usize> {
     let first = old_part(&logs[*nodes.first()?], limit);
     nodes.iter().copied().find(|node| old_part(&logs[*node], limit) != first)
 }
 
 /// A continuation of a history.
 pub(crate) struct Future {
-    /// The history's last reign, or the continuation's.
+    /// The latest term, which starts out as the history's last one.
     now: Reign,
     reigns: Vec<Reign>,
 }
 
 impl Future {
-    /// The continuation in which every copy of the last of these entries is overwritten; `None` if
+    /// Returns a continuation that overwrites every copy of the last of `entries`, or `None` if
     /// that entry is safe.
     pub(crate) fn losing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
         let lacks = |node: &usize| !last.logs[*node].starts_with(entries);
         let winner = contenders(&last.logs).into_iter().find(lacks)?;
+
         let mut future = Self { now: last.clone(), reigns: Vec::new() };
-        future.promote(winner);
+        future.make_electable(winner);
         future.elect(winner);
+
         if entries.starts_with(&future.now.logs[winner]) {
-            // Only a conflict removes entries.
+            // Followers only remove entries that conflict with the leader's, so create a conflict.
             future.write();
         }
         future.send(future.now.logs[winner].len(), 0..last.logs.len());
         Some(future.reigns)
     }
 
-    /// The continuation in which the last of these entries is committed; `None` if no contender has
-    /// it.
+    /// Returns a continuation that commits the last of `entries`, or `None` if no contender has it.
     pub(crate) fn committing(last: &Reign, entries: &[Term]) -> Option<Vec<Reign>> {
         let mut holders = contenders(&last.logs);
         holders.retain(|node| last.logs[*node].starts_with(entries));
         let leader = if holders.contains(&last.leader) { last.leader } else { *holders.first()? };
+
         let mut future = Self { now: last.clone(), reigns: Vec::new() };
         if leader != last.leader {
-            future.promote(leader);
+            future.make_electable(leader);
             future.elect(leader);
         }
-        if rank(&future.now.logs[leader]).0 != future.now.term {
+
+        // A leader can only commit older entries along with one from its own term.
+        let (last_term, _) = rank(&future.now.logs[leader]);
+        if last_term != future.now.term {
             future.write();
         }
+
+        // Replicate to the majority whose logs share the most with the leader's.
         let logs = &future.now.logs;
         let mut nodes: Vec<usize> = (0..logs.len()).collect();
         nodes.sort_by_key(|node| std::cmp::Reverse(common_length(&logs[*node], &logs[leader])));
@@ -101,43 +110,53 @@ impl Future {
     }
 
     /// Changes other logs until this contender can win.
-    fn promote(&mut self, node: usize) {
+    fn make_electable(&mut self, node: usize) {
         let logs = &self.now.logs;
         if can_win(logs, node) {
             return;
         }
+
+        // Aging the logs takes two electable nodes with different old parts.
         let limit = rank(&logs[node]);
-        if let Some(dissenter) = dissenter(logs, &contenders(logs), limit) {
-            self.promote(dissenter);
+        if let Some(other) = first_with_other_old_part(logs, &contenders(logs), limit) {
+            self.make_electable(other);
         }
+
+        // That may already have aged the logs enough.
         let logs = &self.now.logs;
+        if can_win(logs, node) {
+            return;
+        }
+
         let winners = || (0..logs.len()).filter(|node| can_win(logs, *node));
         let pair = winners().find_map(|sender| {
             let lacks = |other: &usize| !logs[*other].starts_with(old_part(&logs[sender], limit));
             Some((sender, winners().find(lacks)?))
         });
-        if let Some((sender, other)) = pair.filter(|_| !can_win(logs, node)) {
+        if let Some((sender, other)) = pair {
             self.age_logs(sender, other, limit);
         }
     }
 
-    /// Puts the old part of `sender`, which `other` lacks, in place of logs that are newer than
-    /// `limit`, until only a minority is.
+    /// Overwrites the logs that are newer than `limit` with `sender`'s old part, so that only a
+    /// minority stays newer. `other` must be an electable node that lacks that part.
     fn age_logs(&mut self, sender: usize, other: usize, limit: Rank) {
         let logs = &self.now.logs;
         let part = old_part(&logs[sender], limit).to_vec();
         let is_newer = |node: &usize| *node != sender && rank(&logs[*node]) > limit;
         let newer: Vec<usize> = (0..logs.len()).filter(is_newer).collect();
+
         let mut holders = newer.clone();
         holders.retain(|node| logs[*node].starts_with(&part));
         if holders.len() >= logs.len() - majority(logs.len()) {
-            // The holders must lose that part before they can receive it. A new entry keeps the
-            // sender ahead meanwhile.
+            // Sending the part doesn't shorten a log that already has it, so `other` must overwrite
+            // those logs first. A new entry keeps the sender electable in the meantime.
             self.elect(sender);
             self.write();
             self.elect(other);
             self.send(self.now.logs[other].len(), holders);
         }
+
         self.elect(sender);
         self.send(part.len(), newer);
     }
@@ -153,6 +172,7 @@ impl Future {
         self.record();
     }
 
+    /// Replicates the first `length` entries of the leader's log to `nodes`.
     fn send(&mut self, length: usize, nodes: impl IntoIterator<Item = usize>) {
         let prefix = self.now.logs[self.now.leader][..length].to_vec();
         for node in nodes {
@@ -161,6 +181,7 @@ impl Future {
         self.record();
     }
 
+    /// Saves the current state, replacing any that was saved earlier in the same term.
     fn record(&mut self) {
         self.reigns.pop_if(|last| last.term == self.now.term);
         self.reigns.push(self.now.clone());

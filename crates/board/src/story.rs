@@ -1,9 +1,9 @@
-//! Writes a history as a talk: a script with a caption for each term.
+//! Turns a history into a talk, which is a script with a caption for each term.
 //!
-//! Election timers are held, so only `timeout` starts an election. A candidate reaches everybody,
-//! which also deposes the last leader. The new leader stays connected to the nodes that are to
-//! receive entries, and is cut off from each as soon as it has enough. All links have one latency,
-//! so that nodes with equal logs keep in step.
+//! The script holds the election timers, so only `timeout` starts an election. A candidate can
+//! reach every node, which also makes the previous leader step down. The new leader stays connected
+//! to the nodes that should receive entries, and is cut off from each as soon as it has enough. All
+//! links have the same latency, so that nodes with equal logs stay in step.
 
 use std::fmt::Write;
 
@@ -11,7 +11,7 @@ use crate::model::{Log, Reign, Term, voters};
 use crate::words::{form, name, terms};
 use crate::{Board, Naming, Square};
 
-/// The id of all talks about a board.
+/// The lesson ID that all of the blackboard's talks share.
 pub const TALK_ID: &str = "blackboard";
 
 /// Whether a continuation loses or commits an entry.
@@ -23,18 +23,20 @@ pub enum Ending {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Story {
-    /// A lesson's file, and also a script that checks the logs at its end.
+    /// The lesson file. It's also a script, which ends by checking the logs.
     pub text: String,
     /// The step to begin at, counted from 1.
     pub first_step: usize,
 }
 
 impl Story {
+    /// Writes the story of how the board's logs came about.
     pub(crate) fn of_history(board: &Board, history: &[Reign]) -> Self {
         let mut writer = Writer::new("How these logs came about", board);
         for reign in history {
-            writer.reign(reign);
+            writer.write_reign(reign);
         }
+
         let down: Vec<usize> = (0..board.down.len()).filter(|node| board.down[*node]).collect();
         let goes_down = match down.len() {
             0 => String::new(),
@@ -44,6 +46,8 @@ impl Story {
         Self { text, first_step: 1 }
     }
 
+    /// Writes the story of how an entry is lost or committed. It includes the history, but opens at
+    /// the first step after it.
     pub(crate) fn of_future(
         board: &Board,
         history: &[Reign],
@@ -52,7 +56,7 @@ impl Story {
         Square { node, index }: Square,
     ) -> Self {
         let entry = format!("{} of term {}", board.naming.index(index), board.logs[node][index]);
-        let (fate, moral) = match ending {
+        let (fate, lesson) = match ending {
             Ending::Lost => (
                 "is lost",
                 "It was never committed, so no client was told that the write had succeeded.",
@@ -63,24 +67,27 @@ impl Story {
                  every entry before it (§5.4.2).",
             ),
         };
+
         let mut writer = Writer::new(&format!("Entry {entry} {fate}"), board);
         for reign in history {
-            writer.reign(reign);
+            writer.write_reign(reign);
         }
+
         let first_step = writer.steps + 1;
         for reign in future {
-            writer.reign(reign);
+            writer.write_reign(reign);
         }
-        Self { text: writer.finish(&format!("Entry {entry} {fate}. {moral}"), &[]), first_step }
+        Self { text: writer.finish(&format!("Entry {entry} {fate}. {lesson}"), &[]), first_step }
     }
 }
 
+/// Builds a script, and tracks the state that the cluster will be in after running it.
 struct Writer {
-    /// For the captions. The commands have the names of the cluster.
+    /// The user's names, which appear in captions. Commands use the cluster's names.
     naming: Naming,
     text: String,
     steps: usize,
-    /// The cluster after the lines so far. Its leader is cut off.
+    /// The logs after the lines written so far. Between terms, the leader is cut off.
     logs: Vec<Log>,
     term: Term,
     leader: Option<usize>,
@@ -88,12 +95,15 @@ struct Writer {
 
 impl Writer {
     fn new(title: &str, board: &Board) -> Self {
-        let (nodes, logs, naming) = (board.logs.len(), board.to_text(), board.naming.clone());
+        let nodes = board.logs.len();
+        let logs = board.to_text();
+        let naming = board.naming.clone();
         let text =
             format!("# {title}\n# {logs}\n#id {TALK_ID}\n#chapter talks\ncluster {nodes} seed 1\n");
         let mut writer =
             Self { naming, text, steps: 0, logs: vec![Log::new(); nodes], term: 0, leader: None };
-        writer.step(&format!(
+
+        writer.begin_step(&format!(
             "All logs start out empty. The nodes run Basic Raft, and we choose which node times \
              out and starts each election.{}",
             board.naming.legend()
@@ -107,13 +117,13 @@ impl Writer {
         let _ = writeln!(self.text, "{line}");
     }
 
-    fn step(&mut self, caption: &str) {
+    fn begin_step(&mut self, caption: &str) {
         self.steps += 1;
         self.line(format_args!("\n#: {caption}"));
     }
 
     /// Separates these nodes from all others.
-    fn connect(&mut self, nodes: &[usize]) {
+    fn connect_only(&mut self, nodes: &[usize]) {
         if nodes.len() == self.logs.len() {
             return self.line("heal");
         }
@@ -121,50 +131,55 @@ impl Writer {
         self.line(format_args!("partition {}", names.join(" ")));
     }
 
-    fn reign(&mut self, reign: &Reign) {
-        let is_new = reign.term > self.term;
+    /// Writes the step for one leader's term, after using up any terms that had no leader.
+    fn write_reign(&mut self, reign: &Reign) {
+        let is_new_term = reign.term > self.term;
         if self.logs.len() == 1 && reign.term > self.term + 1 {
-            // A single node wins each election that it starts.
-            self.reign(&Reign { term: reign.term - 1, leader: 0, logs: self.logs.clone() });
+            // A single node wins every election that it starts, so it must lead those terms too.
+            self.write_reign(&Reign { term: reign.term - 1, leader: 0, logs: self.logs.clone() });
         }
         if reign.term > self.term + 1 {
             self.fail_elections(reign);
         }
-        self.step(&self.caption(reign));
-        if is_new {
+
+        self.begin_step(&self.caption(reign));
+        if is_new_term {
             self.elect(reign);
         }
         self.send_old_entries(reign);
-        self.write_and_send(reign, is_new);
-        self.connect(&[reign.leader]);
+        self.write_and_send(reign, is_new_term);
+        self.connect_only(&[reign.leader]);
     }
 
-    /// Only a restart or a later term ends a reign, and nobody else has a later term.
-    fn restart_leader(&mut self, candidate: usize) {
+    /// Restarts `candidate` if it's still the leader, so that it can start an election. The only
+    /// other way to make it step down is a later term, which no node has.
+    fn restart_if_leader(&mut self, candidate: usize) {
         if self.leader.take_if(|leader| *leader == candidate).is_some() {
             self.line(format_args!("kill {0}\nrestart {0}", name(candidate)));
         }
     }
 
-    /// The words for [`Self::restart_leader`].
-    fn subject(&self, candidate: usize) -> String {
+    /// Returns the candidate's name for a caption, followed by "restarts and" if
+    /// [`Self::restart_if_leader`] will restart it.
+    fn candidate_phrase(&self, candidate: usize) -> String {
         let restart = if self.leader == Some(candidate) { " restarts and" } else { "" };
         format!("{}{restart}", self.naming.node(candidate))
     }
 
-    /// Uses up the terms before this reign.
+    /// Uses up the terms before `reign` by having its leader time out while it's isolated.
     fn fail_elections(&mut self, reign: &Reign) {
         let count = reign.term - self.term - 1;
         let which = match count {
             1 => format!("Term {}", self.term + 1),
             _ => format!("Terms {} to {}", self.term + 1, reign.term - 1),
         };
-        let subject = self.subject(reign.leader);
-        self.step(&format!(
+        let subject = self.candidate_phrase(reign.leader);
+        self.begin_step(&format!(
             "{which}: {subject} requests votes but can't reach the other nodes. No leader is \
              elected, so nothing is written."
         ));
-        self.restart_leader(reign.leader);
+
+        self.restart_if_leader(reign.leader);
         let old = self.leader.map(|old| format!(" | {}", name(old))).unwrap_or_default();
         let candidate = name(reign.leader);
         self.line(format_args!("partition {candidate}{old}"));
@@ -172,9 +187,10 @@ impl Writer {
         self.term = reign.term - 1;
     }
 
+    /// Elects the leader of `reign`. The previous leader is connected only to the candidate.
     fn elect(&mut self, reign: &Reign) {
         let candidate = name(reign.leader);
-        self.restart_leader(reign.leader);
+        self.restart_if_leader(reign.leader);
         match self.leader.replace(reign.leader) {
             Some(old) => {
                 self.line(format_args!("partition {0}\nmend {0} <-> {candidate}", name(old)))
@@ -185,6 +201,7 @@ impl Writer {
         self.term = reign.term;
     }
 
+    /// The followers whose logs still have to change during `reign`.
     fn receivers(&self, reign: &Reign) -> Vec<usize> {
         let changes = |node: &usize| *node != reign.leader && self.logs[*node] != reign.logs[*node];
         (0..self.logs.len()).filter(changes).collect()
@@ -194,75 +211,87 @@ impl Writer {
         self.line(format_args!("wait until log {} on {}", terms(log), name(node)));
     }
 
-    /// Serves the nodes that get less than the leader has already, one entry in each message.
+    /// Updates the followers that should receive only part of the leader's existing log. Sending
+    /// one entry per message lets us cut each of them off at the right entry.
     fn send_old_entries(&mut self, reign: &Reign) {
         let mut nodes = self.receivers(reign);
         nodes.retain(|node| reign.logs[*node].len() < self.logs[reign.leader].len());
         if nodes.is_empty() {
             return;
         }
+
         self.line("timing batch 1");
         for node in nodes {
-            self.connect(&[reign.leader, node]);
+            self.connect_only(&[reign.leader, node]);
             self.wait_for(node, &reign.logs[node]);
             self.logs[node].clone_from(&reign.logs[node]);
         }
-        self.connect(&[reign.leader]);
+        self.connect_only(&[reign.leader]);
         self.line("timing batch 64\nwait 20ms");
     }
 
-    /// The leader writes up to each length at which a node stops, and then loses that node.
-    fn write_and_send(&mut self, reign: &Reign, are_in_step: bool) {
-        let (leader, whole) = (reign.leader, &reign.logs[reign.leader]);
-        for length in self.logs[leader].len()..=whole.len() {
+    /// Writes and replicates the term's entries in rounds. A round ends at each length where some
+    /// follower's log should stop, so that the follower can be cut off before the next write.
+    fn write_and_send(&mut self, reign: &Reign, is_new_term: bool) {
+        let leader = reign.leader;
+        let final_log = &reign.logs[leader];
+        for length in self.logs[leader].len()..=final_log.len() {
             let mut nodes = self.receivers(reign);
-            let is_last = length == whole.len() && self.logs[leader] != *whole;
-            if !is_last && nodes.iter().all(|node| reign.logs[*node].len() != length) {
+            let is_last_write = length == final_log.len() && self.logs[leader] != *final_log;
+            if !is_last_write && nodes.iter().all(|node| reign.logs[*node].len() != length) {
                 continue;
             }
-            self.connect(&[&[leader], &nodes[..]].concat());
+
+            self.connect_only(&[&[leader], &nodes[..]].concat());
             for position in self.logs[leader].len()..length {
                 let index = self.naming.index(position);
                 self.line(format_args!("set e{index} t{} via {} once &", reign.term, name(leader)));
             }
-            let prefix = &whole[..length];
+
+            let prefix = &final_log[..length];
             nodes.retain(|node| !self.logs[*node].starts_with(prefix));
             if nodes.is_empty() {
                 self.wait_for(leader, prefix);
             }
-            for (place, node) in nodes.iter().copied().enumerate() {
-                let is_alike = |other: &usize| self.logs[*other] == self.logs[node];
-                if !are_in_step || !nodes[place + 1..].iter().any(is_alike) {
+            for (position, node) in nodes.iter().copied().enumerate() {
+                // In a new term, followers with equal logs stay in step, so wait only for the last.
+                let has_same_log = |other: &usize| self.logs[*other] == self.logs[node];
+                if !is_new_term || !nodes[position + 1..].iter().any(has_same_log) {
                     self.wait_for(node, prefix);
                 }
                 self.logs[node] = prefix.to_vec();
             }
             self.logs[leader] = prefix.to_vec();
-            // The disks and the acknowledgments need this long.
+
+            // Leave time for the disk writes and the acknowledgments.
             self.line("wait 30ms");
         }
     }
 
+    /// Describes who leads `reign`, what it writes, and which nodes receive or lose entries.
     fn caption(&self, reign: &Reign) -> String {
-        let (term, leader) = (reign.term, reign.leader);
+        let Reign { term, leader, .. } = *reign;
         let mut text = if term > self.term {
             format!(
                 "Term {term}: {} is elected by {}.",
-                self.subject(leader),
+                self.candidate_phrase(leader),
                 self.naming.nodes(&voters(&self.logs, leader))
             )
         } else {
             format!("Term {term} continues with {} as the leader.", self.naming.node(leader))
         };
-        let (had, has) = (self.logs[leader].len(), reign.logs[leader].len());
-        if has > had {
-            text += &format!(" It writes {}.", self.naming.entries(had, has));
+
+        let old_length = self.logs[leader].len();
+        let new_length = reign.logs[leader].len();
+        if new_length > old_length {
+            text += &format!(" It writes {}.", self.naming.entries(old_length, new_length));
         }
+
         let receivers = self.receivers(reign);
-        for length in (1..=has).rev() {
+        for length in (1..=new_length).rev() {
             let mut nodes = receivers.clone();
             nodes.retain(|node| reign.logs[*node].len() == length);
-            let part = if length == has {
+            let part = if length == new_length {
                 "whole log".to_string()
             } else {
                 format!("log up to entry {}", self.naming.index(length - 1))
@@ -272,19 +301,21 @@ impl Writer {
                 text += &format!(" {} {verb} the {part}.", self.naming.nodes(&nodes));
             }
         }
-        let mut losers = receivers.clone();
-        losers.retain(|node| !reign.logs[*node].starts_with(&self.logs[*node]));
-        if !losers.is_empty() {
-            text += &format!(" This overwrites entries on {}.", self.naming.nodes(&losers));
-        } else if receivers.is_empty() && has > had && self.logs.len() > 1 {
+
+        let mut overwritten = receivers.clone();
+        overwritten.retain(|node| !reign.logs[*node].starts_with(&self.logs[*node]));
+        if !overwritten.is_empty() {
+            text += &format!(" This overwrites entries on {}.", self.naming.nodes(&overwritten));
+        } else if receivers.is_empty() && new_length > old_length && self.logs.len() > 1 {
             text += " It's cut off before any other node gets a copy.";
         }
         text
     }
 
-    /// Lets the clients give up, and leaves an ordinary cluster.
+    /// Writes the last step, which lets the clients time out, returns the cluster to normal, kills
+    /// the `down` nodes, and checks every log.
     fn finish(mut self, caption: &str, down: &[usize]) -> String {
-        self.step(caption);
+        self.begin_step(caption);
         self.line("wait 500ms\nheal\nnetwork latency 10ms..20ms\nhold off");
         for node in down {
             self.line(format_args!("kill {}", name(*node)));

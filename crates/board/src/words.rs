@@ -1,13 +1,13 @@
-//! Nodes, entries and logs in sentences and in scripts.
+//! Formats node names, logs, and plurals for sentences and scripts.
 
 use crate::model::Term;
 
-/// The name of a node in a cluster.
+/// The name that a cluster gives to the node in this row, such as `n1` for row 0.
 pub(crate) fn name(node: usize) -> String {
     format!("n{}", node + 1)
 }
 
-/// `1 1 2`, or `-` for an empty log.
+/// Formats a log as `1 1 2`, or as `-` if it's empty.
 pub(crate) fn terms(log: &[Term]) -> String {
     match log {
         [] => "-".to_string(),
@@ -15,7 +15,7 @@ pub(crate) fn terms(log: &[Term]) -> String {
     }
 }
 
-/// The singular or the plural, for this many things.
+/// Chooses the singular or the plural to match `count`.
 pub(crate) const fn form(count: usize, one: &'static str, many: &'static str) -> &'static str {
     if count == 1 { one } else { many }
 }
