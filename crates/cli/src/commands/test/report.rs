@@ -177,7 +177,7 @@ impl TestReport {
 
     /// Returns the wrong step, but only if no property was violated.
     pub(super) fn warning(&self) -> Option<&ExplainedStep> {
-        self.wrong_step.as_ref().filter(|_| self.failure.is_none())
+        if self.failure.is_none() { self.wrong_step.as_ref() } else { None }
     }
 
     /// Whether a lab's failure was withdrawn because it rests only on a guess about the fields.

@@ -266,7 +266,7 @@ fn report_without_outcome(args: &TestArgs, plan: &Plan, result: &SearchResult) -
             plan.program.as_ref().map(|program| program.line_text(*line)).unwrap_or_default();
         SourceLine::new(plan.program.as_ref(), *line, printable(&text, MAX_LINE_CHARS))
     };
-    let unreached = result.unreached_lines.as_ref().filter(|_| result.finding.is_none());
+    let unreached = if result.finding.is_none() { result.unreached_lines.as_ref() } else { None };
     TestReport {
         target: args.target_name(),
         clock: Clock::Simulated,
@@ -408,7 +408,7 @@ impl RecordedRun {
         let folder = args.lab().map(|_| kvorum_lab::runs_folder()).unwrap_or_default();
         let stem = folder.join(format!("run-{}", report.seed));
         // An unconfirmed failure leads to another search, which would overwrite the `--save` file.
-        let chosen = args.save.as_deref().filter(|_| !report.is_unconfirmed());
+        let chosen = if report.is_unconfirmed() { None } else { args.save.as_deref() };
         report.save(&text, chosen, &stem.to_string_lossy(), extension);
     }
 }
