@@ -165,7 +165,8 @@ pub fn escaped(text: &str) -> String {
             '>' => escaped += "&gt;",
             '"' => escaped += "&quot;",
             '\u{fffe}' | '\u{ffff}' => {}
-            // These are the control characters that XML counts as spaces or line breaks.
+            // XML counts the first three of these control characters as whitespace. It also allows
+            // U+0085, although only XML 1.1 treats that as a line break.
             '\t' | '\n' | '\r' | '\u{85}' => escaped.push(c),
             c if c.is_control() => {}
             c => escaped.push(c),
