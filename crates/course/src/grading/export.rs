@@ -33,7 +33,6 @@ impl Gradebook {
         table.finish(style.delimiter)
     }
 
-    /// Returns an array with an object for each student.
     pub fn to_json(&self) -> Value {
         self.students().map(|(student, record)| self.student_as_json(student, record)).collect()
     }

@@ -184,7 +184,7 @@ pub fn assigned_tasks(assignment: &Assignment) -> Vec<Task> {
     tasks.filter(|task| seen_ids.insert(task.id.clone())).collect()
 }
 
-/// Returns `None` if there's nothing to hand in for this part of an assignment.
+/// Returns `None` for a part with nothing to hand in, such as a lesson.
 fn task_for_part(part: &Part) -> Option<Task> {
     if let Some(exercise) = part.stage() {
         return Some(Task { id: exercise.id.to_string(), title: exercise.heading() });

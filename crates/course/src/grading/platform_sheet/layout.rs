@@ -38,7 +38,7 @@ pub(super) struct SheetStudent {
 }
 
 impl SheetStudent {
-    /// Starts a student who has nothing but a position. This rejects a row with missing or extra
+    /// Creates a student with only the row filled in. This rejects a row with missing or extra
     /// cells, where a grade could land in the wrong column.
     pub(super) fn in_row(rows: &[Row], index: usize) -> Result<Self, SheetError> {
         let row = &rows[index];

@@ -18,7 +18,6 @@ const GROUP_COLUMN_CANDIDATES: usize = 2;
 /// The characters that Moodle deletes from file names, and those that Windows doesn't allow there.
 const UNSAFE_IN_FILE_NAMES: &str = "&<>\"`|':\\/*?";
 
-/// The result of searching a sheet for one submitter.
 pub(super) enum RowMatch<'a> {
     /// The student's row, or a row for each member of a group.
     Found(Vec<&'a SheetStudent>),
@@ -200,7 +199,8 @@ impl<'a> RowFinder<'a> {
 }
 
 /// Whether `account` could be this student's, judging by the names. One name may have extra words,
-/// such as a middle name, but a shared word isn't enough, or Tom Park could get Team Park's grade.
+/// such as a middle name. Merely sharing a word isn't enough, or Tom Park could get the grade for
+/// Team Park.
 fn could_own(student: &SheetStudent, account: &Account) -> bool {
     account.is_anonymous
         || student.name.is_empty()

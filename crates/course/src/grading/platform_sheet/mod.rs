@@ -55,7 +55,6 @@ impl fmt::Display for Platform {
     }
 }
 
-/// Why a sheet can't be read or filled in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SheetError {
     UnknownFormat,

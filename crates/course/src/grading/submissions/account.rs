@@ -25,7 +25,8 @@ const MIN_UPLOAD_ID_DIGITS: usize = 3;
 /// A student on a learning platform.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Account {
-    /// The name, with the ID added if it's a placeholder. Canvas may have removed all of it.
+    /// The name, which includes the ID if the platform hides the real name. It's empty if Canvas
+    /// has removed all of its characters.
     pub(crate) name: String,
     pub(crate) id: String,
     /// The folder or archive that a Moodle submission is in, or `None` for Canvas. Moodle renumbers
@@ -36,7 +37,7 @@ pub(crate) struct Account {
 }
 
 impl Account {
-    /// Finds the account in a submission's path. `is_table` says whether the file is a table.
+    /// Finds the account that Moodle or Canvas put in a submission's path.
     pub(super) fn of(path: &str, is_table: bool) -> Option<Self> {
         if let Some(account) = moodle_account(path) {
             return Some(account);

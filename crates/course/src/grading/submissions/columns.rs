@@ -171,6 +171,7 @@ impl Columns {
         labels.into_iter().find(|label| !label.is_empty()).unwrap_or_default()
     }
 
+    /// Joins a row's name cells, such as a first and a last name, without repeating a name.
     fn name(&self, cells: &[String]) -> String {
         let has_name = filled_cells(&self.names, cells).next().is_some();
         let columns = if has_name { &self.names } else { &self.fallback_names };

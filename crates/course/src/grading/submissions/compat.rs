@@ -44,7 +44,8 @@ pub struct GradeRow {
     pub hints: Option<usize>,
     /// The simulated time that it took to solve the challenge.
     pub seconds: Option<f64>,
-    /// The source of the submission that this one seems to be copied from.
+    /// The source of the work that this seems to be copied from. It's empty if there's no match, or
+    /// if skill or chance could explain the match.
     pub same_as: String,
     /// Whether the student saw the solution first, as reported by their browser.
     pub watched: bool,

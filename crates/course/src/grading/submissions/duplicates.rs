@@ -27,14 +27,14 @@ pub(super) enum Work {
 pub(super) struct Originals {
     /// Where each work was first seen, and who handed it in.
     first_seen: BTreeMap<Work, (String, Identity)>,
-    /// Maps each name to the answers that its real owner signed with it, and their sources.
+    /// The answers in which students typed their own names, along with their sources, by name.
     signed: BTreeMap<String, Vec<(Answer, String)>>,
     /// Maps each typed name to the listed names of the students who used it.
     name_users: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Originals {
-    /// Remembers the work. If another student handed it in earlier, returns that source.
+    /// Remembers the work. If another student handed it in earlier, returns where that was found.
     pub(super) fn record(&mut self, work: Work, from: &str, student: &Identity) -> Option<String> {
         let (first_source, author) =
             self.first_seen.entry(work).or_insert_with(|| (from.to_string(), student.clone()));

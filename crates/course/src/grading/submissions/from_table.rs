@@ -10,6 +10,7 @@ use crate::homework::{Answer, BadHomework};
 
 const CANVAS_TEST_STUDENT: &str = "Student, Test";
 
+/// What we know about a table's columns before reading its rows.
 struct Layout {
     headers: Vec<String>,
     is_link_column: Vec<bool>,
@@ -36,6 +37,8 @@ impl Submissions {
         let is_link_column: Vec<bool> = (0..width)
             .map(|column| rows.iter().any(|(_, cells)| cells.get(column).is_some_and(has_link)))
             .collect();
+
+        // If nobody has handed in a link yet, any row could be the header.
         let above_links = &rows[..first_link_row.unwrap_or(rows.len())];
         let (headers, first_student_row) = match table::header_row(above_links, &is_link_column) {
             Some(row) => (column_names(&rows[row].1, width), row + 1),

@@ -216,7 +216,7 @@ impl Submissions {
         });
     }
 
-    /// Adds a file of any kind, or records why it was skipped. It's inside `depth` archives.
+    /// Adds a file that's nested inside `depth` archives, or records why it was skipped.
     fn add_file(&mut self, path: &str, bytes: &[u8], depth: usize) {
         if is_system_file(path, bytes) {
             return self.skip(path, SkipReason::SystemFile.message());

@@ -143,8 +143,7 @@ impl Roster {
         })
     }
 
-    /// Finds the student with this name among those with an email address or ID, unless it's
-    /// shared.
+    /// Searches the students who have an email address or ID. Returns `None` for namesakes.
     fn only_student_named(&self, name: &str) -> Option<usize> {
         let students = self.by_name.get(&self.name_keys.key(name))?;
         if students.len() == 1 { students.first().copied() } else { None }
