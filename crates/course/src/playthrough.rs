@@ -34,7 +34,7 @@ impl Playthrough {
         Self { history, playback, answers: Answers::default() }
     }
 
-    /// Replays `recording` up to `position`.
+    /// Replays `recording` up to `position`, or until the replay diverges from it.
     pub(super) fn at(recording: &Recording, behavior: Behavior, position: RunPosition) -> Self {
         let mut replay = Self::new(recording, behavior);
         while replay.step_to(position) {}

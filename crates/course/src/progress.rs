@@ -144,7 +144,7 @@ impl Progress {
         serde_json::to_string(&file).unwrap_or_default()
     }
 
-    /// Parses the output of [`Self::to_text`], unless it's damaged, too long, or in another
+    /// Parses the output of [`Self::to_text`], unless it's damaged, too long, or from another
     /// version.
     pub fn parse(text: &str) -> Option<Self> {
         if text.len() > MAX_BYTES {

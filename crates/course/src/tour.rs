@@ -19,7 +19,6 @@ pub struct Act {
     pub answer: &'static str,
 }
 
-/// The tour's acts, in order.
 pub const ACTS: [Act; 4] = [
     Act {
         title: "Watch an election",

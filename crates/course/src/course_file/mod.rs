@@ -368,13 +368,10 @@ fn add_directive(
         }
         Directive::Choice(choice) => add_choice(steps.last_mut(), choice)?,
         Directive::Feedback(text) => {
+            let reason = "a choice can have one `#feedback`, which must come right below it";
             match steps.last_mut().and_then(|(source, _)| source.feedback.last_mut()) {
                 Some(feedback) if follows_choice => *feedback = Some(text),
-                _ => {
-                    return Err(
-                        "a choice can have one `#feedback`, which must come right below it",
-                    );
-                }
+                _ => return Err(reason),
             }
         }
         Directive::Because(explanation) => match steps.last_mut() {

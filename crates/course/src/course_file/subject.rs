@@ -119,7 +119,6 @@ impl<'a> Parser<'a> {
             self.parse("a log index such as 2, or a range such as 2-4", parse_index_range)?;
         let mut range = EntryRange { first, last, node: None, term: None };
 
-        // `of` must be followed by the word `term`.
         if self.accept("of") {
             self.parse("`term`", |word| (word == "term").then_some(()))?;
             range.term = Some(self.parse("a term number such as 2", |word| word.parse().ok())?);

@@ -9,7 +9,7 @@
 //!
 //! Scores are only good for ranking, since even a question about baking has a best match. A
 //! document's relevance depends instead on how much of the query it covers. The thresholds for that
-//! were tuned on the questions in `tests/help_search/`.
+//! were tuned on the questions in this crate's `src/tests/help_search/`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -84,8 +84,8 @@ impl Index {
         self.headings.push(heading_tokens);
     }
 
-    /// Adds `weight` to the newest document's count for each feature in `text`, and returns the
-    /// text's tokens.
+    /// Adds `weight` to the count of each feature in `text`, and returns the text's tokens.
+    /// `document` must be the newest one, because only the last posting is checked.
     fn index_text(&mut self, document: usize, text: &str, weight: f32) -> Vec<Token> {
         let tokens = self.tokenizer.learn(text);
         for feature in features(&tokens) {

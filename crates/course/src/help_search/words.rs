@@ -18,7 +18,7 @@ const MIN_CHARS_FOR_TWO_TYPOS: usize = 9;
 /// The ID of a word stem.
 pub(super) type Token = usize;
 
-/// The token for "Raft". The whole course is about Raft, so it's dropped unless it stands alone.
+/// The token for "Raft", which is the first stem that the tokenizer learns.
 const RAFT: Token = 0;
 
 #[derive(Default)]

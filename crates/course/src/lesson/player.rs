@@ -87,7 +87,6 @@ impl Player {
         self.run == playground.run_id()
     }
 
-    /// Describes the current step for display.
     pub fn caption(&self, playground: &Playground) -> Caption {
         let step = self.step();
         let is_waiting = is_waiting(playground);
@@ -145,8 +144,7 @@ impl Player {
         self.apply_due_inputs(playground);
     }
 
-    /// Returns whether the lesson can apply its next input, and records any disturbance by the
-    /// user.
+    /// Returns whether the next input can be applied, and records any disturbance by the user.
     fn check_can_continue(&mut self, playground: &Playground) -> bool {
         !is_seeking_or_opening(playground)
             && self.is_on(playground)
@@ -346,7 +344,6 @@ impl Player {
         self.step_number() - 1
     }
 
-    /// The current step.
     fn step(&self) -> &LessonStep {
         &self.lesson.steps[self.step_index()]
     }

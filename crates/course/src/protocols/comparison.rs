@@ -111,7 +111,8 @@ impl Experiment {
     pub fn on(self, protocol: &Protocol) -> Result<ExperimentResult, Failure> {
         let mut runner = Runner::default();
 
-        // Only Raft, which has no `weakness`, needs an election to put n1 in charge.
+        // Raft, the only protocol without a `weakness`, needs an election to put n1 in charge. The
+        // others start that way.
         let election = if protocol.weakness.is_none() { "timeout n1" } else { "" };
         runner.run_script(&format!(
             "cluster 3 seed 1\nprogram example {}\nnetwork latency 10ms\n{election}\nwait 100ms
