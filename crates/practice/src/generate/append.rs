@@ -31,136 +31,166 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario::any_size(duplicate_covers_part_of_the_log),
 ];
 
+/// An up-to-date follower receives one or two new entries.
 fn new_entries(run: &mut Run) -> Option<MessageId> {
-    let [a, b, _] = run.begin()?;
+    let [leader, follower, _] = run.begin()?;
     if run.random.one_in(2) {
-        run.write(a, 1)?;
-        commit_with(run, a, b)?;
+        run.write(leader, 1)?;
+        commit_with(run, leader, follower)?;
     }
-    run.write_some(a, 1, 2)?;
-    run.send_entries(a, b)
+
+    run.write_some(leader, 1, 2)?;
+    run.send_entries(leader, follower)
 }
 
+/// The old leader's message is delayed until the follower has heard from a new leader.
 fn stale_term(run: &mut Run) -> Option<MessageId> {
-    let [a, b, c] = run.begin()?;
-    run.write_some(a, 1, 2)?;
-    let request = run.send_entries(a, b)?;
+    let [old_leader, follower, new_leader] = run.begin()?;
+    run.write_some(old_leader, 1, 2)?;
+    let request = run.send_entries(old_leader, follower)?;
     run.delay(request);
-    run.elect(c, b)?;
-    run.write_some(c, 0, 1)?;
-    run.replicate(c, &[b])?;
+
+    run.elect(new_leader, follower)?;
+    run.write_some(new_leader, 0, 1)?;
+    run.replicate(new_leader, &[follower])?;
     Some(request)
 }
 
+/// The follower has missed some entries, so its log ends before `prevLogIndex`.
 fn missing_entries(run: &mut Run) -> Option<MessageId> {
-    let [a, b, c] = run.begin()?;
-    run.write_some(a, 1, 2)?;
+    let [leader, follower, other_follower] = run.begin()?;
+    run.write_some(leader, 1, 2)?;
     if run.random.one_in(2) {
-        commit_with(run, a, c)?;
+        commit_with(run, leader, other_follower)?;
     }
-    run.write(a, 1)?;
-    run.latest(a, b)
+
+    run.write(leader, 1)?;
+    run.latest_message(leader, follower)
 }
 
+/// The old leader has an entry at `prevLogIndex`, but it's left over from its own term.
 fn previous_term_differs(run: &mut Run) -> Option<MessageId> {
-    let [a, b, c] = run.begin()?;
-    let stranded = run.write_some(a, 1, 2)?;
-    run.elect(c, b)?;
-    run.replicate(c, &[a])?;
-    run.write(c, stranded)?;
+    let [old_leader, voter, new_leader] = run.begin()?;
+    let stranded = run.write_some(old_leader, 1, 2)?;
+
+    run.elect(new_leader, voter)?;
+    run.replicate(new_leader, &[old_leader])?;
+    run.write(new_leader, stranded)?;
     if run.random.one_in(2) {
-        commit_with(run, c, b)?;
+        commit_with(run, new_leader, voter)?;
     }
-    run.write(c, 1)?;
-    run.latest(c, a)
+
+    run.write(new_leader, 1)?;
+    run.latest_message(new_leader, old_leader)
 }
 
+/// A heartbeat fails the consistency check on one of the old leader's leftover entries.
 fn mismatched_heartbeat(run: &mut Run) -> Option<MessageId> {
-    let [a, b, c] = run.begin()?;
-    let stranded = run.write_some(a, 1, 3)?;
-    run.elect(c, b)?;
-    run.replicate(c, &[a])?;
-    run.write_some(c, 1, stranded)?;
-    commit_with(run, c, b)?;
+    let [old_leader, voter, new_leader] = run.begin()?;
+    let stranded = run.write_some(old_leader, 1, 3)?;
+
+    run.elect(new_leader, voter)?;
+    run.replicate(new_leader, &[old_leader])?;
+    run.write_some(new_leader, 1, stranded)?;
+    commit_with(run, new_leader, voter)?;
+
     if run.random.one_in(2) {
-        run.heartbeat(c)?;
-        return run.latest(c, a);
+        run.heartbeat(new_leader)?;
+        return run.latest_message(new_leader, old_leader);
     }
-    run.replicate(c, &[b])?;
-    run.elect(b, c)?;
-    run.latest(b, a)
+
+    // Otherwise, the heartbeat comes from a third leader.
+    run.replicate(new_leader, &[voter])?;
+    run.elect(voter, new_leader)?;
+    run.latest_message(voter, old_leader)
 }
 
+/// A duplicate arrives after the follower has appended later entries, which it must keep.
 fn delayed_message(run: &mut Run) -> Option<MessageId> {
-    let [a, b, _] = run.begin()?;
-    run.write_some(a, 1, 2)?;
-    let request = run.send_entries(a, b)?;
+    let [leader, follower, _] = run.begin()?;
+    run.write_some(leader, 1, 2)?;
+    let request = run.send_entries(leader, follower)?;
     run.duplicate(request)?;
     run.delay(request);
-    run.pass(a, b)?;
-    run.pass(b, a)?;
-    run.write_some(a, 1, 2)?;
-    run.replicate(a, &[b])?;
+    run.deliver_latest(leader, follower)?;
+    run.deliver_latest(follower, leader)?;
+
+    run.write_some(leader, 1, 2)?;
+    run.replicate(leader, &[follower])?;
     Some(request)
 }
 
+/// The old leader receives conflicting entries, but fewer than it has to delete.
 fn conflicting_entries(run: &mut Run) -> Option<MessageId> {
-    let [a, b, c] = run.begin()?;
-    let stranded = run.write_some(a, 2, 3)?;
-    run.elect(c, b)?;
-    run.write_some(c, 1, stranded - 1)?;
+    let [old_leader, voter, new_leader] = run.begin()?;
+    let stranded = run.write_some(old_leader, 2, 3)?;
+
+    run.elect(new_leader, voter)?;
+    run.write_some(new_leader, 1, stranded - 1)?;
     if run.random.one_in(2) {
-        commit_with(run, c, b)?;
+        commit_with(run, new_leader, voter)?;
     }
-    run.send_entries(c, a)
+    run.send_entries(new_leader, old_leader)
 }
 
+/// A batch limit makes the message end before `leaderCommit`.
 fn commit_beyond_the_message(run: &mut Run) -> Option<MessageId> {
-    let [a, b, c] = run.begin()?;
-    let written = run.write_some(a, 2, 4)?;
-    commit_with(run, a, c)?;
+    let [leader, follower, other_follower] = run.begin()?;
+    let written = run.write_some(leader, 2, 4)?;
+    commit_with(run, leader, other_follower)?;
+
     let batch = run.random.between(1, 2).min(written - 1);
     run.limit_batch(batch)?;
-    run.send_entries(a, b)
+    run.send_entries(leader, follower)
 }
 
+/// A heartbeat tells the follower that an entry in its log is now committed.
 fn heartbeat_commits(run: &mut Run) -> Option<MessageId> {
-    let [a, b, _] = run.begin()?;
-    run.write_some(a, 0, 1)?;
-    commit_with(run, a, b)?;
-    run.write(a, 1)?;
-    let reply = run.reply_to(run.latest(a, b)?)?;
+    let [leader, follower, _] = run.begin()?;
+    run.write_some(leader, 0, 1)?;
+    commit_with(run, leader, follower)?;
+
+    run.write(leader, 1)?;
+    let reply = run.reply_to(run.latest_message(leader, follower)?)?;
     run.delay(reply);
-    run.replicate_to_extra_node(a)?;
+    run.replicate_to_extra_node(leader)?;
     if run.random.one_in(2) {
         // The follower gets another entry before its reply arrives, so that one isn't committed.
-        run.write(a, 1)?;
-        run.pass(a, b)?;
+        run.write(leader, 1)?;
+        run.deliver_latest(leader, follower)?;
     }
+
     run.deliver(reply)?;
-    run.heartbeat(a)?;
-    run.latest(a, b)
+    run.heartbeat(leader)?;
+    run.latest_message(leader, follower)
 }
 
+/// A new leader's first heartbeat reaches a node that has leftover entries after `prevLogIndex`.
 fn heartbeat_with_extra_entries(run: &mut Run) -> Option<MessageId> {
-    let [a, b, c] = run.begin()?;
-    run.write_some(a, 1, 3)?;
+    let [old_leader, voter, new_leader] = run.begin()?;
+    run.write_some(old_leader, 1, 3)?;
     let receiver = match run.extra_nodes() {
-        Some([_, extra]) => run.replicate(a, &[extra]).map(|()| extra)?,
-        None => a,
+        Some([_, extra]) => {
+            run.replicate(old_leader, &[extra])?;
+            extra
+        }
+        None => old_leader,
     };
-    run.elect(c, b)?;
-    run.latest(c, receiver)
+
+    run.elect(new_leader, voter)?;
+    run.latest_message(new_leader, receiver)
 }
 
+/// A heartbeat's `leaderCommit` reaches into the old leader's leftovers, which it must not commit.
 fn old_leader_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
     let [old_leader, voter, new_leader] = run.begin()?;
     run.write_some(old_leader, 1, 2)?;
 
     commit_in_new_term(run, new_leader, voter)?;
-    run.latest(new_leader, old_leader)
+    run.latest_message(new_leader, old_leader)
 }
 
+/// A heartbeat's `leaderCommit` reaches into the leftovers that a follower has from the old leader.
 fn follower_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
     let [old_leader, voter, new_leader] = run.begin()?;
     let [_, follower] = run.extra_nodes()?;
@@ -168,7 +198,7 @@ fn follower_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
     run.replicate(old_leader, &[follower])?;
 
     commit_in_new_term(run, new_leader, voter)?;
-    run.latest(new_leader, follower)
+    run.latest_message(new_leader, follower)
 }
 
 /// Elects a leader that commits new entries, and leaves its next heartbeats in flight.
@@ -186,7 +216,7 @@ fn commit_in_new_term(run: &mut Run, leader: NodeId, voter: NodeId) -> Option<()
 fn overlapping_entries(run: &mut Run) -> Option<MessageId> {
     let [leader, follower, _] = run.begin()?;
     run.write(leader, 1)?;
-    let delayed = run.delay(run.latest(leader, follower)?);
+    let delayed = run.delay(run.latest_message(leader, follower)?);
 
     run.write_some(leader, 1, 2)?;
     let retry = run.send_entries(leader, follower)?;
@@ -200,22 +230,24 @@ fn unverified_entries_after_a_lost_reply(run: &mut Run) -> Option<MessageId> {
     run.write_some(old_leader, 1, 3)?;
 
     commit_in_new_term(run, new_leader, voter)?;
-    run.pass(new_leader, old_leader)?;
+    run.deliver_latest(new_leader, old_leader)?;
 
     // Starting the next heartbeat drops the reply.
     run.heartbeat(new_leader)?;
-    run.latest(new_leader, old_leader)
+    run.latest_message(new_leader, old_leader)
 }
 
+/// The old leader misses two elections, and still has its leftovers when a heartbeat arrives.
 fn unverified_entries_after_two_elections(run: &mut Run) -> Option<MessageId> {
     let [old_leader, second_leader, third_leader] = run.begin()?;
     run.write_some(old_leader, 1, 3)?;
     run.elect(second_leader, third_leader)?;
 
     commit_in_new_term(run, third_leader, second_leader)?;
-    run.latest(third_leader, old_leader)
+    run.latest_message(third_leader, old_leader)
 }
 
+/// A node with the old leader's leftovers has become a candidate when a heartbeat arrives.
 fn candidate_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
     let [old_leader, voter, new_leader] = run.begin()?;
     let [_, candidate] = run.extra_nodes()?;
@@ -225,7 +257,7 @@ fn candidate_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
     commit_in_new_term(run, new_leader, voter)?;
     run.time_out(candidate)?;
     run.heartbeat(new_leader)?;
-    run.latest(new_leader, candidate)
+    run.latest_message(new_leader, candidate)
 }
 
 /// A duplicate arrives after the follower has appended another entry. Its `leaderCommit` includes
@@ -233,14 +265,14 @@ fn candidate_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
 fn duplicate_covers_part_of_the_log(run: &mut Run) -> Option<MessageId> {
     let [leader, follower, other_follower] = run.begin()?;
     run.write(leader, 2)?;
-    let second_entry = run.delay(run.latest(leader, follower)?);
+    let second_entry = run.delay(run.latest_message(leader, follower)?);
     commit_with(run, leader, other_follower)?;
 
     run.limit_batch(1)?;
     let first_entry = run.send_entries(leader, follower)?;
     run.duplicate(first_entry)?;
     run.delay(first_entry);
-    run.pass(leader, follower)?;
+    run.deliver_latest(leader, follower)?;
 
     // This message was sent before the commit, so it doesn't advance the follower's `commitIndex`.
     run.deliver(second_entry)?;

@@ -11,47 +11,61 @@ use crate::{
     VoteQuestion, VoteResponse, Watch,
 };
 
+/// Returns the question about `message`, its answer key, and a script that leads up to it.
 pub(super) fn problem(mut run: Run, message: MessageId) -> Option<(Question, Response, Watch)> {
     run.delay(message);
     run.drop_messages()?;
-    let deliver = run.mail(message, MessageAction::Deliver)?.to_string();
+    let deliver = run.message_action(message, MessageAction::Deliver)?.to_string();
     let watch = Watch::Run { script: run.script.clone(), deliver };
+
     let envelope = run.envelope(message)?.clone();
-    let question = question(&run, &envelope)?;
+    let question = read_question(&run, &envelope)?;
     run.deliver(message)?;
-    let key = key(&run, &question, &envelope)?;
+    let key = read_key(&run, &question, &envelope)?;
     Some((question, key, watch))
 }
 
-fn question(run: &Run, envelope: &Envelope) -> Option<Question> {
+/// Describes an undelivered message and the state of its receiver.
+fn read_question(run: &Run, envelope: &Envelope) -> Option<Question> {
     let node = node_state(&run.cluster, envelope.to)?;
     Some(match &envelope.message {
         Message::RequestVote { last, .. } => {
-            let (last_log_index, last_log_term) = position(*last);
-            let (term, candidate_id) = (term(envelope.term), envelope.from);
-            let request = RequestVote { term, candidate_id, last_log_index, last_log_term };
+            let (last_log_index, last_log_term) = index_and_term(*last);
+            let request = RequestVote {
+                term: term(envelope.term),
+                candidate_id: envelope.from,
+                last_log_index,
+                last_log_term,
+            };
             Question::Vote(VoteQuestion { node, request })
         }
         Message::AppendEntriesResponse { result, .. } => {
-            let leader = run.node(envelope.to)?;
-            let follower = |id| {
-                let match_index = index(progress(leader, id)?.match_index);
-                Some(Follower { id, match_index, is_down: run.node(id).is_none() })
-            };
-            let followers = node.nodes().filter_map(follower).collect();
-            let reply = append_reply(envelope, *result);
-            let next_index = index(Some(progress(leader, reply.from)?.next_index));
-            let next_index = Some(next_index).filter(|_| !reply.success);
-            let request = append_entries(run.request.as_ref()?)?;
-            Question::Leader(LeaderQuestion { node, followers, next_index, request, reply })
+            Question::Leader(leader_question(run, node, append_reply(envelope, *result))?)
         }
         _ => Question::Append(AppendQuestion { node, request: append_entries(envelope)? }),
     })
 }
 
-fn key(run: &Run, question: &Question, delivered: &Envelope) -> Option<Response> {
+fn leader_question(run: &Run, node: NodeState, reply: AppendReply) -> Option<LeaderQuestion> {
+    let leader = run.node(node.id)?;
+    let follower = |id| {
+        let match_index = index(progress(leader, id)?.match_index);
+        Some(Follower { id, match_index, is_down: run.node(id).is_none() })
+    };
+    let followers = node.nodes().filter_map(follower).collect();
+
+    // We only ask about `nextIndex` after a rejection.
+    let sender = progress(leader, reply.from)?;
+    let next_index = if reply.success { None } else { Some(index(Some(sender.next_index))) };
+
+    let request = append_entries(run.request.as_ref()?)?;
+    Some(LeaderQuestion { node, followers, next_index, request, reply })
+}
+
+/// Reads the answer key from the receiver's state and reply, once the message has been delivered.
+fn read_key(run: &Run, question: &Question, delivered: &Envelope) -> Option<Response> {
     let after = node_state(&run.cluster, delivered.to)?;
-    let sent = run.latest(delivered.to, delivered.from).and_then(|id| run.envelope(id));
+    let sent = run.latest_message(delivered.to, delivered.from).and_then(|id| run.envelope(id));
     match (question, sent.map(|envelope| &envelope.message)) {
         (Question::Vote(_), Some(Message::RequestVoteResponse { vote_granted })) => {
             Some(Response::Vote(VoteResponse::unchanged(&after, Some(*vote_granted))))
@@ -102,7 +116,7 @@ pub(crate) fn append_entries(envelope: &Envelope) -> Option<AppendEntries> {
     else {
         return None;
     };
-    let (prev_log_index, prev_log_term) = position(*prev);
+    let (prev_log_index, prev_log_term) = index_and_term(*prev);
     Some(AppendEntries {
         term: term(envelope.term),
         leader_id: envelope.from,
@@ -125,11 +139,13 @@ fn append_reply(envelope: &Envelope, result: AppendResult) -> AppendReply {
     AppendReply { from: envelope.from, term: term(envelope.term), success, hint }
 }
 
+/// What `node` knows about a follower, or `None` if `node` isn't the leader.
 pub(crate) fn progress(node: &Node, follower: NodeId) -> Option<&raft::Progress> {
     let raft::Role::Leader(leader) = node.role() else { return None };
     leader.followers().get(&follower)
 }
 
+/// Converts the core's entries for display. Returns `None` if one of them doesn't set a key.
 fn entries(entries: &[raft::Entry]) -> Option<Vec<Entry>> {
     let entry = |entry: &raft::Entry| {
         let Payload::Command(data) = &entry.payload else { return None };
@@ -142,7 +158,8 @@ fn entries(entries: &[raft::Entry]) -> Option<Vec<Entry>> {
     entries.iter().map(entry).collect()
 }
 
-fn position(position: Option<Position>) -> (Index, Term) {
+/// The index and term of a position, where the paper uses zeros for "no entry".
+fn index_and_term(position: Option<Position>) -> (Index, Term) {
     position.map_or((0, 0), |position| (index(Some(position.index)), term(position.term)))
 }
 

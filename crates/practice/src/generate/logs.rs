@@ -10,17 +10,23 @@ use super::random::Random;
 use super::rivals;
 use crate::analysis::rank;
 use crate::{
-    Kind, LogRow, Logs, Misconception, NodeId, PossibleResponse, Response, SafeResponse, Term,
-    Violation, WinnersResponse,
+    Index, Kind, LogRow, Logs, Misconception, NodeId, PossibleResponse, Response, SafeResponse,
+    Term, Violation, WinnersResponse,
 };
 
 const MAX_DRAWS: usize = 800;
 const MAX_ENTRIES: usize = 6;
 
+/// A problem's longest log has at least this many entries.
+const MIN_WIDTH: Index = 3;
+
 pub(crate) struct Scenario {
+    /// The cluster sizes to choose from.
     sizes: &'static [u32],
     history: History,
+    /// Whether the logs have the feature that the scenario is about.
     is_suitable: fn(&Logs) -> bool,
+    /// Suitable logs in the blackboard's notation, in case no draw succeeds.
     pub(crate) example: &'static str,
 }
 
@@ -182,6 +188,7 @@ fn has_harmless_conflict(logs: &Logs) -> bool {
     logs.has_conflict() && logs.apparent_violations().is_empty()
 }
 
+/// Whether a misconception about winners or safe entries leads to a wrong answer for these logs.
 fn is_wrong(misconception: Misconception, logs: &Logs) -> bool {
     let expected = match misconception.kind() {
         Kind::Winners => winners_response(logs.winners()),
@@ -194,8 +201,8 @@ fn is_wrong(misconception: Misconception, logs: &Logs) -> bool {
 fn misleads(misconception: Misconception, logs: &Logs) -> bool {
     let answer = misconception.solve_logs(logs);
     let earlier = Misconception::ALL.iter().take_while(|other| **other != misconception);
-    let mut rivals = earlier.filter(|other| other.kind() == misconception.kind());
-    is_wrong(misconception, logs) && rivals.all(|other| other.solve_logs(logs) != answer)
+    let mut earlier_of_kind = earlier.filter(|other| other.kind() == misconception.kind());
+    is_wrong(misconception, logs) && earlier_of_kind.all(|other| other.solve_logs(logs) != answer)
 }
 
 fn winners_response(nodes: Vec<NodeId>) -> Response {
@@ -209,11 +216,14 @@ fn obviously_safe(logs: &Logs) -> Response {
 }
 
 impl Scenario {
+    /// Draws logs until they make a good problem, and returns them with their answer key. Gives up
+    /// after [`MAX_DRAWS`] draws.
     pub(crate) fn search(&self, kind: Kind, random: &mut Random) -> Option<(Logs, Response)> {
         let size = random.pick(self.sizes);
         (0..MAX_DRAWS).find_map(|_| self.accept(kind, self.draw(size, random)))
     }
 
+    /// Returns the scenario's fallback logs with their answer key.
     pub(crate) fn example(&self, kind: Kind) -> Option<(Logs, Response)> {
         let board = Board::parse(self.example).ok()?;
         let row = |((id, log), text): ((u32, &Vec<u8>), &str)| LogRow {
@@ -225,6 +235,7 @@ impl Scenario {
         self.accept(kind, Logs { rows })
     }
 
+    /// Draws the logs that three to five leaders leave behind, or else those of two rival leaders.
     fn draw(&self, size: u32, random: &mut Random) -> Logs {
         if self.history == History::Rivals {
             return rivals::draw(size, random);
@@ -234,34 +245,45 @@ impl Scenario {
         let mut logs = Logs { rows: (1..=size).map(empty).collect() };
         let mut term = 0;
         for round in 0..random.between(3, 5) {
-            term += 1 + u32::from(random.one_in(5));
+            let skips_a_term = random.one_in(5);
+            term += if skips_a_term { 2 } else { 1 };
             self.add_term(&mut logs, term, round == 0, random);
         }
-        let minority = size / 2;
-        let down = match self.history {
+
+        self.add_faults(&mut logs, random);
+        logs
+    }
+
+    /// Takes nodes down or corrupts an entry, if the scenario's history ends that way.
+    fn add_faults(&self, logs: &mut Logs, random: &mut Random) {
+        let minority = logs.rows.len() as u32 / 2;
+        let down_count = match self.history {
             History::MinorityDown => random.between(1, minority),
             History::MajorityDown => minority + 1,
             _ => 0,
         };
+
+        // Skipping this shuffle where it isn't needed would change all later draws.
         let mut order: Vec<usize> = (0..logs.rows.len()).collect();
         random.shuffle(&mut order);
-        for node in &order[..down as usize] {
+        for node in &order[..down_count as usize] {
             logs.rows[*node].is_down = true;
         }
+
         if self.history == History::RunnerUpDown {
-            let ahead = |row: &LogRow| {
+            let nodes_ahead_of = |row: &LogRow| {
                 logs.rows.iter().filter(|other| rank(&other.terms) > rank(&row.terms)).count()
             };
-            if let Some(node) = logs.rows.iter().position(|row| ahead(row) == 1) {
+            if let Some(node) = logs.rows.iter().position(|row| nodes_ahead_of(row) == 1) {
                 logs.rows[node].is_down = true;
             }
         }
+
         if self.history == History::Corrupted {
             let terms = &mut logs.rows[order[0]].terms;
             let position = random.position(terms.len());
             terms[position] = random.pick(&[terms[position] - 1, terms[position] + 1]).max(1);
         }
-        logs
     }
 
     /// Elects a leader, which appends entries and sends part of its log to some of the others.
@@ -272,12 +294,15 @@ impl Scenario {
             self.history == History::Unrestricted || logs.is_electable(&logs.rows[*node])
         };
         let leader = order.into_iter().find(can_win).unwrap_or_default();
+
         let mut log = logs.rows[leader].terms.clone();
         let old_length = log.len();
         log.resize((old_length + random.pick(&[1, 1, 2])).min(MAX_ENTRIES), term);
+
         // Logs only diverge if some leaders fail before they reach anyone.
         let is_cut_off = !is_first && random.one_in(2);
         for (node, row) in logs.rows.iter_mut().enumerate() {
+            // How much of the leader's log this node receives.
             let length = if node == leader {
                 log.len()
             } else if is_first {
@@ -287,6 +312,8 @@ impl Scenario {
             } else {
                 random.between(old_length as u32, log.len() as u32) as usize
             };
+
+            // A node that already has these entries keeps any later ones.
             if !row.terms.starts_with(&log[..length]) {
                 row.terms = log[..length].to_vec();
             }
@@ -295,15 +322,18 @@ impl Scenario {
 
     /// Returns the logs with their answer key if they make a good problem.
     fn accept(&self, kind: Kind, logs: Logs) -> Option<(Logs, Response)> {
-        let differ = logs.rows.iter().any(|row| rank(&row.terms) != rank(&logs.rows[0].terms));
-        if !differ || logs.width() < 3 || !(self.is_suitable)(&logs) {
+        let logs_differ = logs.rows.iter().any(|row| rank(&row.terms) != rank(&logs.rows[0].terms));
+        if !logs_differ || logs.width() < MIN_WIDTH || !(self.is_suitable)(&logs) {
             return None;
         }
+
         let solution = logs.solve()?;
-        let possible = !matches!(self.history, History::Corrupted | History::Unrestricted);
-        if solution.is_possible() != Some(possible) {
+        let should_be_possible =
+            !matches!(self.history, History::Corrupted | History::Unrestricted);
+        if solution.is_possible() != Some(should_be_possible) {
             return None;
         }
+
         let key = match kind {
             Kind::Winners => {
                 let ballots = solution.ballots();
@@ -314,14 +344,22 @@ impl Scenario {
                     let node = logs.rows.iter().position(|row| row.has(entry)).unwrap_or_default();
                     solution.is_safe(Square { node, index: entry.index as usize - 1 })
                 });
+                let key = Response::Safe(SafeResponse { entries: Some(entries) });
+
                 // Skip the rare logs where it takes several elections to lose an entry, because
                 // nobody can be expected to find those by hand.
-                let key = Response::Safe(SafeResponse { entries: Some(entries) });
-                Some(key).filter(|key| *key == obviously_safe(&logs))?
+                if key != obviously_safe(&logs) {
+                    return None;
+                }
+                key
             }
             _ => {
-                let violation = logs.apparent_violations().pop().filter(|_| !possible);
-                Response::Possible(PossibleResponse { possible: Some(possible), violation })
+                let violation =
+                    if should_be_possible { None } else { logs.apparent_violations().pop() };
+                Response::Possible(PossibleResponse {
+                    possible: Some(should_be_possible),
+                    violation,
+                })
             }
         };
         Some((logs, key))

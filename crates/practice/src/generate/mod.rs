@@ -24,7 +24,7 @@ use run::{Run, Scenario};
 
 use crate::{FIRST_VERSION, Kind, ProblemId, Question, Response, Watch};
 
-/// The first scenarios of every kind are its easy ones.
+/// How many easy scenarios a kind has. They come first in its list.
 pub(crate) const fn easy_count(kind: Kind) -> u32 {
     match kind {
         Kind::Vote | Kind::Append | Kind::Leader => 3,
@@ -32,8 +32,8 @@ pub(crate) const fn easy_count(kind: Kind) -> u32 {
     }
 }
 
-/// Version 2 adds scenarios after those of version 1, so a scenario's number and a seed give the
-/// same problem in both.
+/// How many scenarios a kind has. Version 2 adds scenarios after those of version 1, so a
+/// scenario's number and a seed give the same problem in both.
 pub(crate) fn scenario_count(version: u32, kind: Kind) -> u32 {
     if version == FIRST_VERSION {
         return match kind {
@@ -55,6 +55,8 @@ fn run_scenarios(kind: Kind) -> &'static [Scenario] {
     }
 }
 
+/// Returns a problem's question, its answer key, and the way to watch it. `None` means that the
+/// scenario didn't go as planned.
 pub(crate) fn problem(id: ProblemId) -> Option<(Question, Response, Watch)> {
     let mut random = Random::new(&[id.kind as u64, id.scenario.into(), id.seed.into()]);
     if let Some(scenario) = run_scenarios(id.kind).get(id.scenario as usize) {
@@ -62,6 +64,7 @@ pub(crate) fn problem(id: ProblemId) -> Option<(Question, Response, Watch)> {
         let message = (scenario.steer)(&mut run)?;
         return capture::problem(run, message);
     }
+
     let scenario = logs::scenarios(id.kind).get(id.scenario as usize)?;
     let (logs, key) =
         scenario.search(id.kind, &mut random).or_else(|| scenario.example(id.kind))?;
@@ -78,11 +81,13 @@ pub(crate) fn problem(id: ProblemId) -> Option<(Question, Response, Watch)> {
 /// consecutive seeds, one gives Figure 8's trap and one gives impossible logs.
 pub fn blackboard_exercise(seed: u64) -> String {
     let mut random = Random::new(&[seed]);
+    // These are positions in the lists of scenarios in `logs.rs`.
     let (kind, choices): (Kind, &[usize]) = match seed % 3 {
         0 => (Kind::Safe, &[2, 3, 4]),
         1 => (Kind::Winners, &[2, 3, 5]),
         _ => (Kind::Possible, &[3, 5, 7]),
     };
+
     let scenario = &logs::scenarios(kind)[random.pick(choices)];
     let found = scenario.search(kind, &mut random);
     found.map_or_else(|| scenario.example.to_string(), |(logs, _)| logs.board_text())

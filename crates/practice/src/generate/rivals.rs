@@ -8,6 +8,7 @@ use crate::{LogRow, Logs, NodeId, Term};
 /// Draws the logs of two rival leaders, and gives every other node a prefix of one of them. The
 /// caller has to check that Raft can produce the result.
 pub(super) fn draw(size: u32, random: &mut Random) -> Logs {
+    // Both leaders' logs start with the same one or two entries.
     let mut term = random.between(1, 2);
     let mut first = vec![term];
     if random.one_in(2) {

@@ -58,18 +58,22 @@ pub(super) struct Run {
 
 /// The steps that scenarios are made of.
 impl Run {
+    /// Starts a cluster of three or five nodes, with all timers and messages held.
     pub(super) fn new(mut random: Random, needs_five_nodes: bool) -> Option<Self> {
         let size = if needs_five_nodes || random.one_in(2) { 5 } else { 3 };
         let mut nodes: Vec<NodeId> = (1..=size).map(NodeId).collect();
         random.shuffle(&mut nodes);
+
         let writes = WRITES.iter().flat_map(|(key, values)| values.map(|value| (*key, value)));
         let mut unused_writes: Vec<_> = writes.collect();
         random.shuffle(&mut unused_writes);
+
         let mut cluster = Cluster::new(ClusterConfig { nodes: size, seed: 1 });
         cluster.be_quiet();
         for action in Action::choose_raft(true) {
             cluster.apply(&action).ok()?;
         }
+
         let script = format!("cluster {size} seed 1\nraft paper\n");
         let mut run = Self {
             cluster,
@@ -87,26 +91,26 @@ impl Run {
     /// Gives all nodes the same one or two committed entries, and returns the three main nodes. The
     /// first one is the leader, and the second one voted for it.
     pub(super) fn begin(&mut self) -> Option<[NodeId; 3]> {
-        let [a, b, c] = [self.nodes[0], self.nodes[1], self.nodes[2]];
-        let followers = |run: &Self, leader| -> Vec<NodeId> {
-            run.nodes.iter().copied().filter(|node| *node != leader).collect()
-        };
+        let [leader, voter, third] = [self.nodes[0], self.nodes[1], self.nodes[2]];
+
+        // Vary the terms with an earlier leader, a failed election, or both.
         if self.random.one_in(2) {
-            self.elect(c, b)?;
-            self.write(c, 1)?;
-            self.replicate(c, &followers(self, c))?;
+            self.elect(third, voter)?;
+            self.write(third, 1)?;
+            self.replicate_to_all(third)?;
         }
         if self.random.one_in(3) {
-            self.start_election(a)?;
+            self.start_election(leader)?;
         }
-        self.elect(a, b)?;
-        self.write(a, 1)?;
-        self.replicate(a, &followers(self, a))?;
+
+        self.elect(leader, voter)?;
+        self.write(leader, 1)?;
+        self.replicate_to_all(leader)?;
         if !self.random.one_in(4) {
             // The followers only learn of the commit from the next heartbeat.
-            self.replicate(a, &followers(self, a))?;
+            self.replicate_to_all(leader)?;
         }
-        Some([a, b, c])
+        Some([leader, voter, third])
     }
 
     /// The fourth and fifth node, if the cluster has them.
@@ -137,8 +141,8 @@ impl Run {
     pub(super) fn elect(&mut self, leader: NodeId, voter: NodeId) -> Option<()> {
         self.start_election(leader)?;
         for voter in [Some(voter), self.nodes.get(3).copied()].into_iter().flatten() {
-            self.pass(leader, voter)?;
-            self.pass(voter, leader)?;
+            self.deliver_latest(leader, voter)?;
+            self.deliver_latest(voter, leader)?;
         }
         self.node(leader)?.is_leader().then_some(())
     }
@@ -161,9 +165,11 @@ impl Run {
     /// Like [`Self::write`], with a random count in this range, which it returns.
     pub(super) fn write_some(&mut self, leader: NodeId, min: u32, max: u32) -> Option<u32> {
         let count = self.random.between(min, max);
-        self.write(leader, count).map(|()| count)
+        self.write(leader, count)?;
+        Some(count)
     }
 
+    /// Drops the messages that aren't delayed, and makes the leader send new heartbeats.
     pub(super) fn heartbeat(&mut self, leader: NodeId) -> Option<()> {
         self.drop_messages()?;
         self.act(&Action::Timeout(leader))
@@ -174,32 +180,40 @@ impl Run {
         self.heartbeat(leader)?;
         for follower in followers {
             for _ in 0..MAX_ROUNDS {
-                let Some(request) = self.latest(leader, *follower) else { break };
+                let Some(request) = self.latest_message(leader, *follower) else { break };
                 self.deliver(request)?;
-                self.pass(*follower, leader)?;
+                self.deliver_latest(*follower, leader)?;
             }
         }
         Some(())
     }
 
+    fn replicate_to_all(&mut self, leader: NodeId) -> Option<()> {
+        let followers: Vec<_> = self.nodes.iter().copied().filter(|node| *node != leader).collect();
+        self.replicate(leader, &followers)
+    }
+
     /// In a cluster of five, replicates to the fourth node. Whatever the cluster's size, one more
     /// follower then makes a majority.
     pub(super) fn replicate_to_extra_node(&mut self, leader: NodeId) -> Option<()> {
-        self.extra_nodes().map_or(Some(()), |[extra, _]| self.replicate(leader, &[extra]))
+        if let Some([extra, _]) = self.extra_nodes() {
+            self.replicate(leader, &[extra])?;
+        }
+        Some(())
     }
 
     /// Lets a leader talk to a follower until it sends entries, and returns that message.
     pub(super) fn send_entries(&mut self, leader: NodeId, follower: NodeId) -> Option<MessageId> {
         self.heartbeat(leader)?;
         for _ in 0..MAX_ROUNDS {
-            let request = self.latest(leader, follower)?;
+            let request = self.latest_message(leader, follower)?;
             if let Message::AppendEntries { entries, .. } = &self.envelope(request)?.message
                 && !entries.is_empty()
             {
                 return Some(request);
             }
             self.deliver(request)?;
-            self.pass(follower, leader)?;
+            self.deliver_latest(follower, leader)?;
         }
         None
     }
@@ -208,11 +222,12 @@ impl Run {
     pub(super) fn reply_to(&mut self, request: MessageId) -> Option<MessageId> {
         let envelope = self.envelope(request)?.clone();
         self.deliver(request)?;
-        let reply = self.latest(envelope.to, envelope.from);
+        let reply = self.latest_message(envelope.to, envelope.from);
         self.request = Some(envelope);
         reply
     }
 
+    /// Limits the number of entries in each AppendEntries from now on.
     pub(super) fn limit_batch(&mut self, entries: u32) -> Option<()> {
         self.act(&Action::Timing(Timing { batch: Some(entries), ..Timing::default() }))
     }
@@ -233,7 +248,8 @@ impl Run {
         self.cluster.server(id)?.node()
     }
 
-    fn messages(&self) -> impl Iterator<Item = (MessageId, &Envelope)> {
+    /// The Raft messages that are being held in flight.
+    fn held_messages(&self) -> impl Iterator<Item = (MessageId, &Envelope)> {
         self.cluster.network().flights().filter_map(|flight| match &flight.body {
             Body::Raft(envelope) if flight.is_held() => Some((flight.id, envelope)),
             _ => None,
@@ -241,12 +257,12 @@ impl Run {
     }
 
     pub(super) fn envelope(&self, id: MessageId) -> Option<&Envelope> {
-        self.messages().find(|(other, _)| *other == id).map(|(_, envelope)| envelope)
+        self.held_messages().find(|(other, _)| *other == id).map(|(_, envelope)| envelope)
     }
 
     /// The newest message on a link, not counting delayed ones.
-    pub(super) fn latest(&self, from: NodeId, to: NodeId) -> Option<MessageId> {
-        let on_link = self.messages().filter(|(_, sent)| (sent.from, sent.to) == (from, to));
+    pub(super) fn latest_message(&self, from: NodeId, to: NodeId) -> Option<MessageId> {
+        let on_link = self.held_messages().filter(|(_, sent)| (sent.from, sent.to) == (from, to));
         on_link.map(|(id, _)| id).filter(|id| !self.delayed.contains(id)).max()
     }
 
@@ -257,24 +273,24 @@ impl Run {
     }
 
     /// Delivers the newest message on a link.
-    pub(super) fn pass(&mut self, from: NodeId, to: NodeId) -> Option<()> {
-        self.deliver(self.latest(from, to)?)
+    pub(super) fn deliver_latest(&mut self, from: NodeId, to: NodeId) -> Option<()> {
+        self.deliver(self.latest_message(from, to)?)
     }
 
     pub(super) fn deliver(&mut self, id: MessageId) -> Option<()> {
-        self.act(&self.mail(id, MessageAction::Deliver)?)
+        self.act(&self.message_action(id, MessageAction::Deliver)?)
     }
 
     pub(super) fn duplicate(&mut self, id: MessageId) -> Option<()> {
-        self.act(&self.mail(id, MessageAction::Duplicate)?)
+        self.act(&self.message_action(id, MessageAction::Duplicate)?)
     }
 
     /// Drops every message that isn't delayed.
     pub(super) fn drop_messages(&mut self) -> Option<()> {
         while let Some(id) =
-            self.messages().map(|(id, _)| id).filter(|id| !self.delayed.contains(id)).min()
+            self.held_messages().map(|(id, _)| id).filter(|id| !self.delayed.contains(id)).min()
         {
-            self.apply(&self.mail(id, MessageAction::Drop)?)?;
+            self.apply(&self.message_action(id, MessageAction::Drop)?)?;
         }
         self.settle();
         Some(())
@@ -282,24 +298,27 @@ impl Run {
 
     /// An action on a message. It uses the message's name where that's unambiguous, because the
     /// script is easier to read that way.
-    pub(super) fn mail(&self, id: MessageId, handling: MessageAction) -> Option<Action> {
+    pub(super) fn message_action(&self, id: MessageId, handling: MessageAction) -> Option<Action> {
         let name = |sent: &Envelope| MessageRef::Oldest {
             kind: sent.message.kind(),
             from: sent.from,
             to: sent.to,
         };
-        let own = name(self.envelope(id)?);
-        let is_unique = self.messages().filter(|(_, sent)| name(sent) == own).count() == 1;
-        let which = if is_unique { own } else { MessageRef::Numbered(id) };
+        let own_name = name(self.envelope(id)?);
+        let is_unique =
+            self.held_messages().filter(|(_, sent)| name(sent) == own_name).count() == 1;
+        let which = if is_unique { own_name } else { MessageRef::Numbered(id) };
         Some(Action::Mail { which, handling })
     }
 
+    /// Applies an action, and waits for the work that it starts.
     fn act(&mut self, action: &Action) -> Option<()> {
         self.apply(action)?;
         self.settle();
         Some(())
     }
 
+    /// Applies an action and adds it to the script, without letting time pass.
     fn apply(&mut self, action: &Action) -> Option<()> {
         self.cluster.apply(action).ok()?;
         self.record(action);
@@ -310,6 +329,7 @@ impl Run {
     /// and doesn't count its own copy.
     fn settle(&mut self) {
         const STEP: Duration = Duration::from_millis(10);
+
         let mut steps = 0;
         while steps < MAX_ROUNDS && self.cluster.next_time().is_some() {
             let end = self.cluster.now() + STEP;
@@ -319,6 +339,7 @@ impl Run {
             self.cluster.rest_until(end);
             steps += 1;
         }
+
         if steps > 0 {
             self.record(format_args!("wait {}ms", 10 * steps));
         }
