@@ -6,6 +6,8 @@ use super::{Rule, Walkthrough};
 use crate::words::{self, change, should_change};
 use crate::{AppendQuestion, AppendResponse, Index, Role};
 
+/// Compares an answer with the key in the order of Figure 2: the term, the consistency check, the
+/// changes to the log, and then `commitIndex`.
 pub(super) fn walk_through(
     question: &AppendQuestion,
     key: &AppendResponse,
@@ -27,6 +29,7 @@ pub(super) fn walk_through(
         let has_later_entries = node.last_index() > request.prev_log_index;
         let limits_commit = request.leader_commit > request.last_index();
         walk.add_point_if(has_later_entries && !limits_commit, conflict_rule(question, key, given));
+
         let is_about_commit = key.taken.is_empty() || limits_commit;
         walk.add_point_if(!is_about_commit, append_rule(key, given));
         walk.add_point(
@@ -34,18 +37,7 @@ pub(super) fn walk_through(
                 .require(given.commit_index == key.commit_index, &correction),
         );
     } else {
-        walk.add(
-            Rule::new("You reject the message, so your log doesn't change.")
-                .require(
-                    given.deleted.is_empty() && given.taken.is_empty(),
-                    "your log must not change",
-                )
-                .because(
-                    "A follower only edits its log after a message has passed both the term check \
-                     and the consistency check. Until then, it neither deletes nor appends \
-                     anything.",
-                ),
-        );
+        walk.add(unchanged_log_rule(given));
         walk.add(
             Rule::new(format!("Your {commit}."))
                 .require(given.commit_index == key.commit_index, &correction)
@@ -56,7 +48,7 @@ pub(super) fn walk_through(
         );
     }
 
-    let edit = match (span(&key.deleted), span(&key.taken)) {
+    let edit = match (describe_entries(&key.deleted), describe_entries(&key.taken)) {
         (Some(deleted), Some(taken)) => format!(", delete {deleted}, and append the new {taken}"),
         (_, Some(taken)) => format!(" and append {taken}"),
         _ => " and leave your log unchanged".to_string(),
@@ -69,32 +61,45 @@ pub(super) fn walk_through(
     walk
 }
 
-/// Names a list of consecutive indexes.
-fn span(indexes: &[Index]) -> Option<String> {
+fn unchanged_log_rule(given: &AppendResponse) -> Rule {
+    Rule::new("You reject the message, so your log doesn't change.")
+        .require(given.deleted.is_empty() && given.taken.is_empty(), "your log must not change")
+        .because(
+            "A follower only edits its log after a message has passed both the term check and the \
+             consistency check. Until then, it neither deletes nor appends anything.",
+        )
+}
+
+/// Names the entries at these consecutive indexes, or returns `None` if there are none.
+fn describe_entries(indexes: &[Index]) -> Option<String> {
     Some(words::entries(*indexes.first()?, *indexes.last()?))
 }
 
+/// Explains whether the message is stale, and how its term affects the node's own.
 fn term_rule(question: &AppendQuestion, key: &AppendResponse, given: &AppendResponse) -> Rule {
     let AppendQuestion { node, request } = question;
-    let (own, term, sender) = (node.current_term, request.term, request.leader_id);
-    let rule = match term.cmp(&own) {
+    let own_term = node.current_term;
+    let term = request.term;
+    let sender = request.leader_id;
+
+    let rule = match term.cmp(&own_term) {
         Ordering::Less => Rule::new(format!(
-            "The message's term {term} is older than your term {own}, so it's stale."
+            "The message's term {term} is older than your term {own_term}, so it's stale."
         ))
         .require(given.success == key.success, "this message is stale")
         .because(format!(
-            "{sender} sent this as the leader of term {term}, but you've moved on to term {own}. \
-             You reject the message whether or not its entries would fit, and your reply tells \
-             {sender} about the newer term."
+            "{sender} sent this as the leader of term {term}, but you've moved on to term \
+             {own_term}. You reject the message whether or not its entries would fit, and your \
+             reply tells {sender} about the newer term."
         )),
-        Ordering::Equal => {
-            Rule::new(format!("The message is from your current term, so you stay in term {own}."))
-                .because("Your term only changes when a message carries a newer one.")
-        }
+        Ordering::Equal => Rule::new(format!(
+            "The message is from your current term, so you stay in term {own_term}."
+        ))
+        .because("Your term only changes when a message carries a newer one."),
         Ordering::Greater => {
             let role = if node.role == Role::Follower { "" } else { " and become a follower" };
             Rule::new(format!(
-                "Term {term} is newer than your term {own}, so you move to term {term}{role}."
+                "Term {term} is newer than your term {own_term}, so you move to term {term}{role}."
             ))
             .because(
                 "Whenever a node sees a newer term, it adopts that term. That happens before \
@@ -104,19 +109,22 @@ fn term_rule(question: &AppendQuestion, key: &AppendResponse, given: &AppendResp
     };
     rule.require(
         given.current_term == key.current_term,
-        should_change("your term", own, own.max(term)),
+        should_change("your term", own_term, own_term.max(term)),
     )
 }
 
+/// Explains whether the node's log matches `prevLogIndex` and `prevLogTerm`.
 fn consistency_rule(
     question: &AppendQuestion,
     key: &AppendResponse,
     given: &AppendResponse,
 ) -> Rule {
     let AppendQuestion { node, request } = question;
-    let (index, term) = (request.prev_log_index, request.prev_log_term);
+    let index = request.prev_log_index;
+    let term = request.prev_log_term;
     let is_right = given.success == key.success;
     let heartbeat = if request.entries.is_empty() { " Heartbeats are checked too." } else { "" };
+
     match node.term_at(index) {
         _ if key.success == Some(true) => Rule::new(format!(
             "Your entry {index} is from term {term}, so the consistency check passes."
@@ -127,8 +135,8 @@ fn consistency_rule(
                      and prevLogTerm. Those are the only two checks, so you accept the message \
                      no matter what comes after that entry in your log."
         )),
-        Some(own) => Rule::new(format!(
-            "Your entry {index} is from term {own}, not term {term}, so the consistency check \
+        Some(own_term) => Rule::new(format!(
+            "Your entry {index} is from term {own_term}, not term {term}, so the consistency check \
              fails."
         ))
         .require(is_right, format!("your entry {index} has the wrong term"))
@@ -147,17 +155,16 @@ fn consistency_rule(
     }
 }
 
+/// Explains which entries the node deletes, if any, after accepting the message.
 fn conflict_rule(question: &AppendQuestion, key: &AppendResponse, given: &AppendResponse) -> Rule {
     let AppendQuestion { node, request } = question;
-    let lost = given.deleted.iter().find(|index| !key.deleted.contains(index));
-    let kept = key.deleted.iter().find(|index| !given.deleted.contains(index));
-    let rule = match (key.deleted.first(), span(&key.deleted)) {
+    let rule = match (key.deleted.first(), describe_entries(&key.deleted)) {
         (Some(&first), Some(deleted)) => {
-            let own = node.term_at(first).unwrap_or_default();
-            let new = request.entry(first).map_or(0, |entry| entry.term);
+            let own_term = node.term_at(first).unwrap_or_default();
+            let new_term = request.entry(first).map_or(0, |entry| entry.term);
             Rule::new(format!(
-                "Your entry {first} is from term {own}, but the leader's is from term {new}, so \
-                 you delete {deleted}."
+                "Your entry {first} is from term {own_term}, but the leader's is from term \
+                 {new_term}, so you delete {deleted}."
             ))
             .because(format!(
                 "You keep everything before the first conflict, and delete everything from there \
@@ -182,12 +189,18 @@ fn conflict_rule(question: &AppendQuestion, key: &AppendResponse, given: &Append
                 ))
         }
     };
-    rule.require(lost.is_none(), format!("entry {} must stay", lost.unwrap_or(&0)))
-        .require(kept.is_none(), format!("your old entry {} has to go", kept.unwrap_or(&0)))
+
+    if let Some(lost) = given.deleted.iter().find(|index| !key.deleted.contains(index)) {
+        rule.require(false, format!("entry {lost} must stay"))
+    } else if let Some(kept) = key.deleted.iter().find(|index| !given.deleted.contains(index)) {
+        rule.require(false, format!("your old entry {kept} has to go"))
+    } else {
+        rule
+    }
 }
 
 fn append_rule(key: &AppendResponse, given: &AppendResponse) -> Rule {
-    let Some(taken) = span(&key.taken) else {
+    let Some(taken) = describe_entries(&key.taken) else {
         return Rule::new("There is nothing new to append.");
     };
     let missing = key.taken.iter().find(|index| !given.taken.contains(index));
@@ -200,9 +213,13 @@ fn append_rule(key: &AppendResponse, given: &AppendResponse) -> Rule {
         )
 }
 
+/// Explains what an accepted message does to `commitIndex`. `commit` states the result, as in
+/// "commitIndex becomes 3".
 fn commit_rule(question: &AppendQuestion, commit: &str) -> Rule {
     let AppendQuestion { node, request } = question;
-    let (leader_commit, last) = (request.leader_commit, request.last_index());
+    let leader_commit = request.leader_commit;
+    let last = request.last_index();
+
     if leader_commit <= node.commit_index {
         Rule::new(format!("Your {commit} because leaderCommit isn't any higher.")).because(
             "Storing an entry doesn't commit it. A follower's commitIndex only moves when the \

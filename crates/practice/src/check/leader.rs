@@ -9,6 +9,8 @@ use crate::analysis::majority;
 use crate::words::{change, should_change};
 use crate::{Index, LeaderQuestion, LeaderResponse};
 
+/// Compares an answer with the key, one variable at a time: the term, `matchIndex`, `nextIndex`,
+/// and then `commitIndex`.
 pub(super) fn walk_through(
     question: &LeaderQuestion,
     key: &LeaderResponse,
@@ -27,6 +29,8 @@ pub(super) fn walk_through(
             "This reply doesn't confirm any new copies, so it can't commit anything. Entries that \
              were already committed stay committed.",
         );
+
+    // The key has no `matchIndex` if the leader steps down.
     let Some(matched) = key.match_index else {
         walk.add(no_commit);
         walk.answer = format!("You become a follower. Your {term}, and your {commit}.");
@@ -34,38 +38,22 @@ pub(super) fn walk_through(
     };
 
     let name = format!("{}'s matchIndex", reply.from);
-    let matching = change(&name, question.match_index(), matched);
+    let match_change = change(&name, question.match_index(), matched);
     let request_end = question.request.last_index();
     let is_overtaken = request_end < matched;
     let commits_part_of_log = request_end < node.last_index() && key.commit_index == Some(matched);
     let is_point = reply.success && (is_overtaken || commits_part_of_log);
-    let rule = match_rule(question, &matching).require(
+    let rule = match_rule(question, &match_change).require(
         given.match_index == key.match_index,
         should_change(&name, question.match_index(), matched),
     );
     walk.add_point_if(is_point, rule);
     walk.answer = format!(
-        "You remain the leader of term {}. Your {commit}, and {matching}.",
+        "You remain the leader of term {}. Your {commit}, and {match_change}.",
         node.current_term
     );
 
-    if let Some(accepted) = question.accepted_next_index() {
-        let (lowest, highest) = accepted.into_inner();
-        let hint = if lowest < highest {
-            format!(", or as far as {lowest} if you use the hint")
-        } else {
-            String::new()
-        };
-        let text = format!("You lower {}'s nextIndex to {highest}{hint}.", reply.from);
-        walk.answer += &format!(" {text}");
-        let correction = format!("nextIndex should drop to {highest}{hint}");
-        let rule = Rule::new(text).require(given.next_index == key.next_index, correction);
-        walk.add_point(rule.because(format!(
-            "The rejection means that {} doesn't have your entry {highest}. You move nextIndex \
-             back and try again, until you reach an entry that both logs share.",
-            reply.from
-        )));
-    }
+    add_next_index_rule(&mut walk, question, key, given);
     if is_current && matched > question.match_index() {
         add_commit_rules(&mut walk, question, key, given, &commit);
     } else {
@@ -74,16 +62,47 @@ pub(super) fn walk_through(
     walk
 }
 
+/// After a failed consistency check, adds the rule that lowers `nextIndex` and extends the answer.
+fn add_next_index_rule(
+    walk: &mut Walkthrough,
+    question: &LeaderQuestion,
+    key: &LeaderResponse,
+    given: &LeaderResponse,
+) {
+    let Some(accepted) = question.accepted_next_index() else { return };
+    let sender = question.reply.from;
+    let (lowest, highest) = accepted.into_inner();
+    let hint = if lowest < highest {
+        format!(", or as far as {lowest} if you use the hint")
+    } else {
+        String::new()
+    };
+
+    let text = format!("You lower {sender}'s nextIndex to {highest}{hint}.");
+    walk.answer += &format!(" {text}");
+
+    let correction = format!("nextIndex should drop to {highest}{hint}");
+    let rule = Rule::new(text).require(given.next_index == key.next_index, correction);
+    walk.add_point(rule.because(format!(
+        "The rejection means that {sender} doesn't have your entry {highest}. You move nextIndex \
+         back and try again, until you reach an entry that both logs share."
+    )));
+}
+
 fn commit_correction(question: &LeaderQuestion, key: &LeaderResponse) -> String {
     should_change("commitIndex", question.node.commit_index, key.commit_index.unwrap_or_default())
 }
 
+/// Explains whether the reply's term makes the leader ignore it, step down, or carry on.
 fn term_rule(question: &LeaderQuestion, key: &LeaderResponse, given: &LeaderResponse) -> Rule {
     let LeaderQuestion { node, reply, .. } = question;
-    let (own, term, sender) = (node.current_term, reply.term, reply.from);
-    let rule = match term.cmp(&own) {
+    let own_term = node.current_term;
+    let term = reply.term;
+    let sender = reply.from;
+
+    let rule = match term.cmp(&own_term) {
         Ordering::Less => Rule::new(format!(
-            "The reply's term {term} is older than your term {own}, so you ignore it."
+            "The reply's term {term} is older than your term {own_term}, so you ignore it."
         ))
         .require(given.role == key.role, "you should remain the leader")
         .require(given.match_index == key.match_index, "this reply is stale")
@@ -94,13 +113,13 @@ fn term_rule(question: &LeaderQuestion, key: &LeaderResponse, given: &LeaderResp
              matchIndex correct."
         )),
         Ordering::Equal => Rule::new(format!(
-            "The reply is from your current term, {own}, so you remain the leader."
+            "The reply is from your current term, {own_term}, so you remain the leader."
         ))
         .require(given.role == key.role, "you should remain the leader")
         .because("A leader only changes its term and steps down when it sees a newer term."),
         Ordering::Greater => Rule::new(format!(
-            "Term {term} is newer than your term {own}, so you move to term {term} and become a \
-             follower."
+            "Term {term} is newer than your term {own_term}, so you move to term {term} and \
+             become a follower."
         ))
         .require(given.role == key.role, "you should become a follower")
         .because(format!(
@@ -111,26 +130,32 @@ fn term_rule(question: &LeaderQuestion, key: &LeaderResponse, given: &LeaderResp
     };
     rule.require(
         given.current_term == key.current_term,
-        should_change("your term", own, own.max(term)),
+        should_change("your term", own_term, own_term.max(term)),
     )
 }
 
-fn match_rule(question: &LeaderQuestion, matching: &str) -> Rule {
+/// Explains what the reply does to `matchIndex`. `match_change` states the result, as in "n2's
+/// matchIndex becomes 3".
+fn match_rule(question: &LeaderQuestion, match_change: &str) -> Rule {
     let LeaderQuestion { node, request, reply, .. } = question;
-    let (sender, last) = (reply.from, request.last_index());
+    let sender = reply.from;
+    let last = request.last_index();
+
     if !reply.success || reply.term < node.current_term {
-        Rule::new(format!("{matching}.")).because(
+        Rule::new(format!("{match_change}.")).because(
             "You use matchIndex to record how much of your log a follower is known to have, so it \
              only changes after a successful reply from your current term.",
         )
     } else if last < question.match_index() {
-        Rule::new(format!("The request only reached index {last}, so {matching}.")).because(format!(
+        let text = format!("The request only reached index {last}, so {match_change}.");
+        Rule::new(text).because(format!(
             "A later reply overtook this one, so you already know that {sender} has your log up \
              to index {}. Within a term, matchIndex never decreases.",
             question.match_index()
         ))
     } else {
-        Rule::new(format!("The request ended at index {last}, so {matching}.")).because(format!(
+        let text = format!("The request ended at index {last}, so {match_change}.");
+        Rule::new(text).because(format!(
             "A successful reply confirms the request that it answers, and nothing beyond that. \
              Adding the number of entries to prevLogIndex gives {} + {} = {last}.",
             request.prev_log_index,
@@ -139,6 +164,8 @@ fn match_rule(question: &LeaderQuestion, matching: &str) -> Rule {
     }
 }
 
+/// Adds the rules for a reply that confirms new copies: how far a majority has the log, and whether
+/// that entry is from the current term.
 fn add_commit_rules(
     walk: &mut Walkthrough,
     question: &LeaderQuestion,
@@ -147,34 +174,42 @@ fn add_commit_rules(
     commit: &str,
 ) {
     let node = &question.node;
-    let (size, needed) = (node.cluster_size, majority(node.cluster_size as usize));
+    let size = node.cluster_size;
+    let needed = majority(size as usize);
     let holders = |index: Index| -> Vec<String> {
         let followers = question.match_indexes(key.match_index.unwrap_or_default());
-        let names = followers.filter(|(_, has)| *has >= index).map(|(id, _)| id.to_string());
+        let names =
+            followers.filter(|(_, matched)| *matched >= index).map(|(id, _)| id.to_string());
         ["you".to_string()].into_iter().chain(names).collect()
     };
-    let count = |index: Index| {
+    let describe_copies = |index: Index| {
         let holders = holders(index);
         format!("{} of {size} nodes ({})", holders.len(), and_list(holders))
     };
+
     let reason = why_a_majority(question);
     let is_right = given.commit_index == key.commit_index;
-    let first = node.commit_index + 1;
-    let Some(reached) = (first..=node.last_index()).rfind(|index| holders(*index).len() >= needed)
+    let first_uncommitted = node.commit_index + 1;
+    let Some(reached) =
+        (first_uncommitted..=node.last_index()).rfind(|index| holders(*index).len() >= needed)
     else {
-        let text = format!("Entry {first} is only on {}, so your {commit}.", count(first));
-        return walk.add_point(
-            Rule::new(text).require(is_right, commit_correction(question, key)).because(reason),
+        let text = format!(
+            "Entry {first_uncommitted} is only on {}, so your {commit}.",
+            describe_copies(first_uncommitted)
         );
+        let rule = Rule::new(text).require(is_right, commit_correction(question, key));
+        walk.add_point(rule.because(reason));
+        return;
     };
+
     let term = node.term_at(reached).unwrap_or_default();
     let is_current = term == node.current_term;
-    let covers_old_entries = node.term_at(first) != Some(node.current_term);
+    let covers_old_entries = node.term_at(first_uncommitted) != Some(node.current_term);
     walk.add_point_if(
         !covers_old_entries,
         Rule::new(format!(
             "The last entry on a majority is entry {reached}, which is on {}.",
-            count(reached)
+            describe_copies(reached)
         ))
         .require(
             given.commit_index <= Some(reached),
@@ -186,7 +221,23 @@ fn add_commit_rules(
         )
         .because(reason),
     );
-    let rule = if is_current {
+    walk.add_point(current_term_rule(question, key, given, reached, commit));
+}
+
+/// Explains that `reached`, the last index on a majority, is only committed if its entry is from
+/// the current term. `commit` states the result, as in "commitIndex becomes 3".
+fn current_term_rule(
+    question: &LeaderQuestion,
+    key: &LeaderResponse,
+    given: &LeaderResponse,
+    reached: Index,
+    commit: &str,
+) -> Rule {
+    let node = &question.node;
+    let term = node.term_at(reached).unwrap_or_default();
+    let is_right = given.commit_index == key.commit_index;
+
+    if term == node.current_term {
         Rule::new(format!("Entry {reached} is from your current term, so your {commit}."))
             .require(is_right, format!("entry {reached} is now committed"))
             .because(
@@ -200,13 +251,12 @@ fn add_commit_rules(
         .require(is_right, commit_correction(question, key))
         .because(format!(
             "A leader only commits by counting copies if the entry is from its own term. An \
-                 older entry can still be overwritten even though a majority has it, as Figure 8 \
-                 of the paper shows. Entry {reached} has to wait until an entry from term {} \
-                 reaches a majority.",
+             older entry can still be overwritten even though a majority has it, as Figure 8 \
+             of the paper shows. Entry {reached} has to wait until an entry from term {} \
+             reaches a majority.",
             node.current_term
         ))
-    };
-    walk.add_point(rule);
+    }
 }
 
 fn why_a_majority(question: &LeaderQuestion) -> String {

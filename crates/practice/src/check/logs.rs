@@ -4,14 +4,17 @@ use kvorum_determinism::text::lists::and_list;
 
 use super::{Rule, Walkthrough};
 use crate::words::{self, are_down, capitalize, form};
-use crate::{EntryId, LogRow, Logs, NodeId, Violation};
+use crate::{EntryId, Index, LogRow, Logs, NodeId, Violation};
 
 const VOTING_RULE: &str = "A node votes for any candidate whose log is at least as up to date as \
     its own. It compares the terms of the last entries first, and the lengths only if those terms \
     are equal.";
 
+/// Explains why each node can or can't win the next election.
 pub(super) fn winners(logs: &Logs, key: &[NodeId], given: &[NodeId]) -> Walkthrough {
-    let (size, needed, down) = (logs.rows.len(), logs.majority(), logs.down_nodes());
+    let size = logs.rows.len();
+    let needed = logs.majority();
+    let down = logs.down_nodes();
     let even_though = match &down[..] {
         [] => String::new(),
         down => format!(", even though {}", are_down(down)),
@@ -30,7 +33,8 @@ pub(super) fn winners(logs: &Logs, key: &[NodeId], given: &[NodeId]) -> Walkthro
 
     let mut walk = Walkthrough::default();
     for row in &logs.rows {
-        let (id, wins) = (row.id, key.contains(&row.id));
+        let id = row.id;
+        let wins = key.contains(&id);
         let voters = logs.voters(row);
         let votes = match voters.len() {
             1 => "its own vote".to_string(),
@@ -50,6 +54,7 @@ pub(super) fn winners(logs: &Logs, key: &[NodeId], given: &[NodeId]) -> Walkthro
             Rule::new(text).require(given.contains(&id) == wins, correction).because(&reason),
         );
     }
+
     walk.answer = match key {
         [] => "No node can win.".to_string(),
         [only] => format!("Only {only} can win."),
@@ -58,8 +63,9 @@ pub(super) fn winners(logs: &Logs, key: &[NodeId], given: &[NodeId]) -> Walkthro
     walk
 }
 
+/// Explains the entries in three groups: the safe ones, those that can be lost even though a
+/// majority has them, and those that only a minority has.
 pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrough {
-    let electable = and_list(logs.nodes_where(|row| logs.is_electable(row)));
     let unsafe_entries = logs.entries_where(|entry| !key.contains(&entry));
     let (on_majority, on_minority): (Vec<_>, Vec<_>) =
         unsafe_entries.into_iter().partition(|entry| logs.copies(*entry) >= logs.majority());
@@ -67,28 +73,12 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
         Walkthrough { answer: "No entry is safe.".to_string(), ..Walkthrough::default() };
 
     if let Some(last) = key.last() {
-        let entries = words::entries(1, last.index);
         let verb = form(key.len(), "is", "are");
         walk.answer =
             format!("Only {} {verb} safe.", and_list(key.iter().copied().map(words::entry)));
-        let missed: Vec<&EntryId> = key.iter().filter(|entry| !given.contains(entry)).collect();
-        let correction = match missed[..] {
-            [only] if key.len() == 1 => format!("{} is safe", words::entry(*only)),
-            [only] => format!("{} is safe too", words::entry(*only)),
-            _ => format!("{entries} are safe"),
-        };
-        let rule = Rule::new(format!(
-            "Every node that could win an election ({electable}) has {entries}."
-        ))
-        .require(missed.is_empty(), correction)
-        .because(format!(
-            "An entry can only be overwritten by a leader that doesn't have it. Only \
-                 {electable} could collect a majority of the votes, and each of them has \
-                 {entries}. In these logs, nothing that those leaders could send would let a node \
-                 win without {entries}."
-        ));
-        walk.add_point_if(on_majority.is_empty(), rule);
+        walk.add_point_if(on_majority.is_empty(), safe_rule(logs, last.index, key, given));
     }
+
     for entry in on_majority {
         let rival = logs.rival(entry).map(|rival| rival.id.to_string()).unwrap_or_default();
         let text = format!(
@@ -97,7 +87,9 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
         );
         walk.add_point(unsafe_rule(logs, text, entry, given));
     }
+
     if let Some(first) = on_minority.first() {
+        // One step covers all of these. Use an entry that the student marked, if there is one.
         let entry = *on_minority.iter().find(|entry| given.contains(entry)).unwrap_or(first);
         let text = match on_minority.len() {
             1 => format!(
@@ -111,24 +103,48 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
     walk
 }
 
+/// Explains why the entries in `key`, which run from index 1 to `last_index`, can never be lost.
+fn safe_rule(logs: &Logs, last_index: Index, key: &[EntryId], given: &[EntryId]) -> Rule {
+    let electable = and_list(logs.nodes_where(|row| logs.is_electable(row)));
+    let entries = words::entries(1, last_index);
+
+    let missed: Vec<&EntryId> = key.iter().filter(|entry| !given.contains(entry)).collect();
+    let correction = match missed[..] {
+        [only] if key.len() == 1 => format!("{} is safe", words::entry(*only)),
+        [only] => format!("{} is safe too", words::entry(*only)),
+        _ => format!("{entries} are safe"),
+    };
+
+    Rule::new(format!("Every node that could win an election ({electable}) has {entries}."))
+        .require(missed.is_empty(), correction)
+        .because(format!(
+            "An entry can only be overwritten by a leader that doesn't have it. Only {electable} \
+             could collect a majority of the votes, and each of them has {entries}. In these \
+             logs, nothing that those leaders could send would let a node win without {entries}."
+        ))
+}
+
+/// Requires that `entry` isn't marked as safe, and explains which node could overwrite it.
 fn unsafe_rule(logs: &Logs, text: String, entry: EntryId, given: &[EntryId]) -> Rule {
     let name = words::entry(entry);
     let rule =
         Rule::new(text).require(!given.contains(&entry), format!("{name} can still be lost"));
     let Some(rival) = logs.rival(entry) else { return rule };
+
     let copies = logs.copies(entry);
-    let moral = if copies >= logs.majority() {
+    let figure_8_note = if copies >= logs.majority() {
         " This is the situation in Figure 8 of the paper, and it's why leaders don't commit \
          entries from earlier terms by counting copies."
     } else {
         ""
     };
+
     let all_running = logs.rows.iter().map(|row| LogRow { is_down: false, ..row.clone() });
     let voters = Logs { rows: all_running.collect() }.voters(rival);
     let when = if logs.down_nodes().is_empty() { "" } else { " once every node is running again" };
     rule.because(format!(
         "{} is on {copies} of {} nodes, but {id} doesn't have it. With the votes of {}, {id} could \
-         become the leader{when} and then overwrite every copy.{moral}",
+         become the leader{when} and then overwrite every copy.{figure_8_note}",
         capitalize(&name),
         logs.rows.len(),
         and_list(voters),
@@ -136,6 +152,8 @@ fn unsafe_rule(logs: &Logs, text: String, entry: EntryId, given: &[EntryId]) -> 
     ))
 }
 
+/// Goes through the rules in order, up to the one that the logs break. `key` and `given` are `None`
+/// for the answer that the logs can occur.
 pub(super) fn possible(
     logs: &Logs,
     key: Option<Violation>,
@@ -157,6 +175,7 @@ pub(super) fn possible(
             walk.answer = format!("These logs can't occur. {}", rule.label());
             return Some(walk);
         }
+
         let (text, reason) = why_satisfied(logs, rule);
         let is_about_history = rule == Violation::ElectionRestriction;
         let reason = if is_about_history {
@@ -210,7 +229,8 @@ fn why_satisfied(logs: &Logs, rule: Violation) -> (&'static str, &'static str) {
     }
 }
 
-/// The blackboard puts lists of terms between backticks, but feedback is plain text.
+/// Turns the blackboard's backticks around lists of terms into square brackets, because feedback is
+/// plain text.
 fn without_markup(text: &str) -> String {
     let parts = text.split('`').enumerate();
     parts

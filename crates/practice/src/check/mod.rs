@@ -49,6 +49,7 @@ impl Rule {
     }
 }
 
+/// The rules that solve a problem, in the order in which they apply.
 #[derive(Default)]
 struct Walkthrough {
     rules: Vec<Rule>,
@@ -63,6 +64,7 @@ impl Walkthrough {
         self.add_point_if(false, rule);
     }
 
+    /// Adds a rule whose reason explains a correct answer, unless an earlier rule already does.
     fn add_point(&mut self, rule: Rule) {
         self.add_point_if(true, rule);
     }
@@ -77,8 +79,8 @@ impl Walkthrough {
 }
 
 impl Problem {
-    /// Returns an error if the response can't have come from this problem's form, for example
-    /// because it names an entry that doesn't exist.
+    /// Grades a response and explains the result. Returns an error if the response can't have come
+    /// from this problem's form, for example because it names an entry that doesn't exist.
     pub fn check(&self, response: &Response) -> Result<Outcome, Error> {
         let given = match normalize(self, response) {
             Ok(given) => given,
@@ -86,6 +88,7 @@ impl Problem {
             Err(Unusable::Damaged) => return Err(Error::DamagedResponse),
         };
         let is_correct = given == *self.key();
+
         let Walkthrough { rules, point, answer } =
             self.walk_through(&given).ok_or(Error::DamagedResponse)?;
         let first_missed = rules.iter().position(|rule| !rule.is_followed);
@@ -94,20 +97,21 @@ impl Problem {
             None => ("That's right.".to_string(), point),
         };
         let step = |(position, rule): (usize, Rule)| {
-            let missed =
-                if Some(position) == first_missed { Mark::FirstMissed } else { Mark::Missed };
-            Step { text: rule.text, mark: if rule.is_followed { Mark::Followed } else { missed } }
+            let mark = if rule.is_followed {
+                Mark::Followed
+            } else if Some(position) == first_missed {
+                Mark::FirstMissed
+            } else {
+                Mark::Missed
+            };
+            Step { text: rule.text, mark }
         };
-        let leads_to_answer = |misconception: &Misconception| {
-            let answer = misconception.solve(self.question());
-            answer.is_some_and(|answer| normalize(self, &answer).is_ok_and(|it| it == given))
-        };
-        let candidates = if is_correct { &[] } else { Misconception::ALL };
+
         Ok(Outcome::Checked(Feedback {
             is_correct,
             headline,
             explanation,
-            misconception: candidates.iter().copied().find(leads_to_answer),
+            misconception: if is_correct { None } else { self.misconception_behind(&given) },
             steps_title: match self.question() {
                 Question::Vote(_) | Question::Append(_) | Question::Leader(_) => {
                     "The correct steps, based on Figure 2 of the Raft paper"
@@ -130,6 +134,16 @@ impl Problem {
         }
     }
 
+    /// The first misconception that leads to this normalized response.
+    fn misconception_behind(&self, given: &Response) -> Option<Misconception> {
+        Misconception::ALL.iter().copied().find(|misconception| {
+            let Some(answer) = misconception.solve(self.question()) else { return false };
+            normalize(self, &answer).is_ok_and(|normalized| normalized == *given)
+        })
+    }
+
+    /// Compares a normalized response with the key, rule by rule. Returns `None` if it doesn't fit
+    /// the question.
     fn walk_through(&self, given: &Response) -> Option<Walkthrough> {
         match (self.question(), self.key(), given) {
             (Question::Vote(question), Response::Vote(key), Response::Vote(given)) => {

@@ -6,6 +6,8 @@ use super::{Rule, Walkthrough};
 use crate::words::{change, should_change};
 use crate::{Role, VoteQuestion, VoteResponse};
 
+/// Compares an answer with the key in the order of Figure 2: the term, the earlier vote, the logs,
+/// and then the reply.
 pub(super) fn walk_through(
     question: &VoteQuestion,
     key: &VoteResponse,
@@ -15,7 +17,7 @@ pub(super) fn walk_through(
     let candidate = request.candidate_id;
     let is_granted = key.vote_granted == Some(true);
     let is_stale = request.term < node.current_term;
-    let earlier_vote = node.voted_for.filter(|_| request.term == node.current_term);
+    let earlier_vote = if request.term == node.current_term { node.voted_for } else { None };
     let mut walk = Walkthrough::default();
 
     let steps_down = node.role == Role::Leader && !is_granted;
@@ -46,37 +48,45 @@ pub(super) fn walk_through(
                  when a new term begins.",
             ),
     );
+
     let term = change("currentTerm", node.current_term, key.current_term.unwrap_or_default());
-    walk.answer =
-        format!("You {verb} the vote and {}. Your {term}, and {vote}.", role(node.role, key.role));
+    walk.answer = format!(
+        "You {verb} the vote and {}. Your {term}, and {vote}.",
+        role_change(node.role, key.role)
+    );
     walk
 }
 
-fn role(before: Role, after: Role) -> String {
+/// For example, "remain the leader" or "become a follower".
+fn role_change(before: Role, after: Role) -> String {
     let verb = if before == after { "remain" } else { "become" };
     format!("{verb} {} {}", if after == Role::Leader { "the" } else { "a" }, after.name())
 }
 
+/// Explains how the request's term affects the node's term and role.
 fn term_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -> Rule {
     let VoteQuestion { node, request } = question;
-    let (own, term, role) = (node.current_term, request.term, role(node.role, key.role));
-    let rule = match term.cmp(&own) {
+    let own_term = node.current_term;
+    let term = request.term;
+    let role = role_change(node.role, key.role);
+
+    let rule = match term.cmp(&own_term) {
         Ordering::Less => Rule::new(format!(
-            "The request's term {term} is older than your term {own}, so it's stale and changes \
-             nothing."
+            "The request's term {term} is older than your term {own_term}, so it's stale and \
+             changes nothing."
         ))
         .require(given.vote_granted == key.vote_granted, "this request is stale")
         .because(format!(
             "You've already moved on from term {term}, so you deny the request without looking at \
-             the logs, and nothing about you changes. Your reply tells {} about term {own}.",
+             the logs, and nothing about you changes. Your reply tells {} about term {own_term}.",
             request.candidate_id
         )),
         Ordering::Equal => Rule::new(format!(
-            "The request is for your current term, so you stay in term {own} and {role}."
+            "The request is for your current term, so you stay in term {own_term} and {role}."
         ))
         .because("A RequestVote only changes your term or your role if it carries a newer term."),
         Ordering::Greater => Rule::new(format!(
-            "Term {term} is newer than your term {own}, so you move to term {term} and {role}."
+            "Term {term} is newer than your term {own_term}, so you move to term {term} and {role}."
         ))
         .because(
             "Whenever a node sees a newer term, it adopts that term and continues as a follower. \
@@ -85,25 +95,28 @@ fn term_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) 
     };
     rule.require(
         given.current_term == key.current_term,
-        should_change("your term", own, own.max(term)),
+        should_change("your term", own_term, own_term.max(term)),
     )
     .require(given.role == key.role, format!("you should {role}"))
 }
 
+/// Explains whether an earlier vote keeps the node from voting for this candidate.
 fn vote_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -> Rule {
     let VoteQuestion { node, request } = question;
-    let (term, candidate) = (request.term, request.candidate_id);
+    let term = request.term;
+    let candidate = request.candidate_id;
     let has_right_reply = given.vote_granted == key.vote_granted;
     let Some(earlier) = node.voted_for else {
         return Rule::new(format!("You haven't voted in term {term} yet."));
     };
+
     let name = if earlier == node.id { "yourself".to_string() } else { earlier.to_string() };
     if term > node.current_term {
-        let is_kept = given.vote_granted == Some(false) && given.voted_for == Some(earlier);
+        let keeps_old_vote = given.vote_granted == Some(false) && given.voted_for == Some(earlier);
         Rule::new(format!(
             "Your vote for {name} has expired, so you're free to vote in term {term}."
         ))
-        .require(!is_kept, "your old vote doesn't carry over")
+        .require(!keeps_old_vote, "your old vote doesn't carry over")
         .because(format!(
             "Each node has one vote per term. You voted for {name} in term {}, but moving to \
                  term {term} clears votedFor.",
@@ -128,11 +141,15 @@ fn vote_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) 
     }
 }
 
+/// Explains whether the candidate's log is at least as up to date as the node's.
 fn log_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -> Rule {
     let VoteQuestion { node, request } = question;
     let candidate = request.candidate_id;
-    let (own_term, own_index) = (node.last_term(), node.last_index());
-    let (term, index) = (request.last_log_term, request.last_log_index);
+    let own_term = node.last_term();
+    let own_index = node.last_index();
+    let term = request.last_log_term;
+    let index = request.last_log_index;
+
     let verdict = match (term, index).cmp(&(own_term, own_index)) {
         Ordering::Less => "less up to date than yours",
         Ordering::Equal => "just as up to date as yours",
@@ -160,6 +177,7 @@ fn log_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -
             "The candidate's log doesn't have to be ahead of yours. A tie is enough.",
         )
     };
+
     Rule::new(format!("{facts}, so {candidate}'s log is {verdict}."))
         .require(given.vote_granted == key.vote_granted, format!("{candidate}'s log is {verdict}"))
         .because(format!(

@@ -8,6 +8,8 @@ use crate::{
 };
 
 impl Misconception {
+    /// The answer of a student who holds this belief, which must be about whole logs. Returns
+    /// `None` if the belief has nothing to say about these logs.
     pub(crate) fn solve_logs(self, logs: &Logs) -> Option<Response> {
         match self.kind() {
             Kind::Winners => {
@@ -18,10 +20,11 @@ impl Misconception {
                 let entries = logs.entries_where(|entry| self.is_safe(logs, entry));
                 Some(Response::Safe(SafeResponse { entries: Some(entries) }))
             }
-            _ => self.judge(logs).map(Response::Possible),
+            _ => self.solve_possible(logs).map(Response::Possible),
         }
     }
 
+    /// Whether a student who holds this belief thinks that `candidate` can win an election.
     fn wins(self, logs: &Logs, candidate: &LogRow) -> bool {
         let mut running = logs.rows.iter().filter(|row| !row.is_down);
         let is_no_longer = |row: &LogRow| row.terms.len() <= candidate.terms.len();
@@ -38,10 +41,12 @@ impl Misconception {
                 let voters = running.filter(|row| row.terms.last() <= candidate.terms.last());
                 voters.count() >= logs.majority()
             }
+            // This is `VotersCompareLengths`.
             _ => running.filter(|row| is_no_longer(row)).count() >= logs.majority(),
         }
     }
 
+    /// Whether a student who holds this belief thinks that `entry` can never be lost.
     fn is_safe(self, logs: &Logs, entry: EntryId) -> bool {
         match self {
             Self::DownNodesStayDown => {
@@ -58,23 +63,31 @@ impl Misconception {
                 let on_majority = logs.entries_where(|own| logs.copies(own) >= logs.majority());
                 on_majority.iter().take_while(|own| !has_higher_term(own)).any(|own| *own == entry)
             }
+            // This is `SafeOnlyOnAllNodes`.
             _ => logs.copies(entry) == logs.rows.len(),
         }
     }
 
-    fn judge(self, logs: &Logs) -> Option<PossibleResponse> {
+    /// Whether a student who holds this belief thinks that the logs can occur. Returns `None` if
+    /// the belief doesn't settle that.
+    fn solve_possible(self, logs: &Logs) -> Option<PossibleResponse> {
+        let possible = PossibleResponse { possible: Some(true), violation: None };
+        let impossible = |rule| PossibleResponse { possible: Some(false), violation: Some(rule) };
+
         let is_sorted = !logs.appears_to_break(Violation::DecreasingTerms);
-        let (applies, violation) = match self {
+        match self {
             Self::MatchingLogsArePossible => {
-                (is_sorted && !logs.appears_to_break(Violation::LogMatching), None)
+                (is_sorted && !logs.appears_to_break(Violation::LogMatching)).then_some(possible)
             }
-            Self::SortedLogsArePossible => (is_sorted, None),
-            Self::ConflictsAreImpossible => (logs.has_conflict(), Some(Violation::LogMatching)),
+            Self::SortedLogsArePossible => is_sorted.then_some(possible),
+            Self::ConflictsAreImpossible => {
+                logs.has_conflict().then_some(impossible(Violation::LogMatching))
+            }
+            // This is `EntriesSpreadInTheirOwnTerm`.
             _ => {
                 let rule = Violation::ElectionRestriction;
-                (logs.appears_to_break(rule), Some(rule))
+                logs.appears_to_break(rule).then_some(impossible(rule))
             }
-        };
-        applies.then_some(PossibleResponse { possible: Some(violation.is_none()), violation })
+        }
     }
 }

@@ -119,12 +119,14 @@ impl Misconception {
     /// `None` if the belief has nothing to say about the question.
     pub(crate) fn solve(self, question: &Question) -> Option<Response> {
         match (self.kind(), question) {
-            (Kind::Vote, Question::Vote(question)) => Some(Response::Vote(self.vote(question))),
+            (Kind::Vote, Question::Vote(question)) => {
+                Some(Response::Vote(self.solve_vote(question)))
+            }
             (Kind::Append, Question::Append(question)) => {
-                Some(Response::Append(self.append(question)))
+                Some(Response::Append(self.solve_append(question)))
             }
             (Kind::Leader, Question::Leader(question)) => {
-                Some(Response::Leader(self.lead(question)))
+                Some(Response::Leader(self.solve_leader(question)))
             }
             (Kind::Winners, Question::Winners(logs))
             | (Kind::Safe, Question::Safe(logs))
