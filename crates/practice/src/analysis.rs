@@ -14,6 +14,16 @@ pub(crate) fn rank(terms: &[Term]) -> (Term, usize) {
     (terms.last().copied().unwrap_or(0), terms.len())
 }
 
+fn differ_before_a_shared_entry(one: &[Term], other: &[Term]) -> bool {
+    let shared_length = one.len().min(other.len());
+    (0..shared_length).any(|at| one[at] == other[at] && one[..at] != other[..at])
+}
+
+fn disagree_on_where_a_term_starts(one: &[Term], other: &[Term]) -> bool {
+    let start = |log: &[Term], term| log.iter().position(|own| own == term);
+    one.iter().any(|term| other.contains(term) && start(one, term) != start(other, term))
+}
+
 impl LogRow {
     pub(crate) fn has(&self, entry: EntryId) -> bool {
         self.terms.get(entry.index as usize - 1) == Some(&entry.term)
@@ -26,7 +36,7 @@ impl LogRow {
 }
 
 impl Logs {
-    /// Asks the blackboard's solver.
+    /// Asks the blackboard's solver to analyze the logs. Returns `None` if it can't parse them.
     pub(crate) fn solve(&self) -> Option<Explanation> {
         Some(Board::parse(&self.board_text()).ok()?.explain())
     }
@@ -67,7 +77,8 @@ impl Logs {
         voters.count() >= self.majority()
     }
 
-    /// A node that lacks this entry and could win an election once all nodes are running.
+    /// The most up-to-date node that lacks this entry and could win an election once all nodes are
+    /// running.
     pub(crate) fn rival(&self, entry: EntryId) -> Option<&LogRow> {
         let rivals = self.rows.iter().filter(|row| !row.has(entry) && self.is_electable(row));
         rivals.max_by_key(|row| rank(&row.terms))
@@ -89,29 +100,28 @@ impl Logs {
     pub(crate) fn appears_to_break(&self, rule: Violation) -> bool {
         match rule {
             Violation::DecreasingTerms => self.rows.iter().any(|row| !row.terms.is_sorted()),
-            Violation::LogMatching => self.any_pair(|one, other| {
-                let shared = 0..one.len().min(other.len());
-                shared.into_iter().any(|at| one[at] == other[at] && one[..at] != other[..at])
-            }),
-            Violation::TwoLeaders => self.any_pair(|one, other| {
-                let start = |log: &[Term], term| log.iter().position(|own| own == term);
-                one.iter()
-                    .any(|term| other.contains(term) && start(one, term) != start(other, term))
-            }),
-            Violation::ElectionRestriction => self.rows.iter().any(|leader| {
-                leader.terms.iter().any(|term| {
-                    let own = rank(leader.before(*term));
-                    let voters = self.rows.iter().filter(|voter| rank(voter.before(*term)) <= own);
-                    voters.count() < self.majority()
-                })
-            }),
+            Violation::LogMatching => self.any_pair(differ_before_a_shared_entry),
+            Violation::TwoLeaders => self.any_pair(disagree_on_where_a_term_starts),
+            Violation::ElectionRestriction => self
+                .rows
+                .iter()
+                .any(|row| row.terms.iter().any(|term| !self.could_have_won(row, *term))),
         }
+    }
+
+    /// Whether `candidate` had enough votes to win `term`, assuming that every node already had its
+    /// entries from earlier terms.
+    fn could_have_won(&self, candidate: &LogRow, term: Term) -> bool {
+        let candidate_rank = rank(candidate.before(term));
+        let voters = self.rows.iter().filter(|voter| rank(voter.before(term)) <= candidate_rank);
+        voters.count() >= self.majority()
     }
 
     pub(crate) fn apparent_violations(&self) -> Vec<Violation> {
         Violation::ALL.into_iter().filter(|rule| self.appears_to_break(*rule)).collect()
     }
 
+    /// Whether `test` holds for some pair of logs. Each pair is tried in only one order.
     fn any_pair(&self, test: impl Fn(&[Term], &[Term]) -> bool) -> bool {
         let mut rows = self.rows.iter().enumerate();
         rows.any(|(at, one)| self.rows[..at].iter().any(|other| test(&one.terms, &other.terms)))

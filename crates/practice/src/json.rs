@@ -9,24 +9,25 @@ use crate::{
 
 impl Problem {
     pub fn to_json(&self) -> String {
-        let (id, statement) = (self.id(), self.statement());
+        let id = self.id();
+        let statement = self.statement();
         let line = json!({
             "kind": id.kind.id(),
             "generator": id.version,
             "id": id.code(),
             "link": Link::Problem(id).to_query(),
             "prompt": format!("{} {} {}", statement.lead, statement.situation, statement.task),
-            "problem": question(self.question()),
-            "answer": answer(self.question(), self.key()),
+            "problem": question_json(self.question()),
+            "answer": answer_json(self.question(), self.key()),
         });
         line.to_string()
     }
 }
 
-fn question(question: &Question) -> Value {
+fn question_json(question: &Question) -> Value {
     match question {
         Question::Vote(question) => json!({
-            "state": state(&question.node),
+            "state": state_json(&question.node),
             "request": {
                 "term": question.request.term,
                 "candidateId": question.request.candidate_id.to_string(),
@@ -34,15 +35,18 @@ fn question(question: &Question) -> Value {
                 "lastLogTerm": question.request.last_log_term,
             },
         }),
-        Question::Append(question) => {
-            json!({ "state": state(&question.node), "request": request(&question.request) })
+        Question::Append(question) => json!({
+            "state": state_json(&question.node),
+            "request": request_json(&question.request),
+        }),
+        Question::Leader(question) => leader_question_json(question),
+        Question::Winners(logs) | Question::Safe(logs) | Question::Possible(logs) => {
+            logs_json(logs)
         }
-        Question::Leader(question) => leader_question(question),
-        Question::Winners(logs) | Question::Safe(logs) | Question::Possible(logs) => nodes(logs),
     }
 }
 
-fn answer(question: &Question, key: &Response) -> Value {
+fn answer_json(question: &Question, key: &Response) -> Value {
     match (question, key) {
         (_, Response::Vote(key)) => json!({
             "reply": { "term": key.current_term, "voteGranted": key.vote_granted },
@@ -54,36 +58,41 @@ fn answer(question: &Question, key: &Response) -> Value {
             "reply": { "term": key.current_term, "success": key.success },
             "currentTerm": key.current_term,
             "commitIndex": key.commit_index,
-            "log": entries(key.log(question).into_iter().flatten()),
+            "log": entries_json(key.log(question).into_iter().flatten()),
         }),
-        (Question::Leader(question), Response::Leader(key)) => leader_answer(question, key),
-        (_, Response::Winners(key)) => json!({ "winners": key.nodes.as_deref().map(names) }),
+        (Question::Leader(question), Response::Leader(key)) => leader_answer_json(question, key),
+        (_, Response::Winners(key)) => {
+            json!({ "winners": key.nodes.as_deref().map(node_names_json) })
+        }
         (_, Response::Safe(key)) => json!({ "safe": key.entries }),
         (_, Response::Possible(key)) => json!(key),
         (_, Response::Append(_) | Response::Leader(_)) => Value::Null,
     }
 }
 
-fn leader_question(question: &LeaderQuestion) -> Value {
+fn leader_question_json(question: &LeaderQuestion) -> Value {
     let LeaderQuestion { node, followers, next_index, reply, .. } = question;
     let by_node = |(id, index): (NodeId, u32)| (id.to_string(), Value::from(index));
     let match_index = followers.iter().map(|follower| (follower.id, follower.match_index));
     let next_index = next_index.iter().map(|index| (reply.from, *index));
     let down: Vec<_> = followers.iter().filter(|it| it.is_down).map(|it| it.id).collect();
-    let mut state = state(node);
+
+    let mut state = state_json(node);
     state["matchIndex"] = match_index.map(by_node).collect::<Map<_, _>>().into();
     state["nextIndex"] = next_index.map(by_node).collect::<Map<_, _>>().into();
-    state["down"] = names(&down);
-    let mut fields =
+    state["down"] = node_names_json(&down);
+
+    let mut reply_json =
         json!({ "from": reply.from.to_string(), "term": reply.term, "success": reply.success });
     if let Some(hint) = reply.hint {
-        fields["conflictTerm"] = json!(hint.conflict_term);
-        fields["conflictIndex"] = json!(hint.conflict_index);
+        reply_json["conflictTerm"] = json!(hint.conflict_term);
+        reply_json["conflictIndex"] = json!(hint.conflict_index);
     }
-    json!({ "state": state, "request": request(&question.request), "reply": fields })
+
+    json!({ "state": state, "request": request_json(&question.request), "reply": reply_json })
 }
 
-fn leader_answer(question: &LeaderQuestion, key: &LeaderResponse) -> Value {
+fn leader_answer_json(question: &LeaderQuestion, key: &LeaderResponse) -> Value {
     let mut answer = json!({
         "role": key.role,
         "currentTerm": key.current_term,
@@ -99,43 +108,43 @@ fn leader_answer(question: &LeaderQuestion, key: &LeaderResponse) -> Value {
     answer
 }
 
-fn state(node: &NodeState) -> Value {
+fn state_json(node: &NodeState) -> Value {
     json!({
         "id": node.id.to_string(),
         "clusterSize": node.cluster_size,
         "role": node.role,
         "currentTerm": node.current_term,
         "votedFor": node.voted_for.map(|id| id.to_string()),
-        "log": entries(&node.log),
+        "log": entries_json(&node.log),
         "commitIndex": node.commit_index,
     })
 }
 
-fn request(request: &AppendEntries) -> Value {
+fn request_json(request: &AppendEntries) -> Value {
     json!({
         "term": request.term,
         "leaderId": request.leader_id.to_string(),
         "prevLogIndex": request.prev_log_index,
         "prevLogTerm": request.prev_log_term,
-        "entries": entries(&request.entries),
+        "entries": entries_json(&request.entries),
         "leaderCommit": request.leader_commit,
     })
 }
 
-fn entries<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Value {
+fn entries_json<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Value {
     entries
         .into_iter()
         .map(|entry| json!({ "term": entry.term, "command": entry.command }))
         .collect()
 }
 
-fn nodes(logs: &Logs) -> Value {
+fn logs_json(logs: &Logs) -> Value {
     let rows = logs.rows.iter();
     let rows =
         rows.map(|row| json!({ "id": row.id.to_string(), "log": row.terms, "down": row.is_down }));
     json!({ "nodes": rows.collect::<Value>() })
 }
 
-fn names(nodes: &[NodeId]) -> Value {
+fn node_names_json(nodes: &[NodeId]) -> Value {
     nodes.iter().map(NodeId::to_string).collect()
 }

@@ -30,34 +30,39 @@ impl Link {
         Some(Self::parse(query, &parameter(query, "practice")?))
     }
 
-    fn parse(query: &str, kinds: &str) -> Result<Self, Error> {
+    /// Parses a query whose `practice` parameter is `topic`, which names a lesson, some kinds, or
+    /// nothing.
+    fn parse(query: &str, topic: &str) -> Result<Self, Error> {
         // People write links by hand too. Those must keep their meaning when `VERSION` changes.
         let version = number(query, "generator")?.unwrap_or(FIRST_VERSION);
         check_version(version)?;
 
         let is_fixed =
             ["problem", "set", "count"].iter().any(|name| parameter(query, name).is_some());
-        if !is_fixed && let Some(lesson) = Lesson::from_id(kinds) {
+        if !is_fixed && let Some(lesson) = Lesson::from_id(topic) {
             return Ok(Self::Lesson(lesson));
         }
 
-        let chosen = if kinds.is_empty() { None } else { Some(Kinds::parse(kinds)?) };
+        let chosen_kinds = if topic.is_empty() { None } else { Some(Kinds::parse(topic)?) };
         if let Some(code) = parameter(query, "problem") {
-            let kind = chosen.and_then(Kinds::only).ok_or(Error::DamagedLink("practice"))?;
+            let kind = chosen_kinds.and_then(Kinds::only).ok_or(Error::DamagedLink("practice"))?;
             let id = ProblemId::from_code(version, kind, &code);
             return id.ok_or(Error::DamagedLink("problem"))?.validate().map(Self::Problem);
         }
+
         let count = number(query, "count").map_err(|_| Error::InvalidCount)?;
-        let kinds = chosen.unwrap_or(Kinds::MIXED);
+        let kinds = chosen_kinds.unwrap_or(Kinds::MIXED);
         match (number(query, "set")?, count) {
             (Some(seed), _) => {
                 ProblemSet::with_version(version, kinds, count.unwrap_or(DEFAULT_COUNT), seed)
                     .map(Self::Set)
             }
             (None, Some(count)) => {
-                ProblemSet::new(kinds, count, 0).and(Err(Error::DamagedLink("set")))
+                // The seed is missing, but an invalid count is reported first.
+                ProblemSet::new(kinds, count, 0)?;
+                Err(Error::DamagedLink("set"))
             }
-            (None, None) => Ok(chosen.map_or(Self::Menu, Self::Study)),
+            (None, None) => Ok(chosen_kinds.map_or(Self::Menu, Self::Study)),
         }
     }
 
@@ -86,6 +91,7 @@ fn parameter(query: &str, name: &str) -> Option<String> {
     parameters.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
 }
 
+/// Reads a numeric parameter, which may be absent but must not be malformed.
 fn number<T: FromStr>(query: &str, name: &'static str) -> Result<Option<T>, Error> {
     parameter(query, name).map(|text| text.parse().or(Err(Error::DamagedLink(name)))).transpose()
 }

@@ -29,6 +29,7 @@ impl ProblemId {
         self.kind == other.kind && self.scenario == other.scenario
     }
 
+    /// Returns the ID if this version of Kvorum has its generator and its scenario.
     pub(crate) fn validate(self) -> Result<Self, Error> {
         check_version(self.version)?;
         let exists = self.scenario < generate::scenario_count(self.version, self.kind);

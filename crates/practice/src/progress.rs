@@ -56,16 +56,20 @@ impl Attempt {
 }
 
 impl Progress {
-    /// Skips damaged lines, so that they don't cost the student the other results.
+    /// Reads saved progress. Damaged lines are skipped, so that they don't cost the student the
+    /// other results.
     pub fn parse(text: &str) -> Result<Self, Error> {
         let mut lines = text.lines();
         if text.len() > MAX_PROGRESS_BYTES || lines.next().is_some_and(|first| first != HEADER) {
             return Err(Error::UnreadableProgress);
         }
+
         let deletions =
-            lines.clone().find_map(|it| it.strip_prefix(DELETIONS_PREFIX)?.parse().ok());
+            lines.clone().find_map(|line| line.strip_prefix(DELETIONS_PREFIX)?.parse().ok());
         let mut progress = Self { deletions: deletions.unwrap_or_default(), ..Self::default() };
-        lines.filter_map(Attempt::parse).for_each(|attempt| progress.insert(attempt));
+        for attempt in lines.filter_map(Attempt::parse) {
+            progress.insert(attempt);
+        }
         Ok(progress)
     }
 
@@ -124,16 +128,19 @@ impl Progress {
 
     /// The problems that were missed and whose idea hasn't been tried since, the latest first.
     pub(crate) fn missed(&self, kinds: Kinds) -> impl Iterator<Item = ProblemId> {
-        self.attempts.iter().enumerate().rev().filter_map(move |(place, attempt)| {
+        self.attempts.iter().enumerate().rev().filter_map(move |(index, attempt)| {
             let id = attempt.id.validate().ok().filter(|id| kinds.contains(id.kind))?;
-            let is_latest = !self.attempts[place + 1..].iter().any(|it| it.id.has_same_idea(id));
+            let is_latest = !self.attempts[index + 1..].iter().any(|it| it.id.has_same_idea(id));
             (is_latest && !attempt.is_correct).then_some(id)
         })
     }
 
+    /// Adds an attempt unless it's already there, and drops the oldest of its kind if there are too
+    /// many.
     fn insert(&mut self, attempt: Attempt) {
-        let Err(place) = self.attempts.binary_search(&attempt) else { return };
-        self.attempts.insert(place, attempt);
+        let Err(index) = self.attempts.binary_search(&attempt) else { return };
+        self.attempts.insert(index, attempt);
+
         let kind = attempt.id.kind;
         if self.tally(kind).attempted as usize > MAX_RESULTS_PER_KIND
             && let Some(oldest) = self.attempts.iter().position(|other| other.id.kind == kind)

@@ -187,7 +187,8 @@ impl LeaderQuestion {
     /// leader may go back by one entry, or by as many as the hint lets it skip.
     pub(crate) fn accepted_next_index(&self) -> Option<RangeInclusive<Index>> {
         let highest = self.next_index?.checked_sub(1)?;
-        Some(self.reply.hint.map_or(highest, |hint| hint.conflict_index.min(highest))..=highest)
+        let lowest = self.reply.hint.map_or(highest, |hint| hint.conflict_index.min(highest));
+        Some(lowest..=highest)
     }
 
     /// Each follower's `matchIndex` once the sender's has been set to `sender`.
@@ -236,8 +237,8 @@ impl Logs {
     pub fn entries(&self) -> Vec<EntryId> {
         let mut entries = Vec::new();
         for entry in self.rows.iter().flat_map(LogRow::entries) {
-            if let Err(place) = entries.binary_search(&entry) {
-                entries.insert(place, entry);
+            if let Err(position) = entries.binary_search(&entry) {
+                entries.insert(position, entry);
             }
         }
         entries

@@ -72,9 +72,10 @@ impl AppendResponse {
 
     /// The edited log, with one slot for each index from 1 to [`AppendQuestion::width`].
     pub fn log<'a>(&self, question: &'a AppendQuestion) -> Vec<Option<&'a Entry>> {
-        let slot = |index| {
-            let taken = question.request.entry(index).filter(|_| self.taken.contains(&index));
-            taken.or(question.node.entry(index).filter(|_| !self.deleted.contains(&index)))
+        let slot = |index| match question.request.entry(index) {
+            Some(entry) if self.taken.contains(&index) => Some(entry),
+            _ if self.deleted.contains(&index) => None,
+            _ => question.node.entry(index),
         };
         (1..=question.width()).map(slot).collect()
     }
@@ -175,6 +176,7 @@ impl Violation {
     }
 }
 
+/// Removes `item` from a sorted list, or inserts it if it isn't there.
 fn toggle<T: Ord>(items: &mut Vec<T>, item: T) {
     if items.contains(&item) {
         items.retain(|other| *other != item);
@@ -183,6 +185,7 @@ fn toggle<T: Ord>(items: &mut Vec<T>, item: T) {
     }
 }
 
+/// Toggles `item`, and leaves `None` instead of an empty list, which would be a deliberate answer.
 fn toggle_mark<T: Ord>(marks: &mut Option<Vec<T>>, item: T) {
     toggle(marks.get_or_insert_default(), item);
     marks.take_if(|marks| marks.is_empty());

@@ -38,6 +38,7 @@ impl Session {
         Self::study_where(lesson.kinds(), seed, progress, is_taught)
     }
 
+    /// Starts self-study with only the scenarios that `includes` accepts.
     fn study_where(
         kinds: Kinds,
         seed: u64,
@@ -48,6 +49,9 @@ impl Session {
 
         let missed = progress.missed(kinds).filter(|id| includes(id.kind, id.scenario));
         let missed: Vec<ProblemId> = missed.take(MAX_EARLIER_MISSES).collect();
+
+        // Each missed idea that the set lacks replaces the last problem that isn't a warm-up or
+        // about another missed idea.
         for idea in &missed {
             let is_spare = |id: &ProblemId| !missed.iter().any(|idea| idea.has_same_idea(*id));
             if !ids.iter().any(|id| id.has_same_idea(*idea))
@@ -105,10 +109,12 @@ impl Session {
         let Some((id, result @ None)) = self.problems.get_mut(position) else { return false };
         *result = Some(is_correct);
         let id = *id;
+
+        // In self-study, a missed idea comes back a little later, unless it's already coming up.
         let has_room = self.problems.len() < MAX_ADAPTIVE_COUNT;
         if !is_correct && self.is_adaptive && has_room && self.next_with_idea(id).is_none() {
-            let place = self.problems.len().min(position + 1 + REVIEW_GAP);
-            self.problems.insert(place, (self.unused_similar(id), None));
+            let index = self.problems.len().min(position + 1 + REVIEW_GAP);
+            self.problems.insert(index, (self.unused_similar(id), None));
         }
         true
     }
@@ -133,18 +139,20 @@ impl Session {
 
         // In self-study, a problem that was already waiting moves up, which keeps the set short.
         let similar = match self.next_with_idea(id) {
-            Some(place) if self.is_adaptive => self.problems.remove(place),
+            Some(index) if self.is_adaptive => self.problems.remove(index),
             _ => (self.unused_similar(id), None),
         };
         self.position += 1;
         self.problems.insert(self.position as usize, similar);
     }
 
+    /// The position of the next problem after the current one that has the same idea as `id`.
     fn next_with_idea(&self, id: ProblemId) -> Option<usize> {
         let mut later = self.position as usize + 1..self.problems.len();
-        later.find(|place| self.problems[*place].0.has_same_idea(id))
+        later.find(|index| self.problems[*index].0.has_same_idea(id))
     }
 
+    /// Returns `id`, with a later seed if the session already has that problem.
     fn unused_similar(&self, mut id: ProblemId) -> ProblemId {
         while self.problems.iter().any(|(used, _)| used.has_same_idea(id) && used.seed == id.seed) {
             id = id.similar();

@@ -107,7 +107,8 @@ impl ProblemSet {
 
     /// For example, "Practice: Handle RequestVote (8 problems)".
     pub fn title(&self) -> String {
-        let (count, noun) = (self.count, form(self.count as usize, "problem", "problems"));
+        let count = self.count;
+        let noun = form(count as usize, "problem", "problems");
         match self.kinds.only() {
             Some(kind) => format!("Practice: {} ({count} {noun})", kind.title()),
             None => format!("Practice: {count} mixed {noun}"),
@@ -146,7 +147,8 @@ impl ProblemSet {
         variant.with_seed(variant.seed.wrapping_add(attempt.into()))
     }
 
-    /// The kinds take turns, and each kind goes through all its scenarios before it repeats one.
+    /// The set's problems, in order. The kinds take turns, and each kind goes through all its
+    /// scenarios before it repeats one.
     pub fn problem_ids(&self) -> Vec<ProblemId> {
         self.problem_ids_where(|_, _| true)
     }
@@ -154,9 +156,12 @@ impl ProblemSet {
     /// Draws only from the scenarios that `includes` accepts. It must accept one of each kind.
     pub(crate) fn problem_ids_where(&self, includes: impl Fn(Kind, u32) -> bool) -> Vec<ProblemId> {
         let mut random = Random::new(&[u8::from(self.kinds).into(), self.seed]);
+
+        // Each kind deals from a shuffled deck of its scenarios, which is refilled when it's empty.
         let mut decks: Vec<(Kind, Vec<u32>)> =
             self.kinds.iter().map(|kind| (kind, Vec::new())).collect();
         let kind_count = decks.len();
+
         let draw = |position: usize| {
             let (kind, deck) = &mut decks[position % kind_count];
             if deck.is_empty() {
@@ -164,6 +169,8 @@ impl ProblemSet {
                 deck.extend(scenarios.filter(|scenario| includes(*kind, *scenario)));
                 random.shuffle(deck);
             }
+
+            // A warm-up problem takes the first easy scenario in the deck, if there is one.
             let is_allowed =
                 |scenario: &u32| position >= WARM_UP_COUNT || *scenario < easy_count(*kind);
             let scenario = deck.remove(deck.iter().position(is_allowed).unwrap_or_default());
@@ -178,6 +185,7 @@ impl ProblemSet {
         if responses.len() > self.count as usize {
             return Err(Error::DamagedResponse);
         }
+
         let result = |(position, id)| match responses.get(position) {
             Some(Some(response)) => Problem::generate(id)?.is_correct(response),
             _ => Ok(None),
@@ -197,14 +205,17 @@ impl ProblemSet {
         Ok(format!("{SLUG_PREFIX}{version}-{}-{count}-{seed}", u8::from(kinds)))
     }
 
-    /// Returns `None` if the ID doesn't start with [`SLUG_PREFIX`].
+    /// Reads an ID that [`Self::to_slug`] wrote. Returns `None` if it doesn't start with
+    /// [`SLUG_PREFIX`].
     pub fn from_slug(slug: &str) -> Option<Result<Self, Error>> {
         let fields = slug.strip_prefix(SLUG_PREFIX)?;
         let set = Self::from_slug_fields(fields).unwrap_or(Err(Error::DamagedSlug));
+
         // Submissions are matched to assignments by this ID, so a set may have only one spelling.
         Some(set.and_then(|set| (set.to_slug()? == slug).then_some(set).ok_or(Error::DamagedSlug)))
     }
 
+    /// Parses the four numbers in a set's ID. Returns `None` if one is missing or malformed.
     fn from_slug_fields(fields: &str) -> Option<Result<Self, Error>> {
         let mut fields = fields.split('-');
         let version = fields.next()?.parse().ok()?;

@@ -34,22 +34,22 @@ const MESSAGE_ARRIVES: &str = "This message arrives. What do you do?";
 impl Problem {
     pub fn statement(&self) -> Statement {
         match self.question() {
-            Question::Vote(question) => vote(question),
-            Question::Append(question) => append(question),
-            Question::Leader(question) => leader(question),
-            Question::Winners(logs) => whole_logs(
+            Question::Vote(question) => vote_statement(question),
+            Question::Append(question) => append_statement(question),
+            Question::Leader(question) => leader_statement(question),
+            Question::Winners(logs) => whole_logs_statement(
                 logs,
                 "Which nodes could win the next election?",
                 "Mark every node that would win if it were the only candidate in a new term. Any \
                  node that is down stays down.",
             ),
-            Question::Safe(logs) => whole_logs(
+            Question::Safe(logs) => whole_logs_statement(
                 logs,
                 "Which entries can never be lost, no matter what happens next?",
                 "Mark every entry that all future leaders are sure to have. Nodes can crash and \
                  restart, but they keep their logs. No messages are in flight.",
             ),
-            Question::Possible(logs) => whole_logs(
+            Question::Possible(logs) => whole_logs_statement(
                 logs,
                 "Could Raft have produced these logs?",
                 "If not, choose the first reason that applies. Remember that an election can \
@@ -71,12 +71,13 @@ fn card(title: String, fields: &[(&'static str, &dyn ToString)]) -> MessageCard 
     MessageCard { title, fields, entries: Vec::new(), note: None }
 }
 
-fn vote(VoteQuestion { node, request }: &VoteQuestion) -> Statement {
+fn vote_statement(VoteQuestion { node, request }: &VoteQuestion) -> Statement {
     let vote = match node.voted_for {
         None => "haven't voted".to_string(),
         Some(id) if id == node.id => "voted for yourself".to_string(),
         Some(id) => format!("voted for {id}"),
     };
+
     let message = card(
         format!("RequestVote from {}", request.candidate_id),
         &[
@@ -86,6 +87,7 @@ fn vote(VoteQuestion { node, request }: &VoteQuestion) -> Statement {
             ("lastLogTerm", &request.last_log_term),
         ],
     );
+
     Statement {
         lead: format!("You are {},", node.id),
         situation: format!("{}. You {vote} in this term.", role_and_term(node)),
@@ -96,7 +98,7 @@ fn vote(VoteQuestion { node, request }: &VoteQuestion) -> Statement {
     }
 }
 
-fn append(AppendQuestion { node, request }: &AppendQuestion) -> Statement {
+fn append_statement(AppendQuestion { node, request }: &AppendQuestion) -> Statement {
     Statement {
         lead: format!("You are {},", node.id),
         situation: format!("{}. Your commitIndex is {}.", role_and_term(node), node.commit_index),
@@ -107,7 +109,7 @@ fn append(AppendQuestion { node, request }: &AppendQuestion) -> Statement {
     }
 }
 
-fn leader(question: &LeaderQuestion) -> Statement {
+fn leader_statement(question: &LeaderQuestion) -> Statement {
     let LeaderQuestion { node, followers, next_index, request, reply } = question;
     let mut situation = format!(
         "{} in a cluster of {} nodes. Your commitIndex is {}",
@@ -118,10 +120,12 @@ fn leader(question: &LeaderQuestion) -> Statement {
     if let Some(next_index) = next_index {
         situation += &format!(", and your nextIndex for {} is {next_index}", reply.from);
     }
+
     let down: Vec<_> = followers.iter().filter(|it| it.is_down).map(|it| it.id).collect();
     if !down.is_empty() {
         situation += &format!(". Right now, {}", are_down(&down));
     }
+
     Statement {
         lead: format!("You are {},", node.id),
         situation: situation + ".",
@@ -174,12 +178,13 @@ fn reply_card(reply: &AppendReply) -> MessageCard {
     MessageCard { note, ..card(format!("Reply from {sender}"), &fields) }
 }
 
-fn whole_logs(logs: &Logs, task: &str, instructions: &'static str) -> Statement {
+fn whole_logs_statement(logs: &Logs, task: &str, instructions: &'static str) -> Statement {
     let mut situation = "Each entry shows the term in which it was created.".to_string();
     let down = logs.down_nodes();
     if !down.is_empty() {
         situation += &format!(" Right now, {}.", are_down(&down));
     }
+
     Statement {
         lead: format!("These are the logs of a cluster of {} nodes.", logs.rows.len()),
         situation,

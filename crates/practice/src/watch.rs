@@ -59,7 +59,8 @@ impl Problem {
         }
     }
 
-    /// Returns `None` if the problem is about whole logs, or if its node is down.
+    /// The variables that the problem asks about, with their present values in `cluster`. Returns
+    /// `None` if the problem is about whole logs, or if its node is down.
     pub fn variables(&self, cluster: &Cluster) -> Option<Vec<Variable>> {
         let before = match self.question() {
             Question::Vote(question) => &question.node,

@@ -40,10 +40,6 @@ pub(crate) fn should_change(name: &str, old: u32, new: u32) -> String {
 
 pub(crate) fn capitalize(text: &str) -> String {
     let mut characters = text.chars();
-    characters
-        .next()
-        .map(|first| first.to_ascii_uppercase())
-        .into_iter()
-        .chain(characters)
-        .collect()
+    let first = characters.next().map(|first| first.to_ascii_uppercase());
+    first.into_iter().chain(characters).collect()
 }

@@ -5,6 +5,7 @@ use crate::{
 };
 
 impl ProblemSet {
+    /// The set's problems in Markdown, followed by the answer key.
     pub fn worksheet(&self) -> Result<String, Error> {
         let mut sheet = vec![
             format!("# {}", self.title()),
@@ -17,6 +18,7 @@ impl ProblemSet {
                 Link::Set(*self).to_query()
             ),
         ];
+
         for (number, id) in (1..).zip(self.problem_ids()) {
             let problem = Problem::generate(id)?;
             sheet.push(format!("## {number}. {}", id.kind.title()));
@@ -33,22 +35,23 @@ pub(crate) fn to_markdown(problem: &Problem) -> String {
     let statement = problem.statement();
     let mut blocks = vec![format!("**{}** {}", statement.lead, statement.situation)];
     match problem.question() {
-        Question::Vote(question) => blocks.push(own_log(&question.node)),
-        Question::Append(question) => blocks.push(own_log(&question.node)),
+        Question::Vote(question) => blocks.push(own_log_table(&question.node)),
+        Question::Append(question) => blocks.push(own_log_table(&question.node)),
         Question::Leader(question) => {
             let followers = question.followers.iter();
-            blocks.push(own_log(&question.node));
+            blocks.push(own_log_table(&question.node));
             blocks.push(table(&[
                 row("Follower", followers.clone().map(|follower| follower.id)),
                 row("matchIndex", followers.map(|follower| follower.match_index)),
             ]));
         }
         Question::Winners(logs) | Question::Safe(logs) | Question::Possible(logs) => {
-            blocks.push(all_logs(logs));
+            blocks.push(all_logs_table(logs));
         }
     }
+
     blocks.push(statement.task);
-    blocks.extend(statement.messages.iter().map(message));
+    blocks.extend(statement.messages.iter().map(message_quote));
     blocks.push(statement.instructions.to_string());
     if let Question::Possible(_) = problem.question() {
         blocks.push(
@@ -59,7 +62,7 @@ pub(crate) fn to_markdown(problem: &Problem) -> String {
     blocks.join("\n\n")
 }
 
-fn message(card: &MessageCard) -> String {
+fn message_quote(card: &MessageCard) -> String {
     let fields: Vec<_> =
         card.fields.iter().map(|(name, value)| format!("{name} {value}")).collect();
     let mut text = format!("> **{}**\n>\n> - {}", card.title, fields.join(", "));
@@ -72,7 +75,7 @@ fn message(card: &MessageCard) -> String {
     text
 }
 
-fn own_log(node: &NodeState) -> String {
+fn own_log_table(node: &NodeState) -> String {
     table(&[
         row("Your log", 1..=node.last_index()),
         row("Term", node.log.iter().map(|entry| entry.term)),
@@ -80,7 +83,7 @@ fn own_log(node: &NodeState) -> String {
     ])
 }
 
-fn all_logs(logs: &Logs) -> String {
+fn all_logs_table(logs: &Logs) -> String {
     let mut rows = vec![row("Index", 1..=logs.width())];
     for log in &logs.rows {
         rows.push(row(
@@ -98,18 +101,22 @@ fn row<T: ToString>(heading: &str, cells: impl IntoIterator<Item = T>) -> Vec<St
         .collect()
 }
 
-/// Pads the cells, so that the table is also readable as plain text. The first row is the header.
+/// Formats a Markdown table whose first row is the header. The cells are padded, so that it's also
+/// readable as plain text.
 fn table(rows: &[Vec<String>]) -> String {
-    let width =
+    let column_width =
         |column: usize| rows.iter().filter_map(|row| row.get(column)).map(String::len).max();
-    let widths: Vec<usize> = (0..).map_while(width).collect();
+    let widths: Vec<usize> = (0..).map_while(column_width).collect();
+
     let line = |row: &Vec<String>| {
         let cell = |(column, width): (usize, &usize)| {
             format!(" {:width$} |", row.get(column).map_or("", String::as_str))
         };
         format!("|{}", widths.iter().enumerate().map(cell).collect::<String>())
     };
+
     let mut lines: Vec<String> = rows.iter().map(line).collect();
-    lines.insert(1, line(&widths.iter().map(|width| "-".repeat(*width)).collect()));
+    let separator: Vec<String> = widths.iter().map(|width| "-".repeat(*width)).collect();
+    lines.insert(1, line(&separator));
     lines.join("\n")
 }
