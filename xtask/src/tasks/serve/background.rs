@@ -1,4 +1,5 @@
-//! Builds the hub, the optimized page and the JavaScript engine while the page is in use.
+//! Builds the backend, the optimized app, and the JavaScript engine while the app is already in
+//! use.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
@@ -9,116 +10,147 @@ use std::thread;
 
 use anyhow::{Context, Result};
 
+use super::build_binary;
 use super::builder::Builder;
-use super::server::{Hub, Server};
+use super::server::{BackendState, Server};
 use crate::app::lazy_assets;
 use crate::output::prefix::PrefixedOutput;
 use crate::tools::Toolbox;
 
-/// The thread that builds them.
-pub(super) struct Background(SyncSender<()>);
+const TRY_AGAIN: &str = "\
+    If a download failed, check your connection. To try again, save a source file or restart this \
+    command.";
 
-impl Background {
-    /// `address` is that of the page.
+/// A handle to the thread that runs the background builds.
+pub(super) struct BackgroundBuilder {
+    requests: SyncSender<()>,
+}
+
+impl BackgroundBuilder {
+    /// Starts the thread, which is idle until the first call to [`Self::request_build`].
     pub(super) fn start(
         toolbox: Toolbox,
         builder: Arc<Builder>,
         server: Server,
-        address: String,
+        app_url: String,
     ) -> Self {
-        let (sender, requests) = sync_channel(1);
+        let (sender, receiver) = sync_channel(1);
         thread::spawn(move || {
-            let (mut hub, mut has_engine) = (None::<HubProcess>, false);
-            for () in requests {
-                if hub.as_mut().is_none_or(|hub| !matches!(hub.process.try_wait(), Ok(None))) {
-                    hub = build_hub(&toolbox, &server, &address);
+            let mut backend: Option<Backend> = None;
+            let mut has_lazy_assets = false;
+            for () in receiver {
+                if !backend.as_mut().is_some_and(Backend::is_running) {
+                    backend = launch_backend(&toolbox, &server, &app_url);
                 }
+
                 if let Err(error) = builder.optimize() {
                     PrefixedOutput::of("page").say(&format!("{error:#} {TRY_AGAIN}"));
                 }
-                has_engine = build_engine(&toolbox, &server, has_engine);
-                if let Some(hub) = hub.as_mut().filter(|hub| !hub.has_engine) {
-                    hub.add_engine(&toolbox);
+
+                has_lazy_assets = build_lazy_assets(&toolbox, &server, has_lazy_assets);
+                if let Some(backend) = &mut backend
+                    && !backend.has_engine
+                {
+                    backend.add_engine(&toolbox);
                 }
             }
         });
-        Self(sender)
+        Self { requests: sender }
     }
 
-    /// Builds the hub unless it runs, replaces a draft, and brings the engine up to date.
-    pub(super) fn build(&self) {
-        // A request that is already waiting will see this change too.
-        let _ = self.0.try_send(());
+    /// Asks the thread to build whatever is missing or out of date, without waiting for it.
+    pub(super) fn request_build(&self) {
+        // If the channel is full, the request that's already queued will pick up this change too.
+        let _ = self.requests.try_send(());
     }
 }
 
-/// `crates/server/src/bin/dev-hub`. It ends with its input, and so with this process.
-struct HubProcess {
+/// A running `crates/server/src/bin/dev-hub`. It exits when its standard input is closed, so it
+/// doesn't outlive this process.
+struct Backend {
     process: Child,
     has_engine: bool,
 }
 
-impl HubProcess {
-    /// Builds the native JavaScript engine, with which the hub can play a program while no page
-    /// does.
+impl Backend {
+    /// Builds and starts the backend, and returns it with the address that it's listening on.
+    fn start(toolbox: &Toolbox) -> Result<(Self, SocketAddr)> {
+        let mut command = Command::new(build_binary(toolbox, "kvorum-server", "dev-hub")?);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut process = command.spawn().context("Couldn't start the Kvorum server.")?;
+
+        // The backend picks a free port, and prints its URL at the end of its first line.
+        let stdout = process.stdout.as_mut().context("Couldn't capture the server's output.")?;
+        let mut line = String::new();
+        BufReader::new(stdout).read_line(&mut line)?;
+        let address: SocketAddr = line
+            .split_once("http://")
+            .and_then(|(_, address)| address.trim().parse().ok())
+            .with_context(|| format!("The server didn't print its address: {line}"))?;
+
+        Ok((Self { process, has_engine: false }, address))
+    }
+
+    fn is_running(&mut self) -> bool {
+        matches!(self.process.try_wait(), Ok(None))
+    }
+
+    /// Builds the native JavaScript engine and sends its path to the backend, which can then run
+    /// custom programs even when no browser tab is running them.
     fn add_engine(&mut self, toolbox: &Toolbox) {
         let output = PrefixedOutput::of("hub");
         output.say(
             "building the server's JavaScript engine (until it's ready, custom programs only run \
              while their browser tab is visible)",
         );
-        let added = super::binary(toolbox, "kvorum-js", "js-engine").and_then(|engine| {
-            let input =
+
+        let result = build_binary(toolbox, "kvorum-js", "js-engine").and_then(|engine_path| {
+            let stdin =
                 self.process.stdin.as_mut().context("Couldn't write to the server's stdin.")?;
-            writeln!(input, "{}", engine.display()).context("The Kvorum server has exited.")
+            writeln!(stdin, "{}", engine_path.display()).context("The Kvorum server has exited.")
         });
-        self.has_engine = added.is_ok();
-        match added {
+
+        self.has_engine = result.is_ok();
+        match result {
             Ok(()) => output.say("runs programs too"),
             Err(error) => output.say(&format!("{error:#} {TRY_AGAIN}")),
         }
     }
 }
 
-fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<HubProcess> {
+/// Builds and starts the backend, keeping both the user and `server` informed. Returns `None` if
+/// that fails.
+fn launch_backend(toolbox: &Toolbox, server: &Server, app_url: &str) -> Option<Backend> {
     let output = PrefixedOutput::of("hub");
     output.say("building the Kvorum server, which handles requests from `curl`");
-    server.set_hub(Hub::Building);
-    match start_hub(toolbox) {
-        Ok((process, address)) => {
-            server.set_hub(Hub::At(address));
-            output.say(&format!("ready: curl \"{page}/set?key=myKey&value=myValue\""));
-            Some(HubProcess { process, has_engine: false })
+    server.set_backend(BackendState::Building);
+
+    match Backend::start(toolbox) {
+        Ok((backend, address)) => {
+            server.set_backend(BackendState::Listening(address));
+            output.say(&format!("ready: curl \"{app_url}/set?key=myKey&value=myValue\""));
+            Some(backend)
         }
         Err(error) => {
-            server.set_hub(Hub::Failed);
+            server.set_backend(BackendState::Failed);
             output.say(&format!("{error:#} {TRY_AGAIN}"));
             None
         }
     }
 }
 
-fn start_hub(toolbox: &Toolbox) -> Result<(Child, SocketAddr)> {
-    let mut command = Command::new(super::binary(toolbox, "kvorum-server", "dev-hub")?);
-    command.stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut hub = command.spawn().context("Couldn't start the Kvorum server.")?;
-    let mut line = String::new();
-    BufReader::new(hub.stdout.as_mut().context("Couldn't capture the server's output.")?)
-        .read_line(&mut line)?;
-    let address = line.split_once("http://").and_then(|(_, address)| address.trim().parse().ok());
-    Ok((hub, address.with_context(|| format!("The server didn't print its address: {line}"))?))
-}
-
-/// Returns whether the page has an engine now. A rebuild with nothing to compile prints nothing.
-fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
+/// Builds and publishes the app's JavaScript engine and other lazy assets, and returns whether that
+/// succeeded. A routine rebuild isn't announced, because it usually has nothing to compile.
+fn build_lazy_assets(toolbox: &Toolbox, server: &Server, is_rebuild: bool) -> bool {
     let output = PrefixedOutput::of("engine");
-    if !had_one {
+    if !is_rebuild {
         output.say("building the JavaScript engine for Code mode");
     }
-    match lazy_assets::for_development(toolbox) {
+
+    match lazy_assets::build_for_development(toolbox) {
         Ok(files) => {
-            server.publish_code(files);
-            if !had_one {
+            server.publish_lazy_assets(files);
+            if !is_rebuild {
                 output.say("ready");
             }
             true
@@ -129,7 +161,3 @@ fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
         }
     }
 }
-
-const TRY_AGAIN: &str = "\
-    If a download failed, check your connection. To try again, save a source file or restart this \
-    command.";

@@ -1,4 +1,4 @@
-//! Builds the development page, and hands it to the server.
+//! Builds the app in memory and publishes it on the development server.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -7,7 +7,7 @@ use std::time::SystemTime;
 use anyhow::Result;
 
 use super::server::Server;
-use crate::app::build::{RELEASE_PROFILE, bind, compile, compiled};
+use crate::app::build::{RELEASE_PROFILE, compile_command, compiled_module_path, run_bindgen};
 use crate::app::bundle::{BoundModule, bundle};
 use crate::app::watcher::last_change;
 use crate::app::{lazy_assets, postprocess};
@@ -15,16 +15,19 @@ use crate::output::prefix::{PrefixedOutput, Verbosity};
 use crate::tools::workspace_tools::OwnTool;
 use crate::tools::{Toolbox, draft, run};
 
-/// The last output of wasm-bindgen, and the modification time of its input, so that a style change
-/// does not run it again.
-type Cache = Option<(Option<SystemTime>, BoundModule)>;
+/// The latest output of wasm-bindgen. Keeping it saves running wasm-bindgen again after a change
+/// that doesn't affect the module, such as an edit to a stylesheet.
+struct CachedModule {
+    input_modified: Option<SystemTime>,
+    module: BoundModule,
+}
 
 pub(super) struct Builder {
     toolbox: Toolbox,
     profile: String,
     server: Server,
-    /// A build holds the lock, because a draft and an optimized build write the same files.
-    cache: Mutex<Cache>,
+    /// This lock is held throughout a rebuild or an optimized build, which write the same files.
+    cache: Mutex<Option<CachedModule>>,
 }
 
 impl Builder {
@@ -32,71 +35,91 @@ impl Builder {
         Self { toolbox, profile, server, cache: Mutex::default() }
     }
 
+    /// Builds and publishes the app for the first time, which also requires building wasm-bindgen.
     pub(super) fn first_build(&self) -> Result<()> {
-        self.compile_with_bindgen(&self.toolbox)?;
-        self.publish(&mut self.lock())
+        self.compile_app_and_bindgen(&self.toolbox)?;
+        self.publish(&mut self.lock_cache())
     }
 
-    /// Builds the page after a change, and lets the browsers reload it.
+    /// Builds and publishes the app after a source change, which makes open tabs reload.
     pub(super) fn rebuild(&self) -> Result<()> {
         let mut cache = self.cache.try_lock().unwrap_or_else(|_| {
             println!("Your change will appear after the optimized build finishes.");
-            self.lock()
+            self.lock_cache()
         });
-        run(&mut compile(&self.toolbox, &self.profile)?)?;
+        run(&mut compile_command(&self.toolbox, &self.profile)?)?;
         self.publish(&mut cache)
     }
 
-    /// Replaces a [`draft`]. No browser reloads, since a class may be watching.
+    /// If we're serving a [`draft`], replaces it with an optimized build. Open tabs don't reload,
+    /// because a class may be watching one.
     pub(super) fn optimize(&self) -> Result<()> {
         if self.profile == RELEASE_PROFILE || !draft::is_on(&self.toolbox)? {
             return Ok(());
         }
-        let (mut cache, output) = (self.lock(), PrefixedOutput::of("page"));
+
+        let mut cache = self.lock_cache();
+        let output = PrefixedOutput::of("page");
         output.say("optimizing the app (searches and rebuilds will be slow until this finishes)");
+
         let toolbox = self.toolbox.in_background().optimizing();
-        self.compile_with_bindgen(&toolbox)?;
-        self.server.replace_module(self.module(&toolbox, &mut cache)?);
+        self.compile_app_and_bindgen(&toolbox)?;
+        self.server.replace_module(self.bound_module(&toolbox, &mut cache)?);
         draft::end(&toolbox)?;
+
         output
             .say("optimized. Searches are now faster. Reload the page to speed up rewinding too.");
         Ok(())
     }
 
-    /// Compiles the page and wasm-bindgen side by side, and tells waiting browsers how far it is.
-    fn compile_with_bindgen(&self, toolbox: &Toolbox) -> Result<()> {
-        let report = |done, total| {
+    /// Compiles the app and wasm-bindgen in parallel, and reports progress to the waiting page.
+    fn compile_app_and_bindgen(&self, toolbox: &Toolbox) -> Result<()> {
+        let report_progress = |done, total| {
             let status = format!("Compiling the app and its dependencies: {done} of {total}.");
             self.server.set_status(&status);
         };
+
         thread::scope(|scope| {
-            // With a low priority, it fills the gaps in which the page keeps only one core busy.
-            // `bind` builds it too, and so reports a failure.
+            // At a low priority, this build uses the cores that the app's build leaves idle. We can
+            // ignore a failure, because `run_bindgen` will try again and report it.
             scope.spawn(|| OwnTool::Wasm.build(&toolbox.in_background()));
-            let mut command = compile(toolbox, &self.profile)?;
-            PrefixedOutput::of("page").watch(&mut command, Verbosity::Progress, report)?;
+
+            let mut command = compile_command(toolbox, &self.profile)?;
+            PrefixedOutput::of("page").watch(&mut command, Verbosity::Progress, report_progress)?;
             self.server.set_status("Almost done. Generating the JavaScript bindings.");
             Ok(())
         })
     }
 
-    fn publish(&self, cache: &mut Cache) -> Result<()> {
-        let (page, files) = bundle(self.toolbox.root(), self.module(&self.toolbox, cache)?)?;
-        self.server.publish_page(postprocess::with_hub(&lazy_assets::announce(&page)?)?, files);
+    /// Bundles the compiled app with its other files, and starts serving the result.
+    fn publish(&self, cache: &mut Option<CachedModule>) -> Result<()> {
+        let module = self.bound_module(&self.toolbox, cache)?;
+        let (html, files) = bundle(self.toolbox.root(), module)?;
+        let html = lazy_assets::add_development_links(&html)?;
+        let html = postprocess::enable_backend(&html)?;
+        self.server.publish_app(html, files);
         Ok(())
     }
 
-    fn module<'c>(&self, toolbox: &Toolbox, cache: &'c mut Cache) -> Result<&'c BoundModule> {
-        let file = compiled(toolbox, &self.profile)?;
-        let written = last_change(&file);
+    /// Returns the app's module with its JavaScript bindings. This runs wasm-bindgen only if Cargo
+    /// has rewritten the module since the last call.
+    fn bound_module<'c>(
+        &self,
+        toolbox: &Toolbox,
+        cache: &'c mut Option<CachedModule>,
+    ) -> Result<&'c BoundModule> {
+        let input = compiled_module_path(toolbox, &self.profile)?;
+        let input_modified = last_change(&input);
         let module = match cache.take() {
-            Some((known, module)) if known == written => module,
-            _ => bind(toolbox, &file)?,
+            Some(cached) if cached.input_modified == input_modified => cached.module,
+            _ => run_bindgen(toolbox, &input)?,
         };
-        Ok(&cache.insert((written, module)).1)
+
+        let cached = cache.insert(CachedModule { input_modified, module });
+        Ok(&cached.module)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Cache> {
+    fn lock_cache(&self) -> MutexGuard<'_, Option<CachedModule>> {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Error, Result, anyhow};
 
-use super::PORT;
+use super::DEFAULT_PORT;
 
 const LOCALHOST: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const ALTERNATIVE_PORT: u16 = 8090;
@@ -52,6 +52,7 @@ fn with_loopback_first(requested: &[IpAddr]) -> Vec<IpAddr> {
     addresses
 }
 
+/// Listens on `address`, unless another program is already using its port.
 fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     // On macOS and Windows, one program can bind a port on loopback while another binds it on all
     // addresses, so `bind` alone wouldn't notice the conflict.
@@ -70,7 +71,7 @@ fn explain_bind_error(address: SocketAddr, error: &io::Error) -> Error {
     let ip = address.ip();
     let port = address.port();
 
-    let other_port = if port == PORT { ALTERNATIVE_PORT } else { PORT };
+    let other_port = if port == DEFAULT_PORT { ALTERNATIVE_PORT } else { DEFAULT_PORT };
     let mut suggestion = format!("cargo xtask serve --port {other_port}");
     if ip != LOCALHOST {
         suggestion += &format!(" --address {ip}");

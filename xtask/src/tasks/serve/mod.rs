@@ -1,14 +1,12 @@
-//! `cargo xtask serve`: serves the page on this machine, and rebuilds and reloads it after every
-//! change.
+//! Implements `cargo xtask serve`, which serves the app and reloads it after every source change.
 //!
-//! # Design
+//! To show the app as soon as possible, we start with a draft, which is a mostly unoptimized build.
+//! The optimized app, the JavaScript engine, and the backend (the Kvorum server that provides the
+//! HTTP API) are built while the draft is in use. See `background.rs` for those builds, and
+//! `server.rs` for what happens to requests in the meantime.
 //!
-//! A draft of the page comes first. A small hub, which answers terminals, the optimized page and
-//! the JavaScript engine are built while it is in use (`background.rs`), and `server.rs` says so
-//! until they are ready.
-//!
-//! Trunk is not involved: on a machine with only Rust, compiling Trunk takes longer than compiling
-//! the page. It serves only if an option asks for it (`trunk.rs`).
+//! Compiling Trunk takes longer than compiling the app, so we use Trunk only for options that we
+//! don't implement ourselves (see `trunk.rs`).
 
 mod background;
 mod builder;
@@ -28,15 +26,15 @@ use anyhow::Result;
 use clap::Parser;
 use clap::error::ErrorKind;
 
-use self::background::Background;
+use self::background::BackgroundBuilder;
 use self::builder::Builder;
 use self::server::Server;
 use crate::app::watcher::Watcher;
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 use crate::tools::{Toolbox, prerequisites};
 
-/// Must match `Trunk.toml`.
-const PORT: u16 = 8080;
+// Both defaults must match `Trunk.toml`.
+const DEFAULT_PORT: u16 = 8080;
 pub(crate) const PROFILE: &str = "serve";
 
 pub(crate) const HELP: &str = "\
@@ -54,7 +52,7 @@ served by Trunk, which is installed automatically if needed.";
 #[derive(Debug, PartialEq, Eq, Parser)]
 #[command(name = "cargo xtask serve", no_binary_name = true, disable_help_flag = true)]
 struct Options {
-    #[arg(short, long, default_value_t = PORT)]
+    #[arg(short, long, default_value_t = DEFAULT_PORT)]
     port: u16,
     #[arg(short, long = "address", value_name = "IP")]
     addresses: Vec<IpAddr>,
@@ -64,6 +62,7 @@ struct Options {
     cargo_profile: String,
 }
 
+/// Serves the app, or hands the job to Trunk if we don't recognize the arguments.
 pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
     match Options::try_parse_from(arguments) {
         Ok(options) => serve(root, &options),
@@ -72,35 +71,41 @@ pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
     }
 }
 
+/// Builds and serves the app, and then rebuilds it after every change until the user stops us.
 fn serve(root: &Path, options: &Options) -> Result<()> {
     let listeners = listeners::bind_all(&options.addresses, options.port)?;
-    let address = listeners::local_url(listeners[0].local_addr()?);
+    let url = listeners::local_url(listeners[0].local_addr()?);
     if listeners::is_public(&options.addresses) {
         println!("Other machines can open the app, but only this one can use the HTTP API.");
     }
 
+    // Start the server first, so that a browser can show the progress of the build.
     let server = Server::start(listeners);
     server.set_status("Downloading dependencies and Rust's WebAssembly target.");
     let toolbox = prerequisites::to_serve(root)?;
+
+    // Start watching now, or we'd miss any edits that are made during the first build.
     let mut watcher = Watcher::new(root)?;
     let builder =
         Arc::new(Builder::new(toolbox.clone(), options.cargo_profile.clone(), server.clone()));
-    println!("Building the app, which will be served at {address}. Press Ctrl-C to stop.");
+    println!("Building the app, which will be served at {url}. Press Ctrl-C to stop.");
     builder.first_build().map_err(|error| {
         error.context(
             "Couldn't build the app. See the output above for details. If a download failed, \
              check your connection and run `cargo xtask serve` again to resume the build.",
         )
     })?;
-    println!("\nThe page is ready: {address}\n");
-    if options.open && open::that_detached(&address).is_err() {
+
+    println!("\nThe page is ready: {url}\n");
+    if options.open && open::that_detached(&url).is_err() {
         println!("Couldn't launch a browser. Open the address above manually.");
     }
+
     let background =
-        Background::start(toolbox.in_background(), Arc::clone(&builder), server, address);
+        BackgroundBuilder::start(toolbox.in_background(), Arc::clone(&builder), server, url);
     loop {
-        background.build();
-        watcher.wait();
+        background.request_build();
+        watcher.wait_for_change();
         match builder.rebuild() {
             Ok(()) => println!("The app is up to date."),
             Err(error) => println!("Rebuild failed. Still serving the previous version: {error:#}"),
@@ -108,28 +113,31 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     }
 }
 
-/// The environment variable that names a folder with prebuilt binaries. The end-to-end tests set
-/// it, so that no second build competes with them.
+/// The environment variable that names a folder of prebuilt binaries. The end-to-end tests set it
+/// so that they don't have to compete with a second build.
 pub(crate) const PROGRAMS: &str = "KVORUM_PROGRAMS";
 
-/// Builds the hub of the command line, which also serves a class or etcd, and returns the command
-/// that starts it.
+/// Builds the full Kvorum server, which can also host a class or etcd, and returns a command that
+/// starts it.
 pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
-    binary(toolbox, "kvorum-cli", "hub").map(Command::new)
+    build_binary(toolbox, "kvorum-cli", "hub").map(Command::new)
 }
 
-/// Builds a binary of the workspace without its package's default features, and returns the path of
-/// a copy. It has the tests' profile and features, so they share the libraries.
-fn binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf> {
-    let file = format!("{name}{EXE_SUFFIX}");
-    if let Some(folder) = env::var_os(PROGRAMS) {
-        return Ok(PathBuf::from(folder).join(file));
+/// Builds one of the workspace's binaries, unless it's prebuilt, and returns the path to run.
+fn build_binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf> {
+    let file_name = format!("{name}{EXE_SUFFIX}");
+    if let Some(prebuilt_folder) = env::var_os(PROGRAMS) {
+        return Ok(PathBuf::from(prebuilt_folder).join(file_name));
     }
+
+    // Use the same profile and library features as the tests, so that the two share their builds.
     let mut build = toolbox.cargo(&["build", "--locked", "--package", "workspace-hack"])?;
     build.args(["--package", package, "--bin", name, "--no-default-features"]);
     PrefixedOutput::of("hub").run(&mut build, Verbosity::Progress)?;
+
+    // Run a copy, because on Windows, Cargo can't replace a binary that's running.
     let target = toolbox.target()?;
-    running_copy::create(&target.join("debug").join(file), &target.join("running"))
+    running_copy::create(&target.join("debug").join(file_name), &target.join("running"))
 }
 
 #[cfg(test)]
@@ -145,7 +153,7 @@ mod tests {
     fn the_options_are_read_as_trunk_reads_them_and_are_explained() {
         let read = |line: &str| Options::try_parse_from(line.split_whitespace());
         let usual = || Options {
-            port: PORT,
+            port: DEFAULT_PORT,
             addresses: Vec::new(),
             open: false,
             cargo_profile: PROFILE.to_owned(),
@@ -165,7 +173,7 @@ mod tests {
     #[test]
     fn trunk_has_the_same_port_and_shares_the_build() {
         let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
-        assert!(text.contains(&format!("\nport = {PORT}\n")), "{text}");
+        assert!(text.contains(&format!("\nport = {DEFAULT_PORT}\n")), "{text}");
         assert!(text.contains(&format!("\ncargo_profile = \"{PROFILE}\"\n")), "{text}");
     }
 

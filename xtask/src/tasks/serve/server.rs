@@ -1,8 +1,9 @@
-//! The development server: sends the page from memory, and passes all other requests on to the hub.
+//! The development server, which serves the app from memory and forwards all other requests to the
+//! backend.
 //!
-//! It uses the standard library alone, because everything that xtask depends on is compiled before
-//! the first page. Each connection carries one request, so the request line decides where the whole
-//! connection goes.
+//! It implements HTTP with only the standard library, because newcomers have to compile all of
+//! xtask's dependencies before they see the app. Each connection carries a single request, so its
+//! request line decides where the whole connection goes.
 
 mod access;
 #[cfg(test)]
@@ -19,29 +20,38 @@ use crate::app::bundle::{BoundModule, Files};
 use crate::app::files::{fingerprint, media_type};
 use crate::app::{lazy_assets, postprocess};
 
-/// The route that names the current build. The page asks for it, and reloads when the answer
-/// changes.
+/// Returns the current build's ID. Open tabs poll this route and reload when the ID changes.
 const BUILD_ROUTE: &str = "/.build";
+const RELOAD_POLL_INTERVAL_MS: u32 = 500;
 
-/// Tells the page that no hub answers yet, so that it keeps its own run when the hub arrives
-/// (`src/browser/dev_server.rs`).
-const HUB_IS_BUILDING: &str = "<meta name=\"kvorum-hub-building\">\n";
+/// Tells the app that the backend isn't ready, so that the app keeps its own run when it does
+/// connect (see `src/browser/dev_server.rs`).
+const BACKEND_BUILDING_TAG: &str = "<meta name=\"kvorum-hub-building\">\n";
 
-/// The route by which such a page reports that the hub has taken its run.
+/// A tab that had to wait for the backend calls this route once the backend has accepted its run.
 const JOINED_ROUTE: &str = "/.joined";
 
-/// How long terminals wait for that report. The page may have been closed.
+/// How long HTTP clients wait for that call, which never comes if the tab has been closed.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 const WAITING_PAGE: &str = include_str!("waiting.html");
 
-/// The route from which the waiting page learns what is being built.
+/// Returns the progress of the first build, for the waiting page to show.
 const STATUS_ROUTE: &str = "/.status";
 
-const HUB_NOT_YET: &str = "\
+const OK: &str = "200 OK";
+const FORBIDDEN: &str = "403 Forbidden";
+const NOT_FOUND: &str = "404 Not Found";
+const UNAVAILABLE: &str = "503 Service Unavailable";
+
+const HTML: &str = "text/html; charset=utf-8";
+const TEXT: &str = "text/plain; charset=utf-8";
+
+const ENGINE_NOT_READY: &str = "The JavaScript engine is still being built.\n";
+const BACKEND_NOT_READY: &str = "\
     Kvorum is still building the server that handles this request. Try again when `cargo xtask \
     serve` prints `hub: ready`.\n";
-const HUB_FAILED: &str = "\
+const BACKEND_FAILED: &str = "\
     The server that handles this request has exited or failed to build. See the output of `cargo \
     xtask serve` for details.\n";
 const API_IS_LOCAL: &str = "\
@@ -49,39 +59,44 @@ const API_IS_LOCAL: &str = "\
     serve`. To offer it to other machines, use `kvorum --listen`.\n";
 const OTHER_SITE: &str = "Other websites aren't allowed to use this server.\n";
 
-/// Far above the hub's own limit, so that the hub's error message reaches the client.
+/// This is far above the backend's own limit, so that the backend's error reaches the client.
 const MAX_HEAD_BYTES: u64 = 4 << 20;
 
-/// The state of the hub behind the server.
+/// The state of the Kvorum server that we forward requests to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Hub {
+pub(super) enum BackendState {
     #[default]
     Building,
-    At(SocketAddr),
+    Listening(SocketAddr),
     Failed,
 }
 
+/// The state that the builders and the connections share.
 #[derive(Default)]
 struct Site {
-    /// `index.html`; `None` before the first build.
-    page: Option<String>,
-    /// The step that the first build has reached.
+    /// The app's `index.html`, or `None` until the first build has finished.
+    html: Option<String>,
+    /// The progress message that the waiting page shows.
     status: String,
-    /// The fingerprint of the page and its files.
-    build: String,
+    /// A fingerprint of `html` and `files`, as they were when they were published.
+    build_id: String,
     files: Arc<Files>,
-    /// The engine and the editor.
-    code: Arc<Files>,
-    hub: Hub,
-    /// Whether a page has waited for the hub, and has not yet given it its run.
-    is_page_joining: bool,
+    lazy_assets: Arc<Files>,
+    backend: BackendState,
+    /// Whether a tab had to wait for the backend and hasn't handed over its run yet.
+    is_tab_joining: bool,
 }
 
-/// A handle of the server, which runs until the process ends.
+/// A handle to the development server, which runs until the process exits.
 #[derive(Clone, Default)]
-pub(super) struct Server(Arc<(Mutex<Site>, Condvar)>);
+pub(super) struct Server {
+    site: Arc<Mutex<Site>>,
+    /// Wakes waiting requests when the backend's state changes or a tab finishes joining it.
+    backend_changed: Arc<Condvar>,
+}
 
 impl Server {
+    /// Starts accepting connections, with a thread for each listener.
     pub(super) fn start(listeners: Vec<TcpListener>) -> Self {
         let server = Self::default();
         for listener in listeners {
@@ -94,49 +109,61 @@ impl Server {
     fn accept_connections(&self, listener: &TcpListener) {
         for client in listener.incoming().flatten() {
             let server = self.clone();
-            // A client may disconnect at any time; that ends only its own thread.
-            thread::spawn(move || server.answer(&client, Peer::at(client.peer_addr()?.ip())));
+            // An I/O error, such as a client disconnecting, ends only this connection's thread.
+            thread::spawn(move || {
+                let peer = Peer::at(client.peer_addr()?.ip());
+                server.handle_connection(&client, peer)
+            });
         }
     }
 
-    /// Replaces the page. The engine may depend on the same change, so the page waits for the next
-    /// one.
-    pub(super) fn publish_page(&self, page: String, files: Files) {
-        let contents = files.values().map(Vec::as_slice).chain([page.as_bytes()]);
-        let build = fingerprint(contents.map(fingerprint).collect::<String>().as_bytes());
+    /// Starts serving a new build of the app. Open tabs reload if it differs from the previous one.
+    pub(super) fn publish_app(&self, html: String, files: Files) {
+        let contents = files.values().map(Vec::as_slice).chain([html.as_bytes()]);
+        let fingerprints: String = contents.map(fingerprint).collect();
+        let build_id = fingerprint(fingerprints.as_bytes());
+
         let mut site = self.site();
-        (site.page, site.build, site.files) = (Some(page), build, Arc::new(files));
-        site.code = Arc::default();
+        site.html = Some(html);
+        site.build_id = build_id;
+        site.files = Arc::new(files);
+
+        // The same source change may affect the engine, so make the app wait for a new one.
+        site.lazy_assets = Arc::default();
     }
 
-    /// Sends another build of the same sources under the old names. An open page does not reload,
-    /// but the workers of its next search fetch this build.
+    /// Serves another build of the same sources under the existing file names. Open tabs don't
+    /// reload, but the workers for their next search fetch the new module.
     pub(super) fn replace_module(&self, module: &BoundModule) {
         module.replace_in(Arc::make_mut(&mut self.site().files));
     }
 
-    pub(super) fn publish_code(&self, files: Files) {
-        self.site().code = Arc::new(files);
+    pub(super) fn publish_lazy_assets(&self, files: Files) {
+        self.site().lazy_assets = Arc::new(files);
     }
 
+    /// Sets the progress message that the waiting page shows.
     pub(super) fn set_status(&self, status: &str) {
         self.site().status = status.to_owned();
     }
 
-    pub(super) fn set_hub(&self, hub: Hub) {
-        self.site().hub = hub;
-        self.0.1.notify_all();
+    /// Records the backend's state, and wakes the requests that are waiting for it.
+    pub(super) fn set_backend(&self, state: BackendState) {
+        self.site().backend = state;
+        self.backend_changed.notify_all();
     }
 
     fn site(&self) -> MutexGuard<'_, Site> {
-        self.0.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.site.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn answer(&self, client: &TcpStream, peer: Peer) -> io::Result<()> {
+    /// Reads one request, and either responds to it or forwards it to the backend.
+    fn handle_connection(&self, client: &TcpStream, peer: Peer) -> io::Result<()> {
         client.set_nodelay(true)?;
         let mut reader = BufReader::new(client);
         let Some(request) = Request::read(&mut reader)? else { return Ok(()) };
-        let respond = |status, kind, body: &[u8]| request.respond(client, status, kind, body);
+        let respond =
+            |status, content_type, body: &[u8]| request.respond(client, status, content_type, body);
 
         match CrossSite::of(&request) {
             Some(CrossSite::LinkToApp) => return respond(OK, HTML, LANDING_PAGE.as_bytes()),
@@ -144,109 +171,145 @@ impl Server {
             None => {}
         }
 
-        let (path, site) = (request.path.as_str(), self.site());
-        let name = path.trim_start_matches('/');
+        // Copy each response out of the site first, so that a slow client can't hold up the lock.
         if request.is_for_app() {
-            let (status, page) = site.index(peer);
-            drop(site);
-            return respond(status, HTML, page.as_bytes());
+            let (status, html) = self.site().index_response(peer);
+            return respond(status, HTML, html.as_bytes());
         }
-
-        let (build, folders) = (site.build.clone(), [&site.files, &site.code].map(Arc::clone));
-        drop(site);
-        if path == BUILD_ROUTE {
-            return respond(OK, TEXT, build.as_bytes());
+        if request.path == BUILD_ROUTE {
+            let build_id = self.site().build_id.clone();
+            return respond(OK, TEXT, build_id.as_bytes());
         }
-        if path == STATUS_ROUTE {
+        if request.path == STATUS_ROUTE {
             let status = self.site().status.clone();
             return respond(OK, TEXT, status.as_bytes());
         }
-        if let Some(content) = folders.iter().find_map(|files| files.get(name)) {
-            return respond(OK, media_type(name), content);
+
+        let file_name = request.path.trim_start_matches('/');
+        let file_sets = self.site().file_sets();
+        if let Some(content) = file_sets.iter().find_map(|files| files.get(file_name)) {
+            return respond(OK, media_type(file_name), content);
         }
-        if name.starts_with(lazy_assets::PREFIX) {
-            let why = b"The JavaScript engine is still being built.\n";
-            return respond("404 Not Found", TEXT, why);
+        if file_name.starts_with(lazy_assets::PREFIX) {
+            return respond(NOT_FOUND, TEXT, ENGINE_NOT_READY.as_bytes());
         }
 
-        // The Kvorum server can't check this itself, because all of its connections come from us.
+        // The backend can't check this itself, because all of its connections come from us.
         if peer == Peer::Remote {
             return respond(FORBIDDEN, TEXT, API_IS_LOCAL.as_bytes());
         }
 
-        if path == JOINED_ROUTE {
-            self.site().is_page_joining = false;
-            self.0.1.notify_all();
+        if request.path == JOINED_ROUTE {
+            self.site().is_tab_joining = false;
+            self.backend_changed.notify_all();
             return respond(OK, TEXT, b"");
         }
-        let hub = if path.starts_with("/hub/") { self.await_hub() } else { self.await_page() };
-        match hub {
-            Hub::At(address) => match TcpStream::connect(address) {
-                Ok(hub) => request.pass_on(reader, client, &hub),
-                Err(_) => respond(UNAVAILABLE, TEXT, HUB_FAILED.as_bytes()),
+        self.forward_to_backend(&request, reader, client)
+    }
+
+    /// Forwards a request to the backend, or tells the client why the backend isn't available.
+    fn forward_to_backend(
+        &self,
+        request: &Request,
+        body: impl Read + Send,
+        client: &TcpStream,
+    ) -> io::Result<()> {
+        let is_from_tab = request.path.starts_with("/hub/");
+        let state = if is_from_tab { self.wait_for_backend() } else { self.wait_for_tab_to_join() };
+
+        let explanation = match state {
+            BackendState::Listening(address) => match TcpStream::connect(address) {
+                Ok(backend) => return request.forward(body, client, &backend),
+                Err(_) => BACKEND_FAILED,
             },
-            Hub::Building => respond(UNAVAILABLE, TEXT, HUB_NOT_YET.as_bytes()),
-            Hub::Failed => respond(UNAVAILABLE, TEXT, HUB_FAILED.as_bytes()),
-        }
+            BackendState::Building => BACKEND_NOT_READY,
+            BackendState::Failed => BACKEND_FAILED,
+        };
+        request.respond(client, UNAVAILABLE, TEXT, explanation.as_bytes())
     }
 
-    /// Holds the connection of a page while the hub is being built.
-    fn await_hub(&self) -> Hub {
+    /// Blocks a tab's request while the backend is being built, and returns the backend's state.
+    fn wait_for_backend(&self) -> BackendState {
+        let is_building = |site: &mut Site| site.backend == BackendState::Building;
+
         let mut site = self.site();
-        site.is_page_joining |= site.hub == Hub::Building;
-        let site = self.0.1.wait_while(site, |site| site.hub == Hub::Building);
-        site.unwrap_or_else(PoisonError::into_inner).hub
+        if site.backend == BackendState::Building {
+            site.is_tab_joining = true;
+        }
+
+        let result = self.backend_changed.wait_while(site, is_building);
+        result.unwrap_or_else(PoisonError::into_inner).backend
     }
 
-    /// Holds the request of a terminal while a page joins a new hub. The page's run replaces that
-    /// of the hub, so a write that the hub confirmed before would be lost.
-    fn await_page(&self) -> Hub {
-        let is_joining = |site: &mut Site| site.is_page_joining && matches!(site.hub, Hub::At(_));
-        let waited = self.0.1.wait_timeout_while(self.site(), JOIN_TIMEOUT, is_joining);
-        let (mut site, wait) = waited.unwrap_or_else(PoisonError::into_inner);
-        site.is_page_joining &= !wait.timed_out();
-        site.hub
+    /// Blocks an HTTP client's request while a tab is joining a new backend, and returns the
+    /// backend's state. The tab's run replaces the backend's, so an earlier write would be lost.
+    fn wait_for_tab_to_join(&self) -> BackendState {
+        let is_joining = |site: &mut Site| {
+            site.is_tab_joining && matches!(site.backend, BackendState::Listening(_))
+        };
+        let result = self.backend_changed.wait_timeout_while(self.site(), JOIN_TIMEOUT, is_joining);
+        let (mut site, wait) = result.unwrap_or_else(PoisonError::into_inner);
+
+        // The tab may have been closed, so don't make later requests wait for it too.
+        if wait.timed_out() {
+            site.is_tab_joining = false;
+        }
+        site.backend
     }
 }
 
 impl Site {
-    /// The status and the text of `index.html`, with the script that reloads it.
-    fn index(&self, peer: Peer) -> (&'static str, String) {
-        let (status, page) =
-            self.page.as_deref().map_or((UNAVAILABLE, WAITING_PAGE), |page| (OK, page));
-        let page = match (peer, self.hub) {
-            (Peer::Remote, _) => postprocess::without_hub(page),
-            (Peer::Local, Hub::At(_)) => page.to_owned(),
-            (Peer::Local, _) => page.replacen("</head>", &format!("{HUB_IS_BUILDING}</head>"), 1),
+    /// Returns the HTTP status and the HTML for `index.html`. That's the waiting page until the
+    /// first build has finished, and the app after that.
+    fn index_response(&self, peer: Peer) -> (&'static str, String) {
+        let (status, html) = match &self.html {
+            Some(html) => (OK, html.as_str()),
+            None => (UNAVAILABLE, WAITING_PAGE),
         };
 
-        let reload = format!(
+        let html = match (peer, self.backend) {
+            // Other machines aren't allowed to use the backend.
+            (Peer::Remote, _) => postprocess::disable_backend(html),
+            (Peer::Local, BackendState::Listening(_)) => html.to_owned(),
+            (Peer::Local, _) => append_to_head(html, BACKEND_BUILDING_TAG),
+        };
+        (status, append_to_head(&html, &self.reload_script()))
+    }
+
+    /// Returns a `<script>` element that reloads the tab once a different build is published.
+    fn reload_script(&self) -> String {
+        let build_id = &self.build_id;
+        format!(
             "<script>setInterval(() => fetch({BUILD_ROUTE:?}).then(it => it.ok ? it.text() : \
-             '').then(build => build && build !== {:?} && location.reload(), () => {{}}), \
-             500)</script>\n",
-            self.build
-        );
-        (status, page.replacen("</head>", &format!("{reload}</head>"), 1))
+             '').then(build => build && build !== {build_id:?} && location.reload(), () => {{}}), \
+             {RELOAD_POLL_INTERVAL_MS})</script>\n"
+        )
+    }
+
+    /// Returns handles to all the files that we serve, which stay valid after the site is unlocked.
+    fn file_sets(&self) -> [Arc<Files>; 2] {
+        [Arc::clone(&self.files), Arc::clone(&self.lazy_assets)]
     }
 }
 
-const OK: &str = "200 OK";
-const FORBIDDEN: &str = "403 Forbidden";
-const UNAVAILABLE: &str = "503 Service Unavailable";
-const HTML: &str = "text/html; charset=utf-8";
-const TEXT: &str = "text/plain; charset=utf-8";
+fn append_to_head(html: &str, element: &str) -> String {
+    html.replacen("</head>", &format!("{element}</head>"), 1)
+}
 
 /// The head of an HTTP request.
 struct Request {
     /// The request line and the headers, each with its line break.
     lines: Vec<Vec<u8>>,
+    /// The path, without the query string.
     path: String,
 }
 
 impl Request {
-    /// `None` if the connection ends before the head does.
+    /// Reads up to the start of the body. Returns `None` if the head is incomplete, is too long, or
+    /// has no path.
     fn read(reader: &mut impl BufRead) -> io::Result<Option<Self>> {
-        let (mut head, mut lines) = (reader.take(MAX_HEAD_BYTES), Vec::new());
+        let mut head = reader.take(MAX_HEAD_BYTES);
+        let mut lines = Vec::new();
         loop {
             let mut line = Vec::new();
             head.read_until(b'\n', &mut line)?;
@@ -256,9 +319,13 @@ impl Request {
                 _ => lines.push(line),
             }
         }
+
+        // A request line looks like `GET /set?key=a HTTP/1.1`.
         let target = lines.first().and_then(|line| line.split(|byte| *byte == b' ').nth(1));
         let path = target.and_then(|target| target.split(|byte| *byte == b'?').next());
-        Ok(path.map(String::from_utf8_lossy).map(String::from).map(|path| Self { lines, path }))
+        let Some(path) = path else { return Ok(None) };
+        let path = String::from_utf8_lossy(path).into_owned();
+        Ok(Some(Self { lines, path }))
     }
 
     fn is_for_app(&self) -> bool {
@@ -273,15 +340,16 @@ impl Request {
             .map(|(_, value)| value.trim())
     }
 
+    /// Sends a complete response to this request, and ends the connection.
     fn respond(
         &self,
         mut client: &TcpStream,
         status: &str,
-        kind: &str,
+        content_type: &str,
         body: &[u8],
     ) -> io::Result<()> {
         let head = format!(
-            "HTTP/1.1 {status}\r\ncontent-type: {kind}\r\ncontent-length: {}\r\n\
+            "HTTP/1.1 {status}\r\ncontent-type: {content_type}\r\ncontent-length: {}\r\n\
              {SECURITY_HEADERS}cache-control: no-store\r\nconnection: close\r\n\r\n",
             body.len()
         );
@@ -289,36 +357,52 @@ impl Request {
         if !self.lines[0].starts_with(b"HEAD ") {
             client.write_all(body)?;
         }
-        // Closing with an unread body would reset the connection, and the client could lose the
-        // response.
+
+        // Drain the request's body. Closing a socket with unread data resets the connection, so the
+        // client could lose the response.
         client.shutdown(Shutdown::Write)?;
-        io::copy(&mut client, &mut io::sink()).map(drop)
+        io::copy(&mut client, &mut io::sink())?;
+        Ok(())
     }
 
-    /// Connects the client with the hub until the hub ends the connection: after one response, or
-    /// with a WebSocket.
-    fn pass_on(
+    /// Sends this request to the backend, and relays data in both directions until the backend
+    /// closes the connection.
+    fn forward(
         &self,
-        mut rest: impl Read + Send,
+        mut body: impl Read + Send,
         mut client: &TcpStream,
-        mut hub: &TcpStream,
+        mut backend: &TcpStream,
     ) -> io::Result<()> {
-        let is_header = |line: &[u8], name: &[u8]| line.to_ascii_lowercase().starts_with(name);
-        let mut lines: Vec<&[u8]> = self.lines.iter().map(Vec::as_slice).collect();
-        if !lines.iter().any(|line| is_header(line, b"upgrade: websocket")) {
-            lines.retain(|line| !is_header(line, b"connection:"));
-            lines.push(b"connection: close\r\n");
-        }
-        lines.push(b"\r\n");
-        hub.set_nodelay(true)?;
+        let head = self.head_for_backend();
+        backend.set_nodelay(true)?;
+
         thread::scope(|scope| {
             scope.spawn(move || {
-                // The hub may answer and close before it has read everything.
-                let _ = io::copy(&mut lines.concat().as_slice().chain(&mut rest), &mut hub);
-                hub.shutdown(Shutdown::Write)
+                // Ignore errors, because the backend may respond and close without reading it all.
+                let _ = io::copy(&mut head.as_slice().chain(&mut body), &mut backend);
+                backend.shutdown(Shutdown::Write)
             });
-            let answered = io::copy(&mut hub, &mut client);
-            client.shutdown(Shutdown::Both).and(answered.map(drop))
+
+            // Shut down even after an error, or the other thread could keep waiting for the client.
+            let relay_result = io::copy(&mut backend, &mut client);
+            client.shutdown(Shutdown::Both)?;
+            relay_result.map(drop)
         })
+    }
+
+    /// Returns the head to forward. Unless this request opens a WebSocket, it asks the backend to
+    /// close the connection, because a second request on it would bypass our routing.
+    fn head_for_backend(&self) -> Vec<u8> {
+        let has_prefix = |line: &[u8], prefix: &[u8]| line.to_ascii_lowercase().starts_with(prefix);
+        let mut lines: Vec<&[u8]> = self.lines.iter().map(Vec::as_slice).collect();
+
+        let is_websocket = lines.iter().any(|line| has_prefix(line, b"upgrade: websocket"));
+        if !is_websocket {
+            lines.retain(|line| !has_prefix(line, b"connection:"));
+            lines.push(b"connection: close\r\n");
+        }
+
+        lines.push(b"\r\n");
+        lines.concat()
     }
 }

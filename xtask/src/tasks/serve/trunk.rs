@@ -1,46 +1,36 @@
-//! `cargo xtask serve` with options that only Trunk knows: Trunk serves the page, and passes the
-//! requests of terminals on to the hub (`Trunk.toml`).
+//! Hands `cargo xtask serve` over to Trunk when it's given options that only Trunk knows. Trunk
+//! then serves the app, and proxies the HTTP API to a Kvorum server as configured in `Trunk.toml`.
 
 use std::net::IpAddr;
 use std::path::Path;
+use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use super::{PORT, hub, listeners};
+use super::{DEFAULT_PORT, hub, listeners};
 use crate::app::build::{RELEASE_PROFILE, set_release_flags};
 use crate::app::postprocess;
-use crate::tools::{exec, prerequisites, run as run_command};
+use crate::tools::{Toolbox, exec, prerequisites, run as run_command};
 
 /// Must match `Trunk.toml`.
-const HUB_PORT: u16 = 8081;
+const BACKEND_PORT: u16 = 8081;
 
+/// Runs `trunk serve` with the user's arguments, along with a Kvorum server for the HTTP API.
 pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
+    // Check that both ports are free before we spend any time on building.
     let addresses = addresses(arguments)?;
     drop(listeners::bind_all(&addresses, port(arguments)?)?);
-    listeners::bind_all(&[], HUB_PORT).ok().with_context(|| {
-        format!("The Kvorum server needs port {HUB_PORT}. Stop the program that's using it.")
+    listeners::bind_all(&[], BACKEND_PORT).ok().with_context(|| {
+        format!("The Kvorum server needs port {BACKEND_PORT}. Stop the program that's using it.")
     })?;
+
     println!("Passing `{}` to Trunk, which will serve the app.", arguments.join(" "));
     println!("If you mistyped an option, press Ctrl-C and see `cargo xtask serve --help`.");
-    let has = |word: &str| arguments.iter().any(|argument| argument == word);
-    let toolbox = prerequisites::to_run_trunk(root, has("--release"))?;
-    // Trunk runs offline, so that it uses our tools and downloads none.
+    let toolbox = prerequisites::to_run_trunk(root, has_argument(arguments, "--release"))?;
+
+    // Trunk will run offline, so download the dependencies for it.
     run_command(&mut toolbox.cargo(&["fetch", "--quiet"])?)?;
-    let mut trunk = toolbox.command("trunk")?;
-    trunk.args(["serve", "--offline", "--skip-version-check"]).args(arguments);
-    // The development page must not replace the release page in dist/.
-    if !arguments.iter().any(|argument| argument.starts_with("--dist") || argument == "-d") {
-        trunk.args(["--dist", "target/trunk"]);
-    }
-    if has("--release") || has(RELEASE_PROFILE) {
-        set_release_flags(&mut trunk);
-    }
-    // Trunk's own backtrace does not help when cargo fails.
-    trunk.env("RUST_BACKTRACE", "0");
-    if std::env::var_os("NO_COLOR").is_some() {
-        // Trunk accepts only `true` and `false`, and stops at the usual `1`.
-        trunk.env("NO_COLOR", "true");
-    }
+    let mut trunk = trunk_command(&toolbox, arguments)?;
 
     // Behind Trunk's proxy, every client would look local to the Kvorum server.
     if listeners::is_public(&addresses) {
@@ -48,22 +38,50 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
         return exec(&mut trunk);
     }
 
-    let mut hub = hub(&toolbox)?;
-    hub.args(["--with-parent", "--listen", &format!("127.0.0.1:{HUB_PORT}")]);
-    hub.spawn().context("Couldn't start the Kvorum server.")?;
-    exec(trunk.env(postprocess::HUB, "here"))
+    let mut backend = hub(&toolbox)?;
+    backend.args(["--with-parent", "--listen", &format!("127.0.0.1:{BACKEND_PORT}")]);
+    backend.spawn().context("Couldn't start the Kvorum server.")?;
+    exec(trunk.env(postprocess::HAS_BACKEND_ENV_VAR, "here"))
 }
 
-/// The port that the page will have, by the arguments for Trunk.
+/// Returns a `trunk serve` command that combines the user's arguments with our own settings.
+fn trunk_command(toolbox: &Toolbox, arguments: &[String]) -> Result<Command> {
+    // Offline, Trunk uses our tools instead of downloading its own.
+    let mut trunk = toolbox.command("trunk")?;
+    trunk.args(["serve", "--offline", "--skip-version-check"]).args(arguments);
+
+    // A development build must not replace the release in `dist/`.
+    if !arguments.iter().any(|argument| argument.starts_with("--dist") || argument == "-d") {
+        trunk.args(["--dist", "target/trunk"]);
+    }
+    if has_argument(arguments, "--release") || has_argument(arguments, RELEASE_PROFILE) {
+        set_release_flags(&mut trunk);
+    }
+
+    // Trunk's own backtrace doesn't help when Cargo fails.
+    trunk.env("RUST_BACKTRACE", "0");
+    if std::env::var_os("NO_COLOR").is_some() {
+        // Trunk accepts only `true` or `false`, and exits if it sees the usual `1`.
+        trunk.env("NO_COLOR", "true");
+    }
+    Ok(trunk)
+}
+
+fn has_argument(arguments: &[String], wanted: &str) -> bool {
+    arguments.iter().any(|argument| argument == wanted)
+}
+
+/// Returns the port that Trunk will serve the app on.
 fn port(arguments: &[String]) -> Result<u16> {
     match option_values(arguments, "--port", "-p").first() {
         Some(value) => {
             value.parse().with_context(|| format!("`{value}` isn't a valid port number."))
         }
-        None => Ok(PORT),
+        None => Ok(DEFAULT_PORT),
     }
 }
 
+/// Returns the addresses that the arguments tell Trunk to listen on.
 fn addresses(arguments: &[String]) -> Result<Vec<IpAddr>> {
     option_values(arguments, "--address", "-a")
         .into_iter()
@@ -97,7 +115,7 @@ mod tests {
     fn the_port_is_the_one_that_trunk_takes() {
         let port =
             |words: &[&str]| port(&words.iter().map(ToString::to_string).collect::<Vec<_>>());
-        assert_eq!(port(&["--open"]).unwrap(), PORT);
+        assert_eq!(port(&["--open"]).unwrap(), DEFAULT_PORT);
         assert_eq!(port(&["--open", "--port", "9000"]).unwrap(), 9000);
         assert_eq!(port(&["--port=9001"]).unwrap(), 9001);
         assert!(port(&["-p", "many"]).is_err());
@@ -116,7 +134,7 @@ mod tests {
     fn trunk_knows_the_port_of_the_hub() {
         let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
         for line in text.lines().filter(|line| line.starts_with("backend")) {
-            assert!(line.contains(&format!("://127.0.0.1:{HUB_PORT}/")), "{line}");
+            assert!(line.contains(&format!("://127.0.0.1:{BACKEND_PORT}/")), "{line}");
         }
     }
 }
