@@ -1,9 +1,9 @@
-//! Builds the page: `cargo xtask build` into dist/, `cargo xtask serve` into memory, and
-//! `cargo install` into the binary.
+//! Builds the app. `cargo xtask build` writes it to `dist/`, `cargo xtask serve` keeps it in
+//! memory, and `cargo install` embeds it in the binary.
 //!
-//! All three take the same steps, and need nothing but Rust: cargo compiles the page,
-//! wasm-bindgen's library generates the JavaScript bindings, and `bundle.rs` adds the files that
-//! `index.html` names. `xtask/release` then turns the result into a release.
+//! All three take the same steps, which need only Rust. Cargo compiles a WebAssembly module,
+//! wasm-bindgen generates its JavaScript bindings, and `bundle.rs` adds the files that `index.html`
+//! refers to. For a release, `xtask/release` then post-processes the result.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,13 +18,13 @@ use crate::output::prefix::{PrefixedOutput, Verbosity};
 use crate::tools::workspace_tools::OwnTool;
 use crate::tools::{Toolbox, WASM_TARGET, draft, prerequisites, run as run_command};
 
-/// The cargo profile of a release page.
+/// The Cargo profile for a release of the app.
 pub(crate) const RELEASE_PROFILE: &str = "web";
 
-/// The arguments with which cargo chooses the Yew app.
-const PAGE: [&str; 6] = ["--package", "kvorum", "--bin", "page", "--features", "page"];
+/// The Cargo arguments that select the Yew app.
+const SELECT_APP: [&str; 6] = ["--package", "kvorum", "--bin", "page", "--features", "page"];
 
-/// The inputs of a release page, besides the sources of its module.
+/// The paths that a release depends on, besides the module's sources, which Cargo lists for us.
 const RELEASE_INPUTS: [&str; 15] = [
     "Cargo.lock",
     "Cargo.toml",
@@ -43,37 +43,43 @@ const RELEASE_INPUTS: [&str; 15] = [
     "xtask/wasm",
 ];
 
-/// The flags that make a module splittable: keep full symbol names and relocations.
+/// These flags keep full symbol names and relocations, which are needed to split the module.
 const RELEASE_FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-relocs";
 
+/// Runs `cargo xtask build`.
 pub(crate) fn run(root: &Path) -> Result<()> {
     release_page(&prerequisites::to_build(root)?)?;
     println!("built the app in dist/, ready to deploy to any static host");
     Ok(())
 }
 
-/// Builds the release page into dist/.
+/// Builds a release of the app in `dist/`.
 pub fn release_page(toolbox: &Toolbox) -> Result<()> {
-    PrefixedOutput::of("page").run(&mut compile(toolbox, RELEASE_PROFILE)?, Verbosity::Progress)?;
-    release(toolbox, &toolbox.root().join("dist"), &[])
+    let mut compile = compile_command(toolbox, RELEASE_PROFILE)?;
+    PrefixedOutput::of("page").run(&mut compile, Verbosity::Progress)?;
+    assemble_release(toolbox, &toolbox.root().join("dist"), &[])
 }
 
-/// Builds the release page with Rust alone, and packs it into a zip file. `build.rs` of the package
-/// kvorum calls this.
-pub(crate) fn packed_page(root: &Path, into: &Path) -> Result<()> {
+/// Builds a release of the app using only Rust, and zips it. The root package's `build.rs` runs
+/// this to embed the app in the binary.
+pub(crate) fn packed_page(root: &Path, zip_path: &Path) -> Result<()> {
     let toolbox = Toolbox::of(root, [].iter())?;
-    run_command(&mut compile(&toolbox, RELEASE_PROFILE)?)?;
+    run_command(&mut compile_command(&toolbox, RELEASE_PROFILE)?)?;
+
     let folder = toolbox.target()?.join("packed");
-    release(&toolbox, &folder, &["--no-minify"])?;
-    run_command(OwnTool::Release.command(&toolbox)?.arg("zip").args([&folder, into]))
+    assemble_release(&toolbox, &folder, &["--no-minify"])?;
+    run_command(OwnTool::Release.command(&toolbox)?.arg("zip").args([&folder, zip_path]))
 }
 
-/// Makes a release of the compiled page, with these options of `xtask-release page`.
-fn release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Result<()> {
-    let mut finish = OwnTool::Release.command(toolbox)?;
-    let module = bind(toolbox, &compiled(toolbox, RELEASE_PROFILE)?)?;
-    let (page, mut files) = bundle(toolbox.root(), &module)?;
-    files.insert("index.html".to_owned(), page.into());
+/// Replaces the contents of `folder` with a release of the app, which must already be compiled.
+/// `options` are passed to `xtask-release page`, which post-processes the bundled files.
+fn assemble_release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Result<()> {
+    let mut release_tool = OwnTool::Release.command(toolbox)?;
+
+    let module = run_bindgen(toolbox, &compiled_module_path(toolbox, RELEASE_PROFILE)?)?;
+    let (html, mut files) = bundle(toolbox.root(), &module)?;
+    files.insert("index.html".to_owned(), html.into());
+
     if folder.exists() {
         fs::remove_dir_all(folder)
             .with_context(|| format!("Couldn't clear {}.", folder.display()))?;
@@ -83,18 +89,24 @@ fn release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Result<()> {
         fs::write(folder.join(&name), content)
             .with_context(|| format!("Couldn't write {name}."))?;
     }
-    run_command(finish.arg("page").arg(folder).args(options))
+
+    run_command(release_tool.arg("page").arg(folder).args(options))
 }
 
-/// The command that compiles the page's module with a cargo profile.
-pub(crate) fn compile(toolbox: &Toolbox, profile: &str) -> Result<Command> {
+/// Returns the command that compiles the app's module with the given Cargo profile.
+pub(crate) fn compile_command(toolbox: &Toolbox, profile: &str) -> Result<Command> {
     cargo_for_page(toolbox, "build", profile)
 }
 
-/// `cargo build` or `cargo test` for the page, which share their libraries.
-pub(crate) fn cargo_for_page(toolbox: &Toolbox, verb: &str, profile: &str) -> Result<Command> {
-    let mut command = toolbox.cargo(&[verb, "--locked"])?;
-    command.args(PAGE).args(["--profile", profile, "--target", WASM_TARGET]);
+/// Returns a `cargo build` or `cargo test` command for the app. Both get the same settings so that
+/// they can share compiled libraries.
+pub(crate) fn cargo_for_page(
+    toolbox: &Toolbox,
+    subcommand: &str,
+    profile: &str,
+) -> Result<Command> {
+    let mut command = toolbox.cargo(&[subcommand, "--locked"])?;
+    command.args(SELECT_APP).args(["--profile", profile, "--target", WASM_TARGET]);
     command.args(draft::argument(toolbox)?);
     if profile == RELEASE_PROFILE {
         set_release_flags(&mut command);
@@ -102,41 +114,49 @@ pub(crate) fn cargo_for_page(toolbox: &Toolbox, verb: &str, profile: &str) -> Re
     Ok(command)
 }
 
-/// The file that [`compile`] writes.
-pub(crate) fn compiled(toolbox: &Toolbox, profile: &str) -> Result<PathBuf> {
+/// Returns the path of the module that [`compile_command`] writes.
+pub(crate) fn compiled_module_path(toolbox: &Toolbox, profile: &str) -> Result<PathBuf> {
     let folder = if profile == "dev" { "debug" } else { profile };
     Ok(toolbox.target()?.join(WASM_TARGET).join(folder).join("page.wasm"))
 }
 
-/// Runs wasm-bindgen on the compiled page.
-pub(crate) fn bind(toolbox: &Toolbox, compiled: &Path) -> Result<BoundModule> {
-    let folder = tempfile::tempdir()?;
-    let bound = folder.path();
-    run_command(OwnTool::Wasm.command(toolbox)?.arg("bind").args([compiled, bound]))?;
-    let script = fs::read_to_string(bound.join("page.js"))?;
-    Ok(BoundModule { script, wasm: fs::read(bound.join("page_bg.wasm"))? })
+/// Runs wasm-bindgen on the app's compiled module, and reads its output into memory.
+pub(crate) fn run_bindgen(toolbox: &Toolbox, module_path: &Path) -> Result<BoundModule> {
+    let temp_dir = tempfile::tempdir()?;
+    let output_folder = temp_dir.path();
+    run_command(OwnTool::Wasm.command(toolbox)?.arg("bind").args([module_path, output_folder]))?;
+
+    let script = fs::read_to_string(output_folder.join("page.js"))?;
+    let wasm = fs::read(output_folder.join("page_bg.wasm"))?;
+    Ok(BoundModule { script, wasm })
 }
 
-/// Sets the compiler flags of a release page. A command with other flags would compile all its
-/// libraries again.
+/// Sets the compiler flags for a release. Every command that uses the release profile needs the
+/// same flags, or Cargo would recompile all the libraries.
 pub(crate) fn set_release_flags(command: &mut Command) -> &mut Command {
     command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", RELEASE_FLAGS)
 }
 
-/// Whether dist/ has no release page, or one that is older than one of its inputs.
+/// Whether the release in `dist/` is missing, or is older than one of its inputs.
 pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
     let root = toolbox.root();
-    let page = root.join("dist/index.html");
-    if !fs::read_to_string(&page).is_ok_and(|page| page.contains(postprocess::ACTIVE_CSP)) {
+    let index_path = root.join("dist/index.html");
+
+    // Only a release has an active content security policy.
+    let is_release =
+        fs::read_to_string(&index_path).is_ok_and(|html| html.contains(postprocess::ACTIVE_CSP));
+    if !is_release {
         return Ok(true);
     }
+
     // Cargo lists the module's sources in a dep-info file beside it.
-    let list = compiled(toolbox, RELEASE_PROFILE)?.with_extension("d");
-    let Ok(list) = fs::read_to_string(list) else { return Ok(true) };
-    let made_of = RELEASE_INPUTS.iter().map(|name| root.join(name));
-    let built = fs::metadata(&page)?.modified()?;
-    let mut inputs = sources_in_dep_info(&list).into_iter().chain(made_of);
-    Ok(inputs.any(|path| last_change(&path).is_none_or(|changed| changed > built)))
+    let dep_info_path = compiled_module_path(toolbox, RELEASE_PROFILE)?.with_extension("d");
+    let Ok(dep_info) = fs::read_to_string(dep_info_path) else { return Ok(true) };
+    let mut inputs = sources_in_dep_info(&dep_info);
+    inputs.extend(RELEASE_INPUTS.iter().map(|name| root.join(name)));
+
+    let built_at = fs::metadata(&index_path)?.modified()?;
+    Ok(inputs.iter().any(|path| last_change(path).is_none_or(|changed_at| changed_at > built_at)))
 }
 
 /// Parses lines such as `page.wasm: /a/main.rs /my\ files/lib.rs`.

@@ -1,21 +1,21 @@
-//! Hashes and edits of the files of a build.
+//! Helpers for hashing, inspecting, and editing the app's bundled files.
 
 use anyhow::{Result, ensure};
 use sha2::{Digest, Sha256};
 
-/// SHA-256 in hexadecimal digits.
+const FINGERPRINT_DIGITS: usize = 16;
+
+/// Returns the SHA-256 hash of `content` in hexadecimal.
 pub fn digest(content: &[u8]) -> String {
     Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// A short content hash for file names.
+/// Returns a short content hash for file names.
 pub fn fingerprint(content: &[u8]) -> String {
-    digest(content)[..16].to_owned()
+    digest(content)[..FINGERPRINT_DIGITS].to_owned()
 }
 
-/// Replaces `from` with `to`.
-///
-/// Fails unless `from` occurs exactly once.
+/// Replaces `from` with `to`, or fails if `from` doesn't occur exactly once.
 pub fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
     ensure!(
         text.matches(from).count() == 1,
@@ -24,16 +24,17 @@ pub fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
     Ok(text.replace(from, to))
 }
 
-/// Adds elements at the end of a page's head.
-pub fn add_to_head(page: &str, elements: &str) -> Result<String> {
-    replace_once(page, "</head>", &format!("{elements}</head>"))
+/// Inserts `elements` at the end of an HTML document's `<head>`.
+pub fn add_to_head(html: &str, elements: &str) -> Result<String> {
+    replace_once(html, "</head>", &format!("{elements}</head>"))
 }
 
-/// The names of the files beside a page that some of its HTML links.
+/// Returns the names of the files that `html` links to with relative URLs, such as `"./app.css"`.
 pub fn linked_files(html: &str) -> impl Iterator<Item = &str> {
     html.split("\"./").skip(1).filter_map(|rest| rest.split('"').next())
 }
 
+/// Returns the MIME type for a file name, based on its extension.
 pub(crate) fn media_type(name: &str) -> &'static str {
     match name.rsplit('.').next() {
         Some("css") => "text/css",

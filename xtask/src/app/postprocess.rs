@@ -1,8 +1,8 @@
-//! Trunk's hook: turns a bundled page into a release (`xtask/release/src/page`), or tells a
-//! development page how it is served.
+//! Implements the hook that Trunk runs after each build. It turns the bundled app into a release
+//! (see `xtask/release/src/page`), or prepares it for development.
 //!
-//! Every page has a tag that says whether a hub serves it. Probing for a hub instead would log an
-//! error in the console on every static host.
+//! A `<meta>` tag in `index.html` tells the app whether it has a Kvorum server as its backend.
+//! Probing for one instead would log an error to the console on every static host.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -14,67 +14,84 @@ use crate::app::lazy_assets;
 use crate::tools::workspace_tools::OwnTool;
 use crate::tools::{Toolbox, prerequisites, run as run_command};
 
-/// The content security policy, which only a release switches on.
+/// The attribute that activates the content security policy. Only a release has it.
 pub const ACTIVE_CSP: &str = r#"http-equiv="Content-Security-Policy""#;
-/// The element that contains the first picture of a release.
+/// The opening tag of the element in which a release stores its first picture of the cluster.
 pub const FIRST_PICTURE: &str = "<template id=\"picture\">";
 
-const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;
-const WITH_HUB: &str = r#"name="kvorum-hub" content="here""#;
+const BACKEND_DISABLED: &str = r#"name="kvorum-hub" content="none""#;
+const BACKEND_ENABLED: &str = r#"name="kvorum-hub" content="here""#;
 
-/// The environment variable that is set if a hub serves the page.
-pub(crate) const HUB: &str = "KVORUM_HUB";
+/// `cargo xtask serve` sets this variable if it has started a Kvorum server behind Trunk.
+pub(crate) const HAS_BACKEND_ENV_VAR: &str = "KVORUM_HUB";
 
+/// Runs `cargo xtask postprocess` on the files that Trunk has staged.
 pub(crate) fn run(root: &Path) -> Result<()> {
-    let has_hub = env::var_os(HUB).is_some();
-    let folder = env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from);
-    let folder = folder.context("Only Trunk can run this hook.")?;
-    let edit = |change: fn(&str) -> Result<String>| {
-        let file = folder.join("index.html");
-        let page = fs::read_to_string(&file).context("Trunk didn't produce index.html.")?;
-        fs::write(&file, change(&page)?).context("Couldn't write index.html.")
-    };
-    if has_hub {
-        edit(with_hub)?;
+    let staging_folder = env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from);
+    let staging_folder = staging_folder.context("Only Trunk can run this hook.")?;
+
+    let has_backend = env::var_os(HAS_BACKEND_ENV_VAR).is_some();
+    if has_backend {
+        edit_index_html(&staging_folder, enable_backend)?;
     }
+
     if env::var("TRUNK_PROFILE").as_deref() == Ok("release") {
-        edit(with_relative_links)?;
-        let mut command = OwnTool::Release.command(&Toolbox::of(root, [].iter())?)?;
-        command.arg("page").arg(&folder);
-        if let Err(error) = prerequisites::to_build(root) {
-            println!(
-                "note: The app won't be minified, so it will take longer to download. {error:#}"
-            );
-            command.arg("--no-minify");
-        }
-        // A page under development is never cached for offline use.
-        run_command(command.args(has_hub.then_some("--no-offline")))
+        edit_index_html(&staging_folder, with_relative_links)?;
+        run_release_tool(root, &staging_folder, has_backend)
     } else {
-        edit(lazy_assets::announce)?;
-        lazy_assets::deliver_later()
+        edit_index_html(&staging_folder, lazy_assets::add_development_links)?;
+        lazy_assets::spawn_build_for_trunk()
     }
 }
 
-/// Removes the prefix that Trunk's `--public-url` adds to links. A release links to all of its files
-/// relatively, so it works from that folder as well as from any other.
-fn with_relative_links(page: &str) -> Result<String> {
-    let link = page.split("<link ").find(|link| link.contains("id=\"kvorum-js\""));
-    let url = link.and_then(|link| link.split("href=\"").nth(1)?.split('"').next());
-    let url = url.context("index.html doesn't link to the app's script.")?;
-    let prefix = &url[..url.rfind('/').map_or(0, |slash| slash + 1)];
-    Ok(["href", "src"].iter().fold(page.to_owned(), |page, attribute| {
-        page.replace(&format!(" {attribute}=\"{prefix}"), &format!(" {attribute}=\"./"))
-    }))
+fn edit_index_html(folder: &Path, edit: fn(&str) -> Result<String>) -> Result<()> {
+    let path = folder.join("index.html");
+    let html = fs::read_to_string(&path).context("Trunk didn't produce index.html.")?;
+    fs::write(&path, edit(&html)?).context("Couldn't write index.html.")
 }
 
-/// Marks a page as served by a hub.
-pub(crate) fn with_hub(page: &str) -> Result<String> {
-    replace_once(page, NO_HUB, WITH_HUB)
+/// Turns the bundled app in `folder` into a release, which is minified if the tools are available.
+fn run_release_tool(root: &Path, folder: &Path, has_backend: bool) -> Result<()> {
+    let mut command = OwnTool::Release.command(&Toolbox::of(root, [].iter())?)?;
+    command.arg("page").arg(folder);
+
+    if let Err(error) = prerequisites::to_build(root) {
+        println!("note: The app won't be minified, so it will take longer to download. {error:#}");
+        command.arg("--no-minify");
+    }
+
+    // Having a backend means that the app is under development, so don't cache it for offline use.
+    if has_backend {
+        command.arg("--no-offline");
+    }
+    run_command(&mut command)
 }
 
-/// Reverses [`with_hub`], so that the app runs on its own instead of trying to reach a server.
-pub(crate) fn without_hub(page: &str) -> String {
-    page.replacen(WITH_HUB, NO_HUB, 1)
+/// Replaces the prefix that Trunk's `--public-url` adds to links with `./`, so that the release
+/// works from any folder.
+fn with_relative_links(html: &str) -> Result<String> {
+    // The prefix is whatever comes before the file name in the URL of the app's script.
+    let script_url = html
+        .split("<link ")
+        .find(|link| link.contains("id=\"kvorum-js\""))
+        .and_then(|link| link.split("href=\"").nth(1)?.split('"').next())
+        .context("index.html doesn't link to the app's script.")?;
+    let file_name_start = script_url.rfind('/').map_or(0, |slash| slash + 1);
+    let prefix = &script_url[..file_name_start];
+
+    Ok(html
+        .replace(&format!(" href=\"{prefix}"), " href=\"./")
+        .replace(&format!(" src=\"{prefix}"), " src=\"./"))
+}
+
+/// Edits the app's HTML so that it connects to a Kvorum server.
+pub(crate) fn enable_backend(html: &str) -> Result<String> {
+    replace_once(html, BACKEND_DISABLED, BACKEND_ENABLED)
+}
+
+/// Reverses [`enable_backend`], so that the app runs without trying to reach a server.
+pub(crate) fn disable_backend(html: &str) -> String {
+    html.replacen(BACKEND_ENABLED, BACKEND_DISABLED, 1)
 }
 
 #[cfg(test)]
@@ -84,7 +101,7 @@ mod tests {
     #[test]
     fn the_page_has_one_tag_for_the_hub() {
         let page = fs::read_to_string(crate::repository().unwrap().join("index.html")).unwrap();
-        assert!(with_hub(&page).unwrap().contains(WITH_HUB));
+        assert!(enable_backend(&page).unwrap().contains(BACKEND_ENABLED));
     }
 
     #[test]

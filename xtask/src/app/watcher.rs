@@ -1,7 +1,7 @@
-//! Notices changes of the page's sources by their modification times.
+//! Detects changes to the app's sources by polling their modification times.
 //!
-//! Reading the times of a thousand files takes a few milliseconds. Unlike the system's
-//! notifications, it also works in a container's shared folder and across WSL.
+//! Checking a thousand files takes only a few milliseconds. Unlike the operating system's
+//! notifications, polling also works in a container's shared folder and across WSL.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,49 +10,56 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result};
 
-const INTERVAL: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The time at which a file, or anything in a folder, was last changed. `None` if the path does not
-/// exist.
+/// Returns when a file, or a folder or anything in it, was last modified. Returns `None` if the
+/// path doesn't exist.
 pub(crate) fn last_change(path: &Path) -> Option<SystemTime> {
-    let own = fs::metadata(path).and_then(|metadata| metadata.modified()).ok()?;
-    let inside = fs::read_dir(path).into_iter().flatten().flatten();
-    inside.filter_map(|entry| last_change(&entry.path())).chain([own]).max()
+    let modified = fs::metadata(path).and_then(|metadata| metadata.modified()).ok()?;
+    let Ok(entries) = fs::read_dir(path) else { return Some(modified) };
+    entries.flatten().filter_map(|entry| last_change(&entry.path())).chain([modified]).max()
 }
 
 /// Watches the paths that `Trunk.toml` lists for `trunk serve`.
 pub(crate) struct Watcher {
     paths: Vec<PathBuf>,
-    seen: Vec<Option<SystemTime>>,
+    /// When each path had last been modified, as of the previous poll.
+    last_changes: Vec<Option<SystemTime>>,
 }
 
 impl Watcher {
+    /// Starts watching. Only changes made after this call are reported.
     pub(crate) fn new(root: &Path) -> Result<Self> {
-        let paths = watched(root)?.iter().map(|name| root.join(name)).collect();
-        let mut watcher = Self { paths, seen: Vec::new() };
-        watcher.has_changed();
-        Ok(watcher)
+        let paths: Vec<_> = watched_paths(root)?.iter().map(|name| root.join(name)).collect();
+        let last_changes = paths.iter().map(|path| last_change(path)).collect();
+        Ok(Self { paths, last_changes })
     }
 
-    /// Waits for a change since the last call.
-    pub(crate) fn wait(&mut self) {
-        while !self.has_changed() {
-            sleep(INTERVAL);
+    /// Blocks until something has changed since the previous call.
+    pub(crate) fn wait_for_change(&mut self) {
+        while !self.poll() {
+            sleep(POLL_INTERVAL);
         }
     }
 
-    fn has_changed(&mut self) -> bool {
-        let now: Vec<_> = self.paths.iter().map(|path| last_change(path)).collect();
-        std::mem::replace(&mut self.seen, now) != self.seen
+    /// Returns whether anything has changed since the previous poll.
+    fn poll(&mut self) -> bool {
+        let last_changes: Vec<_> = self.paths.iter().map(|path| last_change(path)).collect();
+        let has_changed = last_changes != self.last_changes;
+        self.last_changes = last_changes;
+        has_changed
     }
 }
 
-fn watched(root: &Path) -> Result<Vec<String>> {
-    let settings = fs::read_to_string(root.join("Trunk.toml")).context("Trunk.toml is missing.")?;
-    let list = settings.lines().find_map(|line| line.strip_prefix("watch = "));
+/// Reads the `watch` list from `Trunk.toml`. Its paths are relative to `root`.
+fn watched_paths(root: &Path) -> Result<Vec<String>> {
+    let trunk_toml =
+        fs::read_to_string(root.join("Trunk.toml")).context("Trunk.toml is missing.")?;
+    let array = trunk_toml.lines().find_map(|line| line.strip_prefix("watch = "));
+
     // A one-line array of strings is the same in TOML and JSON.
-    let list = list.and_then(|list| serde_json::from_str(list).ok());
-    list.context("Trunk.toml must list the watched paths on one line: watch = [\"page\", ...]")
+    let paths = array.and_then(|array| serde_json::from_str(array).ok());
+    paths.context("Trunk.toml must list the watched paths on one line: watch = [\"page\", ...]")
 }
 
 #[cfg(test)]
@@ -69,20 +76,20 @@ mod tests {
         fs::write(folder.join("Trunk.toml"), "[watch]\nwatch = [\"page\", \"gone\"]\n").unwrap();
         let file = File::create(folder.join("page/inside/file")).unwrap();
         let mut watcher = Watcher::new(folder).unwrap();
-        assert!(!watcher.has_changed());
+        assert!(!watcher.poll());
 
         let later = last_change(folder).unwrap() + Duration::from_secs(60);
         file.set_modified(later).unwrap();
         assert_eq!(last_change(folder), Some(later));
-        assert!(watcher.has_changed());
-        assert!(!watcher.has_changed());
+        assert!(watcher.poll());
+        assert!(!watcher.poll());
         assert_eq!(last_change(&folder.join("gone")), None);
     }
 
     #[test]
     fn all_packages_and_contents_of_the_page_are_watched() {
         let root = crate::repository().unwrap();
-        let watched = watched(&root).unwrap();
+        let watched = watched_paths(&root).unwrap();
         for name in ["src", "crates", "content", "assets", "styles", "index.html"] {
             assert!(watched.iter().any(|path| path == name), "{name} is not in {watched:?}");
         }

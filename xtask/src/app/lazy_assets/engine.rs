@@ -1,5 +1,5 @@
-//! Builds the JavaScript engine (`crates/js-wasm`) and the host for Go (`crates/go-wasm`) for the
-//! page.
+//! Builds the WebAssembly modules that run custom programs in the app: the JavaScript engine
+//! (`crates/js-wasm`) and the Go host (`crates/go-wasm`).
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,46 +10,50 @@ use crate::output::prefix::{PrefixedOutput, Verbosity};
 use crate::tools::workspace_tools::OwnTool;
 use crate::tools::{Toolbox, WASM_TARGET, run};
 
-const FLAGS: [&str; 3] = [
+const RUSTFLAGS: [&str; 3] = [
     // The engine never asks for random numbers, so the module needs no import for them.
     "--cfg=getrandom_backend=\"unsupported\"",
-    // A stack of 8 MB, like a native process's, and at most 512 MB in all, so that no program can
+    // Use an 8 MB stack, like a native process, and limit memory to 512 MB so that a program can't
     // crash the tab.
     "-Clink-arg=-zstack-size=8388608",
     "-Clink-arg=--max-memory=536870912",
 ];
 
-/// Chromium refuses to instantiate a larger module synchronously, as the page does.
-const MAX_BYTES: usize = 8 << 20;
+/// The app instantiates these modules synchronously, which Chromium allows only up to this size.
+const MAX_MODULE_BYTES: usize = 8 << 20;
 
-pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    let folder = tempfile::tempdir()?;
-    let (built, metered) = (compile(toolbox, "engine")?, folder.path().join("engine.wasm"));
-    run(OwnTool::Wasm.command(toolbox)?.arg("meter").args([&built, &metered]))?;
-    let module = fs::read(metered)?;
-    ensure!(
-        module.len() <= MAX_BYTES,
-        "The JavaScript engine is too large ({} bytes).",
-        module.len()
-    );
+/// Builds the JavaScript engine, and adds fuel metering so that a program can't run forever.
+pub(super) fn build_js_engine(toolbox: &Toolbox) -> Result<Vec<u8>> {
+    let temp_dir = tempfile::tempdir()?;
+    let compiled_path = compile(toolbox, "engine")?;
+    let metered_path = temp_dir.path().join("engine.wasm");
+    run(OwnTool::Wasm.command(toolbox)?.arg("meter").args([&compiled_path, &metered_path]))?;
+
+    let module = fs::read(metered_path)?;
+    let size = module.len();
+    ensure!(size <= MAX_MODULE_BYTES, "The JavaScript engine is too large ({size} bytes).");
     Ok(module)
 }
 
-/// The host needs no fuel of its own: it adds fuel to the modules that it runs.
-pub(super) fn go_host(toolbox: &Toolbox) -> Result<Vec<u8>> {
+/// Builds the Go host. It isn't metered, because it adds fuel metering to the modules that it runs.
+pub(super) fn build_go_host(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let module = fs::read(compile(toolbox, "go_host")?)
         .context("Couldn't read the compiled Go host module.")?;
-    ensure!(module.len() <= MAX_BYTES, "The Go host module is too large ({} bytes).", module.len());
+    let size = module.len();
+    ensure!(size <= MAX_MODULE_BYTES, "The Go host module is too large ({size} bytes).");
     Ok(module)
 }
 
-/// Builds both modules, and returns the file of one. Built apart, each would compile their common
-/// libraries with other features.
+/// Compiles both modules, and returns the path of the one named `library`. Compiling them
+/// separately would build their shared dependencies twice, with different features.
 fn compile(toolbox: &Toolbox, library: &str) -> Result<PathBuf> {
     let mut command = toolbox.cargo(&["build", "--locked", "--profile", "engine"])?;
     command.args(["--package", "kvorum-js-wasm", "--package", "kvorum-go-wasm"]);
-    // Cargo prefers this variable to all other flags, which are meant for the page.
-    command.args(["--target", WASM_TARGET]).env("CARGO_ENCODED_RUSTFLAGS", FLAGS.join("\x1f"));
+    command.args(["--target", WASM_TARGET]);
+
+    // This variable overrides all other sources of flags, which are meant for the app's module.
+    command.env("CARGO_ENCODED_RUSTFLAGS", RUSTFLAGS.join("\x1f"));
+
     PrefixedOutput::of("engine").run(&mut command, Verbosity::Progress)?;
     Ok(toolbox.target()?.join(WASM_TARGET).join(format!("engine/{library}.wasm")))
 }
