@@ -1,9 +1,12 @@
-//! Searches for each mistake of `content/programs/mistakes.json` from seed 0 on, shrinks the
-//! finding, and prints a table: `cargo bench -p kvorum-js --bench mistakes [WORD]`.
+//! Measures how long it takes to find and shrink a counterexample for each mistake in
+//! `content/programs/mistakes.json`.
+//!
+//! Run `cargo bench -p kvorum-js --bench mistakes`, optionally followed by part of a mistake's
+//! name.
 
 mod clock;
 #[path = "../tests/programs/raft/mistakes.rs"]
-#[expect(dead_code, reason = "the search does not use the seeds of the tests")]
+#[expect(dead_code, reason = "the benchmark doesn't use the tests' known seeds")]
 mod mistakes;
 
 use kvorum_js::JavaScript;
@@ -18,41 +21,54 @@ const MAX_TRIALS: u64 = 200;
 
 fn main() {
     install(&JavaScript);
-    let word = std::env::args().skip(1).find(|word| !word.starts_with('-')).unwrap_or_default();
+    let name_filter =
+        std::env::args().skip(1).find(|argument| !argument.starts_with('-')).unwrap_or_default();
+
     println!("| mistake | breaks | storms | events | search | shrinking | actions | line |");
     println!("|---|---|--:|--:|--:|--:|--:|---|");
-    for mistake in Mistake::all().iter().filter(|mistake| mistake.name.contains(&word)) {
-        println!("| {} | {} |", mistake.name, row(mistake).as_deref().unwrap_or("not found"));
+    for mistake in Mistake::all().iter().filter(|mistake| mistake.name.contains(&name_filter)) {
+        let cells = measure(mistake);
+        println!("| {} | {} |", mistake.name, cells.as_deref().unwrap_or("not found"));
     }
 }
 
-fn row(mistake: &Mistake) -> Option<String> {
-    let first = [Action::Program { nodes: Vec::new(), source: Source::new(&*mistake.program) }];
+/// Tries seeds in order until one exposes `mistake`, and then shrinks that run. Returns the results
+/// as table cells, or `None` if either step fails.
+fn measure(mistake: &Mistake) -> Option<String> {
+    let setup = [Action::Program { nodes: Vec::new(), source: Source::new(&*mistake.program) }];
+
     let mut events = 0;
-    let (found, search) = timed(|| {
+    let (counterexample, search_seconds) = timed(|| {
         (0..MAX_TRIALS).find_map(|seed| {
-            let (report, recording) = Search::for_programs().record_after(seed, &first);
+            let (report, recording) = Search::for_programs().record_after(seed, &setup);
             events += report.events;
             let Finding::Broken(_, violation) = report.finding? else { return None };
-            Some((seed + 1, violation.property, recording))
+            Some((seed, violation.property, recording))
         })
     });
-    let (storms, property, recording) = found?;
-    let (small, shrinking) = timed(|| shrink(&recording, property, Effort::FOR_PROGRAMS, |_| ()));
-    let small = small?;
-    let line = if mistake.is_named_by(small.wrong_step.as_ref()) {
+    let (seed, property, recording) = counterexample?;
+    let trials = seed + 1;
+
+    let (shrunk, shrink_seconds) =
+        timed(|| shrink(&recording, property, Effort::FOR_PROGRAMS, |_| ()));
+    let shrunk = shrunk?;
+
+    let blamed_line = if mistake.is_named_by(shrunk.wrong_step.as_ref()) {
         "right".to_owned()
     } else {
-        format!("{:?}", small.wrong_step.map(|step| (step.what, step.lines)))
+        format!("{:?}", shrunk.wrong_step.map(|step| (step.what, step.lines)))
     };
-    let (property, actions) = (property.name(), small.after.actions);
     Some(format!(
-        "{property} | {storms} | {events} | {search:.1} s | {shrinking:.1} s | {actions} | {line}"
+        "{} | {trials} | {events} | {search_seconds:.1} s | {shrink_seconds:.1} s | {} | \
+         {blamed_line}",
+        property.name(),
+        shrunk.after.actions
     ))
 }
 
-/// Runs `work` and measures its seconds.
+/// Runs `work`, and returns its result along with how many seconds it took.
 fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
     let stopwatch = Stopwatch::start();
-    (work(), stopwatch.seconds())
+    let result = work();
+    (result, stopwatch.elapsed_seconds())
 }

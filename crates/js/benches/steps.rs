@@ -1,5 +1,5 @@
-//! How long a step of `content/programs/raft.js` takes, by the length of its log:
-//! `cargo bench -p kvorum-js`.
+//! Measures how the time for one step of `content/programs/raft.js` depends on the length of the
+//! log. Run it with `cargo bench -p kvorum-js --bench steps`.
 
 use std::time::Instant;
 
@@ -11,20 +11,22 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, ProgramStep, Server, Workload};
 use kvorum_sim::program::{Engine, ProgramValue, Source, install};
 
-const STEPS: usize = 5_000;
+const MIN_STEPS: usize = 5_000;
 
 fn main() {
     install(&JavaScript);
     println!("entries  µs of a step");
-    for entries in [0, 100, 300, 1_000] {
-        println!("{entries:7}  {:.1}", micros(&steps(entries)));
+    for log_length in [0, 100, 300, 1_000] {
+        let steps = record_steps(log_length);
+        println!("{log_length:7}  {:.1}", mean_step_micros(&steps));
     }
 }
 
-/// The steps of a busy cluster whose logs have so many entries.
-fn steps(entries: usize) -> Vec<ProgramStep> {
+/// Runs a busy cluster until a log has `log_length` entries, and records the steps that follow.
+fn record_steps(log_length: usize) -> Vec<ProgramStep> {
     let mut run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
     run.cluster_mut().be_quiet();
+
     let source = Source::new(include_str!("../../../content/programs/raft.js"));
     let workload = Workload {
         clients: 4,
@@ -36,32 +38,36 @@ fn steps(entries: usize) -> Vec<ProgramStep> {
     for action in [Action::Program { nodes: Vec::new(), source }, Action::Clients(Some(workload))] {
         assert!(run.apply(&action).is_ok(), "{action}");
     }
-    let longest = |run: &Run| {
-        let shown = run.cluster().servers().filter_map(Server::shown);
-        shown.map(|shown| shown.log.len()).max().unwrap_or_default()
+
+    let longest_log_length = |run: &Run| {
+        let node_states = run.cluster().servers().filter_map(Server::shown);
+        node_states.map(|state| state.log.len()).max().unwrap_or_default()
     };
-    while longest(&run) < entries {
+    while longest_log_length(&run) < log_length {
         run.step();
     }
+
     let mut steps = Vec::new();
-    while steps.len() < STEPS {
+    while steps.len() < MIN_STEPS {
         run.step();
         steps.extend_from_slice(run.cluster().program_steps());
     }
     steps
 }
 
-/// The mean time of a step. Each step continues from the memory that its node's previous step left.
-fn micros(steps: &[ProgramStep]) -> f64 {
+/// Replays `steps` in the JavaScript engine, and returns the mean time per step in microseconds.
+fn mean_step_micros(steps: &[ProgramStep]) -> f64 {
     let mut memories: ByNode<ProgramValue> = ByNode::new();
-    #[expect(clippy::disallowed_methods, reason = "it measures")]
-    let begin = Instant::now();
+
+    #[expect(clippy::disallowed_methods, reason = "a benchmark has to read the real clock")]
+    let started_at = Instant::now();
     for step in steps {
+        // Continue from the memory that this node's previous step left, if there was one.
         let node: NodeId = step.node();
         let memory = memories.get(&node).or(step.memory.as_ref());
-        let stepped = JavaScript.step(&step.source, memory, &step.context, &step.event);
-        assert_eq!(stepped.failed, None);
-        memories.insert(node, stepped.memory);
+        let result = JavaScript.step(&step.source, memory, &step.context, &step.event);
+        assert_eq!(result.failed, None);
+        memories.insert(node, result.memory);
     }
-    begin.elapsed().as_secs_f64() * 1e6 / steps.len() as f64
+    started_at.elapsed().as_secs_f64() * 1e6 / steps.len() as f64
 }

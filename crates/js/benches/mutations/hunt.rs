@@ -1,4 +1,4 @@
-//! Searches a program for a bug until its time is over.
+//! Searches for a bug in one program, within a time limit.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -24,66 +24,84 @@ pub(crate) enum SearchKind {
 #[derive(Default)]
 pub(crate) struct Outcome {
     pub(crate) finding: Option<Finding>,
-    /// The wrong step of the finding's run; without a finding, the first step that Raft forbids.
+    /// The step that's blamed for the finding. Without a finding, it's the first step that Raft
+    /// forbids.
     pub(crate) wrong_step: Option<WrongStep>,
+    /// This is empty unless the finding is a safety violation.
     explanation: Explanation,
     pub(crate) seconds: f64,
     runs: u64,
 }
 
-pub(crate) fn hunt(program: &str, kind: SearchKind, budget_seconds: f64) -> Outcome {
+/// Searches `program` until it fails or the time is up, and explains any safety violation.
+pub(crate) fn find_bug(program: &str, kind: SearchKind, budget_seconds: f64) -> Outcome {
     let stopwatch = Stopwatch::start();
-    let has_time = || stopwatch.seconds() < budget_seconds;
-    let (run, runs) = match kind {
-        SearchKind::Plain => plain(Source::new(program), has_time),
-        SearchKind::Steered => steered(Source::new(program), has_time),
+    let has_time = || stopwatch.elapsed_seconds() < budget_seconds;
+    let (suspect_run, runs) = match kind {
+        SearchKind::Plain => search_plain(Source::new(program), has_time),
+        SearchKind::Steered => search_steered(Source::new(program), has_time),
     };
-    let outcome = Outcome { seconds: stopwatch.seconds(), runs, ..Outcome::default() };
-    let Some(SteeredRun { report, recording }) = run else { return outcome };
-    let (finding, wrong_step) = (report.finding, report.wrong_step);
-    let outcome = Outcome { finding, wrong_step, ..outcome };
-    let step = outcome.wrong_step.as_ref().filter(|_| outcome.breaks_safety());
-    let explanation = step.map(|step| explain(&recording, report.events, step));
-    Outcome { explanation: explanation.unwrap_or_default(), ..outcome }
+
+    let mut outcome = Outcome { seconds: stopwatch.elapsed_seconds(), runs, ..Outcome::default() };
+    let Some(SteeredRun { report, recording }) = suspect_run else { return outcome };
+    outcome.finding = report.finding;
+    outcome.wrong_step = report.wrong_step;
+
+    if outcome.breaks_safety()
+        && let Some(step) = &outcome.wrong_step
+    {
+        outcome.explanation = explain(&recording, report.events, step);
+    }
+    outcome
 }
 
 impl Outcome {
-    /// Whether a property broke that is neither about progress nor about errors of the program.
+    /// Whether the search found a safety violation, rather than a stall or a program error.
     pub(crate) fn breaks_safety(&self) -> bool {
-        let others = [Property::Liveness, Property::CatchUp, Property::Program];
-        matches!(self.finding, Some(Finding::Broken(_, it)) if !others.contains(&it.property))
+        let Some(Finding::Broken(_, violation)) = self.finding else { return false };
+        !matches!(violation.property, Property::Liveness | Property::CatchUp | Property::Program)
     }
 
-    /// The lines that the report shows, in its order.
-    pub(crate) fn lines(&self) -> Vec<RangeInclusive<u32>> {
+    /// Returns the source lines that the report shows: first the stack, and then the likely causes.
+    pub(crate) fn reported_lines(&self) -> Vec<RangeInclusive<u32>> {
         let Some(step) = &self.wrong_step else { return Vec::new() };
-        let causes = self.explanation.causes.iter().map(|it| it.line..=it.last_line);
         let stack = self.explanation.shown_stack(step).into_iter().map(|(line, _)| *line..=*line);
+        let causes = self.explanation.causes.iter().map(|cause| cause.line..=cause.last_line);
         stack.chain(causes).collect()
     }
 }
 
-/// Returns the run with a finding, or else the first with a forbidden step, and the number of runs.
-fn plain(source: Source, has_time: impl Fn() -> bool) -> (Option<SteeredRun>, u64) {
-    let first = [Action::Program { nodes: Vec::new(), source }];
-    let (mut warning, mut runs) = (None, 0);
+/// Tries seeds in order. Returns the first run with a finding, or failing that, the first with a
+/// step that Raft forbids. Also returns how many runs were tried.
+fn search_plain(source: Source, has_time: impl Fn() -> bool) -> (Option<SteeredRun>, u64) {
+    let setup = [Action::Program { nodes: Vec::new(), source }];
+    let mut first_warning = None;
+    let mut runs = 0;
+
     while has_time() {
-        let (report, recording) = Search::for_programs().record_after(runs, &first);
+        let seed = runs;
+        let (report, recording) = Search::for_programs().record_after(seed, &setup);
         runs += 1;
+
         if report.finding.is_some() {
             return (Some(SteeredRun { report, recording }), runs);
         }
-        warning =
-            warning.or(report.wrong_step.is_some().then_some(SteeredRun { report, recording }));
+        if first_warning.is_none() && report.wrong_step.is_some() {
+            first_warning = Some(SteeredRun { report, recording });
+        }
     }
-    (warning, runs)
+    (first_warning, runs)
 }
 
-fn steered(source: Source, has_time: impl Fn() -> bool) -> (Option<SteeredRun>, u64) {
-    let mut search = SteeredSearch::new(Search::for_programs(), Background::ALL, source, 0);
+/// Runs a steered search. Returns the run with a finding, or failing that, the first with a step
+/// that Raft forbids. Also returns how many runs were tried.
+fn search_steered(source: Source, has_time: impl Fn() -> bool) -> (Option<SteeredRun>, u64) {
+    let seed = 0;
+    let mut search = SteeredSearch::new(Search::for_programs(), Background::ALL, source, seed);
     search.run_while(|_| has_time());
-    let run = search.finding().or(search.warning());
-    (run.cloned(), search.progress().runs)
+
+    let suspect_run = search.finding().or(search.warning());
+    (suspect_run.cloned(), search.progress().runs)
 }
 
 impl fmt::Display for Outcome {
@@ -93,10 +111,15 @@ impl fmt::Display for Outcome {
             Some(finding) => write!(f, "found {finding}")?,
             None => write!(f, "no failure found")?,
         }
-        self.wrong_step.iter().try_for_each(|step| {
-            let lines: Vec<u32> = self.lines().iter().map(|lines| *lines.start()).collect();
-            write!(f, "; lines {lines:?}: {step}")
-        })?;
-        self.explanation.background.iter().try_for_each(|background| write!(f, "; {background}"))
+
+        if let Some(step) = &self.wrong_step {
+            let lines: Vec<u32> =
+                self.reported_lines().iter().map(|range| *range.start()).collect();
+            write!(f, "; lines {lines:?}: {step}")?;
+        }
+        if let Some(background) = &self.explanation.background {
+            write!(f, "; {background}")?;
+        }
+        Ok(())
     }
 }

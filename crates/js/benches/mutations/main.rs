@@ -17,11 +17,11 @@ use kvorum_course::EXERCISES;
 use kvorum_js::JavaScript;
 use kvorum_sim::program::install;
 
-use self::hunt::{SearchKind, hunt};
+use self::hunt::{Outcome, SearchKind, find_bug};
 use self::mutation::mutator::Mutant;
 use self::mutation::subjects::{KEPT_RAFTS, RAFTS, gap_mutants, named_mutants, sample};
 use self::mutation::survivors::{Harm, Survivor};
-use self::table::Trial;
+use self::table::{ProgramResults, Trial};
 
 /// Mutate correct programs and measure how many of the mutants Kvorum detects
 #[derive(Parser)]
@@ -65,59 +65,86 @@ enum Programs {
 }
 
 impl Arguments {
-    fn wants(&self, name: &str) -> bool {
+    /// Whether `--only` allows the program or mutant with this name.
+    fn is_selected(&self, name: &str) -> bool {
         self.only.is_empty() || self.only.iter().any(|text| name.contains(text))
     }
 
-    fn choose(&self, mutants: Vec<(String, Mutant)>) -> Vec<(String, Mutant)> {
-        let mut chosen = sample(mutants, self.sample.unwrap_or(usize::MAX), self.seed);
-        chosen.retain(|(name, _)| self.wants(name));
-        chosen
+    /// Narrows a list of named mutants, first by `--sample` and then by `--only`.
+    fn select_mutants(&self, mutants: Vec<(String, Mutant)>) -> Vec<(String, Mutant)> {
+        let mut selected = sample(mutants, self.sample.unwrap_or(usize::MAX), self.seed);
+        selected.retain(|(name, _)| self.is_selected(name));
+        selected
     }
 }
 
 fn main() -> ExitCode {
     install(&JavaScript);
     let arguments = Arguments::parse();
+
     let is_sound = match arguments.programs {
         Programs::Rafts => measure_rafts(&RAFTS, &arguments),
         Programs::Kept => measure_rafts(&KEPT_RAFTS, &arguments),
         Programs::Stages => {
-            stages::measure(EXERCISES.iter().map(|it| (it, arguments.choose(gap_mutants(it)))))
+            let exercises = EXERCISES
+                .iter()
+                .map(|exercise| (exercise, arguments.select_mutants(gap_mutants(exercise))));
+            stages::measure(exercises)
         }
     };
     if is_sound { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// Returns false if a Raft is accused, or a mutant that is listed as harmless is found.
+/// Searches each Raft implementation and its mutants for bugs, and prints the results. Returns
+/// `false` after a false alarm, which is a report about a correct program or a harmless mutant.
 fn measure_rafts(rafts: &[(&str, &str)], arguments: &Arguments) -> bool {
-    let search = |program: &str| hunt(program, arguments.search, arguments.seconds);
-    let (mut rows, mut is_sound) = (Vec::new(), true);
-    for (raft, program) in rafts {
-        if arguments.wants(raft) {
-            let outcome = search(program);
-            println!("{raft}, unchanged\n    {outcome}");
-            is_sound &= outcome.finding.is_none() && outcome.wrong_step.is_none();
+    let mut results = Vec::new();
+    let mut has_false_alarm = false;
+
+    for &(name, program) in rafts {
+        if arguments.is_selected(name) {
+            let outcome = find_bug(program, arguments.search, arguments.seconds);
+            println!("{name}, unchanged\n    {outcome}");
+            if outcome.finding.is_some() || outcome.wrong_step.is_some() {
+                has_false_alarm = true;
+            }
         }
-        let all = named_mutants(raft, program);
-        let (count, mut trials) = (all.len(), Vec::new());
-        for (name, mutant) in arguments.choose(all) {
-            let survivor = Survivor::named(&name);
-            let harm = survivor.as_ref().map(|survivor| survivor.harm);
-            let is_skipped = arguments.skip_harmless && harm == Some(Harm::Harmless);
-            let outcome =
-                if is_skipped { hunt::Outcome::default() } else { search(&mutant.program) };
-            println!("{name}\n    {outcome}");
-            survivor.iter().for_each(|it| println!("    listed as {:?}: {}", it.harm, it.reason));
-            is_sound &= outcome.finding.is_none() || harm != Some(Harm::Harmless);
-            let trial = Trial { mutant, outcome, harm };
-            if trial.outcome.breaks_safety() && !trial.is_right() {
-                println!("    the report doesn't point to the mutated line");
+
+        let mutants = named_mutants(name, program);
+        let mutant_count = mutants.len();
+        let mut trials = Vec::new();
+        for (mutant_name, mutant) in arguments.select_mutants(mutants) {
+            let trial = test_mutant(&mutant_name, mutant, arguments);
+            if trial.outcome.finding.is_some() && trial.harm == Some(Harm::Harmless) {
+                has_false_alarm = true;
             }
             trials.push(trial);
         }
-        rows.push((*raft, count, trials));
+        results.push(ProgramResults { name, mutant_count, trials });
     }
-    table::print(&rows);
-    is_sound
+
+    table::print(&results);
+    !has_false_alarm
+}
+
+/// Searches one mutant for a bug, and prints the result with what `survivors.txt` says about it.
+fn test_mutant(name: &str, mutant: Mutant, arguments: &Arguments) -> Trial {
+    let survivor = Survivor::named(name);
+    let harm = survivor.as_ref().map(|survivor| survivor.harm);
+    let outcome = if arguments.skip_harmless && harm == Some(Harm::Harmless) {
+        Outcome::default()
+    } else {
+        find_bug(&mutant.program, arguments.search, arguments.seconds)
+    };
+
+    println!("{name}\n    {outcome}");
+    if let Some(survivor) = survivor {
+        println!("    listed as {:?}: {}", survivor.harm, survivor.reason);
+    }
+
+    let trial = Trial { mutant, outcome, harm };
+    if trial.outcome.breaks_safety() && !trial.locates_mutation() {
+        println!("    the report doesn't point to the mutated line");
+    }
+    trial
 }

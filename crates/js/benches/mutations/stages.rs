@@ -1,4 +1,4 @@
-//! Grades the mutants of the stages' gaps.
+//! Checks that each exercise passes the harmless mutants of its solution and fails all the others.
 
 use kvorum_course::Exercise;
 
@@ -6,33 +6,63 @@ use crate::mutation::grading::{complaint, grade};
 use crate::mutation::mutator::Mutant;
 use crate::mutation::survivors::Survivor;
 
-/// Returns whether every mutant got the right verdict.
+/// The counts for one exercise's row in the summary table.
+#[derive(Default)]
+struct Tally {
+    passed: usize,
+    failed: usize,
+    /// The failures whose report points to a line of code.
+    failed_with_line: usize,
+    wrong_verdicts: usize,
+}
+
+/// Grades each exercise's mutants and prints a summary. Returns whether every verdict was right.
 pub(crate) fn measure(
-    stages: impl Iterator<Item = (&'static Exercise, Vec<(String, Mutant)>)>,
+    exercises: impl Iterator<Item = (&'static Exercise, Vec<(String, Mutant)>)>,
 ) -> bool {
-    let (mut rows, mut is_sound) = (String::new(), true);
-    for (stage, mutants) in stages {
-        let (mut failed, mut with_line, mut wrong) = (0, 0, 0);
-        for (name, mutant) in &mutants {
-            let failure = grade(stage, mutant);
-            let verdict = match (&failure, Survivor::named(name)) {
-                (Some(failure), _) => format!("fails: {failure}"),
-                (None, Some(survivor)) => format!("passes: {}", survivor.reason),
-                (None, None) => "passes".to_owned(),
-            };
-            println!("{name}\n    {verdict}");
-            if let Some(complaint) = complaint(name, failure.as_ref()) {
-                println!("    WRONG: {complaint}");
-                wrong += 1;
-            }
-            failed += usize::from(failure.is_some());
-            with_line += usize::from(failure.is_some_and(|it| !it.lines.is_empty()));
-        }
-        let (number, tried, passed) = (stage.number, mutants.len(), mutants.len() - failed);
-        rows += &format!("| {number} | {tried} | {failed} | {with_line} | {passed} | {wrong} |\n");
-        is_sound &= wrong == 0;
+    let mut rows = String::new();
+    let mut total_wrong_verdicts = 0;
+    for (exercise, mutants) in exercises {
+        let Tally { passed, failed, failed_with_line, wrong_verdicts } =
+            grade_mutants(exercise, &mutants);
+        rows += &format!(
+            "| {} | {} | {failed} | {failed_with_line} | {passed} | {wrong_verdicts} |\n",
+            exercise.number,
+            mutants.len()
+        );
+        total_wrong_verdicts += wrong_verdicts;
     }
+
     println!("\n| exercise | mutants | failed | line reported | passed | wrong verdicts |");
     print!("|--:|--:|--:|--:|--:|--:|\n{rows}");
-    is_sound
+    total_wrong_verdicts == 0
+}
+
+/// Runs the exercise's tests on each named mutant, and prints and counts the verdicts.
+fn grade_mutants(exercise: &'static Exercise, mutants: &[(String, Mutant)]) -> Tally {
+    let mut tally = Tally::default();
+    for (name, mutant) in mutants {
+        let failure = grade(exercise, mutant);
+        let verdict = match (&failure, Survivor::named(name)) {
+            (Some(failure), _) => format!("fails: {failure}"),
+            (None, Some(survivor)) => format!("passes: {}", survivor.reason),
+            (None, None) => "passes".to_owned(),
+        };
+        println!("{name}\n    {verdict}");
+
+        if let Some(complaint) = complaint(name, failure.as_ref()) {
+            println!("    WRONG: {complaint}");
+            tally.wrong_verdicts += 1;
+        }
+
+        if let Some(failure) = failure {
+            tally.failed += 1;
+            if !failure.lines.is_empty() {
+                tally.failed_with_line += 1;
+            }
+        } else {
+            tally.passed += 1;
+        }
+    }
+    tally
 }
