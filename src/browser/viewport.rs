@@ -10,7 +10,7 @@ pub(crate) fn matches_media(query: &str) -> bool {
 /// Whether the window is too narrow for panels beside the cluster view, so that they open as sheets
 /// that cover it.
 pub(crate) fn has_sheets() -> bool {
-    matches_media("(max-width: 899px)")
+    matches_media("(width < 900px)")
 }
 
 /// Whether hints should say "tap". The stylesheets use the same query to enlarge the controls.
