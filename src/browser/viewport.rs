@@ -13,7 +13,8 @@ pub(crate) fn has_sheets() -> bool {
     matches_media("(width < 900px)")
 }
 
-/// Whether hints should say "tap". The stylesheets use the same query to enlarge the controls.
+/// Whether the user probably has a touch screen. The stylesheets use the same query to enlarge the
+/// controls.
 pub(crate) fn is_touch_likely() -> bool {
     matches_media("(width < 900px), (pointer: coarse)")
 }

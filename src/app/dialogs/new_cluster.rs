@@ -50,7 +50,7 @@ pub(crate) fn NewClusterDialog(props: &SessionProps) -> Html {
                 <p>{ ABOUT_NEW_CLUSTER }</p>
                 <div class="field">
                     <label for="new-nodes">
-                        { format!("Nodes (1 to {})", MAX_START_NODES) }
+                        { format!("Nodes (1 to {MAX_START_NODES})") }
                     </label>
                     <div class="cluster-size">
                         { number_input("new-nodes", &nodes) }
@@ -103,10 +103,9 @@ fn number_input(id: &'static str, text: &UseStateHandle<String>) -> Html {
 /// Validates the text of the form's fields and starts a new cluster. On failure, returns a message
 /// for the user.
 fn create_cluster(session: &Session, nodes: &str, seed: &str) -> Result<(), String> {
-    let max_nodes = MAX_START_NODES;
     let node_count = match nodes.trim().parse() {
-        Ok(count) if (1..=max_nodes).contains(&count) => count,
-        _ => return Err(format!("The number of nodes must be between 1 and {max_nodes}.")),
+        Ok(count) if (1..=MAX_START_NODES).contains(&count) => count,
+        _ => return Err(format!("The number of nodes must be between 1 and {MAX_START_NODES}.")),
     };
     let Ok(seed) = seed.trim().parse() else {
         return Err(format!("The seed must be a whole number from 0 to {}.", u64::MAX));

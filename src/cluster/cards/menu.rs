@@ -43,8 +43,6 @@ const DIVIDER_HEIGHT: f64 = 9.0;
 const TOUCH_ITEM_HEIGHT: f64 = 44.0;
 const MOUSE_ITEM_HEIGHT: f64 = 32.0;
 
-const TOUCH_MEDIA_QUERY: &str = "(pointer: coarse), (width < 900px)";
-
 /// A node's menu, over a backdrop that closes it when clicked.
 #[component]
 pub(crate) fn Menu(props: &Props) -> Html {
@@ -110,7 +108,7 @@ fn item_groups(props: &Props, permission: Option<&Permission>) -> Vec<Vec<Html>>
 
 /// The height that the menu needs to show all its items without scrolling.
 fn menu_height(groups: &[Vec<Html>]) -> f64 {
-    let is_touch = viewport::matches_media(TOUCH_MEDIA_QUERY);
+    let is_touch = viewport::is_touch_likely();
     let item_height = if is_touch { TOUCH_ITEM_HEIGHT } else { MOUSE_ITEM_HEIGHT };
 
     let item_count: usize = groups.iter().map(Vec::len).sum();
