@@ -178,7 +178,6 @@ fn handle_failed_attempt() {
     });
 }
 
-/// Runs everything that was waiting for the deferred module.
 fn run_pending_calls() {
     let callbacks = ON_LOAD.take();
     let user_actions = PENDING_ACTIONS.take();

@@ -46,8 +46,9 @@ pub(crate) fn is_sandboxed() -> bool {
 /// Returns the message to show after a download, which is `success` unless a sandbox may have
 /// blocked the file.
 pub(crate) fn saved_status(success: String) -> String {
-    const SANDBOX_WARNING: &str = "This preview may block downloads. If no file was saved, copy the link \
-        to your work before you leave. Then download this page and open it in your browser.";
+    const SANDBOX_WARNING: &str = "This preview may block downloads. If no file was saved, copy \
+        the link to your work before you leave. Then download this page and open it in your \
+        browser.";
     if is_sandboxed() { SANDBOX_WARNING.to_string() } else { success }
 }
 

@@ -66,7 +66,6 @@ pub(crate) fn install_module(module: Module) {
     MODULE.set(Some(module));
 }
 
-/// Whether any step of this program has been stopped for running too long.
 pub(crate) fn has_run_out_of_fuel(source: &Source) -> bool {
     OUT_OF_FUEL_PROGRAMS.with_borrow(|programs| programs.contains(source))
 }

@@ -12,7 +12,6 @@ use web_sys::History;
 
 use crate::browser::dom;
 
-/// The state of a lesson's entry.
 const LESSON_STATE: &str = "lesson";
 
 /// The state of the entry before one of ours. It lets us recognize *Back*, which we otherwise

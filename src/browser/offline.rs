@@ -2,8 +2,8 @@
 //!
 //! A service worker (`assets/workers/service-worker.js`) caches the files. Where service workers
 //! aren't available, such as over plain HTTP on a local network, the app needs its host but
-//! otherwise works the same. It also isn't cached when it comes from a Kvorum server or `trunk
-//! serve`, because the content at such a URL depends on which server is running.
+//! otherwise works the same. It also isn't cached when it comes from a Kvorum server or
+//! `trunk serve`, because the content at such a URL depends on which server is running.
 //!
 //! Each build has its own cache, which is complete before any of its files is used. A damaged or
 //! missing file comes from the network. All files except the HTML are named after their content, so

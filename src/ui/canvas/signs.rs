@@ -16,6 +16,7 @@ use crate::ui::canvas::surface::set_origin_and_scale;
 
 /// The part of a sign's width that its label can't use, in pixels.
 const LABEL_PADDING: f64 = 12.0;
+
 const BURST_RAYS: i32 = 8;
 
 /// The colors and the label with which a sign is drawn.

@@ -119,7 +119,6 @@ fn address_field(typed_address: &str, props: &Props) -> Html {
     }
 }
 
-/// Builds the standalone HTML file and downloads it.
 async fn pack_and_download(content: &Content) -> Packing {
     let Some(html) = handout::pack(content).await else { return Packing::Failed };
     let name = file_name(&content.title, "html");

@@ -25,7 +25,6 @@ pub(crate) const MAX_LINK_BYTES: usize = 16_000;
 /// The longest text that fits into a QR code, in bytes.
 const MAX_QR_BYTES: usize = 2_953;
 
-/// Who the link is meant for.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Audience {
     /// People who may not have Kvorum. They can be sent a standalone HTML file with this title.
