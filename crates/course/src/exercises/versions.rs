@@ -12,7 +12,6 @@
 /// starter code and before the next exercise.
 pub(super) type Version = (usize, bool);
 
-/// Extracts one version of the program from the source.
 pub(super) fn version(source: &str, wanted: Version) -> String {
     select_lines(source, |marker| {
         let current_range = marker.split('|').next().unwrap_or(marker);

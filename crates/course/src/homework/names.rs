@@ -182,7 +182,7 @@ fn name_words(name: &str) -> Vec<String> {
         .collect()
 }
 
-/// Whether a word is a single character. In an East Asian name, that can be a whole word.
+/// A single character is an initial, except in an East Asian name, where it can be a whole word.
 fn is_initial(word: &str) -> bool {
     word.chars().count() == 1 && !is_east_asian(word)
 }

@@ -91,7 +91,7 @@ pub struct PracticeSubmission {
 }
 
 impl PracticeSubmission {
-    /// Creates a submission with an attempt number of 0, as used by sets that don't have attempts.
+    /// Creates a submission for attempt 0, which is the only one in a set without attempts.
     pub fn new(set: AssignedSet, name: &str, responses: Vec<Option<Response>>) -> Self {
         Self::for_attempt(set, name, 0, responses)
     }

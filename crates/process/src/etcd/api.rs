@@ -145,7 +145,6 @@ impl Transport {
         self.send(request.body(Body::from(body.to_string())).map_err(broken_connection)?).await
     }
 
-    /// Sends a request, and parses the response as JSON.
     async fn send(&self, request: Request<Body>) -> Result<Value, ApiError> {
         let response = self.0.request(request).await.map_err(|error| {
             if error.is_connect() {

@@ -187,8 +187,8 @@ impl Endpoints {
         self.record_status(member_id, url, &responses.status);
     }
 
-    /// Whether to believe the member list from `url`. A partitioned member may have an outdated
-    /// list, so we prefer the leader's, or else one from a member that has a current leader.
+    /// Whether to believe the member list from `url`. A partitioned member's list may be outdated,
+    /// so we take the leader's. If we can't reach it, any member with a current leader will do.
     fn trusts_member_list(&self, url: &str, status: &Value) -> bool {
         let has_current_leader = u64_field(status, "leader") != 0
             && u64_field(status, "raftTerm") >= self.current_term();

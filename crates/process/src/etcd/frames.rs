@@ -19,7 +19,6 @@ const KEEPALIVE_FRAME: u8 = 0;
 const ABBREVIATED_FRAME: u8 = 1;
 const FULL_FRAME: u8 = 2;
 
-/// The two kinds of streams between members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
     Message,

@@ -159,8 +159,8 @@ fn is_member_file(name: &str) -> bool {
 }
 
 fn has_files_besides_lock(folder: &Path) -> bool {
-    let entries = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
-    entries.into_iter().any(|entry| entry.file_name() != LOCK_FILE)
+    let mut entries = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
+    entries.any(|entry| entry.file_name() != LOCK_FILE)
 }
 
 fn unrelated_files_error(folder: &Path) -> anyhow::Error {

@@ -311,10 +311,10 @@ impl StreamRelay {
         while let Some(queued) = self.in_flight.front() {
             let Some(id) = queued.message_id else {
                 // A frame without a message can't be delayed or dropped.
-                match self.try_forward(queued) {
-                    Ok(()) => self.in_flight.pop_front(),
-                    Err(error) => return retry_time(error),
-                };
+                if let Err(error) = self.try_forward(queued) {
+                    return retry_time(error);
+                }
+                self.in_flight.pop_front();
                 continue;
             };
 

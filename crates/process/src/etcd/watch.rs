@@ -26,7 +26,8 @@ const MAX_KEYS: u32 = 100;
 /// The size limit for the keys that are shown, including their values.
 const MAX_BYTES: usize = 256 * 1024;
 
-/// Computing a digest scans the whole database, so we wait 1 ms between reads per this many bytes.
+/// Computing a digest scans the whole database, so a large store is read less often. The interval
+/// between reads is the database's size divided by this rate.
 const HASHED_BYTES_PER_MS: u64 = 4_000;
 
 /// A compaction changes the digest some time after its entry, so even an idle store is read again.

@@ -12,7 +12,7 @@ impl StepHistory {
         let forgets_term = |(position, step): &(usize, &ProgramStep)| {
             let Event::Start { saved: Some(saved) } = &step.event else { return false };
             let earlier = &self.observed[..*position];
-            let before_crash = earlier.iter().rfind(|earlier| earlier.step.node() == step.node());
+            let before_crash = earlier.iter().rfind(|other| other.step.node() == step.node());
             let term = step.after.current_term;
             step.layout().saved.term(saved).is_none()
                 && before_crash.is_some_and(|last| last.step.after.current_term > term)

@@ -38,10 +38,8 @@ impl Clue {
     }
 }
 
-/// Every step that the program took in one trial, on all nodes.
-///
-/// This replays a trial that has already failed, only to explain the failure. It has no influence
-/// on whether the program passes.
+/// Every step that the program took in one trial, on all nodes. It only serves to explain a
+/// failure, and has no influence on whether the program passes.
 pub(super) struct StepHistory {
     observed: Vec<ObservedStep>,
     /// The index of the first step that the trial's last action could have affected.

@@ -11,7 +11,8 @@ use super::operations::{key_of, value_of};
 use super::{Client, ClientError};
 use crate::etcd::api::{array_field, to_base64, u64_field};
 
-/// Before 3.7, etcd loads a page's values even with `keys_only`. Ours can add up to 130 MB.
+/// Before 3.7, etcd loads a page's values even with `keys_only`. This many of our longest values
+/// take about 130 MB.
 const KEYS_PER_PAGE: usize = 2_000;
 
 /// This many of our longest values fit in 4 MiB, the JSON API's response limit up to etcd 3.4.16.

@@ -61,7 +61,7 @@ impl Client {
             *consistency = Consistency::Linearizable;
         }
 
-        // The checker needs every request. Without it, a sample is enough for the app to show.
+        // The checker needs every request. If nothing is checked, the app only needs a sample.
         let should_record = self.is_checked() || self.requests.take_sample();
         let client = should_record.then_some(ClientId::YOU);
         match self.request(client, &operation, via).await {
