@@ -63,7 +63,6 @@ impl Journal {
         journal
     }
 
-    /// The kind of system that's being observed.
     pub fn system(&self) -> System {
         self.system
     }
@@ -149,7 +148,7 @@ pub fn span(real: std::time::Duration) -> Duration {
 /// The wall-clock time, in milliseconds since 1970.
 #[expect(
     clippy::disallowed_methods,
-    reason = "a recording's start time is only displayed, so it can't affect a run"
+    reason = "only real clusters use this, to date a recording and to choose fresh keys"
 )]
 fn unix_time_ms() -> u64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
