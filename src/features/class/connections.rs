@@ -30,7 +30,7 @@ pub(crate) struct Connections {
     pub(crate) focus: RefCell<HostFocus>,
 }
 
-/// The other end of a connection, which may not be open.
+/// The other end of a connection. The connection may be closed or not yet opened.
 #[derive(Default)]
 pub(crate) struct Peer {
     connection: RefCell<Option<Connection>>,

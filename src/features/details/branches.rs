@@ -151,7 +151,6 @@ impl BranchTree<'_> {
         })
     }
 
-    /// A branch's *Show*, *Compare*, and *Delete…* buttons.
     fn buttons(&self, index: usize, name: &str) -> Html {
         let comparison = self.props.comparison.as_ref();
         let is_compared = comparison.is_some_and(|comparison| comparison.with == index);

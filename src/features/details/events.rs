@@ -148,7 +148,7 @@ fn is_scrolled_or_focused(list: &Element) -> bool {
     list.scroll_top() > 0 || list.matches(":focus-within").unwrap_or(false)
 }
 
-/// The search stops after `MAX_ROWS` matches, so a full list may have left some out.
+/// Says "at least" for a full list, because the search stops after `MAX_ROWS` matches.
 fn match_count_text(count: usize) -> String {
     let prefix = if count == MAX_ROWS { "at least " } else { "" };
     format!("{prefix}{count} found")

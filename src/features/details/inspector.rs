@@ -184,7 +184,6 @@ fn log_table(session: &Session, node: &NodeView) -> Html {
     }
 }
 
-/// A log entry's index, term, and contents, with a *Why?* button.
 fn entry_row(session: &Session, node: NodeId, entry: &EntryView) -> Html {
     let question = Question::Entry(node.0, entry.index);
     let subject = format!("entry {} on n{}", entry.index, node.0);

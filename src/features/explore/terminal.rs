@@ -52,7 +52,6 @@ struct CommandProps {
     line: &'static str,
 }
 
-/// A command line with its description and a *Copy* button.
 #[component]
 fn TerminalCommand(&CommandProps { title, description, line }: &CommandProps) -> Html {
     let field = use_node_ref();

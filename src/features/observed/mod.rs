@@ -41,7 +41,6 @@ impl Observer {
         observer
     }
 
-    /// Sends a command to the server that runs the cluster.
     #[inline(never)]
     pub(crate) fn send(&self, command: HubCommand) {
         let message = kvorum_hub_protocol::write(&match command {

@@ -25,7 +25,6 @@ use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs::{SignStyle, draw_at, draw_crowd};
 
-/// Draws the strip.
 pub(crate) struct Strip {
     canvas: CachedCanvas<StripKey>,
     names: EventNames,

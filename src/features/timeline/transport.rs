@@ -97,7 +97,6 @@ fn clock(props: &Props) -> Html {
     }
 }
 
-/// The buttons that step, play or pause, undo, and start over.
 fn playback_buttons(props: &Props) -> Html {
     let send = |input| props.session.on_click(input);
     html! {
