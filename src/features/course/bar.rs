@@ -126,7 +126,6 @@ fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
     })
 }
 
-/// The panel's content for the tour's current step.
 fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> Parts {
     let (act, number) = tour.act();
     let next_label = if tour.is_last() {

@@ -91,7 +91,6 @@ pub(super) fn notes_button(notes: &[String]) -> Html {
     }
 }
 
-/// Renders each of the teacher's notes as a paragraph.
 pub(super) fn note_paragraphs(notes: &[String]) -> Html {
     let texts = notes.iter().map(|text| with_section_signs(text));
     texts.map(|text| html! { <p dir="auto">{ text_with_marks(&text) }</p> }).collect()

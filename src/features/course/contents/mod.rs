@@ -186,7 +186,6 @@ fn chapter(name: &'static str, context: ListContext<'_>) -> Html {
     }
 }
 
-/// Renders the item that opens the comparison of protocols.
 fn comparison_item(context: ListContext<'_>) -> Html {
     let description =
         "See what a write costs in each protocol and what happens when a node or link fails.";

@@ -38,7 +38,7 @@ impl Guide {
         }
 
         if !shows_summary || !is_finished {
-            let subject = self.step_subject(&caption);
+            let subject = self.current_subject(&caption);
             return GuideContent::Lesson(caption, subject);
         }
 
@@ -53,7 +53,7 @@ impl Guide {
     }
 
     /// Returns the parts of the cluster that a lesson's current step is about.
-    fn step_subject(&self, caption: &Caption) -> Subject {
+    fn current_subject(&self, caption: &Caption) -> Subject {
         let mut subject = self.subjects.borrow_mut().of_step(&self.session, caption.number);
 
         // Once a question is answered, the message that it was about has arrived. Spelling out a

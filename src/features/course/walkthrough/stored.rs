@@ -4,13 +4,13 @@
 use std::cell::{OnceCell, RefCell};
 
 use kvorum_course::{
-    Assignment, CourseFile, Entry, Feedback, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks,
+    CourseFile, Entry, Feedback, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks,
     talk_fragment, talk_in,
 };
 use kvorum_render::format::sentences::sentence;
 
 use crate::browser::{opened_link, random, url};
-use crate::features::course::homework::student::stored::assignment_links;
+use crate::features::course::homework::student::stored::{assignment_links, first_valid_assignment};
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::notice::{Notice, Offer};
@@ -78,7 +78,6 @@ pub(crate) fn keep(session: &Session, walkthrough: &Talk) {
     }
 }
 
-/// Returns a random ID for a new walkthrough.
 pub(crate) fn new_id() -> Slug {
     Slug::new(&format!("talk-{}", random::id())).expect("hexadecimal digits fit a name")
 }
@@ -225,7 +224,7 @@ pub(crate) fn find(
 ) -> Option<(Lesson, String)> {
     let saved: Vec<String> = storage(session).get().texts().map(String::from).collect();
 
-    let assignment = assignment_links().iter().find_map(|link| Assignment::parse(link).ok());
+    let assignment = first_valid_assignment(&assignment_links());
     let parts = assignment.into_iter().flat_map(|assignment| assignment.parts);
     let assigned = parts.filter_map(|part| match part {
         Part::Own(text) => Some(text),

@@ -164,7 +164,9 @@ impl PartRow {
         } else {
             ("○", None)
         };
-        html! { <span class="homework-mark" data-passed={passed} aria-hidden="true">{ symbol }</span> }
+        html! {
+            <span class="homework-mark" data-passed={passed} aria-hidden="true">{ symbol }</span>
+        }
     }
 
     fn button_label(&self) -> &'static str {
@@ -177,8 +179,7 @@ impl PartRow {
         }
     }
 
-    /// Renders the row. `is_next` marks the first part that's left to do, which gets the primary
-    /// button.
+    /// `is_next` marks the first part that's left to do, which gets the primary button.
     pub(crate) fn view(&self, is_next: bool, on_action: &Callback<PartAction>) -> Html {
         let Self { kind, title, effort, description, .. } = self;
         let status = match &self.status {

@@ -165,7 +165,6 @@ fn set_settings(form: &UseStateHandle<PracticeSetForm>, assignment_title: &str) 
     }
 }
 
-/// A checkbox that includes one kind of problem in the set.
 fn kind_checkbox(form: &UseStateHandle<PracticeSetForm>, kind: Kind) -> Html {
     let on_change = callback(form.clone(), move |form, is_checked: bool| {
         let mut kinds: Vec<Kind> =

@@ -51,7 +51,7 @@ struct Form {
     facts: Vec<Fact>,
     /// A condition that hasn't been added to the goal yet.
     typed_condition: String,
-    /// Why the last attempt to set the starting point or the goal failed.
+    /// Why the last attempt to set the starting point or the goal, or to add a condition, failed.
     error: Option<String>,
     /// The previous draft, so that “Clear draft” can be undone.
     cleared_draft: Option<Draft>,
@@ -314,14 +314,16 @@ fn goal_section(session: &Session, form: &Form, updater: &FormUpdater) -> Html {
 fn set_goal_to_now(session: &Session, form: &mut Form) {
     let playground = session.playground();
     let start = form.draft.start.as_ref();
+    let solution = start.and_then(|start| start.lines_to(&playground));
+    let current_facts = facts(&playground, start);
 
-    let Some(solution) = start.and_then(|start| start.lines_to(&playground)) else {
+    let Some(solution) = solution else {
         let message = "The goal must come after the starting point. Set the starting point first, \
             then continue the run from there.";
         form.error = Some(message.to_string());
         return;
     };
-    let Some(current_facts) = facts(&playground, start) else {
+    let Some(current_facts) = current_facts else {
         form.error = Some("This run is too long to search.".to_string());
         return;
     };
