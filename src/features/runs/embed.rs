@@ -103,7 +103,6 @@ impl Frame {
         if parts.is_empty() { self.clone() } else { Self { parts, ..self.clone() } }
     }
 
-    /// Returns the title of the chosen lesson or challenge, or else `run_title`.
     fn title(&self, run_title: &str) -> String {
         if let Some(query) = &self.course_query
             && let Some((_, id)) = query.split_once('=')
@@ -220,7 +219,6 @@ fn markup_field(markup: String, node_ref: NodeRef) -> Html {
     }
 }
 
-/// Renders a toggle for each part of the app that the frame can show.
 fn part_choices(frame: &Frame, on_change: &Callback<Frame>) -> Html {
     let choice = |part: &'static str| {
         let current = frame.clone();

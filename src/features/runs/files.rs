@@ -282,7 +282,7 @@ pub(crate) fn open_homework(session: &Session) {
 
 /// Opens whatever the URL's fragment links to, after it has changed while the app is running.
 #[inline(never)]
-fn open_fragment(session: &Session) {
+fn open_changed_fragment(session: &Session) {
     // A restarted class has a new host token, which the app reads only at startup.
     let has_host_token = url::fragment().is_some_and(|fragment| {
         fragment.trim_start_matches('#').starts_with(opened_link::HOST_TOKEN_MARK)
@@ -329,7 +329,7 @@ pub(crate) fn listen(session: &Session) -> Vec<EventListener> {
     let session = session.clone();
     let on_hash_change = EventListener::new(&window, "hashchange", move |_| {
         let session = session.clone();
-        deferred::load_then(move || open_fragment(&session));
+        deferred::load_then(move || open_changed_fragment(&session));
     });
 
     vec![on_drag_over, on_drop, on_hash_change]

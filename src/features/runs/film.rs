@@ -199,7 +199,6 @@ pub(super) fn use_film_button(
     row_button(text, aria_label.to_string(), on_start_or_stop)
 }
 
-/// Encodes the scenes and downloads them as `file`, showing the progress and result in `status`.
 async fn save_gif(
     scenes: Vec<Scene>,
     file: &str,

@@ -36,7 +36,6 @@ pub(super) async fn open(session: &Session, file: &File) -> Option<ModuleRef> {
     result.map_err(|problem| session.show_problem(problem)).ok()
 }
 
-/// Reads up to [`MAX_READ_BYTES`] from the start of a file.
 async fn read_truncated(file: &File) -> Option<Uint8Array> {
     let blob = file.slice_with_i32_and_i32(0, MAX_READ_BYTES).ok()?;
     let buffer = JsFuture::from(blob.array_buffer()).await.ok()?;

@@ -127,7 +127,6 @@ fn picture_options(handles: &Handles) -> PictureOptions {
     PictureOptions { spacetime, operations, charts, compared: (compared.who, diff_base) }
 }
 
-/// Converts a drawing to a PNG, downloads it as `file`, and reports the result in `status`.
 async fn save_png(svg: String, file: String, status: UseStateSetter<String>) {
     let png_url = rasterize(&svg, PNG_SCALE).await.and_then(|(canvas, _)| canvas.to_data_url());
     let Ok(png_url) = png_url else {

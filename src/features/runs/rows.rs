@@ -19,7 +19,6 @@ pub(super) fn row_button(
     }
 }
 
-/// The status message to show after downloading `file`.
 pub(super) fn saved_as_status(file: &str) -> String {
     saved_status(format!("Saved as {file}."))
 }

@@ -74,7 +74,6 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
     }
 }
 
-/// Renders a format's description, with a button that exports the run in that format.
 fn format_row(props: &Props, run_name: &str, format: SaveFormat) -> Html {
     let session = props.handles.session.clone();
     let status = props.status.clone();

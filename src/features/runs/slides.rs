@@ -96,7 +96,6 @@ fn on_export(props: &Props, save: SaveLesson) -> Callback<MouseEvent> {
     })
 }
 
-/// Renders the row that saves the whole lesson as an HTML slide deck.
 fn deck_row(props: &Props) -> Html {
     let file = file_name(&format!("{} deck", props.lesson.heading.title), "html");
     let feedback = Rc::clone(&props.feedback);

@@ -19,7 +19,6 @@ use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
-/// How often to check whether the database has finished opening.
 const OPEN_POLL_INTERVAL_MS: u32 = 100;
 
 /// A handle to the saved runs. Clones share one database connection.
@@ -152,7 +151,6 @@ impl Storage {
         self.store()?.list().await.ok()
     }
 
-    /// Deletes an entry, and tells the user if that fails.
     pub(super) async fn delete(&self, key: &JsValue) {
         if let Some(store) = self.store()
             && store.delete(key).await.is_err()

@@ -31,7 +31,6 @@ use crate::ui::session::Session;
 /// How long after the last keystroke the program runs.
 const DEBOUNCE_MS: u32 = 350;
 
-/// Selects the buttons in the row below the editor.
 const BUTTONS_BELOW_EDITOR: &str = ".workbench-search > :enabled";
 
 pub(crate) enum Message {

@@ -89,8 +89,7 @@ pub(crate) struct WatchedRun {
     pub(crate) actions: usize,
 }
 
-/// Practice mode's state. A first visit creates this too, so its default value must not need the
-/// practice crate.
+/// A first visit creates this too, so its default value must not need the practice crate.
 #[derive(Default)]
 pub(crate) struct Practice {
     pub(crate) view: PracticeView,
