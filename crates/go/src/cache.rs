@@ -32,7 +32,7 @@ pub(crate) struct RunningMachine {
     last_checkpoint: Option<Rc<Checkpoint>>,
 }
 
-/// Both lists are ordered from least to most recently used.
+/// Machines and checkpoints are both ordered from least to most recently used.
 #[derive(Default)]
 pub(crate) struct Cache {
     running: Vec<(Digest, RunningMachine)>,

@@ -205,7 +205,7 @@ impl Deadlock<'_> {
         goroutines.retain(|goroutine| !goroutine.lines.is_empty());
 
         // The goroutine that holds the lock is a little further down in the function that took it.
-        let lines_after_lock = self.lock_line..self.lock_line + MAX_LINES_AFTER_LOCK;
+        let lines_after_lock = self.lock_line..self.lock_line.saturating_add(MAX_LINES_AFTER_LOCK);
         goroutines.sort_by_key(|goroutine| {
             let may_hold_lock = goroutine.lines.iter().any(|line| lines_after_lock.contains(line));
             let is_bystander = goroutine.state.starts_with("sync.") || goroutine.state == "sleep";

@@ -78,9 +78,9 @@ impl Fields {
     }
 }
 
-/// Returns the string at `index` in the hidden list of a message or of a node's saved data.
-pub(crate) fn hidden_text(value: &ProgramValue, index: usize) -> Option<&str> {
-    value.get(HIDDEN)?.as_list()?.get(index)?.as_str()
+/// Returns the string at `index` in the hidden list of a node's saved data.
+pub(crate) fn hidden_text(saved: &ProgramValue, index: usize) -> Option<&str> {
+    saved.get(HIDDEN)?.as_list()?.get(index)?.as_str()
 }
 
 /// Lists the Raft fields that the harness found in a lab, as pairs of the paper's name and the

@@ -1,6 +1,6 @@
 //! Works out which of the student's lines caused each change and effect in a step.
 //!
-//! In a traced step, the harness writes a `stack` record before every other record, and a `changed`
+//! In a traced step, the harness writes a `stack` record ahead of each record, and a `changed`
 //! record whenever the node's state changes (`harness/node/trace.go`).
 
 use std::sync::Arc;

@@ -3,9 +3,8 @@
 //! The log is a list that gains one item per write, where each item holds the leader's term. A list
 //! of applied entries does that too, so we prefer a list that grows as soon as the request arrives.
 //!
-//! The commit index is a number that grows by one per write, and that affects the leader's
-//! heartbeats. The first test alone would also accept `lastApplied`. It must also wait for the
-//! followers to respond, which rules out the length of the log.
+//! The commit index is a number that grows by one per write. Unlike `lastApplied`, it affects the
+//! leader's heartbeats, and unlike the length of the log, it waits for the followers to respond.
 
 use kvorum_raft::NodeId;
 

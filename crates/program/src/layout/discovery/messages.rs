@@ -216,8 +216,8 @@ fn is_flag(value: &ProgramValue) -> bool {
     matches!(value, ProgramValue::Bool(_) | ProgramValue::Text(_))
 }
 
-/// Finds the values with which a response says yes. Returns `None` if there are rejections but no
-/// flag that could distinguish them.
+/// Finds the values with which a response says yes. Returns `None` if there are rejections, but no
+/// flag sets them apart and the successes have no boolean in common.
 fn find_success_values(
     successes: &[SentMessage],
     rejections: &[&SentMessage],
