@@ -46,7 +46,6 @@ const RELEASE_INPUTS: [&str; 15] = [
 /// These flags keep full symbol names and relocations, which are needed to split the module.
 const RELEASE_FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-relocs";
 
-/// Runs `cargo xtask build`.
 pub(crate) fn run(root: &Path) -> Result<()> {
     release_page(&prerequisites::to_build(root)?)?;
     println!("built the app in dist/, ready to deploy to any static host");

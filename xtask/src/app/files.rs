@@ -34,7 +34,6 @@ pub fn linked_files(html: &str) -> impl Iterator<Item = &str> {
     html.split("\"./").skip(1).filter_map(|rest| rest.split('"').next())
 }
 
-/// Returns the MIME type for a file name, based on its extension.
 pub(crate) fn media_type(name: &str) -> &'static str {
     match name.rsplit('.').next() {
         Some("css") => "text/css",

@@ -19,7 +19,7 @@ pub(crate) fn run(root: &Path, seconds: u32) -> Result<()> {
     for target in TARGETS {
         steps.run(&format!("fuzz `{target}` for {seconds} s"), || {
             let mut command = toolbox.cargo(&["fuzz", "run", "--fuzz-dir", "xtask/fuzz"])?;
-            // Sanitizers need a nightly compiler, and the workspace has no unsafe code anyway.
+            // Sanitizers need a nightly compiler, and the code that we fuzz is all safe Rust.
             command.args(["--sanitizer", "none", target, "--"]);
             command.arg(format!("-max_total_time={seconds}")).arg("-verbosity=0");
             run_command(&mut command)

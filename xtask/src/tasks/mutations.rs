@@ -10,7 +10,7 @@ use crate::tools::{Toolbox, run as run_command};
 
 pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
     let toolbox = Toolbox::of(root, [].iter())?;
-    // Use `cargo test` rather than `cargo bench`. Its profile already optimizes the simulator and
-    // the JavaScript engine, and they've often been compiled in it before.
+    // Use `cargo test` rather than `cargo bench`. The test profile also optimizes the simulator and
+    // the JavaScript engine, and the tests have often compiled them already.
     run_command(test_extended(&toolbox)?.args(["--bench", "mutations", "--"]).args(arguments))
 }

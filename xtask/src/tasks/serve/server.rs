@@ -20,7 +20,7 @@ use crate::app::bundle::{BoundModule, Files};
 use crate::app::files::{fingerprint, media_type};
 use crate::app::{lazy_assets, postprocess};
 
-/// Returns the current build's ID. Open tabs poll this route and reload when the ID changes.
+/// Open tabs poll this route for the current build's ID, and reload when it changes.
 const BUILD_ROUTE: &str = "/.build";
 const RELOAD_POLL_INTERVAL_MS: u32 = 500;
 
@@ -36,7 +36,7 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 const WAITING_PAGE: &str = include_str!("waiting.html");
 
-/// Returns the progress of the first build, for the waiting page to show.
+/// The waiting page polls this route for the progress of the first build.
 const STATUS_ROUTE: &str = "/.status";
 
 const OK: &str = "200 OK";
@@ -142,7 +142,6 @@ impl Server {
         self.site().lazy_assets = Arc::new(files);
     }
 
-    /// Sets the progress message that the waiting page shows.
     pub(super) fn set_status(&self, status: &str) {
         self.site().status = status.to_owned();
     }

@@ -81,7 +81,6 @@ fn port(arguments: &[String]) -> Result<u16> {
     }
 }
 
-/// Returns the addresses that the arguments tell Trunk to listen on.
 fn addresses(arguments: &[String]) -> Result<Vec<IpAddr>> {
     option_values(arguments, "--address", "-a")
         .into_iter()

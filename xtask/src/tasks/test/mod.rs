@@ -344,8 +344,8 @@ impl TestRun {
         self.run_and_count(log, &mut command, targets)
     }
 
-    /// Runs a `cargo test` command with the user's filters, and returns how many tests passed. If
-    /// there are no filters, every test in `targets` has to run.
+    /// Runs a `cargo test` command with the user's filters. If there are none, every test in
+    /// `targets` has to run.
     fn run_and_count(
         &self,
         log: &mut StepLog,

@@ -13,7 +13,6 @@ use super::targets::Target;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Selection {
-    /// The steps to run.
     pub(super) steps: BTreeMap<Step, Scope>,
     pub(super) filters: Vec<String>,
     /// Whether the sweeps run their full set of test cases.

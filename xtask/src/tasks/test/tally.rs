@@ -28,7 +28,8 @@ pub(super) fn run(log: &mut StepLog, command: &mut Command) -> Result<u64> {
     Ok(Tally::from_output(log.output(command)?).total_passed())
 }
 
-/// Like [`run`], but fails if any test was skipped or if one of `targets` had no tests.
+/// Like [`run`], but fails if one of `targets` had no tests, or if a test was skipped and no other
+/// step runs it.
 pub(super) fn run_all(
     log: &mut StepLog,
     command: &mut Command,
