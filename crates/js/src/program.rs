@@ -52,7 +52,7 @@ const MAX_LOG_LINES: usize = 100;
 /// A parsed program and the machines that run it.
 pub(crate) struct Program {
     pub(crate) source: Source,
-    outline: Result<Outline, Failure>,
+    analyzed: Result<Outline, Failure>,
     /// The machine that's reused across steps.
     machine: Option<Machine>,
     counter: CounterState,
@@ -69,17 +69,17 @@ enum CounterState {
 
 impl Program {
     pub(crate) fn new(source: Source) -> Self {
-        let outline = analysis::read(source.text());
+        let analyzed = analysis::read(source.text());
         let counter = CounterState::NotCreated;
-        Self { source, outline, machine: None, counter, is_counting: false }
+        Self { source, analyzed, machine: None, counter, is_counting: false }
     }
 
     /// Checks that the program loads, and that the analysis found no mistake in it.
     pub(crate) fn check(&mut self) -> Result<(), Failure> {
         self.reusable_machine()?;
 
-        if let Ok(outline) = &self.outline
-            && let Some(flaw) = &outline.flaw
+        if let Ok(analyzed) = &self.analyzed
+            && let Some(flaw) = &analyzed.flaw
         {
             return Err(flaw.clone());
         }
@@ -106,8 +106,8 @@ impl Program {
 
     /// Starts counting how often each line runs, unless the program can't run with probes.
     pub(crate) fn begin_counting(&mut self) {
-        if let (CounterState::NotCreated, Ok(outline)) = (&self.counter, &self.outline) {
-            self.counter = match LineCounter::new(outline, REUSED_BUDGET) {
+        if let (CounterState::NotCreated, Ok(analyzed)) = (&self.counter, &self.analyzed) {
+            self.counter = match LineCounter::new(analyzed, REUSED_BUDGET) {
                 Some(counter) => CounterState::Ready(Box::new(counter)),
                 None => CounterState::Unsupported,
             };
@@ -147,8 +147,8 @@ impl Program {
 
     /// Runs a step on the line counter's machine. Returns `None` if there's none or the step fails.
     fn run_on_counter(&mut self, step: &Step) -> Option<StepOutput> {
-        match (&mut self.counter, &self.outline) {
-            (CounterState::Ready(counter), Ok(outline)) => counter.step(outline, step),
+        match (&mut self.counter, &self.analyzed) {
+            (CounterState::Ready(counter), Ok(analyzed)) => counter.step(analyzed, step),
             _ => None,
         }
     }
@@ -162,11 +162,11 @@ impl Program {
     /// Repeats a step and lists the expressions that it evaluates. The list is empty if the program
     /// can't be instrumented.
     pub(crate) fn evaluations(&self, step: &Step) -> Vec<Evaluation> {
-        let Ok(outline) = &self.outline else { return Vec::new() };
-        let Some((text, sites)) = mark_sites(&outline.text) else { return Vec::new() };
+        let Ok(analyzed) = &self.analyzed else { return Vec::new() };
+        let Some((text, sites)) = mark_sites(&analyzed.text) else { return Vec::new() };
 
         let source = InstrumentedSource { text, probes: Vec::new() };
-        match Machine::new(outline, Some(source), TRACING_BUDGET) {
+        match Machine::new(analyzed, Some(source), TRACING_BUDGET) {
             Ok(mut machine) => machine.evaluations(step, sites),
             Err(_) => Vec::new(),
         }
@@ -186,8 +186,8 @@ impl Program {
         match machine.run(step) {
             Ok(output) => {
                 // Stop freezing this program's lists, or later steps would fail in the same way.
-                if let Ok(outline) = &mut self.outline {
-                    outline.caches_lists = false;
+                if let Ok(analyzed) = &mut self.analyzed {
+                    analyzed.caches_lists = false;
                 }
                 self.machine = None;
                 output
@@ -204,12 +204,12 @@ impl Program {
         mut failure: Failure,
         mut machine: Machine,
     ) -> StepOutput {
-        if let Ok(outline) = &self.outline {
-            if outline.is_vague(failure.place) {
+        if let Ok(analyzed) = &self.analyzed {
+            if analyzed.is_vague(failure.place) {
                 failure = self.locate_failure(step, &failure, &machine).unwrap_or(failure);
             }
             // Report the failure in terms of the user's source rather than the instrumented one.
-            failure = restore(&failure, &outline.text);
+            failure = restore(&failure, &analyzed.text);
         }
 
         let mut effects = machine.take_effects();
@@ -256,14 +256,14 @@ impl Program {
     }
 
     fn fresh_machine(&self, budget: Budget) -> Result<Machine, Failure> {
-        let outline = self.outline.as_ref().map_err(Clone::clone)?;
-        Machine::new(outline, None, budget).map_err(|failure| restore(&failure, &outline.text))
+        let analyzed = self.analyzed.as_ref().map_err(Clone::clone)?;
+        Machine::new(analyzed, None, budget).map_err(|failure| restore(&failure, &analyzed.text))
     }
 
     /// Creates a machine whose program has probes, or returns `None` if that program won't load.
     fn machine_with_probes(&self, budget: Budget) -> Option<Machine> {
-        let outline = self.outline.as_ref().ok()?;
-        let source = trace(&outline.text)?;
-        Machine::new(outline, Some(source), budget).ok()
+        let analyzed = self.analyzed.as_ref().ok()?;
+        let source = trace(&analyzed.text)?;
+        Machine::new(analyzed, Some(source), budget).ok()
     }
 }

@@ -32,7 +32,7 @@ fn path_from_env(name: &str) -> Option<PathBuf> {
     env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from)
 }
 
-/// Returns a subfolder of the cache, creating it if necessary.
+/// Returns a subfolder of the cache, or `None` if it doesn't exist and can't be created.
 fn subfolder(name: &str) -> Option<PathBuf> {
     let folder = cache_root()?.join(name);
     fs::create_dir_all(&folder).ok()?;

@@ -69,7 +69,6 @@ impl GoFile {
         header.filter_map(|token| token.string_contents().map(str::to_owned)).collect()
     }
 
-    /// Whether the file contains the given sequence of tokens.
     pub(crate) fn contains_tokens(&self, sequence: &[&str]) -> bool {
         self.find_tokens(sequence).is_some()
     }

@@ -3,7 +3,7 @@
 //!
 //! Some programs count entries from 0, and some refer to the entry after the last one. We compare
 //! the indexes that a program reports with the actual positions in its log, and record the
-//! differences as a [`Numbering`]. An index that doesn't have a small offset goes unchecked.
+//! differences as a [`Numbering`]. An index that's off by more than 1 goes unchecked.
 
 use anyhow::{Result, bail};
 use kvorum_determinism::rng::Chance;

@@ -74,9 +74,9 @@ pub(crate) struct Machine {
 
 impl Machine {
     /// Loads a program into a new sandbox. If `instrumented` is given, it runs in place of the
-    /// outline's source.
+    /// analyzed source.
     pub(crate) fn new(
-        outline: &Outline,
+        analyzed: &Outline,
         instrumented: Option<InstrumentedSource>,
         budget: Budget,
     ) -> Result<Self, Failure> {
@@ -88,9 +88,9 @@ impl Machine {
             evaluations::register(&mut engine).map_err(setup_failed)?;
         }
 
-        let code = instrumented.as_ref().map_or(&*outline.text, |source| &source.text);
-        let (prototypes, instance) = load_program(outline, code, &mut engine)?;
-        let initial_memory = read_initial_memory(instance, &prototypes, outline, &mut engine)?;
+        let code = instrumented.as_ref().map_or(&*analyzed.text, |source| &source.text);
+        let (prototypes, instance) = load_program(analyzed, code, &mut engine)?;
+        let initial_memory = read_initial_memory(instance, &prototypes, analyzed, &mut engine)?;
 
         let probes = instrumented.map(|source| source.probes).unwrap_or_default();
         let probes: Rc<[Probe]> = probes.into();
@@ -105,8 +105,8 @@ impl Machine {
 
         Ok(Self {
             engine,
-            text: Rc::clone(&outline.text),
-            caches_lists: outline.caches_lists,
+            text: Rc::clone(&analyzed.text),
+            caches_lists: analyzed.caches_lists,
             probes,
             last_error_message: String::new(),
             node,
@@ -271,17 +271,17 @@ impl Machine {
 /// Runs a program's top-level `code` and freezes everything that it defines. Returns the prototypes
 /// and the object that holds a node's initial fields.
 fn load_program(
-    outline: &Outline,
+    analyzed: &Outline,
     code: &str,
     engine: &mut Engine,
 ) -> Result<(Rc<Prototypes>, JsObject), Failure> {
     let setup_failed = |error| failure::setup_failed(&error);
     let value = engine
         .eval(Source::from_bytes(code))
-        .map_err(|error| failure::explain(&error, &outline.text, None, engine))?;
+        .map_err(|error| failure::explain(&error, &analyzed.text, None, engine))?;
     let definition = value.as_object().ok_or_else(analysis::no_object)?;
 
-    let methods = if outline.is_class {
+    let methods = if analyzed.is_class {
         let prototype = definition.get(js_string!("prototype"), engine).map_err(setup_failed)?;
         prototype.as_object().ok_or_else(analysis::no_object)?
     } else {
@@ -290,15 +290,15 @@ fn load_program(
     let prototypes = Rc::new(Prototypes::new(engine, methods.clone()));
 
     // Nodes share a machine, so a program must not be able to keep state outside its memory.
-    let constants = sandbox::constants(engine, outline).map_err(setup_failed)?;
+    let constants = sandbox::constants(engine, analyzed).map_err(setup_failed)?;
     let shared = [methods.into(), constants, engine.global_object().into()];
     freeze(shared, engine).map_err(setup_failed)?;
     engine.insert_data(Rc::clone(&prototypes));
 
-    let instance = if outline.is_class {
+    let instance = if analyzed.is_class {
         definition
             .construct(&[], None, engine)
-            .map_err(|error| failure::explain(&error, &outline.text, None, engine))?
+            .map_err(|error| failure::explain(&error, &analyzed.text, None, engine))?
     } else {
         definition
     };
@@ -309,11 +309,11 @@ fn load_program(
 fn read_initial_memory(
     instance: JsObject,
     prototypes: &Prototypes,
-    outline: &Outline,
+    analyzed: &Outline,
     engine: &mut Engine,
 ) -> Result<ProgramValue, Failure> {
     let (result, _size) = read_value(&instance.into(), prototypes, SizeLimit::Memory, engine);
-    let memory = result.map_err(|error| failure::invalid_memory(&error, &outline.text))?;
+    let memory = result.map_err(|error| failure::invalid_memory(&error, &analyzed.text))?;
 
     if let Some(name) = HANDLERS.iter().find(|name| memory.get(name).is_some()) {
         let message = format!("`{name}` must be a function: {name}(node) {{ … }}");

@@ -281,7 +281,6 @@ fn read_argument(
     Ok(value)
 }
 
-/// Reads a timer's name from the first argument.
 fn parse_timer_name(args: &[JsValue]) -> JsResult<Arc<str>> {
     let name = args.get_or_undefined(0).as_string();
     let name = name.ok_or_else(|| {

@@ -70,9 +70,13 @@ impl<'a> Reader<'a> {
     /// Whether the next step can reuse the objects that were read. It can only if they behave
     /// exactly like objects that are rebuilt from the plain data.
     pub(super) fn is_reusable(&mut self) -> bool {
+        if self.differs_if_rebuilt {
+            return false;
+        }
+
         self.addresses.sort_unstable();
         let has_shared_objects = self.addresses.windows(2).any(|pair| pair[0] == pair[1]);
-        !self.differs_if_rebuilt && !has_shared_objects
+        !has_shared_objects
     }
 
     /// Reads any value. Fails if it isn't plain data, or if it exceeds the size or depth limit.
@@ -313,9 +317,9 @@ impl<'a> Reader<'a> {
         &mut self,
         index: usize,
         item: &JsValue,
-        old: Option<&ProgramValue>,
+        previous: Option<&ProgramValue>,
     ) -> ReadResult {
-        self.read_value(item, old).map_err(|error| error.within(format!("[{index}]")))
+        self.read_value(item, previous).map_err(|error| error.within(format!("[{index}]")))
     }
 
     /// Reads a map's entries in order, using the cache for a long map in a node's memory.

@@ -29,7 +29,6 @@ pub(super) type Conversion = fn(&mut Call<'_>, &mut Engine) -> JsResult<()>;
 type Converter = fn(&JsObject, &mut Engine) -> JsResult<Option<JsValue>>;
 
 impl Call<'_> {
-    /// Applies `convert` to `this` if it's an object.
     fn convert_this(&mut self, convert: Converter, engine: &mut Engine) -> JsResult<()> {
         if let Some(object) = self.this.as_object()
             && let Some(converted) = convert(&object, engine)?
@@ -39,7 +38,6 @@ impl Call<'_> {
         Ok(())
     }
 
-    /// Applies `convert` to the argument at `index` if it's an object.
     fn convert_arg(
         &mut self,
         index: usize,

@@ -43,7 +43,7 @@ pub(super) fn install_guards(engine: &mut Engine) -> JsResult<()> {
     let set_prototype = constructors.set().prototype();
     let array = constructors.array().constructor();
     let string = constructors.string().constructor();
-    let functions = constructors.function().prototype();
+    let function_prototype = constructors.function().prototype();
     let json = engine.intrinsics().objects().json();
 
     guard_methods(&list_prototype, list_guard, engine)?;
@@ -61,7 +61,7 @@ pub(super) fn install_guards(engine: &mut Engine) -> JsResult<()> {
     for (object, name, guard) in [
         (&array, "from", Guard::Work(&[convert::arg_to_list::<0>], costs::argument_length::<0>)),
         (
-            &functions,
+            &function_prototype,
             "apply",
             Guard::Work(&[convert::arg_to_list::<1>], costs::argument_length::<1>),
         ),

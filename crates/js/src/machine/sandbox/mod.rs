@@ -112,8 +112,8 @@ pub(crate) fn take_passed_probes(engine: &mut Engine) -> Vec<usize> {
 }
 
 /// Returns an array with the values of the program's top-level constants.
-pub(crate) fn constants(engine: &mut Engine, outline: &Outline) -> JsResult<JsValue> {
-    let names = outline.constants.join(", ");
+pub(crate) fn constants(engine: &mut Engine, analyzed: &Outline) -> JsResult<JsValue> {
+    let names = analyzed.constants.join(", ");
     engine.eval(Source::from_bytes(&format!("[{names}]")))
 }
 

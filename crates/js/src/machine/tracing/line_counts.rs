@@ -22,33 +22,33 @@ pub(crate) struct LineCounter {
 
 impl LineCounter {
     /// Creates a counter, or returns `None` if the program can't be loaded with probes.
-    pub(crate) fn new(outline: &Outline, budget: Budget) -> Option<Self> {
-        let InstrumentedSource { text, probes } = analysis::trace_branches(&outline.text)?;
+    pub(crate) fn new(analyzed: &Outline, budget: Budget) -> Option<Self> {
+        let InstrumentedSource { text, probes } = analysis::trace_branches(&analyzed.text)?;
         let counts =
             probes.iter().map(|probe| LineCount { line: probe.place.0, count: 0 }).collect();
         let mut counter =
             Self { text, counts, top_level_probes: Vec::new(), machine: None, budget };
-        counter.machine = Some(counter.start_machine(outline)?);
+        counter.machine = Some(counter.start_machine(analyzed)?);
         Some(counter)
     }
 
     /// Loads the program into a new machine, and records which probes its top-level code passes.
-    fn start_machine(&mut self, outline: &Outline) -> Option<Machine> {
+    fn start_machine(&mut self, analyzed: &Outline) -> Option<Machine> {
         // A machine without a list of probes applies the limits of an ordinary step.
         let source = InstrumentedSource { text: self.text.clone(), probes: Vec::new() };
-        let mut machine = Machine::new(outline, Some(source), self.budget).ok()?;
+        let mut machine = Machine::new(analyzed, Some(source), self.budget).ok()?;
         self.top_level_probes = machine.take_passed_probes();
         Some(machine)
     }
 
     /// Runs a step and counts its lines. If the step fails, this returns `None` and discards the
     /// machine.
-    pub(crate) fn step(&mut self, outline: &Outline, step: &Step) -> Option<StepOutput> {
+    pub(crate) fn step(&mut self, analyzed: &Outline, step: &Step) -> Option<StepOutput> {
         let reusable = self
             .machine
             .take()
             .filter(|machine| machine.instructions_left() >= self.budget.step_instructions);
-        let mut machine = reusable.or_else(|| self.start_machine(outline))?;
+        let mut machine = reusable.or_else(|| self.start_machine(analyzed))?;
 
         let output = machine.run(step).ok()?;
         count_probes(&mut self.counts, &machine.take_passed_probes());
@@ -67,7 +67,6 @@ impl LineCounter {
     }
 }
 
-/// Increments the count for each probe that was passed.
 fn count_probes(counts: &mut [LineCount], probes: &[usize]) {
     for probe in probes {
         if let Some(line) = counts.get_mut(*probe) {
