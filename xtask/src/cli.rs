@@ -148,7 +148,6 @@ enum Command {
     Page { into: PathBuf },
 }
 
-/// Parses the command line and runs the task that it names.
 pub fn run() -> Result<()> {
     let command = Arguments::parse().command;
 

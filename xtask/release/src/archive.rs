@@ -83,7 +83,7 @@ impl Archive {
         Self(files.map(|(name, file)| (format!("{folder}/{name}"), file)).collect())
     }
 
-    /// Encodes a zip file in which every file was last modified at `time`.
+    /// Encodes a zip file, which every system opens with a double click. All files get `time`.
     pub(crate) fn to_zip(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
         let year =
             u16::try_from(time.year()).context("The timestamp is earlier than the year 0.")?;

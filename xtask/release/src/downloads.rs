@@ -67,7 +67,6 @@ pub(crate) struct Options {
     check_install: bool,
 }
 
-/// A file that users can download.
 struct Download {
     name: String,
     bytes: Vec<u8>,

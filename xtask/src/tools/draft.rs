@@ -14,7 +14,7 @@ use anyhow::{Context, Result};
 
 use super::Toolbox;
 
-/// Whether this toolbox makes draft builds, which it normally does until [`end`] is called.
+/// Whether this toolbox makes draft builds, as it normally does until they're turned off.
 pub(crate) fn is_on(toolbox: &Toolbox) -> Result<bool> {
     Ok(!toolbox.is_optimizing && !optimized_marker(toolbox)?.exists())
 }

@@ -9,7 +9,6 @@ use anyhow::{Context, Result};
 
 use crate::tools::output_words;
 
-/// The executables that the tests need in order to run Firefox and WebKit.
 pub(crate) struct OtherBrowsers {
     pub(crate) firefox: PathBuf,
     pub(crate) mini_browser: PathBuf,

@@ -50,7 +50,6 @@ enum InstallMethod {
     Compile,
 }
 
-/// A prerequisite and its current availability.
 struct Status<'a> {
     prerequisite: &'a Prerequisite,
     availability: Availability,
@@ -141,7 +140,6 @@ pub(crate) fn trunk() -> Vec<Prerequisite> {
     vec![Prerequisite::Tool(catalog::trunk()), Prerequisite::Bindgen]
 }
 
-/// Returns the prerequisite for compiling Rust to the target `triple`.
 pub(crate) fn target(triple: &str) -> Prerequisite {
     Prerequisite::Rust(RustPart::Target(triple.to_owned()))
 }
@@ -383,7 +381,6 @@ fn availability_from(source: Source) -> Availability {
     }
 }
 
-/// Returns `Installable`, or asks the user to install `package` if `can_install` is false.
 fn installable_if(can_install: bool, package: &Package) -> Availability {
     if can_install {
         Availability::Installable

@@ -193,7 +193,7 @@ mod tests {
         assert_eq!(page, format!("<head>\n{linked}<meta>\n</head>"));
         assert!(merge(folder, "<head></head>").is_err());
 
-        // If the module is split, the page starts without the styles of the second part.
+        // If the module is split, the app starts without the deferred module's styles.
         for (name, style) in [("card-1", "a{}"), ("charts-2", "b{}"), ("modes-3", "c{}")] {
             fs::write(folder.join(format!("{name}.css")), style).unwrap();
         }

@@ -118,7 +118,6 @@ struct Splitter<'p, 'a> {
     table_size: u32,
 }
 
-/// Working out the layout.
 impl<'p, 'a> Splitter<'p, 'a> {
     fn new(original: &'p ParsedModule<'a>, plan: &'p Plan<'p>) -> Result<Self> {
         let (&loader, _) = original

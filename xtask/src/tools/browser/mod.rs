@@ -222,7 +222,6 @@ fn describe_mismatch(driver: &Path, browser: &Installation) -> String {
     )
 }
 
-/// Returns the path where a downloaded driver for `browser` is kept.
 fn cached_driver_path(browser: &Installation, cache: &Path) -> PathBuf {
     let name = browser.brand.driver_name();
     cache.join(format!("{name}-{}/{name}{}", browser.major_version, env::consts::EXE_SUFFIX))

@@ -71,7 +71,7 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
     let parts = cut(&ParsedModule::read(&program()).unwrap(), &plan).unwrap();
     let (first, later) = (ParsedModule::read(&parts.first).unwrap(), parts.deferred);
     // Three functions stay, plus a stub that calls through the table and a stub that loads the
-    // second part.
+    // deferred module.
     assert_eq!((first.bodies.len(), first.tables[0].initial), (5, 2));
     assert_eq!(first.function_table().unwrap(), [(1, 4)].into());
     assert_eq!(first.data, [(100, &b"\0\0\0near"[..])]);
