@@ -149,7 +149,7 @@ impl Explanation {
         (0..ballots.len()).filter(|node| ballots[*node].wins).collect()
     }
 
-    /// Returns how the election would go for each node.
+    /// Returns how an election would go with each node as the candidate.
     pub fn ballots(&self) -> Vec<Ballot> {
         (0..self.board.logs.len()).map(|node| self.ballot(node)).collect()
     }

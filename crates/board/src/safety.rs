@@ -1,7 +1,7 @@
 //! Which entries are safe? An entry is safe if no continuation loses it, that is, if every node
 //! that can ever lead has it.
 //!
-//! # Why the search is correct
+//! # Why the algorithm is correct
 //!
 //! It is not enough to ask who can win now, because a leader can make a voter's log *older*: with
 //! `1 2 2 5`, it may send only `1 2 2` to a node with `1 2 4`, which then votes for `1 3`.

@@ -56,7 +56,7 @@ impl Story {
         Square { node, index }: Square,
     ) -> Self {
         let entry = format!("{} of term {}", board.naming.index(index), board.logs[node][index]);
-        let (fate, lesson) = match ending {
+        let (outcome, takeaway) = match ending {
             Ending::Lost => (
                 "is lost",
                 "It was never committed, so no client was told that the write had succeeded.",
@@ -68,7 +68,7 @@ impl Story {
             ),
         };
 
-        let mut writer = Writer::new(&format!("Entry {entry} {fate}"), board);
+        let mut writer = Writer::new(&format!("Entry {entry} {outcome}"), board);
         for reign in history {
             writer.write_reign(reign);
         }
@@ -77,7 +77,8 @@ impl Story {
         for reign in future {
             writer.write_reign(reign);
         }
-        Self { text: writer.finish(&format!("Entry {entry} {fate}. {lesson}"), &[]), first_step }
+        let text = writer.finish(&format!("Entry {entry} {outcome}. {takeaway}"), &[]);
+        Self { text, first_step }
     }
 }
 

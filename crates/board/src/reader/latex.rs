@@ -17,8 +17,8 @@ const COMMANDS: [(&str, usize, &str); 11] = [
     ("left right big bigl bigr bigg biggl biggr ! : [ ]", 0, ""),
 ];
 
-/// Replaces the known commands in `text`, and drops comments and lines that start with any other
-/// command, except for table rows.
+/// Replaces the known commands in `text` and drops comment lines. A line that starts with an
+/// unknown command is also dropped, unless it's a table row.
 pub(super) fn to_plain(text: &str) -> String {
     let mut text = text.to_string();
     while let Some((before, subscript, after)) = split_subscript(&text) {

@@ -205,7 +205,7 @@ fn tokens(text: &str) -> Vec<&str> {
     let mut columns = vec![Vec::new()];
     let mut rest = text.trim_start_matches(|c: char| c.is_whitespace() || ",|".contains(c));
     while let Some(first) = rest.chars().next() {
-        // A parenthesis can end a name such as `a)`, but it can't start a token.
+        // A closing parenthesis can end a name such as `a)`, but it can't start a token.
         if first == ')' {
             rest = &rest[1..];
             continue;
