@@ -1,4 +1,8 @@
-//! Finds the fields of a message, however they are spelled and nested.
+//! Finds the fields of a message, however they're spelled and nested.
+//!
+//! Programs often wrap their Raft fields, as in `{"msg_id": 7, "RequestVote": {"term": 3}}`. We
+//! search for the object that holds those fields, called the payload, and flatten it and its
+//! enclosing objects into one list of normalized names.
 
 use serde_json::{Map, Value};
 
@@ -8,12 +12,15 @@ use super::names::{FIELDS, Field, normalized};
 /// Limits the fields read from an object, and the objects read from a message.
 const MAX_FIELDS: usize = 32;
 
+/// The length limit for a string that serves as a name, an ID, a key, or a value.
+const MAX_SCALAR_CHARS: usize = 200;
+
 /// The largest integer that JSON represents exactly in every language.
 const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_991.0;
 
-/// In an object whose name contains one of these words, a term belongs to an entry or the like, not
-/// to the sender.
-const NOT_PAYLOADS: [&str; 7] = ["last", "prev", "entr", "log", "snap", "commit", "state"];
+/// An object whose key contains one of these words isn't the payload. In `{"prev": {"term": 2}}`,
+/// for example, the term belongs to an entry rather than to the sender.
+const NON_PAYLOAD_WORDS: [&str; 7] = ["last", "prev", "entr", "log", "snap", "commit", "state"];
 
 type Object = Map<String, Value>;
 
@@ -23,67 +30,78 @@ pub(super) struct Fields<'a> {
     /// The payload's fields first, then those of the enclosing objects.
     all: Vec<(String, &'a Value)>,
     /// Candidates for the message's type, outermost first.
-    pub(super) types: Vec<String>,
+    pub(super) type_names: Vec<String>,
 }
 
 impl<'a> Fields<'a> {
-    /// The fields of one object. Nested fields get joined names: `prev.index` becomes `previndex`.
+    /// Lists an object's fields and those one level below, so `prev.index` becomes `previndex`.
     pub(super) fn of_object(object: &'a Object, dialect: &'a Dialect) -> Self {
         let mut all = Vec::new();
         for (name, value) in object.iter().take(MAX_FIELDS) {
             let name = normalized(name);
-            let inner = value.as_object().into_iter().flatten().take(MAX_FIELDS);
-            all.extend(inner.map(|(inner, value)| (name.clone() + &normalized(inner), value)));
+            if let Some(nested) = value.as_object() {
+                for (nested_name, nested_value) in nested.iter().take(MAX_FIELDS) {
+                    all.push((name.clone() + &normalized(nested_name), nested_value));
+                }
+            }
             all.push((name, value));
         }
-        let mut fields = Self { dialect, all, types: Vec::new() };
-        fields.types.extend(fields.find(Field::Type, word));
+
+        let mut fields = Self { dialect, all, type_names: Vec::new() };
+        fields.type_names.extend(fields.find(Field::Type, scalar_text));
         fields
     }
 
-    /// The fields of a message. Its payload is the outermost object with a term or, failing that,
-    /// with a granted or success flag.
+    /// Lists the fields of a message's payload, which is the outermost object with a term. Failing
+    /// that, it's the outermost object with a granted or success flag, or else the body itself.
     pub(super) fn of_message(body: &'a Object, dialect: &'a Dialect) -> Self {
-        let own = Self::of_object(body, dialect);
-        if own.term().is_some() {
-            return own;
+        let top_level = Self::of_object(body, dialect);
+        if top_level.term().is_some() {
+            return top_level;
         }
-        // Each object is listed with its own fields and those of the enclosing objects.
-        let mut found = vec![(body, own)];
+
+        // Collect the nested objects breadth first, so that outer ones come before inner ones.
+        let mut objects = vec![(body, top_level)];
         let mut next = 0;
-        while let Some((object, outer)) = found.get(next) {
-            let inner = object.iter().take(MAX_FIELDS).filter_map(|(name, value)| {
-                let (inner, key) = (value.as_object()?, normalized(name));
-                let is_other = NOT_PAYLOADS.iter().any(|word| key.contains(word));
-                let is_payload = !is_other || dialect.meaning(name).is_some();
-                is_payload.then(|| (inner, Self::of_object(inner, dialect).inside(outer, name)))
+        while let Some((parent, parent_fields)) = objects.get(next) {
+            let children = parent.iter().take(MAX_FIELDS).filter_map(|(key, value)| {
+                let child = value.as_object()?;
+                if !may_hold_payload(key, dialect) {
+                    return None;
+                }
+                Some((child, Self::of_object(child, dialect).nested_in(parent_fields, key)))
             });
-            let inner: Vec<_> = inner.take(MAX_FIELDS - found.len()).collect();
-            found.extend(inner);
+            let children: Vec<_> = children.take(MAX_FIELDS - objects.len()).collect();
+            objects.extend(children);
             next += 1;
         }
-        let answers =
-            |fields: &Self| fields.flag(Field::Granted).or(fields.flag(Field::Success)).is_some();
-        let with_term = found.iter().position(|(_, fields)| fields.term().is_some());
-        let payload = with_term.or_else(|| found.iter().position(|(_, fields)| answers(fields)));
-        found.swap_remove(payload.unwrap_or(0)).1
+
+        let payload_index = objects
+            .iter()
+            .position(|(_, fields)| fields.term().is_some())
+            .or_else(|| objects.iter().position(|(_, fields)| fields.success_flag().is_some()));
+        let (_, payload) = objects.swap_remove(payload_index.unwrap_or(0));
+        payload
     }
 
-    /// Adds the fields of the enclosing object, which holds this one under `name`. That name may be
-    /// the type.
-    fn inside(mut self, outer: &Self, name: &str) -> Self {
-        self.all.extend(outer.all.iter().cloned());
-        self.types.splice(..0, outer.types.iter().cloned().chain([name.to_string()]));
+    /// Adds the fields of the object that holds this one under `key`. The key also becomes a
+    /// candidate for the type, as in `{"RequestVote": {...}}`.
+    fn nested_in(mut self, parent: &Self, key: &str) -> Self {
+        self.all.extend(parent.all.iter().cloned());
+        self.type_names.splice(..0, parent.type_names.iter().cloned().chain([key.to_string()]));
         self
     }
 
-    /// The field's value under its best-ranked name, among the values that `read` accepts.
-    pub(super) fn find<T>(&self, field: Field, read: impl Fn(&'a Value) -> Option<T>) -> Option<T> {
-        let named = self
-            .all
-            .iter()
-            .filter_map(|(name, value)| Some((self.dialect.rank(field, name)?, read(value)?)));
-        named.min_by_key(|(rank, _)| *rank).map(|(_, value)| value)
+    /// Finds a value for `field` that `parse` accepts, preferring the field's most reliable name.
+    pub(super) fn find<T>(
+        &self,
+        field: Field,
+        parse: impl Fn(&'a Value) -> Option<T>,
+    ) -> Option<T> {
+        let ranked_values = self.all.iter().filter_map(|(name, value)| {
+            Some((self.dialect.name_rank(field, name)?, parse(value)?))
+        });
+        ranked_values.min_by_key(|(rank, _)| *rank).map(|(_, value)| value)
     }
 
     pub(super) fn has(&self, field: Field) -> bool {
@@ -91,64 +109,91 @@ impl<'a> Fields<'a> {
     }
 
     pub(super) fn term(&self) -> Option<u64> {
-        self.count(Field::Term)
+        self.unsigned(Field::Term)
     }
 
-    /// A whole number that is not negative.
-    pub(super) fn count(&self, field: Field) -> Option<u64> {
-        self.find(field, |value| u64::try_from(whole(value)?).ok())
+    pub(super) fn unsigned(&self, field: Field) -> Option<u64> {
+        self.find(field, |value| u64::try_from(integer(value)?).ok())
     }
 
-    /// An index in the program's numbering; -1 for `null` and all negative numbers.
+    /// Reads a log index in the program's numbering. `null` and negative numbers mean "no entry,"
+    /// and they all become -1.
     pub(super) fn index(&self, field: Field) -> Option<i64> {
-        self.find(field, |value| Some(whole(value).or(value.is_null().then_some(-1))?.max(-1)))
+        self.find(
+            field,
+            |value| if value.is_null() { Some(-1) } else { Some(integer(value)?.max(-1)) },
+        )
     }
 
+    /// Reads a boolean, which may also be written as 0 or 1.
     pub(super) fn flag(&self, field: Field) -> Option<bool> {
-        let number =
-            |value: &Value| value.as_u64().filter(|number| *number <= 1).map(|number| number == 1);
-        self.find(field, |value| value.as_bool().or_else(|| number(value)))
+        self.find(field, |value| match value.as_u64() {
+            Some(0) => Some(false),
+            Some(1) => Some(true),
+            _ => value.as_bool(),
+        })
     }
 
-    /// Whether the field names a node (as in `n3`) other than `node`.
-    pub(super) fn names_other(&self, field: Field, node: u32) -> bool {
-        let named =
+    /// Reads `vote_granted`, or else `success`.
+    pub(super) fn success_flag(&self) -> Option<bool> {
+        self.flag(Field::Granted).or(self.flag(Field::Success))
+    }
+
+    /// Whether the field holds the name of a node (such as `n3`) other than `node`.
+    pub(super) fn names_other_node(&self, field: Field, node: u32) -> bool {
+        let named_node =
             self.find(field, |value| value.as_str()?.strip_prefix('n')?.parse::<u32>().ok());
-        named.is_some_and(|named| named != node)
+        named_node.is_some_and(|named_node| named_node != node)
     }
 
-    /// Whether a flag or a text says that the message belongs to a pre-vote.
+    /// Whether the message is marked as part of a pre-vote, either by a flag or by a string in any
+    /// field, as in `"phase": "pre"`.
     pub(super) fn is_pre_vote(&self) -> bool {
-        let says = |value: &Value| value.as_str().map(normalized);
-        let mut texts = self.all.iter().filter_map(|(_, value)| says(value));
+        let mut strings = self.all.iter().filter_map(|(_, value)| value.as_str());
         self.flag(Field::PreVote) == Some(true)
-            || texts.any(|text| self.dialect.rank(Field::PreVote, &text).is_some())
+            || strings.any(|string| self.dialect.is_name_for(Field::PreVote, &normalized(string)))
     }
 
-    /// Whether a field of unknown meaning has this value. It may change what the message means.
-    pub(super) fn has_unknown_flag(&self, flag: bool) -> bool {
-        let is_known =
-            |name: &str| FIELDS.iter().any(|row| self.dialect.rank(row.0, name).is_some());
-        // A field of a nested payload is listed under two names.
-        let names = |value| self.all.iter().filter(move |(_, other)| std::ptr::eq(*other, value));
-        let mut flags = self.all.iter().filter(|(_, value)| value.as_bool() == Some(flag));
-        flags.any(|(_, value)| !names(*value).any(|(name, _)| is_known(name)))
+    /// Whether an unrecognized boolean field is set to `state`. Such a flag could change what the
+    /// message means.
+    pub(super) fn has_unknown_flag(&self, state: bool) -> bool {
+        let mut flags = self.all.iter().filter(|(_, value)| value.as_bool() == Some(state));
+        flags.any(|(_, flag)| !self.is_recognized(flag))
+    }
+
+    /// Whether `value`, which must point into the message, belongs to a field that we know.
+    fn is_recognized(&self, value: &Value) -> bool {
+        // The fields of a nested payload are listed twice, with and without their parent's key as a
+        // prefix. Comparing addresses finds both names.
+        let mut aliases = self.all.iter().filter(|(_, other)| std::ptr::eq(*other, value));
+        aliases.any(|(name, _)| {
+            FIELDS.iter().any(|(field, ..)| self.dialect.is_name_for(*field, name))
+        })
     }
 }
 
-/// A whole number, also if it is written as `3.0` or `"3"`.
-pub(super) fn whole(value: &Value) -> Option<i64> {
+/// Whether the object under `key` could be or contain the payload. A key that's a message type
+/// always qualifies, because `AppendEntries` would otherwise be ruled out for containing `entr`.
+fn may_hold_payload(key: &str, dialect: &Dialect) -> bool {
+    let normalized_key = normalized(key);
+    let is_ruled_out = NON_PAYLOAD_WORDS.iter().any(|word| normalized_key.contains(word));
+    !is_ruled_out || dialect.meaning(key).is_some()
+}
+
+/// Reads an integer, even if it's written as `3.0` or `"3"`.
+pub(super) fn integer(value: &Value) -> Option<i64> {
     let number = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
     (number.abs() <= MAX_SAFE_INTEGER && number.fract() == 0.0).then_some(number as i64)
 }
 
-/// A string, or a number as a string.
-pub(super) fn word(value: &Value) -> Option<String> {
+/// Converts a string or a number to text, so that `3`, `3.0`, and `"3"` compare as equal.
+pub(super) fn scalar_text(value: &Value) -> Option<String> {
     match value {
-        Value::String(text) => Some(text.chars().take(200).collect()),
-        Value::Number(number) => {
-            Some(whole(value).map_or_else(|| number.to_string(), |integer| integer.to_string()))
-        }
+        Value::String(text) => Some(text.chars().take(MAX_SCALAR_CHARS).collect()),
+        Value::Number(number) => match integer(value) {
+            Some(integer) => Some(integer.to_string()),
+            None => Some(number.to_string()),
+        },
         _ => None,
     }
 }

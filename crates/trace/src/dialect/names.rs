@@ -1,12 +1,17 @@
-//! The names that programs usually give to the messages of Raft and their fields.
+//! The built-in names for Raft's messages and their fields.
+//!
+//! A type name is read as an optional prefix, a stem, and a suffix. In `MsgAppResp`, for example,
+//! `msg` is ignored, `app` identifies AppendEntries, and `resp` makes it a response.
 
-/// Normalizes a name: `RequestVote`, `request_vote` and `request-vote` all become `requestvote`.
+const MAX_NAME_CHARS: usize = 100;
+
+/// Normalizes a name, so `RequestVote`, `request_vote`, and `request-vote` become `requestvote`.
 pub(super) fn normalized(name: &str) -> String {
-    let letters = name.chars().take(100).filter(|letter| letter.is_alphanumeric());
-    letters.map(|letter| letter.to_ascii_lowercase()).collect()
+    let chars = name.chars().take(MAX_NAME_CHARS).filter(|c| c.is_alphanumeric());
+    chars.map(|c| c.to_ascii_lowercase()).collect()
 }
 
-/// A request of Raft, with its answer.
+/// The exchange that a request or a response belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rpc {
     Vote,
@@ -27,11 +32,11 @@ impl Rpc {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
     Request(Rpc),
-    /// A name such as `vote` or `log`, which other protocols use too. It is a request only with the
-    /// fields of one.
-    Vague(Rpc),
-    /// An answer, and whether it agrees if the type says so.
-    Answer(Rpc, Option<bool>),
+    /// A name such as `vote` or `log`, which other protocols use too. It counts as a request only
+    /// if the message also has that request's fields.
+    Ambiguous(Rpc),
+    /// A response. The flag says whether it accepts the request, if the type alone reveals that.
+    Response(Rpc, Option<bool>),
     /// Not a Raft message.
     Other,
 }
@@ -39,24 +44,24 @@ pub(super) enum Meaning {
 /// The keys of `types` in a mapping file.
 pub(super) const TYPES: [(&str, Meaning); 16] = [
     ("RequestVote", Meaning::Request(Rpc::Vote)),
-    ("RequestVoteResponse", Meaning::Answer(Rpc::Vote, None)),
-    ("VoteGranted", Meaning::Answer(Rpc::Vote, Some(true))),
-    ("VoteRefused", Meaning::Answer(Rpc::Vote, Some(false))),
+    ("RequestVoteResponse", Meaning::Response(Rpc::Vote, None)),
+    ("VoteGranted", Meaning::Response(Rpc::Vote, Some(true))),
+    ("VoteRefused", Meaning::Response(Rpc::Vote, Some(false))),
     ("PreVote", Meaning::Request(Rpc::PreVote)),
-    ("PreVoteResponse", Meaning::Answer(Rpc::PreVote, None)),
+    ("PreVoteResponse", Meaning::Response(Rpc::PreVote, None)),
     ("AppendEntries", Meaning::Request(Rpc::Append)),
-    ("AppendEntriesResponse", Meaning::Answer(Rpc::Append, None)),
-    ("AppendAccepted", Meaning::Answer(Rpc::Append, Some(true))),
-    ("AppendRefused", Meaning::Answer(Rpc::Append, Some(false))),
+    ("AppendEntriesResponse", Meaning::Response(Rpc::Append, None)),
+    ("AppendAccepted", Meaning::Response(Rpc::Append, Some(true))),
+    ("AppendRefused", Meaning::Response(Rpc::Append, Some(false))),
     ("Heartbeat", Meaning::Request(Rpc::Heartbeat)),
-    ("HeartbeatResponse", Meaning::Answer(Rpc::Heartbeat, None)),
+    ("HeartbeatResponse", Meaning::Response(Rpc::Heartbeat, None)),
     ("InstallSnapshot", Meaning::Request(Rpc::Snapshot)),
-    ("InstallSnapshotResponse", Meaning::Answer(Rpc::Snapshot, None)),
+    ("InstallSnapshotResponse", Meaning::Response(Rpc::Snapshot, None)),
     ("TimeoutNow", Meaning::Request(Rpc::TimeoutNow)),
     ("other", Meaning::Other),
 ];
 
-/// The prefixes of request names: the certain ones, then the vague ones.
+/// The stems of type names. Each row lists the unambiguous stems and then the ambiguous ones.
 const STEMS: [(Rpc, &[&str], &[&str]); 6] = [
     (Rpc::Vote, &["requestvote", "requestvotes", "reqvote", "voterequest", "votereq"], &["vote"]),
     (Rpc::PreVote, &["prevote", "requestprevote", "prerequestvote"], &[]),
@@ -68,25 +73,29 @@ const STEMS: [(Rpc, &[&str], &[&str]); 6] = [
 
 const REQUEST_SUFFIXES: [&str; 7] = ["", "request", "req", "args", "rpc", "msg", "message"];
 
-/// The suffixes of answers, with the yes or no that they imply.
-const ANSWER_SUFFIXES: [(Option<bool>, &[&str]); 3] = [
+/// The suffixes of responses, grouped by whether they imply that the request was accepted.
+const RESPONSE_SUFFIXES: [(Option<bool>, &[&str]); 3] = [
     (None, &["response", "resp", "res", "reply", "result", "answer", "ok", "ack"]),
     (Some(true), &["granted", "accepted", "success"]),
     (Some(false), &["denied", "refused", "rejected", "reject", "failed", "fail", "nack"]),
 ];
 
-/// The usual meaning of a normalized type name.
-pub(super) fn usual_meaning(name: &str) -> Option<Meaning> {
-    let name = ["raft", "msg"].iter().find_map(|start| name.strip_prefix(start)).unwrap_or(name);
-    STEMS.into_iter().find_map(|(rpc, certain, vague)| {
-        let certain = certain.iter().map(|stem| (stem, Meaning::Request(rpc)));
-        let mut stems = certain.chain(vague.iter().map(|stem| (stem, Meaning::Vague(rpc))));
-        stems.find_map(|(stem, request)| {
-            let end = name.strip_prefix(stem)?;
-            let answer = ANSWER_SUFFIXES.iter().find(|(_, ends)| ends.contains(&end));
-            let answer = answer.map(|(agrees, _)| Meaning::Answer(rpc, *agrees));
-            answer.or(REQUEST_SUFFIXES.contains(&end).then_some(request))
-        })
+/// Looks up a normalized type name among the built-in ones.
+pub(super) fn builtin_meaning(name: &str) -> Option<Meaning> {
+    let name = ["raft", "msg"].iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name);
+
+    STEMS.into_iter().find_map(|(rpc, unambiguous_stems, ambiguous_stems)| {
+        let match_stem = |stem: &str, request_meaning: Meaning| {
+            let suffix = name.strip_prefix(stem)?;
+            match RESPONSE_SUFFIXES.iter().find(|(_, suffixes)| suffixes.contains(&suffix)) {
+                Some((is_accepted, _)) => Some(Meaning::Response(rpc, *is_accepted)),
+                None if REQUEST_SUFFIXES.contains(&suffix) => Some(request_meaning),
+                None => None,
+            }
+        };
+        unambiguous_stems.iter().find_map(|stem| match_stem(stem, Meaning::Request(rpc))).or_else(
+            || ambiguous_stems.iter().find_map(|stem| match_stem(stem, Meaning::Ambiguous(rpc))),
+        )
     })
 }
 
@@ -119,8 +128,8 @@ pub(super) enum Field {
     Command,
 }
 
-/// Each field with its key in a mapping file and its usual normalized names, in the order of
-/// [`Field`].
+/// Each field, its key in a mapping file, and its built-in names from the most to the least
+/// reliable. The rows are in the same order as the variants of [`Field`].
 pub(super) const FIELDS: [(Field, &str, &[&str]); 24] = [
     (Field::Type, "type", &["type", "kind", "msgtype", "method", "rpc"]),
     (Field::Id, "msg_id", &["msgid"]),
@@ -153,12 +162,18 @@ pub(super) const FIELDS: [(Field, &str, &[&str]); 24] = [
 ];
 
 impl Field {
-    pub(super) fn usual_names(self) -> &'static [&'static str] {
-        FIELDS[self as usize].2
+    pub(super) fn mapping_key(self) -> &'static str {
+        let (_, key, _) = FIELDS[self as usize];
+        key
+    }
+
+    pub(super) fn builtin_names(self) -> &'static [&'static str] {
+        let (_, _, names) = FIELDS[self as usize];
+        names
     }
 }
 
-// `usual_names` finds the row of a field by its number.
+// The methods above index `FIELDS` by discriminant, so check its order at compile time.
 const _: () = {
     let mut row = 0;
     while row < FIELDS.len() {

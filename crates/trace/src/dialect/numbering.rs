@@ -1,93 +1,126 @@
-//! Learns how a program numbers its log, and turns its indexes into the paper's, which begin
-//! with 1.
+//! Works out how a program numbers its log, and converts its indexes to the paper's, which start
+//! at 1.
 //!
-//! A log that begins with a dummy entry of term 0 keeps its numbers: the dummy is an entry like any
-//! other.
+//! A `prev_log_index` of 0 means "before the first entry" in a log that starts at 1, but "after the
+//! first entry" in one that starts at 0. The earliest messages reveal which it is. An index of -1
+//! implies a log that starts at 0, and an index of 0 without a term implies one that starts at 1.
+//! The guess becomes final once an entry depends on it. If a later message contradicts it, we stop
+//! using the indexes in AppendEntries requests rather than give the checkers a wrong log.
+//!
+//! A log that starts with a dummy entry in term 0 keeps its indexes, and the dummy counts as an
+//! ordinary entry.
 
-/// The log position of an AppendEntries, in the program's numbering. -1 means none.
+/// What an AppendEntries request says about the log, in the program's numbering. An index of -1
+/// means "no entry."
 #[derive(Clone, Copy, Debug)]
-pub(super) struct AppendPosition {
-    pub(super) prev: Option<i64>,
-    /// Whether the entry at `prev` has a term above 0.
-    pub(super) has_term: bool,
+pub(super) struct AppendIndexes {
+    pub(super) prev_index: Option<i64>,
+    /// Whether the entry at `prev_index` has a term above 0.
+    pub(super) has_prev_term: bool,
     pub(super) has_entries: bool,
-    /// The index stored in the first entry itself.
-    pub(super) first: Option<i64>,
+    /// The index that's stored in the request's first entry.
+    pub(super) stored_index: Option<i64>,
     pub(super) commit: Option<i64>,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Numbering {
-    /// The index of the first entry of a log, 0 or 1.
+    /// Whether the program numbers its log from 0 or from 1, as far as we know.
     first_index: Option<i64>,
-    /// Whether an entry has been given an index, so that `first_index` must not change.
-    is_settled: bool,
-    /// The number of dummy entries before the first AppendEntries, and its commit index, which
-    /// means "nothing committed".
-    beginning: Option<(i64, i64)>,
-    /// Whether the program's indexes contradicted each other. None is used from then on.
-    is_lost: bool,
+    /// Whether `first_index` is final, because the dialect states it or an entry depends on it.
+    is_final: bool,
+    empty_log: Option<EmptyLog>,
+    is_contradicted: bool,
+}
+
+/// How the program represents an empty log, judging by its first AppendEntries request.
+#[derive(Clone, Copy, Debug)]
+struct EmptyLog {
+    dummy_entries: i64,
+    /// The commit index that means "nothing is committed."
+    commit: i64,
 }
 
 impl Numbering {
     pub(super) fn new(first_index: Option<i64>) -> Self {
-        Self { first_index, is_settled: first_index.is_some(), ..Self::default() }
+        Self { first_index, is_final: first_index.is_some(), ..Self::default() }
     }
 
-    /// Converts the index of a candidate's last entry.
-    pub(super) fn last(&mut self, index: i64) -> u64 {
+    /// Converts the index of a candidate's last entry. If it's -1, the log probably starts at 0.
+    pub(super) fn observe_last_index(&mut self, index: i64) -> u64 {
         if index < 0 {
             self.first_index.get_or_insert(0);
         }
-        self.index(index)
+        self.convert_index(index)
     }
 
-    /// The index of the entry before those of an AppendEntries; `None` if that is not certain.
-    pub(super) fn prev(&mut self, place: AppendPosition) -> Option<u64> {
-        let AppendPosition { prev, has_term, has_entries, first, commit } = place;
-        let dummies = i64::from(prev == Some(1) && !has_term);
-        self.beginning.get_or_insert((dummies, commit.unwrap_or(0).min(1)));
-        let prev = prev?;
-        if !self.is_settled {
-            self.first_index = Some(match (prev, has_term, first) {
-                (..=0, false, Some(first @ 0..=1)) => first,
-                (..0, ..) => 0,
-                (0, false, _) => 1,
-                // This is either the first entry, or an empty prefix whose term the program looked
-                // up with `log[-1]`.
-                (0, true, _) => self.first_index?,
-                _ => self.first_index.unwrap_or(1),
-            });
-            self.is_settled = has_entries || (has_term && prev > 0);
+    /// Learns from an AppendEntries request and returns its converted `prev_log_index`, or `None`
+    /// if that's uncertain.
+    pub(super) fn observe_append(&mut self, append: AppendIndexes) -> Option<u64> {
+        let starts_after_dummy = append.prev_index == Some(1) && !append.has_prev_term;
+        self.empty_log.get_or_insert(EmptyLog {
+            dummy_entries: i64::from(starts_after_dummy),
+            commit: append.commit.unwrap_or(0).min(1),
+        });
+
+        let prev_index = append.prev_index?;
+        if !self.is_final {
+            self.first_index = Some(self.guess_first_index(prev_index, append)?);
+            self.is_final = append.has_entries || (append.has_prev_term && prev_index > 0);
         }
-        let before = self.index(prev);
-        match first {
-            Some(first) => self.is_lost |= self.index(first) != before + 1,
-            None => self.is_lost |= prev + self.shift() < 0 && has_entries,
+
+        // The entries must directly follow `prev_index`, and can't come before the log's start.
+        let converted = self.convert_index(prev_index);
+        let is_contradiction = match append.stored_index {
+            Some(stored_index) => self.convert_index(stored_index) != converted + 1,
+            None => append.has_entries && prev_index + self.offset() < 0,
+        };
+        if is_contradiction {
+            self.is_contradicted = true;
         }
-        (!self.is_lost).then_some(before)
+        if self.is_contradicted { None } else { Some(converted) }
     }
 
-    /// Converts a commit index. Some programs send the count of committed entries instead; in
-    /// doubt, assume the lower index.
-    pub(super) fn commit(&self, commit: i64) -> u64 {
-        match self.beginning {
-            Some((dummies, none)) if self.is_certain() => {
-                (commit + self.shift().min(dummies - none)).max(0).unsigned_abs()
+    /// Guesses whether the log starts at 0 or at 1. Returns `None` if it could be either.
+    fn guess_first_index(&self, prev_index: i64, append: AppendIndexes) -> Option<i64> {
+        match (prev_index, append.has_prev_term, append.stored_index) {
+            // The request starts at the beginning of the log, and its first entry states its index.
+            (..=0, false, Some(stored_index @ 0..=1)) => Some(stored_index),
+            // The position before the log is -1.
+            (..0, ..) => Some(0),
+            // Index 0 has no term, so it's the position before the log.
+            (0, false, _) => Some(1),
+            // Either index 0 is a real entry, or it's the position before the log and the program
+            // got a term by evaluating `log[-1]`. Only earlier messages can decide.
+            (0, true, _) => self.first_index,
+            _ => Some(self.first_index.unwrap_or(1)),
+        }
+    }
+
+    /// Converts a commit index, or returns 0 if the numbering is uncertain.
+    pub(super) fn convert_commit(&self, commit: i64) -> u64 {
+        match self.empty_log {
+            Some(empty_log) if self.is_certain() => {
+                // Some programs send the number of committed entries instead of an index, so also
+                // derive an offset from the value for an empty log. The lower one claims less.
+                let offset = self.offset().min(empty_log.dummy_entries - empty_log.commit);
+                (commit + offset).max(0).unsigned_abs()
             }
             _ => 0,
         }
     }
 
     pub(super) fn is_certain(&self) -> bool {
-        self.is_settled && !self.is_lost
+        self.is_final && !self.is_contradicted
     }
 
-    pub(super) fn index(&self, index: i64) -> u64 {
-        (index + self.shift()).max(0).unsigned_abs()
+    /// Converts one of the program's indexes to the paper's numbering, where 0 means "no entry."
+    pub(super) fn convert_index(&self, index: i64) -> u64 {
+        (index + self.offset()).max(0).unsigned_abs()
     }
 
-    fn shift(&self) -> i64 {
+    /// The amount to add to the program's indexes so that its log starts at 1.
+    fn offset(&self) -> i64 {
         1 - self.first_index.unwrap_or(1)
     }
 }

@@ -1,99 +1,122 @@
-//! Writes a program's messages and entries as short texts.
+//! Describes a program's messages and log entries as short strings.
 //!
-//! The judges compare entries by their texts, so an entry must have the same text whichever node
-//! sends it. Field order, empty fields and a leader's bookkeeping beside the command are ignored.
+//! The checkers compare entries by their descriptions, so an entry must be described the same way
+//! no matter which node sends it. That's why field order, null fields, and any bookkeeping that a
+//! leader stores next to the command are ignored.
+
+use std::fmt;
 
 use kvorum_playground::view::excerpt;
 use kvorum_raft::store::Word;
 use serde_json::{Map, Value};
 
 use super::Dialect;
-use super::fields::{Fields, whole, word};
+use super::fields::{Fields, integer, scalar_text};
 use super::names::{Field, normalized};
 use crate::format::message::{Entry, NOOP_TEXT};
 
-/// The longest JSON of a message that is kept, in characters.
 const MAX_JSON_CHARS: usize = 2_000;
+const MAX_COMMAND_CHARS: usize = 200;
 
-/// A message as JSON: its type first, then the short fields, then the lists and objects.
-pub(super) fn json(body: &Value) -> String {
-    excerpt(&Json { value: body, has_nulls: true }, MAX_JSON_CHARS)
+/// How many levels of nested objects are searched for a store operation.
+const MAX_OPERATION_DEPTH: usize = 4;
+
+/// Formats a message for display, truncating it if it's long.
+pub(super) fn message_json(body: &Value) -> String {
+    excerpt(&CanonicalJson { value: body, shows_nulls: true }, MAX_JSON_CHARS)
 }
 
-struct Json<'a> {
+/// Displays JSON the same way, whatever the order in which its fields were sent.
+struct CanonicalJson<'a> {
     value: &'a Value,
-    has_nulls: bool,
+    /// Whether to include fields whose value is `null`.
+    shows_nulls: bool,
 }
 
-impl std::fmt::Display for Json<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let inner = |value| Self { value, ..*self };
-        let comma = |place: usize| if place == 0 { "" } else { ", " };
+impl fmt::Display for CanonicalJson<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let nested = |value| Self { value, ..*self };
+        let separator = |index: usize| if index == 0 { "" } else { ", " };
+
         match self.value {
             Value::Array(list) => {
                 f.write_str("[")?;
-                for (place, value) in list.iter().enumerate() {
-                    write!(f, "{}{}", comma(place), inner(value))?;
+                for (index, value) in list.iter().enumerate() {
+                    write!(f, "{}{}", separator(index), nested(value))?;
                 }
                 f.write_str("]")
             }
             Value::Object(object) => {
-                let mut fields: Vec<_> =
-                    object.iter().filter(|(_, value)| self.has_nulls || !value.is_null()).collect();
+                let mut fields: Vec<_> = object
+                    .iter()
+                    .filter(|(_, value)| self.shows_nulls || !value.is_null())
+                    .collect();
+                // `type` comes first, then the scalars, then the lists and objects.
                 fields.sort_by_key(|(name, value)| {
                     (*name != "type", value.is_array() || value.is_object(), *name)
                 });
+
                 f.write_str("{")?;
-                for (place, (name, value)) in fields.into_iter().enumerate() {
-                    write!(f, "{}{}: {}", comma(place), Value::from(name.as_str()), inner(value))?;
+                for (index, (name, value)) in fields.into_iter().enumerate() {
+                    let quoted_name = Value::from(name.as_str());
+                    write!(f, "{}{quoted_name}: {}", separator(index), nested(value))?;
                 }
                 f.write_str("}")
             }
-            Value::Number(_) => f.write_str(&word(self.value).unwrap_or_default()),
-            other => other.fmt(f),
+            // This writes `3.0` as `3`, so that both spellings give the same text.
+            Value::Number(_) => f.write_str(&scalar_text(self.value).unwrap_or_default()),
+            other => fmt::Display::fmt(other, f),
         }
     }
 }
 
-/// The index stored in an entry, in the program's numbering.
-pub(super) fn own_index(entry: &Value, dialect: &Dialect) -> Option<i64> {
-    Fields::of_object(entry.as_object()?, dialect).find(Field::EntryIndex, whole)
+/// The index that's stored in the entry itself, in the program's numbering.
+pub(super) fn stored_index(entry: &Value, dialect: &Dialect) -> Option<i64> {
+    Fields::of_object(entry.as_object()?, dialect).find(Field::EntryIndex, integer)
 }
 
-/// Reads an entry: an object, or a list of a term and a command. A missing term becomes 0.
-pub(super) fn entry(entry: &Value, index: u64, dialect: &Dialect) -> Entry {
-    let (term, what) = match entry {
+/// Reads a log entry, which is an object, a `[term, command]` pair, or a bare command. A missing
+/// term becomes 0.
+pub(super) fn read_entry(entry: &Value, index: u64, dialect: &Dialect) -> Entry {
+    let (term, description) = match entry {
         Value::Object(object) => {
             let fields = Fields::of_object(object, dialect);
+            let term = fields.unsigned(Field::EntryTerm).or_else(|| fields.term());
             let command = fields.find(Field::Command, Some);
-            let what = operation(entry, 0).unwrap_or_else(|| match command {
-                Some(command) => words(command),
-                None => words(&without_place(object, dialect)),
+            let description = find_operation(entry, 0).unwrap_or_else(|| match command {
+                Some(command) => describe_command(command),
+                None => describe_command(&without_bookkeeping(object, dialect)),
             });
-            (fields.count(Field::EntryTerm).or_else(|| fields.term()), what)
+            (term, description)
         }
         Value::Array(pair) if pair.len() == 2 && !pair[1].is_number() => {
-            (pair[0].as_u64(), operation(&pair[1], 0).unwrap_or_else(|| words(&pair[1])))
+            let term = pair[0].as_u64();
+            let command = &pair[1];
+            (term, find_operation(command, 0).unwrap_or_else(|| describe_command(command)))
         }
-        _ => (None, words(entry)),
+        _ => (None, describe_command(entry)),
     };
-    Entry::new(term.unwrap_or(0), index, what)
+    Entry::new(term.unwrap_or(0), index, description)
 }
 
-/// An entry without its term, its index, and flags such as `committed`.
-fn without_place(entry: &Map<String, Value>, dialect: &Dialect) -> Value {
-    let is_content = |(name, value): &(&String, &Value)| {
-        let mut places = [Field::EntryTerm, Field::Term, Field::EntryIndex].into_iter();
-        !value.is_boolean() && !places.any(|field| dialect.rank(field, &normalized(name)).is_some())
+/// Copies an entry without its term, its index, and flags such as `committed`.
+fn without_bookkeeping(entry: &Map<String, Value>, dialect: &Dialect) -> Value {
+    let is_position = |name: &str| {
+        let mut position_fields = [Field::EntryTerm, Field::Term, Field::EntryIndex].into_iter();
+        position_fields.any(|field| dialect.is_name_for(field, &normalized(name)))
     };
-    entry.iter().filter(is_content).map(|(name, value)| (name.clone(), value.clone())).collect()
+    entry
+        .iter()
+        .filter(|(name, value)| !value.is_boolean() && !is_position(name.as_str()))
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect()
 }
 
-/// The text of a command that is not an operation of Maelstrom's store.
-fn words(command: &Value) -> String {
+/// Describes an arbitrary command. The common ways to write a no-op all get the same description.
+fn describe_command(command: &Value) -> String {
     let text = match command {
-        Value::String(text) => excerpt(text, 200),
-        value => excerpt(&Json { value, has_nulls: false }, 200),
+        Value::String(text) => excerpt(text, MAX_COMMAND_CHARS),
+        value => excerpt(&CanonicalJson { value, shows_nulls: false }, MAX_COMMAND_CHARS),
     };
     match normalized(&text).as_str() {
         "" | "null" | "noop" | "nop" | "typenoop" => NOOP_TEXT.to_string(),
@@ -101,30 +124,35 @@ fn words(command: &Value) -> String {
     }
 }
 
-/// Whether a value contains an operation of Maelstrom's store.
-pub(super) fn is_operation(value: &Value) -> bool {
-    operation(value, 0).is_some()
+/// Whether a value contains an operation on Maelstrom's key-value store.
+pub(super) fn contains_operation(value: &Value) -> bool {
+    find_operation(value, 0).is_some()
 }
 
-/// The read, write or compare-and-set in an entry, as the script language writes it.
-fn operation(value: &Value, depth: usize) -> Option<String> {
-    if depth >= 4 {
+/// Describes the first store operation in `value` or in the objects nested inside it. `depth` is
+/// the number of levels that have been searched so far.
+fn find_operation(value: &Value, depth: usize) -> Option<String> {
+    if depth >= MAX_OPERATION_DEPTH {
         return None;
     }
     let object = value.as_object()?;
-    let field = |sought: &str| {
-        let (_, value) = object.iter().find(|(name, _)| name.eq_ignore_ascii_case(sought))?;
-        Some(Word(&word(value)?).to_string())
+    describe_operation(object)
+        .or_else(|| object.values().find_map(|nested| find_operation(nested, depth + 1)))
+}
+
+/// Describes a read, write, or compare-and-set in script syntax, such as `set color blue`.
+fn describe_operation(object: &Map<String, Value>) -> Option<String> {
+    let field = |wanted_name: &str| {
+        let (_, value) = object.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted_name))?;
+        Some(Word(&scalar_text(value)?).to_string())
     };
-    let own = || {
-        let kind = ["type", "op", "kind"].into_iter().find_map(field)?;
-        let key = field("key")?;
-        match normalized(&kind).as_str() {
-            "read" | "get" => Some(format!("get {key}")),
-            "write" | "set" | "put" => Some(format!("set {key} {}", field("value")?)),
-            "cas" => Some(format!("cas {key} {} {}", field("from")?, field("to")?)),
-            _ => None,
-        }
-    };
-    own().or_else(|| object.values().find_map(|inner| operation(inner, depth + 1)))
+
+    let kind = ["type", "op", "kind"].into_iter().find_map(field)?;
+    let key = field("key")?;
+    match normalized(&kind).as_str() {
+        "read" | "get" => Some(format!("get {key}")),
+        "write" | "set" | "put" => Some(format!("set {key} {}", field("value")?)),
+        "cas" => Some(format!("cas {key} {} {}", field("from")?, field("to")?)),
+        _ => None,
+    }
 }

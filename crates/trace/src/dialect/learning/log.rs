@@ -1,193 +1,270 @@
-//! Finds the fields of AppendEntries: those with which a reign's lists form one log that grows and
-//! gets committed.
+//! Identifies the fields of AppendEntries by testing every assignment against Raft's rules.
+//!
+//! Suppose that a leader in term 2 sends three entries, one at a time, and then a heartbeat:
+//!
+//! ```text
+//! entries   [x]  [y]  [z]  []
+//! at         0    1    2    3    Places the lists in one consistent log: prev_log_index
+//! at_epoch   0    2    2    2    Matches the term of the entry at that index: prev_log_term
+//! done       0    0    2    3    Grows, but never passes the entries already sent: leader_commit
+//! ```
+//!
+//! A single violation rules a field out. A field that merely hasn't broken a rule yet may fit by
+//! coincidence, so a guess counts as proven only after its fields have also behaved distinctively.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use super::LearnedNames;
-use super::leader_term::{MIN_ENTRIES, Reign};
-use super::sample::{MAX_NAMES, is_name, names};
-use crate::dialect::fields::whole;
+use super::leader_term::{LeaderTerm, MIN_ENTRIES};
+use super::sample::{MAX_NAMES, field_names, is_quotable};
+use crate::dialect::fields::integer;
 use crate::dialect::names::{Field, Meaning, Rpc};
 use crate::dialect::text;
 
-/// One way to read the leader's messages.
-pub(super) struct LogReading<'a> {
-    entry: EntryNames<'a>,
+/// How many times a field must behave as predicted before we stop suspecting a coincidence.
+const MIN_CONFIRMATIONS: usize = 2;
+
+/// A guess at the program's names for the fields of AppendEntries.
+pub(super) struct AppendFields<'a> {
+    entry: EntryFields<'a>,
     pub(super) prev_index: &'a str,
     prev_term: &'a str,
     commit: &'a str,
-    /// Whether there is enough evidence. A reading without it still keeps its rivals from being
-    /// taken.
+    /// Whether there's enough evidence to accept the guess. An unproven guess is still kept,
+    /// because it shows that its rivals aren't the only explanation.
     pub(super) is_proven: bool,
 }
 
-/// The fields of an entry. A pair of a term and a command has none.
+/// A guess at the names of an entry's fields. A `[term, command]` pair has neither name.
 #[derive(Clone, Copy)]
-struct EntryNames<'a> {
+struct EntryFields<'a> {
     term: Option<&'a str>,
     command: Option<&'a str>,
 }
 
-impl EntryNames<'_> {
-    fn term(self, entry: &Value) -> Option<i64> {
-        whole(self.term.map_or(entry.get(0), |name| entry.get(name))?)
+/// How well the messages support the guess that a field has a certain role.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Evidence {
+    RuledOut,
+    Possible,
+    Proven,
+}
+
+impl EntryFields<'_> {
+    /// Reads an entry's term from the guessed field, or else from the first item of a pair.
+    fn read_term(self, entry: &Value) -> Option<i64> {
+        integer(self.term.map_or(entry.get(0), |name| entry.get(name))?)
     }
 
-    fn names(self) -> LearnedNames {
-        let fields = [(Field::EntryTerm, self.term), (Field::Command, self.command)];
-        let fields = fields.into_iter().filter_map(|(field, name)| Some((field, name?.into())));
-        LearnedNames { fields: fields.collect(), ..LearnedNames::default() }
+    fn to_names(self) -> LearnedNames {
+        let fields = [(Field::EntryTerm, self.term), (Field::Command, self.command)]
+            .into_iter()
+            .filter_map(|(field, name)| Some((field, name?.to_string())))
+            .collect();
+        LearnedNames { fields, ..LearnedNames::default() }
     }
 }
 
-impl LogReading<'_> {
-    pub(super) fn names(&self, reign: &Reign<'_>) -> LearnedNames {
-        let fields = [
-            (Field::Term, reign.term_name),
-            (Field::PrevIndex, self.prev_index),
-            (Field::PrevTerm, self.prev_term),
-            (Field::Entries, reign.entries_name),
-            (Field::Commit, self.commit),
+impl AppendFields<'_> {
+    /// Collects everything that this guess implies about AppendEntries and the log's numbering.
+    pub(super) fn to_names(&self, leader_term: &LeaderTerm<'_>) -> LearnedNames {
+        let mut fields = vec![
+            (Field::Term, leader_term.term_field.to_string()),
+            (Field::PrevIndex, self.prev_index.to_string()),
+            (Field::PrevTerm, self.prev_term.to_string()),
+            (Field::Entries, leader_term.entries_field.to_string()),
+            (Field::Commit, self.commit.to_string()),
         ];
-        let fields = fields.into_iter().map(|(field, name)| (field, name.to_string()));
-        let entry_index = self.entry_index(reign).map(|name| (Field::EntryIndex, name.clone()));
-        let kind = &reign.samples[reign.start()].kind;
-        let mut appends = reign.samples.iter().filter(|sample| sample.kind == *kind);
-        let is_from_0 =
-            entry_index.is_none() && appends.any(|append| append.number(self.prev_index) < 0);
-        LearnedNames {
-            types: vec![(Meaning::Request(Rpc::Append), kind.clone())],
-            fields: fields.chain(self.entry.names().fields).chain(entry_index).collect(),
-            first_index: is_from_0.then_some(0),
+        fields.extend(self.entry.to_names().fields);
+
+        // Entries that store their own index reveal the numbering to the interpreter. Without them,
+        // a negative `prev_log_index` in any term shows that the log starts at 0.
+        let append_type = leader_term.append_type();
+        let mut appends =
+            leader_term.samples.iter().filter(|sample| sample.type_name == append_type);
+        let mut first_index = None;
+        if let Some(name) = self.find_entry_index_field(leader_term) {
+            fields.push((Field::EntryIndex, name.clone()));
+        } else if appends.any(|append| append.number(self.prev_index) < 0) {
+            first_index = Some(0);
         }
+
+        let types = vec![(Meaning::Request(Rpc::Append), append_type.to_string())];
+        LearnedNames { types, fields, first_index }
     }
 
-    /// The field in which each entry has its own index.
-    fn entry_index<'r>(&self, reign: &Reign<'r>) -> Option<&'r String> {
-        let placed = || {
-            let appends = reign.appends.iter().map(|(_, append)| *append);
-            appends.flat_map(|append| {
-                (append.number(self.prev_index) + 1..).zip(append.list(reign.entries_name))
+    /// Finds a field in which every entry stores its own log index.
+    fn find_entry_index_field<'t>(&self, leader_term: &LeaderTerm<'t>) -> Option<&'t String> {
+        let indexed_entries = || {
+            leader_term.appends.iter().copied().flat_map(|append| {
+                (append.number(self.prev_index) + 1..).zip(leader_term.entries(append))
             })
         };
-        let names = placed().next()?.1.as_object()?.keys().filter(|name| is_name(name));
-        let is_index = |name: &&String| {
-            placed().all(|(at, entry)| entry.get(*name).and_then(whole) == Some(at))
+        let holds_index = |name: &&String| {
+            indexed_entries()
+                .all(|(index, entry)| entry.get(*name).and_then(integer) == Some(index))
         };
-        names.take(MAX_NAMES).find(is_index)
+
+        let (_, first_entry) = indexed_entries().next()?;
+        let names = first_entry.as_object()?.keys().filter(|name| is_quotable(name));
+        names.take(MAX_NAMES).find(holds_index)
     }
 }
 
-/// Every reading that obeys Raft's rules.
-pub(super) fn readings<'a>(reign: &Reign<'a>) -> Vec<LogReading<'a>> {
-    let mut numbers = names(reign.appends.iter().map(|(_, append)| *append), Value::is_number);
-    numbers.retain(|name| *name != reign.term_name);
-    let mut readings = Vec::new();
-    for entry in entry_names(reign) {
-        for prev_index in numbers.iter().copied() {
-            let Some(terms) = log_terms(reign, entry, prev_index) else { continue };
-            let others = || numbers.iter().copied().filter(|name| *name != prev_index);
-            for prev_term in others() {
-                let Some(is_placed) = prev_term_evidence(reign, &terms, prev_index, prev_term)
-                else {
+/// Tries the numeric fields of the leader's appends as `prev_log_index`, `prev_log_term`, and
+/// `leader_commit` in every combination. Returns the guesses that aren't ruled out.
+pub(super) fn guess_append_fields<'a>(leader_term: &LeaderTerm<'a>) -> Vec<AppendFields<'a>> {
+    let mut numeric_fields = field_names(leader_term.appends.iter().copied(), Value::is_number);
+    numeric_fields.retain(|name| *name != leader_term.term_field);
+
+    let mut guesses = Vec::new();
+    for entry in guess_entry_fields(leader_term) {
+        for &prev_index in &numeric_fields {
+            let Some(log_terms) = rebuild_log(leader_term, entry, prev_index) else { continue };
+            let other_fields = || numeric_fields.iter().copied().filter(|name| *name != prev_index);
+
+            for prev_term in other_fields() {
+                let term_evidence = check_prev_term(leader_term, &log_terms, prev_index, prev_term);
+                if term_evidence == Evidence::RuledOut {
                     continue;
-                };
-                for commit in others().filter(|name| *name != prev_term) {
-                    let Some(is_committed) = commit_evidence(reign, prev_index, commit) else {
+                }
+
+                for commit in other_fields().filter(|name| *name != prev_term) {
+                    let commit_evidence = check_commit(leader_term, prev_index, commit);
+                    if commit_evidence == Evidence::RuledOut {
                         continue;
-                    };
-                    let is_proven = terms.len() >= MIN_ENTRIES && is_placed && is_committed;
-                    readings.push(LogReading { entry, prev_index, prev_term, commit, is_proven });
+                    }
+                    let is_proven = log_terms.len() >= MIN_ENTRIES
+                        && term_evidence == Evidence::Proven
+                        && commit_evidence == Evidence::Proven;
+                    guesses.push(AppendFields { entry, prev_index, prev_term, commit, is_proven });
                 }
             }
         }
     }
-    readings
+    guesses
 }
 
-/// The entries' term is never above the leader's, and some entries have the leader's.
-fn entry_names<'a>(reign: &Reign<'a>) -> Vec<EntryNames<'a>> {
-    let entries = || reign.appends.iter().flat_map(|(_, append)| append.list(reign.entries_name));
+/// Guesses which fields of an entry hold its command and its term. The command is the one that
+/// contains a store operation. The term can be any number whose highest value is the leader's term.
+fn guess_entry_fields<'a>(leader_term: &LeaderTerm<'a>) -> Vec<EntryFields<'a>> {
+    let entries =
+        || leader_term.appends.iter().copied().flat_map(|append| leader_term.entries(append));
     let fields =
-        || entries().filter_map(Value::as_object).flatten().filter(|field| is_name(field.0));
+        || entries().filter_map(Value::as_object).flatten().filter(|(name, _)| is_quotable(name));
+
     let command =
-        fields().find(|(_, value)| text::is_operation(value)).map(|field| field.0.as_str());
-    let numbers = fields().filter(|(_, value)| value.is_number()).map(|field| field.0.as_str());
-    let numbers = numbers.collect::<BTreeSet<_>>().into_iter().take(MAX_NAMES);
-    let candidates = numbers.map(Some).chain([None]).map(|term| EntryNames { term, command });
-    let is_term = |names: &EntryNames<'_>| {
-        let terms: Option<Vec<i64>> = entries().map(|entry| names.term(entry)).collect();
-        terms.is_some_and(|terms| terms.iter().max() == Some(&reign.term))
+        fields().find(|(_, value)| text::contains_operation(value)).map(|(name, _)| name.as_str());
+    let numeric_fields: BTreeSet<&str> =
+        fields().filter(|(_, value)| value.is_number()).map(|(name, _)| name.as_str()).collect();
+
+    // The final `None` is for entries that are `[term, command]` pairs.
+    let term_fields = numeric_fields.into_iter().take(MAX_NAMES).map(Some).chain([None]);
+    let peaks_at_leader_term = |guess: &EntryFields<'_>| {
+        let terms: Option<Vec<i64>> = entries().map(|entry| guess.read_term(entry)).collect();
+        terms.is_some_and(|terms| terms.iter().max() == Some(&leader_term.term))
     };
-    candidates.filter(is_term).collect()
+    term_fields.map(|term| EntryFields { term, command }).filter(peaks_at_leader_term).collect()
 }
 
-/// The term at each index, if this field places the lists in one log without a gap or a
-/// contradiction.
-fn log_terms(
-    reign: &Reign<'_>,
-    names: EntryNames<'_>,
-    prev_index: &str,
+/// Rebuilds the leader's log, assuming that `prev_index_field` is `prev_log_index`. Returns the
+/// term at each index, or `None` if the log would have a gap or two different entries at one index.
+fn rebuild_log(
+    leader_term: &LeaderTerm<'_>,
+    entry_fields: EntryFields<'_>,
+    prev_index_field: &str,
 ) -> Option<BTreeMap<i64, i64>> {
-    let dialect = names.names().dialect();
-    let (mut log, mut end) = (BTreeMap::new(), reign.appends.first()?.1.number(prev_index));
-    for (_, append) in &reign.appends {
-        let prev = append.number(prev_index);
-        if prev > end {
+    let dialect = entry_fields.to_names().to_dialect();
+    let mut log = BTreeMap::new();
+    let mut log_end = leader_term.appends[0].number(prev_index_field);
+
+    for &append in &leader_term.appends {
+        let prev_index = append.number(prev_index_field);
+        if prev_index > log_end {
             return None;
         }
-        for (index, entry) in (prev + 1..).zip(append.list(reign.entries_name)) {
-            let content = (names.term(entry)?, text::entry(entry, 0, &dialect));
-            let known = log.entry(index).or_insert_with(|| content.clone());
-            if *known != content {
+        for (index, entry) in (prev_index + 1..).zip(leader_term.entries(append)) {
+            let content = (entry_fields.read_term(entry)?, text::read_entry(entry, 0, &dialect));
+            let earlier_content = log.entry(index).or_insert_with(|| content.clone());
+            if *earlier_content != content {
                 return None;
             }
-            end = end.max(index);
+            log_end = log_end.max(index);
         }
     }
     Some(log.into_iter().map(|(index, (term, _))| (index, term)).collect())
 }
 
-/// Whether the field had the term of the entry before the list at two indexes. `None` if it ever
-/// had another one, or always has the leader's term.
-fn prev_term_evidence(
-    reign: &Reign<'_>,
-    terms: &BTreeMap<i64, i64>,
-    prev_index: &str,
-    name: &str,
-) -> Option<bool> {
-    let known = reign.appends.iter().filter_map(|(_, append)| {
-        let prev = append.number(prev_index);
-        Some((prev, *terms.get(&prev)? == append.number(name)))
-    });
-    let (indexes, fits): (BTreeSet<i64>, Vec<bool>) = known.unzip();
-    let is_ever_below = reign.appends.iter().any(|(_, append)| append.number(name) < reign.term);
-    (is_ever_below && fits.into_iter().all(|fits| fits)).then_some(indexes.len() >= 2)
+/// Checks whether `field` behaves like `prev_log_term`, which always matches the term of the entry
+/// at `prev_log_index`. `log_terms` gives the term at each known index.
+fn check_prev_term(
+    leader_term: &LeaderTerm<'_>,
+    log_terms: &BTreeMap<i64, i64>,
+    prev_index_field: &str,
+    field: &str,
+) -> Evidence {
+    // A field that's never below the leader's term could be just another copy of that term.
+    if leader_term.appends.iter().all(|append| append.number(field) >= leader_term.term) {
+        return Evidence::RuledOut;
+    }
+
+    let mut confirmed_indexes = BTreeSet::new();
+    for append in &leader_term.appends {
+        let prev_index = append.number(prev_index_field);
+        let Some(&prev_term) = log_terms.get(&prev_index) else { continue };
+        if append.number(field) != prev_term {
+            return Evidence::RuledOut;
+        }
+        confirmed_indexes.insert(prev_index);
+    }
+    if confirmed_indexes.len() >= MIN_CONFIRMATIONS { Evidence::Proven } else { Evidence::Possible }
 }
 
-/// Whether the field has caught up with the entries twice, and has grown without a new entry.
-/// `None` if it has never grown, or has passed the entries that were sent before.
-fn commit_evidence(reign: &Reign<'_>, prev_index: &str, name: &str) -> Option<bool> {
-    let (_, first) = reign.appends.first()?;
-    let (mut end, mut highest) = (first.number(prev_index), first.number(name));
-    let lowest =
-        reign.appends.iter().map(|(_, append)| append.number(prev_index)).fold(end, i64::min);
-    // A program whose indexes begin with 0 may send the number of committed entries.
-    let excess = i64::from(lowest == -1 && highest == 0);
-    // A program may send the index of the list's first entry, instead of the one before.
-    let lag = i64::from(lowest == highest + 1);
-    let (mut caught_up, mut grows_alone) = (0, false);
-    for (_, append) in &reign.appends {
-        let commit = append.number(name);
-        let last = append.number(prev_index) + append.list(reign.entries_name).len() as i64;
-        if commit - excess > end {
-            return None;
+/// Checks whether `field` behaves like `leader_commit`, which grows but never passes the entries
+/// sent in earlier requests. As proof, it must repeatedly catch up with those entries, and it must
+/// grow at least once in a request that has no new ones.
+fn check_commit(leader_term: &LeaderTerm<'_>, prev_index_field: &str, field: &str) -> Evidence {
+    let first_commit = leader_term.appends[0].number(field);
+    let first_prev_index = leader_term.appends[0].number(prev_index_field);
+    let prev_indexes = leader_term.appends.iter().map(|append| append.number(prev_index_field));
+    let lowest_prev_index = prev_indexes.fold(first_prev_index, i64::min);
+
+    // If the log starts at 0, the field may count the committed entries, which makes it 1 too high.
+    let commit_excess = i64::from(lowest_prev_index == -1 && first_commit == 0);
+    // The program may send the index of the first new entry instead of the one before it, which
+    // makes the log seem 1 longer.
+    let index_excess = i64::from(lowest_prev_index == first_commit + 1);
+
+    let mut log_end = first_prev_index;
+    let mut highest_commit = first_commit;
+    let mut times_caught_up = 0;
+    let mut grew_without_new_entries = false;
+    for append in &leader_term.appends {
+        let commit = append.number(field);
+        if commit - commit_excess > log_end {
+            return Evidence::RuledOut;
         }
-        caught_up += usize::from(commit > highest && commit - excess >= end - lag);
-        grows_alone |= commit > highest && last <= end;
-        (highest, end) = (highest.max(commit), end.max(last));
+
+        let last_index = leader_term.last_index(append, prev_index_field);
+        if commit > highest_commit {
+            highest_commit = commit;
+            if commit - commit_excess >= log_end - index_excess {
+                times_caught_up += 1;
+            }
+            if last_index <= log_end {
+                grew_without_new_entries = true;
+            }
+        }
+        log_end = log_end.max(last_index);
     }
-    (highest > first.number(name)).then_some(grows_alone && caught_up >= 2)
+
+    if highest_commit == first_commit {
+        Evidence::RuledOut
+    } else if grew_without_new_entries && times_caught_up >= MIN_CONFIRMATIONS {
+        Evidence::Proven
+    } else {
+        Evidence::Possible
+    }
 }

@@ -1,19 +1,23 @@
-//! Learns a program's own names for Raft's messages and fields from what the messages do.
+//! Learns a program's own names for Raft's messages and fields from how the messages are used.
 //!
-//! # Design
+//! Suppose that n1 sends `{"type": "elect", "epoch": 2}` to every node, and later sends lists such
+//! as `{"type": "push", "epoch": 2, "at": 3, "at_epoch": 2, "done": 3, "items": [...]}`. The
+//! built-in names match none of this, but the pattern is Raft's. The [`Learner`] keeps a cluster's
+//! first messages and searches them in three steps:
 //!
-//! The [`Learner`] keeps the first messages of a cluster, and searches them for a *reign*
-//! (`leader_term.rs`): a node asks all others something with a number, and then sends them lists
-//! with that number. `log.rs` tries every assignment of that message's fields against the rules of
-//! Raft's log, and `answers.rs` finds the votes and acknowledgments around it.
+//! 1. `leader_term.rs` finds messages that look like one leader's term. That suggests which field
+//!    is the term (`epoch`) and which one holds the entries (`items`).
+//! 2. `log.rs` tries the other numbers in every role, and keeps the guesses that follow the rules
+//!    of Raft's log. That identifies AppendEntries.
+//! 3. `responses.rs` finds the vote request, the votes, and the acknowledgments around it.
 //!
-//! A name is taken only if no other one behaves in the same way; a usual name breaks a tie. Until
-//! then the learner waits for more messages, since a wrong guess could make the judges accuse a
-//! correct program.
+//! A name is accepted only if no other name behaves the same way, or if it's the more familiar one.
+//! Otherwise, the learner waits for more messages, because a wrong guess could make the checkers
+//! report a violation in a correct program.
 
-mod answers;
 mod leader_term;
 mod log;
+mod responses;
 mod sample;
 
 use std::collections::BTreeMap;
@@ -21,22 +25,25 @@ use std::fmt;
 
 use serde_json::Value;
 
+use self::leader_term::LeaderTerm;
+use self::log::AppendFields;
 use self::sample::Sample;
 use super::Dialect;
-use super::names::{FIELDS, Field, Meaning, Rpc, TYPES, normalized};
+use super::names::{Field, Meaning, Rpc, TYPES, normalized};
 use crate::format::message::{Kind, RaftMessage};
 
-/// The learner gives up after so many different messages, or so many bytes of them.
+/// The learner gives up when its samples reach either of these limits.
 const MAX_SAMPLES: usize = 4_000;
 const MAX_BYTES: usize = 2 << 20;
 
-/// Later repetitions are forgotten, and with them that their `msg_id` was used.
-const MAX_ORDER: usize = 20_000;
+/// Once this many messages are stored for replay, repeated ones are dropped, so the interpreter
+/// won't know that their `msg_id`s were used.
+const MAX_REPLAYED_MESSAGES: usize = 20_000;
 
-/// The types of the two requests and their answers.
-const ALL_TYPES: usize = 4;
+/// The learner looks for RequestVote, AppendEntries, and their two responses.
+const LEARNABLE_TYPES: usize = 4;
 
-/// A program's names, as it spells them.
+/// The names that were learned from a program's messages, as the program spells them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LearnedNames {
     types: Vec<(Meaning, String)>,
@@ -45,11 +52,12 @@ pub struct LearnedNames {
 }
 
 impl LearnedNames {
+    /// Whether the program's name for RequestVote is among the learned names.
     pub fn has_vote_request(&self) -> bool {
         self.types.iter().any(|(meaning, _)| *meaning == Meaning::Request(Rpc::Vote))
     }
 
-    pub(super) fn dialect(&self) -> Dialect {
+    pub(super) fn to_dialect(&self) -> Dialect {
         let mut dialect = Dialect { first_index: self.first_index, ..Dialect::default() };
         dialect.types.extend(self.types.iter().map(|(meaning, name)| (normalized(name), *meaning)));
         for (field, name) in &self.fields {
@@ -58,154 +66,209 @@ impl LearnedNames {
         dialect
     }
 
-    /// How many fields have a name that one would expect.
-    fn expected_count(&self) -> usize {
-        let is_expected = |(field, name): &&(Field, String)| match field {
-            _ if is_usual(*field, name) => true,
-            Field::EntryTerm => self.fields.contains(&(Field::Term, name.clone())),
-            // Until a commit lags behind the entries, these two have the same values.
+    /// Counts the fields whose names suit their roles, to break ties between guesses.
+    fn familiar_name_count(&self) -> usize {
+        let is_familiar = |field: Field, name: &str| match field {
+            _ if is_builtin_name(field, name) => true,
+            // An entry's term is likely to have the same name as the message's term.
+            Field::EntryTerm => self.fields.contains(&(Field::Term, name.to_string())),
+            // Until a commit lags behind the entries, only their names tell these two apart.
             Field::PrevIndex => normalized(name).contains("prev"),
             Field::Commit => normalized(name).contains("commit"),
             _ => false,
         };
-        self.fields.iter().filter(is_expected).count()
+        self.fields.iter().filter(|(field, name)| is_familiar(*field, name.as_str())).count()
     }
 
-    /// Each name that is not a usual one, with its key in a mapping file.
-    fn unusual(&self) -> Vec<(&str, &'static str)> {
-        let usual = Dialect::default();
-        let types =
-            self.types.iter().filter(|(meaning, name)| usual.meaning(name) != Some(*meaning));
-        let types = types.filter_map(|(meaning, name)| {
-            Some((name.as_str(), TYPES.iter().find(|(_, known)| known == meaning)?.0))
-        });
-        let fields = self.fields.iter().filter(|(field, name)| !is_usual(*field, name));
-        types
-            .chain(fields.map(|(field, name)| (name.as_str(), FIELDS[*field as usize].1)))
-            .collect()
+    /// Lists the names that aren't built in, each with its key in a mapping file.
+    fn custom_names(&self) -> Vec<(&str, &'static str)> {
+        let mut custom_names = Vec::new();
+        for (meaning, name) in &self.types {
+            if Dialect::default().meaning(name) != Some(*meaning)
+                && let Some((key, _)) = TYPES.iter().find(|(_, known)| known == meaning)
+            {
+                custom_names.push((name.as_str(), *key));
+            }
+        }
+        for (field, name) in &self.fields {
+            if !is_builtin_name(*field, name) {
+                custom_names.push((name.as_str(), field.mapping_key()));
+            }
+        }
+        custom_names
     }
 }
 
-/// Says what each unusual name was taken for.
+/// Explains how each of the program's own names was interpreted.
 impl fmt::Display for LearnedNames {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = self.unusual().into_iter().map(|(name, key)| format!("`{name}` as {key}"));
-        write!(
-            f,
-            "Based on how the messages are used, Kvorum interpreted {}.",
-            names.collect::<Vec<_>>().join(", ")
-        )
+        let phrases: Vec<_> = self
+            .custom_names()
+            .into_iter()
+            .map(|(name, key)| format!("`{name}` as {key}"))
+            .collect();
+        write!(f, "Based on how the messages are used, Kvorum interpreted {}.", phrases.join(", "))
     }
 }
 
-fn is_usual(field: Field, name: &str) -> bool {
-    field.usual_names().contains(&normalized(name).as_str())
+fn is_builtin_name(field: Field, name: &str) -> bool {
+    field.builtin_names().contains(&normalized(name).as_str())
 }
 
-/// The only candidate with the highest rank.
-fn only_best<T>(candidates: Vec<T>, rank: impl Fn(&T) -> usize) -> Option<T> {
-    let highest = candidates.iter().map(&rank).max()?;
-    let mut best = candidates.into_iter().filter(|candidate| rank(candidate) == highest);
-    let first = best.next();
-    if best.next().is_none() { first } else { None }
+/// Returns the candidate with the highest score, or `None` if there's a tie.
+fn unique_best<T>(candidates: Vec<T>, score: impl Fn(&T) -> usize) -> Option<T> {
+    let top_score = candidates.iter().map(&score).max()?;
+    let mut best = candidates.into_iter().filter(|candidate| score(candidate) == top_score);
+    let winner = best.next();
+    if best.next().is_none() { winner } else { None }
 }
 
 /// Watches the messages of one cluster until it knows their names.
 #[derive(Debug, Default)]
 pub(super) struct Learner {
     samples: Vec<Sample>,
-    /// The place of each link's latest sample.
-    latest: BTreeMap<(u32, u32), usize>,
-    /// All messages in order: the place of a sample, and the `msg_id` of a repetition.
-    order: Vec<(usize, Option<Value>)>,
-    bytes: usize,
+    sample_bytes: usize,
+    /// The index of the latest sample on each link.
+    latest_samples: BTreeMap<(u32, u32), usize>,
+    /// The messages to replay, in order. Each is a sample's index, with its own `msg_id` if it's a
+    /// repetition of that sample.
+    replay: Vec<(usize, Option<Value>)>,
     /// The number of samples at which the next search is due.
-    due: usize,
-    /// How many types the last names had.
-    known_types: usize,
-    /// Whether a vote request, a vote, entries, an acknowledgment and a commit were understood.
-    understood: [bool; 5],
+    next_search_at: usize,
+    /// How many message types the best search so far has identified.
+    learned_type_count: usize,
+    recognized: Recognized,
+}
+
+/// The parts of Raft that the interpreter has recognized so far.
+#[derive(Debug, Default)]
+struct Recognized {
+    vote_request: bool,
+    vote_response: bool,
+    entries: bool,
+    append_response: bool,
+    commit: bool,
+}
+
+impl Recognized {
+    fn add(&mut self, message: &RaftMessage) {
+        self.vote_request |= message.kind == Kind::Vote;
+        self.vote_response |= message.kind == Kind::VoteResp;
+        self.entries |= !message.entries.is_empty();
+        self.append_response |= message.kind == Kind::AppResp;
+        self.commit |= message.commit > 0;
+    }
+
+    fn is_complete(&self) -> bool {
+        self.vote_request
+            && self.vote_response
+            && self.entries
+            && self.append_response
+            && self.commit
+    }
 }
 
 impl Learner {
-    /// Adds a message with its interpretation so far. Returns names that explain more than the
-    /// earlier ones.
-    pub(super) fn watch(
+    /// Records a message and how it was interpreted. Returns new names if they cover more message
+    /// types than before and aren't all built in.
+    pub(super) fn observe(
         &mut self,
         link: (u32, u32),
         body: &Value,
-        read: &RaftMessage,
+        interpreted: &RaftMessage,
     ) -> Option<LearnedNames> {
-        let shows = [
-            read.kind == Kind::Vote,
-            read.kind == Kind::VoteResp,
-            !read.entries.is_empty(),
-            read.kind == Kind::AppResp,
-            read.commit > 0,
-        ];
-        for (is_understood, is_shown) in self.understood.iter_mut().zip(shows) {
-            *is_understood |= is_shown;
-        }
+        self.recognized.add(interpreted);
+
+        // An idle cluster repeats its heartbeats, which would use up the limits before the first
+        // write if each one became a sample.
         let sample = Sample::new(link, body)?;
-        // An idle cluster repeats its heartbeats, which would fill the memory before the first
-        // write.
-        if let Some(place) =
-            self.latest.get(&link).filter(|place| self.samples[**place].repeats(&sample))
+        if let Some(&latest) = self.latest_samples.get(&link)
+            && self.samples[latest].has_same_content(&sample)
         {
-            let id = body.get("msg_id").filter(|id| id.is_number() && self.order.len() < MAX_ORDER);
-            self.samples[*place].count += 1;
-            self.order.extend(id.map(|id| (*place, Some(id.clone()))));
+            self.add_repetition(latest, body);
             return None;
         }
-        self.order.push((self.samples.len(), None));
-        self.latest.insert(link, self.samples.len());
+        self.replay.push((self.samples.len(), None));
+        self.latest_samples.insert(link, self.samples.len());
         self.samples.push(sample);
-        self.bytes += body.to_string().len();
-        if self.samples.len() < self.due {
+        self.sample_bytes += body.to_string().len();
+
+        // Search only after the samples have grown by an eighth, to keep the total time linear.
+        if self.samples.len() < self.next_search_at {
             return None;
         }
-        // Searches get rarer, so all of them together take linear time.
-        self.due = self.samples.len() + self.samples.len() / 8;
-        let names = learn(&self.samples).filter(|names| names.types.len() > self.known_types)?;
-        self.known_types = names.types.len();
-        (!names.unusual().is_empty()).then_some(names)
+        self.next_search_at = self.samples.len() + self.samples.len() / 8;
+
+        let names = learn(&self.samples)?;
+        if names.types.len() <= self.learned_type_count {
+            return None;
+        }
+        self.learned_type_count = names.types.len();
+        if names.custom_names().is_empty() { None } else { Some(names) }
     }
 
-    /// Whether there is nothing left to learn, or no room.
+    /// Counts a repetition of a sample, and keeps its `msg_id`, which a response may refer to.
+    fn add_repetition(&mut self, sample_index: usize, body: &Value) {
+        self.samples[sample_index].times_sent += 1;
+        if let Some(id) = body.get("msg_id")
+            && id.is_number()
+            && self.replay.len() < MAX_REPLAYED_MESSAGES
+        {
+            self.replay.push((sample_index, Some(id.clone())));
+        }
+    }
+
+    /// Whether there's nothing left to learn, or no room for more samples.
     pub(super) fn is_done(&self) -> bool {
-        self.known_types == ALL_TYPES
-            || self.understood.iter().all(|is_understood| *is_understood)
+        self.learned_type_count == LEARNABLE_TYPES
+            || self.recognized.is_complete()
             || self.samples.len() >= MAX_SAMPLES
-            || self.bytes >= MAX_BYTES
+            || self.sample_bytes >= MAX_BYTES
     }
 
-    /// The messages so far. Repetitions without a `msg_id` are left out.
+    /// Reconstructs the messages so far, with their links. Repetitions that had no `msg_id` are
+    /// left out.
     pub(super) fn messages(&self) -> impl Iterator<Item = ((u32, u32), Value)> {
-        self.order.iter().map(|(place, id)| {
-            let Sample { from, to, body, .. } = &self.samples[*place];
-            let mut body = body.clone();
-            if let Some(id) = id {
+        self.replay.iter().map(|(sample_index, repetition_id)| {
+            let sample = &self.samples[*sample_index];
+            let mut body = sample.body.clone();
+            if let Some(id) = repetition_id {
                 body["msg_id"] = id.clone();
             }
-            ((*from, *to), body)
+            ((sample.from, sample.to), body)
         })
     }
 }
 
-/// The names from the reign that shows the most.
+/// One way to interpret a leader's messages that follows Raft's rules.
+struct Guess<'t, 'a> {
+    leader_term: &'t LeaderTerm<'a>,
+    fields: AppendFields<'a>,
+    names: LearnedNames,
+}
+
+/// Searches the samples for the program's names. Among the guesses that are unambiguous and proven,
+/// returns the one that identifies the most message types.
 fn learn(samples: &[Sample]) -> Option<LearnedNames> {
-    let reigns = leader_term::all(samples);
-    // The readings that begin with the same message are rivals.
-    let mut rivals: BTreeMap<usize, Vec<_>> = BTreeMap::new();
-    for reign in &reigns {
-        let readings = log::readings(reign).into_iter().map(|log| (log.names(reign), reign, log));
-        rivals.entry(reign.start()).or_default().extend(readings);
+    let leader_terms = leader_term::find_all(samples);
+
+    // Guesses that start at the same message are rivals, so at most one of them can be right.
+    let mut rivals_by_start: BTreeMap<usize, Vec<Guess<'_, '_>>> = BTreeMap::new();
+    for leader_term in &leader_terms {
+        let rivals = rivals_by_start.entry(leader_term.first_append).or_default();
+        for fields in log::guess_append_fields(leader_term) {
+            let names = fields.to_names(leader_term);
+            rivals.push(Guess { leader_term, fields, names });
+        }
     }
-    let winners =
-        rivals.into_values().filter_map(|all| only_best(all, |reading| reading.0.expected_count()));
-    let complete = winners.filter(|(.., log)| log.is_proven).map(|(mut names, reign, log)| {
-        answers::add(&mut names, reign, &log, &reigns);
-        names
-    });
-    complete.max_by_key(|names| names.types.len())
+
+    rivals_by_start
+        .into_values()
+        .filter_map(|rivals| unique_best(rivals, |guess| guess.names.familiar_name_count()))
+        .filter(|guess| guess.fields.is_proven)
+        .map(|Guess { leader_term, fields, mut names }| {
+            responses::add_names(&mut names, leader_term, &fields, &leader_terms);
+            names
+        })
+        .max_by_key(|names| names.types.len())
 }

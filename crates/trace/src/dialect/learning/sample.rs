@@ -1,81 +1,94 @@
-//! A message whose fields have no meaning yet.
+//! Stores messages for the learner, which doesn't know yet what their fields mean.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::is_usual;
+use super::is_builtin_name;
 use crate::dialect::Dialect;
-use crate::dialect::fields::{Fields, whole};
+use crate::dialect::fields::{Fields, integer};
 use crate::dialect::names::Field;
 
-/// Limits the fields of a message, and the names that are tried for one meaning.
+/// Limits the fields that are kept from a message, and the names that are tried for each role.
 pub(super) const MAX_NAMES: usize = 16;
 
-/// The longest name, in bytes.
-const MAX_NAME_LENGTH: usize = 60;
+const MAX_NAME_BYTES: usize = 60;
 
-/// These fields are known by their usual names.
-const ENVELOPE: [Field; 3] = [Field::Type, Field::Id, Field::InReplyTo];
+/// These fields must have their built-in names, and they don't count as a message's content.
+const ENVELOPE_FIELDS: [Field; 3] = [Field::Type, Field::Id, Field::InReplyTo];
 
+/// A message that the learner has stored.
 #[derive(Debug)]
 pub(super) struct Sample {
     pub(super) from: u32,
     pub(super) to: u32,
-    /// Its type.
-    pub(super) kind: String,
+    pub(super) type_name: String,
     pub(super) body: Value,
-    /// How often it was sent in a row.
-    pub(super) count: usize,
-    /// A nested field has a name such as `after.at`.
+    /// How many times in a row the message was sent on its link.
+    pub(super) times_sent: usize,
+    /// The message's content. A nested field has a name such as `after.at`.
     fields: BTreeMap<String, Value>,
 }
 
-/// Whether a name can be quoted in a report as it is.
-pub(super) fn is_name(name: &str) -> bool {
-    name.len() <= MAX_NAME_LENGTH && !name.contains(char::is_control)
+/// Whether a name can be quoted in a report without truncating or escaping it.
+pub(super) fn is_quotable(name: &str) -> bool {
+    name.len() <= MAX_NAME_BYTES && !name.contains(char::is_control)
 }
 
 impl Sample {
-    /// `None` for a message without a type.
+    /// Flattens a message by one level. Returns `None` if it has no usable type name.
     pub(super) fn new((from, to): (u32, u32), body: &Value) -> Option<Self> {
         let object = body.as_object()?;
-        let kind = Fields::of_object(object, &Dialect::default()).types.pop();
-        let kind = kind.filter(|kind| is_name(kind))?;
-        let mut fields = Vec::new();
+        let type_name = Fields::of_object(object, &Dialect::default()).type_names.pop()?;
+        if !is_quotable(&type_name) {
+            return None;
+        }
+
+        let mut flattened = Vec::new();
         for (name, value) in object {
-            match value.as_object() {
-                _ if ENVELOPE.iter().any(|field| is_usual(*field, name)) => {}
-                Some(inner) => fields
-                    .extend(inner.iter().map(|field| (format!("{name}.{}", field.0), field.1))),
-                None => fields.push((name.clone(), value)),
+            if ENVELOPE_FIELDS.iter().any(|field| is_builtin_name(*field, name)) {
+                continue;
+            }
+            if let Some(nested) = value.as_object() {
+                for (nested_name, nested_value) in nested {
+                    flattened.push((format!("{name}.{nested_name}"), nested_value));
+                }
+            } else {
+                flattened.push((name.clone(), value));
             }
         }
-        let fields = fields.into_iter().filter(|(name, _)| is_name(name)).take(MAX_NAMES);
-        let fields = fields.map(|(name, value)| (name, value.clone())).collect();
-        Some(Self { from, to, kind, body: body.clone(), count: 1, fields })
+
+        let fields = flattened
+            .into_iter()
+            .filter(|(name, _)| is_quotable(name))
+            .take(MAX_NAMES)
+            .map(|(name, value)| (name, value.clone()))
+            .collect();
+        Some(Self { from, to, type_name, body: body.clone(), times_sent: 1, fields })
     }
 
-    pub(super) fn repeats(&self, other: &Self) -> bool {
-        self.kind == other.kind && self.fields == other.fields
+    /// Whether two messages have the same type and fields, ignoring `msg_id` and `in_reply_to`.
+    pub(super) fn has_same_content(&self, other: &Self) -> bool {
+        self.type_name == other.type_name && self.fields == other.fields
     }
 
-    /// A whole number. A missing field is 0, as with Go's `omitempty`, and anything else is -1.
+    /// Reads an integer. A missing field is 0, as with Go's `omitempty`, and any other value is -1.
     pub(super) fn number(&self, name: &str) -> i64 {
-        self.fields.get(name).map_or(0, |value| whole(value).unwrap_or(-1))
+        self.fields.get(name).map_or(0, |value| integer(value).unwrap_or(-1))
     }
 
-    pub(super) fn flag(&self, name: &str) -> bool {
+    pub(super) fn is_true(&self, name: &str) -> bool {
         self.fields.get(name) == Some(&Value::Bool(true))
     }
 
+    /// Reads a list, which is empty if the field is missing or holds something else.
     pub(super) fn list(&self, name: &str) -> &[Value] {
         self.fields.get(name).and_then(Value::as_array).map_or(&[], Vec::as_slice)
     }
 }
 
-/// The fields that have such a value in any of these messages.
-pub(super) fn names<'a>(
+/// The distinct names of the fields whose value satisfies `is_wanted` in at least one sample.
+pub(super) fn field_names<'a>(
     samples: impl IntoIterator<Item = &'a Sample>,
     is_wanted: impl Fn(&Value) -> bool,
 ) -> Vec<&'a str> {
@@ -84,8 +97,8 @@ pub(super) fn names<'a>(
     names.collect::<BTreeSet<_>>().into_iter().take(MAX_NAMES).collect()
 }
 
-/// The types of these messages.
-pub(super) fn kinds<'a>(samples: impl IntoIterator<Item = &'a Sample>) -> Vec<&'a str> {
-    let kinds = samples.into_iter().map(|sample| sample.kind.as_str());
-    kinds.collect::<BTreeSet<_>>().into_iter().take(MAX_NAMES).collect()
+/// The distinct message types among the samples.
+pub(super) fn type_names<'a>(samples: impl IntoIterator<Item = &'a Sample>) -> Vec<&'a str> {
+    let names = samples.into_iter().map(|sample| sample.type_name.as_str());
+    names.collect::<BTreeSet<_>>().into_iter().take(MAX_NAMES).collect()
 }
