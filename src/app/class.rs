@@ -22,13 +22,15 @@ impl App {
     #[inline(never)]
     pub(super) fn host_focus(&self) -> HostFocus {
         let state = self.session().state();
-        let guide_content = self.guide.shown();
+        let guide_content = self.guide.content();
 
         // Highlight the nodes that have a popup open, or else the ones that the lesson is about.
         let highlighted_nodes = match state.main_view.popup {
             Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => vec![node],
             Some(Popup::Link(from, to)) => vec![from, to],
-            Some(Popup::Messages | Popup::Message(_)) | None => guide::subject(guide_content).nodes,
+            Some(Popup::Messages | Popup::Message(_)) | None => {
+                guide::step_subject(guide_content).nodes
+            }
         };
 
         // The caption is for an audience, so "you" becomes "we" or "the host".
@@ -57,7 +59,7 @@ impl App {
     /// Renders the bar for the current lesson or challenge. If there isn't one, a participant in a
     /// class gets the class bar, and the host gets the question that they've asked.
     pub(super) fn guide_bar(&self, state: &AppState) -> Html {
-        let guide_content = self.guide.shown();
+        let guide_content = self.guide.content();
         let session = self.session().clone();
 
         if guide_content.is_none()
@@ -76,7 +78,7 @@ impl App {
             (class, _) => html! {
                 <GuideBar
                     tally={class.and_then(|class| revealed_lesson_question(&class))}
-                    shown={guide_content.cloned()}
+                    content={guide_content.cloned()}
                     feedback={self.guide.feedback()}
                     score={state.score()}
                     is_paused={!state.playground.is_playing()}

@@ -99,7 +99,7 @@ impl Component for App {
         let session = Session::new(AppState::new(startup_context));
         let handles = Handles::new(session.clone());
         if server::kind() == server::ServerKind::RealCluster {
-            handles.choices.change(|choices| choices.spacetime = REAL_CLUSTER_SPACETIME_SPAN);
+            handles.choices.change(|choices| choices.spacetime_span = REAL_CLUSTER_SPACETIME_SPAN);
         }
 
         background::watch_deferred_module(&session, ctx.link());
@@ -120,7 +120,9 @@ impl Component for App {
             guide: Guide::new(session.clone()),
             held_messages: HeldMessages::default(),
             cluster_callbacks: ClusterCallbacks::new(&session),
-            on_save: Callback::from(move |()| files::save(&session, &session.playground().title())),
+            on_save: Callback::from(move |()| {
+                files::download_run(&session, &session.playground().title())
+            }),
             on_settings_change,
             window_title: String::new(),
             has_panels: false,
@@ -176,7 +178,7 @@ impl Component for App {
 
     fn destroy(&mut self, _ctx: &Context<Self>) {
         // Detach the runtime, so that no more effects are performed.
-        self.session().attach(None);
+        self.session().set_effect_handler(None);
     }
 }
 
@@ -189,7 +191,7 @@ impl App {
     fn publish_new_events(&mut self) {
         let session = &self.handles.session;
         if session.state().is_live() {
-            self.held_messages.follow(session);
+            self.held_messages.sync_with_popup(session);
         }
 
         // The event log renders again whenever this counter changes.

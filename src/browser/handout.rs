@@ -3,7 +3,7 @@
 
 use js_sys::{Function, Promise, Reflect, Uint8Array};
 use kvorum_course::ASSIGNMENT_MARK;
-use kvorum_handout::{Content, INDEX, PackedFile, file_names, to_html};
+use kvorum_handout::{Content, INDEX_FILE, PackedFile, file_names, to_html};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
@@ -66,7 +66,7 @@ pub(crate) async fn embedded_content() -> Option<String> {
 pub(crate) async fn pack(content: &Content) -> Option<String> {
     // The development server builds this file last.
     dev_server::wait_for_file("#kvorum-go-host", || ()).await;
-    let index_html = String::from_utf8(read_app_file(&format!("./{INDEX}")).await?).ok()?;
+    let index_html = String::from_utf8(read_app_file(&format!("./{INDEX_FILE}")).await?).ok()?;
 
     let mut files = Vec::new();
     for name in file_names(&index_html) {

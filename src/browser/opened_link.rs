@@ -2,7 +2,7 @@
 //!
 //! A shared link carries its content in the fragment, after a marker that says what kind it is.
 
-use kvorum_course::{TALK_MARK, homework_in};
+use kvorum_course::{WALKTHROUGH_MARK, homework_in};
 use kvorum_playground::RUN_MARK;
 use kvorum_trace::TRACE_MARK;
 
@@ -37,7 +37,7 @@ pub(crate) fn trace() -> Option<String> {
 
 /// Returns the URL's fragment if it contains a walkthrough.
 pub(crate) fn walkthrough() -> Option<String> {
-    url::fragment().filter(|fragment| fragment.contains(TALK_MARK))
+    url::fragment().filter(|fragment| fragment.contains(WALKTHROUGH_MARK))
 }
 
 /// Returns the link to an assignment or a submission, if the URL's fragment contains one.

@@ -137,7 +137,8 @@ fn links(Props { view, overlay, .. }: &Props, placement: &Placement) -> Html {
         Some(Popup::Link(a, b)) => Some((a, b)),
         _ => None,
     };
-    let network = Network { opened, is_apart: placement.are_sides_apart, ..view.network.clone() };
+    let network =
+        Network { open_link: opened, is_apart: placement.are_sides_apart, ..view.network.clone() };
     html! { <Links layout={Rc::clone(&placement.layout)} {network} /> }
 }
 

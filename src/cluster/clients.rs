@@ -3,7 +3,7 @@
 
 use kvorum_playground::view::MessageEnd;
 use kvorum_render::content::LastRequest;
-use kvorum_render::format::columns::{fitted, has_right_to_left};
+use kvorum_render::format::columns::{has_right_to_left, truncate_to_columns};
 use kvorum_render::geometry::clients::{Lines, MIN_WIDTH_FOR_TEXT, MIN_WIDTH_FOR_TWO};
 use kvorum_render::geometry::layout::{Layout, Rect};
 use yew::{Callback, Html, html};
@@ -12,8 +12,8 @@ use crate::cluster::placement::control_style;
 use crate::cluster::props::ClusterSnapshot;
 use crate::ui::session::Session;
 use crate::ui::widgets::icons::{self, icon};
-use crate::ui::widgets::request_trace::tone;
-use crate::ui::widgets::value::direction;
+use crate::ui::widgets::request_trace::tone_attribute;
+use crate::ui::widgets::value::dir_attribute;
 
 /// What the client boxes need to be interactive. A read-only cluster view goes without.
 #[derive(Clone, Copy)]
@@ -130,7 +130,7 @@ fn request_summary(
         None => warning(latest),
     };
 
-    let lines = match Lines::of(rect, is_stale) {
+    let lines = match Lines::fitting(rect, is_stale) {
         Lines::One => vec![html! { <>{ request }{ response }{ explanation }</> }],
         Lines::MissedWriteBelow => {
             vec![html! { <>{ request }{ response }</> }, explanation.unwrap_or_default()]
@@ -154,9 +154,9 @@ fn response(request: &LastRequest) -> Html {
     } else if request.breaks_linearizability {
         "violation"
     } else {
-        request.kind.map_or("waiting", tone)
+        request.kind.map_or("waiting", tone_attribute)
     };
-    let dir = direction(&request.answer);
+    let dir = dir_attribute(&request.answer);
     html! {
         <span
             class="client-answer"
@@ -194,8 +194,8 @@ fn fitted_operation(operation: &str, rect: &Rect) -> String {
     }
 
     let mut room = rect.width - NAME_WIDTH;
-    if Lines::of(rect, false) == Lines::One {
+    if Lines::fitting(rect, false) == Lines::One {
         room -= RESPONSE_WIDTH;
     }
-    fitted(operation, (room / CHAR_WIDTH) as usize)
+    truncate_to_columns(operation, (room / CHAR_WIDTH) as usize)
 }

@@ -133,7 +133,7 @@ impl GestureTracker {
     /// Forgets the current gesture and erases its line.
     fn reset(&self) {
         *self.press.borrow_mut() = None;
-        self.context.frame.change(|rendered| rendered.line = None);
+        self.context.frame.change(|rendered| rendered.partition_line = None);
         self.preview.set(None);
     }
 
@@ -175,7 +175,7 @@ impl GestureTracker {
         }
 
         if press.is_drag {
-            self.context.frame.change(|rendered| rendered.line = Some((start, end)));
+            self.context.frame.change(|rendered| rendered.partition_line = Some((start, end)));
             self.preview.set(Some(partition_line::divide(&self.context.layout, start, end)));
         }
     }
@@ -203,8 +203,8 @@ impl GestureTracker {
     fn hit_test(&self, point: Point, radius: f64) -> Gesture {
         let GestureContext { session, frame, layout, links } = &self.context;
 
-        let traffic = frame.look().cluster.shown(session.traffic());
-        let messages = frame.look().cluster.messages(&traffic, wants_less_motion());
+        let traffic = frame.borrow().cluster.prepare_traffic(session.traffic());
+        let messages = frame.borrow().cluster.position_messages(&traffic, wants_less_motion());
         if let Some(id) = message_at(&messages, layout, point, radius) {
             return Gesture::ClickMessage(id);
         }

@@ -35,7 +35,7 @@ impl Placement {
             layout: self.layout.clone(),
             cracks: self.cracks.clone(),
             side_names: self.side_names.clone(),
-            data: view.message_emphasis(),
+            emphasis: view.message_emphasis(),
             is_paused: view.is_paused,
         }
     }

@@ -26,7 +26,7 @@ use crate::cluster::props::ClusterSnapshot;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// How far *Rewind and branch* goes back at most.
 const MAX_REWIND: Duration = Duration::from_secs(1);
@@ -171,7 +171,7 @@ fn divergent_steps(
     let other_text = describe_step(other_step);
 
     let row = |name: &str, text: &str| {
-        let text = text_with_marks(&abridged(text));
+        let text = formatted_text(&abridged(text));
         html! { <div key={name.to_string()}><dt>{ name }</dt><dd>{ text }</dd></div> }
     };
     html! {
@@ -303,9 +303,9 @@ fn ReadOnlyCluster(props: &Props) -> Html {
     let layout = Rc::clone(&placement.layout);
 
     // Have the animation loop draw this view's messages for as long as it's mounted.
-    props.frame.change(|rendered| rendered.other = Some(placement.animation_data(&view)));
+    props.frame.change(|rendered| rendered.other_cluster = Some(placement.animation_data(&view)));
     let frame = props.frame.clone();
-    use_effect_with((), move |()| move || frame.change(|rendered| rendered.other = None));
+    use_effect_with((), move |()| move || frame.change(|rendered| rendered.other_cluster = None));
 
     let has_log_table = false;
     let cards = nodes

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Lesson, Talk, Weakness};
+use kvorum_course::{Lesson, Walkthrough, Weakness};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{FromParticipant, PageMessage, ToParticipant};
@@ -251,7 +251,7 @@ pub(crate) enum Effect {
     /// A lesson is starting, so any other walkthrough has to be removed from the URL. This is
     /// `None` if what's starting isn't a lesson, such as a recording.
     BeginsLesson(Option<Lesson>),
-    SaveWalkthrough(Rc<Talk>),
+    SaveWalkthrough(Rc<Walkthrough>),
     /// Puts the walkthrough with this text in the URL.
     LinkWalkthrough(String),
     /// Saves the response to the problem at this index in an assigned set.

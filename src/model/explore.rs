@@ -1,6 +1,6 @@
 //! The contents of the *Explore* dialog. The command palette offers the same items.
 
-use kvorum_course::{COUNTEREXAMPLES, EXERCISES, Entry, INCIDENTS, PROTOCOLS, Scene};
+use kvorum_course::{COUNTEREXAMPLES, EXERCISES, Entry, INCIDENTS, PROTOCOLS, ThumbnailScene};
 
 use crate::model::keys::Shortcut;
 
@@ -25,7 +25,7 @@ pub(crate) struct Item {
     pub(crate) description: String,
     /// The URL of the report that an incident is based on.
     pub(crate) source: Option<String>,
-    pub(crate) scene: Scene,
+    pub(crate) scene: ThumbnailScene,
     pub(crate) shortcut: Shortcut,
 }
 
@@ -134,7 +134,7 @@ fn counterexamples() -> Vec<Item> {
                 label: format!("{change}: {}", rule.about().title),
                 description: summary.to_string(),
                 source: None,
-                scene: Scene::Counterexample(rule),
+                scene: ThumbnailScene::Counterexample(rule),
                 shortcut: Shortcut::Course(lesson_id),
             }
         })
@@ -146,10 +146,10 @@ fn incidents() -> Vec<Item> {
         .iter()
         .map(|incident| Item {
             title: incident.title(),
-            label: incident.system(),
-            description: incident.report(),
-            source: Some(incident.source()),
-            scene: Scene::Incident(incident),
+            label: incident.system_and_year(),
+            description: incident.report_summary(),
+            source: Some(incident.report_url()),
+            scene: ThumbnailScene::Incident(incident),
             shortcut: Shortcut::Course(incident.id),
         })
         .collect()
@@ -166,7 +166,7 @@ fn protocols() -> Vec<Item> {
             label: format!("Weakness: {}", weakness.words),
             description: lesson.about().to_string(),
             source: None,
-            scene: Scene::Course(lesson),
+            scene: ThumbnailScene::Course(lesson),
             shortcut: Shortcut::Course(lesson.id),
         })
     });
@@ -178,7 +178,7 @@ fn protocols() -> Vec<Item> {
             "See what a write costs in each protocol and what happens when a node or link fails."
                 .to_string(),
         source: None,
-        scene: Scene::protocol_comparison(),
+        scene: ThumbnailScene::protocol_comparison(),
         shortcut: Shortcut::CompareProtocols,
     };
     lessons.chain([comparison]).collect()
@@ -192,7 +192,7 @@ fn exercises() -> Vec<Item> {
             label: format!("Exercise {}", exercise.number),
             description: exercise.missing.to_string(),
             source: None,
-            scene: Scene::Exercise(exercise),
+            scene: ThumbnailScene::Exercise(exercise),
             shortcut: Shortcut::Exercise(exercise.id),
         })
         .collect()

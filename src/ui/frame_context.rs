@@ -8,7 +8,7 @@ use kvorum_playground::view::{MessageFilter, NodeRole, Traffic};
 use kvorum_raft::NodeId;
 use kvorum_render::content::label_messages;
 use kvorum_render::display_list::callouts::TimerCallout;
-use kvorum_render::display_list::messages::{FlyingMessage, Viewing, messages};
+use kvorum_render::display_list::messages::{FlyingMessage, MessageDisplayOptions, messages};
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_render::geometry::message_path::stop_at_cracks;
@@ -25,7 +25,7 @@ pub(crate) struct FrameContext(RcByPointer<RefCell<RenderOutput>>);
 pub(crate) struct RenderOutput {
     pub(crate) cluster: AnimationData,
     /// The second cluster in the split view.
-    pub(crate) other: Option<AnimationData>,
+    pub(crate) other_cluster: Option<AnimationData>,
     /// The roles that the cards show.
     pub(crate) roles: Vec<NodeRole>,
     /// Whether another view replaces the cluster view.
@@ -35,9 +35,9 @@ pub(crate) struct RenderOutput {
     /// Whether the strip names its moments and squeezes idle time, instead of showing a scale.
     pub(crate) has_simple_timeline: bool,
     /// The message whose card is open.
-    pub(crate) mark: Option<Mark>,
+    pub(crate) marked_message: Option<MarkedMessage>,
     /// The partition line that the user is drawing across the cluster view.
-    pub(crate) line: Option<(Point, Point)>,
+    pub(crate) partition_line: Option<(Point, Point)>,
 }
 
 /// What the animation loop needs to draw one cluster's messages.
@@ -48,13 +48,13 @@ pub(crate) struct AnimationData {
     pub(crate) cracks: Rc<[(Point, Point)]>,
     /// Where the names of a partition's sides are, so that labels don't cover them.
     pub(crate) side_names: Rc<[Rect]>,
-    pub(crate) data: MessageEmphasis,
+    pub(crate) emphasis: MessageEmphasis,
     pub(crate) is_paused: bool,
 }
 
 impl AnimationData {
     /// Prepares `traffic` for drawing, by labeling its messages and stopping them at the cracks.
-    pub(crate) fn shown(&self, mut traffic: Traffic) -> Traffic {
+    pub(crate) fn prepare_traffic(&self, mut traffic: Traffic) -> Traffic {
         label_messages(&mut traffic.messages, &self.layout);
 
         let views = traffic.messages.iter_mut().map(|message| &mut message.view);
@@ -63,8 +63,8 @@ impl AnimationData {
     }
 
     /// Positions the messages, keeping their labels clear of other text. `traffic` must come from
-    /// [`Self::shown`].
-    pub(crate) fn messages<'a>(
+    /// [`Self::prepare_traffic`].
+    pub(crate) fn position_messages<'a>(
         &self,
         traffic: &'a Traffic,
         prefers_reduced_motion: bool,
@@ -72,11 +72,11 @@ impl AnimationData {
         let mut reserved = self.side_names.to_vec();
         reserved.extend(self.timer_callout(traffic).map(|callout| callout.place));
 
-        let viewing = Viewing {
-            is_still: prefers_reduced_motion,
+        let viewing = MessageDisplayOptions {
+            prefers_reduced_motion,
             is_paused: self.is_paused,
-            has_request: self.data.has_request,
-            spelled_out: self.data.spelled_out,
+            has_request: self.emphasis.has_request,
+            spelled_out: self.emphasis.spelled_out,
             reserved: &reserved,
         };
         messages(&traffic.messages, &self.layout, viewing)
@@ -84,7 +84,7 @@ impl AnimationData {
 
     /// The label for the run's first election timer to expire, while there is one.
     pub(crate) fn timer_callout(&self, traffic: &Traffic) -> Option<TimerCallout> {
-        TimerCallout::of(traffic.first_timer?, &self.layout)
+        TimerCallout::place_beside(traffic.first_timer?, &self.layout)
     }
 }
 
@@ -101,13 +101,13 @@ pub(crate) struct MessageEmphasis {
 
 /// The message whose card is open, and the point on the card where the line to the message starts.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Mark {
+pub(crate) struct MarkedMessage {
     pub(crate) message: u64,
     pub(crate) anchor: Point,
 }
 
 impl FrameContext {
-    pub(crate) fn look(&self) -> Ref<'_, RenderOutput> {
+    pub(crate) fn borrow(&self) -> Ref<'_, RenderOutput> {
         self.0.borrow()
     }
 

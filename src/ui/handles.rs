@@ -11,7 +11,7 @@ use crate::browser::storage;
 use crate::model::keys::keymap::Keymap;
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::frame_context::FrameContext;
-use crate::ui::highlight::Pointer;
+use crate::ui::highlight::SharedHighlight;
 use crate::ui::practice_responses::{RESPONSES, StoredResponses};
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;
@@ -21,7 +21,7 @@ use crate::ui::view_choices::ViewChoices;
 pub(crate) struct Handles {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
-    pub(crate) pointer: Pointer,
+    pub(crate) pointer: SharedHighlight,
     pub(crate) choices: ViewChoices,
     pub(crate) operations: OperationsCache,
     pub(crate) keys: Keys,
@@ -46,7 +46,7 @@ impl Handles {
             practice_responses: StoredResponses::new(&RESPONSES, session.clone()),
             session,
             frame: FrameContext::default(),
-            pointer: Pointer::default(),
+            pointer: SharedHighlight::default(),
             choices: ViewChoices::default(),
             keys: Keys::load(),
         }
@@ -65,7 +65,7 @@ impl Keys {
         Self(RcByPointer::new(RefCell::new(Keymap::parse(&stored))))
     }
 
-    pub(crate) fn look(&self) -> Ref<'_, Keymap> {
+    pub(crate) fn keymap(&self) -> Ref<'_, Keymap> {
         self.0.borrow()
     }
 
@@ -77,7 +77,7 @@ impl Keys {
         }
 
         let result = change(&mut self.0.borrow_mut());
-        storage::local_set(Self::STORAGE_KEY, &self.look().to_string());
+        storage::local_set(Self::STORAGE_KEY, &self.keymap().to_string());
         result
     }
 }

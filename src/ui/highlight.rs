@@ -2,7 +2,7 @@
 //!
 //! The attributes `data-node`, `data-entry`, `data-message` and `data-request` name what an element
 //! shows. The marked elements get `data-lit`, which Yew never writes. Code that draws on a canvas
-//! reads the [`Pointer`] instead.
+//! reads the [`SharedHighlight`] instead.
 
 use std::cell::Cell;
 
@@ -17,7 +17,7 @@ use crate::rc_by_pointer::RcByPointer;
 impl Highlight {
     /// Finds the item that `element` or one of its ancestors shows. If there are several, an entry
     /// takes priority, followed by a message, a request, and a node.
-    pub(crate) fn of(element: &Element) -> Option<Self> {
+    pub(crate) fn from_element(element: &Element) -> Option<Self> {
         if let Some(index) = closest_number(element, "data-entry") {
             return Some(Self::Entry(index));
         }
@@ -63,15 +63,15 @@ fn closest_number(element: &Element, attribute: &str) -> Option<u64> {
 
 /// A shared handle to the current highlight.
 #[derive(Clone, Default, PartialEq)]
-pub(crate) struct Pointer(RcByPointer<Cell<Option<Highlight>>>);
+pub(crate) struct SharedHighlight(RcByPointer<Cell<Option<Highlight>>>);
 
-impl Pointer {
+impl SharedHighlight {
     pub(crate) fn highlight(&self) -> Option<Highlight> {
         self.0.get()
     }
 
     /// Sets or clears the highlight.
-    pub(crate) fn point(&self, highlight: Option<Highlight>) {
+    pub(crate) fn set_highlight(&self, highlight: Option<Highlight>) {
         self.0.set(highlight);
     }
 }
@@ -80,11 +80,11 @@ const MATCH_NOTHING_SELECTOR: &str = ":not(*)";
 
 /// Keeps the `data-lit` attribute on exactly the elements that are highlighted.
 #[derive(Default)]
-pub(crate) struct Marker {
+pub(crate) struct HighlightMarker {
     has_marks: bool,
 }
 
-impl Marker {
+impl HighlightMarker {
     /// Marks the highlighted elements and unmarks all others. Call this in every frame, because a
     /// render may have reused an element for a different item.
     pub(crate) fn mark(&mut self, highlight: Option<Highlight>) {

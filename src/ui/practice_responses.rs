@@ -34,7 +34,7 @@ pub(crate) struct PracticeResponses(Vec<(ProblemSet, Vec<Option<Response>>)>);
 
 impl PracticeResponses {
     /// The responses in the order of the problems. The list ends with the last answered problem.
-    pub(crate) fn of(&self, variant: &ProblemSet) -> &[Option<Response>] {
+    pub(crate) fn for_variant(&self, variant: &ProblemSet) -> &[Option<Response>] {
         self.0.iter().find(|(set, _)| set == variant).map_or(&[], |(_, responses)| responses)
     }
 

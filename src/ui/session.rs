@@ -51,7 +51,7 @@ impl Session {
 
     /// Sets or removes the handler that performs effects. A new handler first gets any effects that
     /// are already waiting.
-    pub(crate) fn attach(&self, effect_handler: Option<Callback<Effect>>) {
+    pub(crate) fn set_effect_handler(&self, effect_handler: Option<Callback<Effect>>) {
         self.0.effect_handler.replace(effect_handler);
         self.perform_effects();
     }
@@ -132,7 +132,7 @@ impl Session {
         self.show_problem(sentence(&error.to_string()));
     }
 
-    pub(crate) fn forget_notice(&self) {
+    pub(crate) fn dismiss_notice(&self) {
         self.send(Event::Notice(None));
     }
 
@@ -150,7 +150,7 @@ impl Session {
         Ref::map(self.state(), AppState::shown)
     }
 
-    pub(crate) fn exported(&self) -> Ref<'_, dyn Exportable> {
+    pub(crate) fn exportable(&self) -> Ref<'_, dyn Exportable> {
         Ref::map(self.state(), AppState::exported)
     }
 
@@ -168,7 +168,7 @@ impl Session {
 
     /// Downloads the observed trace as a file.
     pub(crate) fn save_recording(&self) {
-        let name = format!("{}.trace", self.exported().title().replace([' ', '/'], "-"));
+        let name = format!("{}.trace", self.exportable().title().replace([' ', '/'], "-"));
         if let Some(observation) = self.state().observation() {
             download(&name, observation.text());
         }

@@ -16,9 +16,9 @@ pub(crate) struct ViewChoices(RcByPointer<Cell<Choices>>);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Choices {
     /// How much time the space-time diagram shows.
-    pub(crate) spacetime: Duration,
+    pub(crate) spacetime_span: Duration,
     /// How much time the diagram of the clients' operations shows, or `None` for the whole run.
-    pub(crate) operations: Option<Duration>,
+    pub(crate) operations_span: Option<Duration>,
     /// Which nodes the differences view compares.
     pub(crate) compared: ComparedNodes,
     /// Where a shared link starts.
@@ -28,8 +28,8 @@ pub(crate) struct Choices {
 impl Default for Choices {
     fn default() -> Self {
         Self {
-            spacetime: DEFAULT_SPAN,
-            operations: None,
+            spacetime_span: DEFAULT_SPAN,
+            operations_span: None,
             compared: ComparedNodes::default(),
             link_start: LinkStart::default(),
         }
@@ -40,9 +40,9 @@ impl Default for Choices {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ComparedNodes {
     /// The node to compare, or `None` for all nodes.
-    pub(crate) who: Option<NodeId>,
+    pub(crate) subject: Option<NodeId>,
     /// The node to compare it with. `None` means the pinned moment, or the leader if there is none.
-    pub(crate) with: Option<NodeId>,
+    pub(crate) base: Option<NodeId>,
 }
 
 impl ViewChoices {

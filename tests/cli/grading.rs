@@ -321,7 +321,7 @@ fn a_submission_from_c54103bf_gets_the_same_grade_for_its_assignment() {
 fn the_page_of_an_assignment_among_the_answers_counts_unless_a_student_has_sent_it() {
     let mut given = assignment();
     given.parts.push(Part::Known(EXERCISES[0].slug()));
-    let content = kvorum_handout::Content::of_link("Week 1", format!("#{}", given.to_fragment()));
+    let content = kvorum_handout::Content::from_link("Week 1", format!("#{}", given.to_fragment()));
     let html = kvorum_handout::to_html(Vec::new(), &content);
     for (file, counts) in [("week.html", true), ("bob/week.html", false)] {
         let folder = folder("with-handout", &[link(&solved(OWN, "Ada"))]);

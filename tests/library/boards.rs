@@ -4,7 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that fails says where")]
 
 use kvorum_board::{Board, Ending, FIGURES, Fate, Log};
-use kvorum_course::{Lesson, Rehearsal};
+use kvorum_course::{Lesson, LessonTranscript};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::view::RaftDeviation;
@@ -232,7 +232,7 @@ fn a_line_stages_its_logs_at_once_and_every_verb_works_from_there() {
 fn a_story_plays_as_a_talk_with_a_step_for_each_term() {
     let story = Board::parse(FIGURES[1].text).unwrap().explain().story().unwrap();
     let lesson = Lesson::parse(&story.text).unwrap();
-    let steps = Rehearsal::of(&lesson).whole().unwrap();
+    let steps = LessonTranscript::run(&lesson).into_all_steps().unwrap();
     for (term, step) in (1..=7).zip(&lesson.steps[1..]) {
         assert!(step.sentence.starts_with(&format!("Term {term}: ")), "{}", step.sentence);
     }

@@ -211,8 +211,8 @@ fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
         });
 
         for contender in &mut contenders {
-            let input = contender.child().stdin.take().unwrap();
-            let output = contender.child().stdout.take().unwrap();
+            let input = contender.child_mut().stdin.take().unwrap();
+            let output = contender.child_mut().stdout.take().unwrap();
             scope.spawn(move || usage.take_turns(input, output));
         }
 

@@ -109,7 +109,7 @@ impl Network {
             return;
         }
         for process in processes {
-            process.pause(!is_up).unwrap();
+            process.set_paused(!is_up).unwrap();
         }
     }
 

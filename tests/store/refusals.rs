@@ -79,7 +79,7 @@ fn without_a_majority_nothing_is_written_and_the_missing_members_are_named() {
     let mut client = server.client();
     client.ok("GET /set?key=k&value=1&via=n1", "");
     let dead = server.members.pop().unwrap().address;
-    server.members[1].process.pause(true).unwrap();
+    server.members[1].process.set_paused(true).unwrap();
     until("the loss of the leader", || {
         let cluster = client.json("GET /cluster");
         cluster["leader"].is_null()
@@ -100,7 +100,7 @@ fn without_a_majority_nothing_is_written_and_the_missing_members_are_named() {
     client.expect("GET /set?key=k&value=2", 503, "nothing was changed");
     client.expect("GET /dump", 503, "majority");
     client.expect("GET /get?key=k&reads=stale", 200, "1");
-    server.members[1].process.pause(false).unwrap();
+    server.members[1].process.set_paused(false).unwrap();
     until("a majority", || client.status("GET /health") == 200);
     client.expect("GET /get?key=k", 200, "1");
 }
@@ -110,7 +110,7 @@ fn without_a_majority_nothing_is_written_and_the_missing_members_are_named() {
 fn a_write_with_an_unknown_fate_is_not_repeated() {
     let server = Server::of(Kind::RunningEtcd, 3);
     let mut client = server.client();
-    server.members[server.leader()].process.pause(true).unwrap();
+    server.members[server.leader()].process.set_paused(true).unwrap();
     client.expect("GET /set?key=k&value=1", 503, "may or may not have happened");
     until("a new leader", || client.status("GET /health") == 200);
     client.expect("GET /get?key=k", 404, "Key not found");

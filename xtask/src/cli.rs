@@ -10,7 +10,7 @@ use crate::app::{build, lazy_assets, postprocess};
 use crate::tasks::{
     bench, class, etcd, fuzz, monkey, mutations, screenshots, serve, test, windows,
 };
-use crate::tools::workspace_tools::OwnTool;
+use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, exec};
 use crate::{interrupt, repository};
 
@@ -60,7 +60,7 @@ enum Command {
     /// Build `kvorum` for Windows, run it under Wine, and compare its output with the Linux build
     Windows(windows::Options),
     /// Run the speed and size benchmarks, and save the results to target/bench.json
-    #[command(after_help = bench::FIGURES_OF_START)]
+    #[command(after_help = bench::STARTUP_RESULTS_HELP)]
     Bench {
         /// Measure only the app's startup time and its performance on a low-end phone. Other saved
         /// results are kept
@@ -167,11 +167,11 @@ pub fn run() -> Result<()> {
         Command::Release { arguments } => run_release_tool(&root, &arguments),
         Command::Test { names, skip } => test::run(&root, &names, &skip),
         Command::Windows(options) => windows::run(&root, &options),
-        Command::Bench { lab: Some(folder), .. } => bench::one_lab(&root, &folder),
+        Command::Bench { lab: Some(folder), .. } => bench::run_lab(&root, &folder),
         Command::Bench { test: true, .. } => bench::first_test(&root),
-        Command::Bench { serve: true, .. } => bench::first_serve(&root),
-        Command::Bench { start: true, .. } => bench::start(&root),
-        Command::Bench { only, .. } if !only.is_empty() => bench::only(&root, &only),
+        Command::Bench { serve: true, .. } => bench::run_first_serve(&root),
+        Command::Bench { start: true, .. } => bench::run_startup(&root),
+        Command::Bench { only, .. } if !only.is_empty() => bench::run_matching(&root, &only),
         Command::Bench { against: None, .. } => bench::run(&root),
         Command::Bench { against: Some(revision), page, .. } => {
             bench::against(&root, &revision, page)
@@ -180,21 +180,21 @@ pub fn run() -> Result<()> {
         Command::Fuzz { seconds } => fuzz::run(&root, seconds),
         Command::Monkey { seeds, minutes, first, steps, no_build, replay } => {
             let limit = steps.map_or(monkey::Limit::Minutes(minutes), monkey::Limit::Steps);
-            let seeds = monkey::Play::Seeds { first, seeds, limit };
-            let play = replay.map_or(seeds, monkey::Play::File);
+            let seeds = monkey::Input::Seeds { first, seeds, limit };
+            let play = replay.map_or(seeds, monkey::Input::File);
             monkey::run(&root, no_build, &play)
         }
         Command::Screenshots { no_build, accept } => screenshots::run(&root, no_build, accept),
         Command::Postprocess => postprocess::run(&root),
-        Command::Engine => lazy_assets::deliver(&root),
-        Command::Page { into } => build::packed_page(&root, &into),
+        Command::Engine => lazy_assets::build_for_trunk(&root),
+        Command::Page { into } => build::build_release_zip(&root, &into),
     }
 }
 
 /// Builds `xtask/release` and lets it handle `cargo xtask release`.
 fn run_release_tool(root: &Path, arguments: &[String]) -> Result<()> {
     let toolbox = Toolbox::without_tools(root);
-    let mut command = OwnTool::Release.command(&toolbox)?;
+    let mut command = WorkspaceTool::Release.command(&toolbox)?;
 
     // Paths in the arguments are relative to the user's folder, not to the repository's root.
     command.current_dir(".");

@@ -16,7 +16,7 @@ use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 
-use crate::app::postprocess::{ACTIVE_CSP, FIRST_PICTURE};
+use crate::app::postprocess::{ACTIVE_CSP, FIRST_PICTURE_TAG};
 use crate::tools::{Toolbox, run as run_command};
 
 /// The variables that `cargo install` keeps, so that it can find Rust and reach the network.
@@ -29,9 +29,9 @@ const C_TOOLCHAIN: [&str; 3] = ["cc", "as", "ar"];
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A server process that's killed when it's dropped.
-pub(crate) struct Server(pub(crate) Child);
+pub(crate) struct ServerProcess(pub(crate) Child);
 
-impl Drop for Server {
+impl Drop for ServerProcess {
     fn drop(&mut self) {
         // The process may have exited already.
         let _ = self.0.kill();
@@ -44,7 +44,7 @@ impl Drop for Server {
 pub fn check(root: &Path) -> Result<()> {
     ensure!(cfg!(unix), "This check only works on Linux and macOS because it links with `cc`.");
     let toolbox = Toolbox::without_tools(root);
-    let folder = toolbox.target()?.join("installed");
+    let folder = toolbox.target_folder()?.join("installed");
 
     // Leftovers from an earlier check would distort the measured time.
     let _ = fs::remove_dir_all(&folder);
@@ -77,10 +77,10 @@ fn prepare_cargo_install(toolbox: &Toolbox, folder: &Path) -> Result<Command> {
     fs::create_dir_all(&linker_folder)?;
     for name in C_TOOLCHAIN {
         let link = linker_folder.join(name);
-        run_command(Command::new("ln").arg("-s").arg(toolbox.file(name)?).arg(link))?;
+        run_command(Command::new("ln").arg("-s").arg(toolbox.find_executable(name)?).arg(link))?;
     }
 
-    let cargo = toolbox.file("cargo")?;
+    let cargo = toolbox.find_executable("cargo")?;
     let cargo_folder = cargo.parent().context("Couldn't find Cargo's folder.")?;
     let path = env::join_paths([cargo_folder, linker_folder.as_path()])?;
     let git_url = format!("file://{}", toolbox.root().display());
@@ -93,10 +93,10 @@ fn prepare_cargo_install(toolbox: &Toolbox, folder: &Path) -> Result<Command> {
 }
 
 /// Starts `binary` on a free port, and returns the server along with its `host:port`.
-fn start_server(binary: &Path, folder: &Path) -> Result<(Server, String)> {
+fn start_server(binary: &Path, folder: &Path) -> Result<(ServerProcess, String)> {
     let mut command = Command::new(binary);
     command.env_clear().current_dir(folder).args(["--no-open", "--port", "0"]);
-    let mut server = Server(command.stdout(Stdio::piped()).spawn()?);
+    let mut server = ServerProcess(command.stdout(Stdio::piped()).spawn()?);
 
     let stdout = server.0.stdout.take().context("Couldn't capture the server's output.")?;
     let first_line = BufReader::new(stdout).lines().next();
@@ -120,7 +120,7 @@ fn check_responses(host: &str) -> Result<()> {
         "The installed binary isn't serving a release build of the app: {html}"
     );
     ensure!(
-        html.contains(FIRST_PICTURE),
+        html.contains(FIRST_PICTURE_TAG),
         "The installed app is missing its prerendered cluster view: {html}"
     );
     Ok(())

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use anyhow::{Context, Error, Result, bail, ensure};
-use kvorum_fuel::{Metered, metered};
+use kvorum_fuel::{MeteredModule, meter_trusted};
 use wasm_bindgen_cli_support::Bindgen;
 
 fn main() -> Result<()> {
@@ -32,7 +32,8 @@ fn bind(module: &Path, folder: &Path) -> Result<()> {
 
 /// Adds fuel metering to the JavaScript engine in `module` and writes the result to `file`.
 fn meter(module: &Path, file: &Path) -> Result<()> {
-    let Metered { bytes, imports, .. } = metered(&fs::read(module)?).map_err(Error::from_boxed)?;
+    let MeteredModule { bytes, imports, .. } =
+        meter_trusted(&fs::read(module)?).map_err(Error::from_boxed)?;
     ensure!(imports.is_empty(), "The engine must not import anything.");
     Ok(fs::write(file, bytes)?)
 }

@@ -2,8 +2,8 @@
 
 use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
-use crate::model::{Log, Term, branch_ends, common_length, majority, rank, through};
-use crate::words::{form, terms};
+use crate::model::{Log, Term, branch_ends, common_length, entries_through_term, majority, rank};
+use crate::words::{format_log, singular_or_plural};
 use crate::{Naming, Square};
 
 /// Why Raft could never produce the logs on a board.
@@ -97,7 +97,7 @@ pub(crate) fn find_in_elections(logs: &[Log], naming: &Naming) -> Option<Contrad
     term_starts(logs).find_map(|(first, term)| {
         let leader_rank = rank(&logs[first.node][..first.index]);
         let mut newer = branch_ends(logs, term);
-        newer.retain(|node| rank(through(&logs[*node], term - 1)) > leader_rank);
+        newer.retain(|node| rank(entries_through_term(&logs[*node], term - 1)) > leader_rank);
 
         let lacks_majority = logs.len() - newer.len() < majority(logs.len());
         lacks_majority.then(|| {
@@ -122,20 +122,20 @@ pub(crate) fn lost_election(
     why: &str,
 ) -> Contradiction {
     let term = logs[first.node][first.index];
-    let earlier = |node: usize| through(&logs[node], term - 1);
+    let earlier = |node: usize| entries_through_term(&logs[node], term - 1);
 
     let leader_log = match earlier(first.node) {
         [] => "an empty log".to_string(),
-        log => format!("a log with the terms `{}`", terms(log)),
+        log => format!("a log with the terms `{}`", format_log(log)),
     };
-    let held = |node: &usize| format!("`{}` on {}", terms(earlier(*node)), naming.node(*node));
+    let held = |node: &usize| format!("`{}` on {}", format_log(earlier(*node)), naming.node(*node));
     let left = logs.len() - newer.len();
     let reason = format!(
         "The leader of term {term} couldn't have been elected. It had {leader_log}, and no node \
          votes for a candidate whose log is less up to date than its own. However, entries with \
          the terms {} {why}. That leaves only {left} {}, and a majority requires {} (§5.4.1).",
         and_list_without_serial_comma(newer.iter().map(held)),
-        form(left, "vote", "votes"),
+        singular_or_plural(left, "vote", "votes"),
         majority(logs.len())
     );
 

@@ -4,7 +4,7 @@
 use std::fmt;
 
 use crate::model::{Log, Term};
-use crate::words::name;
+use crate::words::default_node_name;
 use crate::{Board, MAX_ENTRIES, MAX_NODES, MAX_TERM, Naming, Square, reader};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,9 +52,9 @@ impl Draft {
             .unwrap_or_else(|why| Self { refusal: Some(why), ..Self::default() })
     }
 
-    pub(crate) fn of(board: &Board) -> Self {
+    pub(crate) fn from_board(board: &Board) -> Self {
         let Naming { names, first_index } = &board.naming;
-        let has_names = *names != Naming::plain(names.len()).names;
+        let has_names = *names != Naming::default_for(names.len()).names;
         let row = |(node, log): (usize, &Log)| Row {
             label: if has_names { names[node].clone() } else { String::new() },
             is_down: board.down[node],
@@ -78,7 +78,7 @@ impl Draft {
                 continue;
             }
 
-            let label = if label.is_empty() { name(node) } else { label.clone() };
+            let label = if label.is_empty() { default_node_name(node) } else { label.clone() };
             let stem: String = label.chars().take(reader::MAX_WORD_CHARS - 1).collect();
             // The suffix goes inside any parentheses, so a second `(a)` becomes `(a2)`.
             let variants =
@@ -200,7 +200,8 @@ impl fmt::Display for Draft {
             lines.push(format!("index: {first}"));
         }
         for (node, row) in self.rows.iter().enumerate() {
-            let label = if row.label.is_empty() { name(node) } else { row.label.clone() };
+            let label =
+                if row.label.is_empty() { default_node_name(node) } else { row.label.clone() };
             let head = if has_names { format!("{label}: ") } else { String::new() };
             let cells: Vec<&str> =
                 row.cells.iter().map(|cell| if cell.is_empty() { "_" } else { cell }).collect();

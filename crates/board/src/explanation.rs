@@ -10,7 +10,7 @@ use crate::history::{self, Possibility};
 use crate::model::{Log, Reign, Term, can_win, majority, voters};
 use crate::safety::{self, Future};
 use crate::story::{Ending, Story};
-use crate::words::{form, name, terms};
+use crate::words::{default_node_name, format_log, singular_or_plural};
 use crate::{Board, MAX_NODES, Naming, Square};
 
 const DOOMED: &str = "It can never be committed, because no node can win an election while it has \
@@ -57,7 +57,7 @@ pub enum Fate {
 }
 
 impl Explanation {
-    pub(crate) fn of(board: Board) -> Self {
+    pub(crate) fn new(board: Board) -> Self {
         let Board { logs, naming, .. } = &board;
         let mut possibility = contradiction::find_in_shape(logs, naming)
             .map_or_else(|| history::find(logs, naming), Possibility::Impossible);
@@ -116,7 +116,8 @@ impl Explanation {
     /// space.
     fn suggestions(&self) -> String {
         let Board { logs, naming, .. } = &self.board;
-        let is_possible = |logs: Vec<Log>| Board::of(logs).explain().is_possible() == Some(true);
+        let is_possible =
+            |logs: Vec<Log>| Board::from_logs(logs).explain().is_possible() == Some(true);
 
         // A node with an empty log votes for any candidate, so no other padding could help more.
         let padded = |nodes: usize| [logs.clone(), vec![Log::new(); nodes - logs.len()]].concat();
@@ -131,7 +132,7 @@ impl Explanation {
         }
 
         let counts_up = logs[0].len() > 2 && logs[0].windows(2).all(|pair| pair[0] + 1 == pair[1]);
-        let is_unnamed = *naming == Naming::plain(logs.len());
+        let is_unnamed = *naming == Naming::default_for(logs.len());
         if counts_up && is_unnamed && logs.len() > 2 && is_possible(logs[1..].to_vec()) {
             text += " If the first row lists the indexes, start it with `index:`.";
         }
@@ -141,7 +142,7 @@ impl Explanation {
     /// The nodes that could win the next election, under the names that a cluster uses. A node
     /// that's down can neither run nor vote.
     pub fn electable(&self) -> Vec<String> {
-        self.winning_nodes().into_iter().map(name).collect()
+        self.winning_nodes().into_iter().map(default_node_name).collect()
     }
 
     fn winning_nodes(&self) -> Vec<usize> {
@@ -195,7 +196,7 @@ impl Explanation {
             "A candidate needs {needed} {} to win. A node denies its vote if the candidate's log \
              ends in an earlier term than its own, or ends in the same term but is shorter \
              (§5.4.1).",
-            form(needed, "vote", "votes")
+            singular_or_plural(needed, "vote", "votes")
         )
     }
 
@@ -228,8 +229,8 @@ impl Explanation {
         let which = self.board.naming.entries(0, safe.len()).replacen('e', "E", 1);
         let reason = format!(
             "Every node that could become leader has a log that starts with {} `{}`.",
-            form(safe.len(), "term", "the terms"),
-            terms(safe)
+            singular_or_plural(safe.len(), "term", "the terms"),
+            format_log(safe)
         );
         (format!("{which}."), reason)
     }
@@ -319,7 +320,7 @@ impl Explanation {
             } else {
                 " because it was elected before any nodes went down"
             };
-            return Some(format!("{} is the leader{more}.", name(node)));
+            return Some(format!("{} is the leader{more}.", default_node_name(node)));
         }
 
         let node = *self.board.leaders.first()?;
@@ -328,7 +329,7 @@ impl Explanation {
         } else {
             "its log is too far behind to win an election"
         };
-        Some(format!("{} isn't the leader because {why}.", name(node)))
+        Some(format!("{} isn't the leader because {why}.", default_node_name(node)))
     }
 
     /// Returns the story of how the logs came about, unless they're impossible or undecided. If a
@@ -341,14 +342,14 @@ impl Explanation {
                 history.push(Reign { term, leader, logs: self.board.logs.clone() });
             }
         }
-        Some(Story::of_history(&self.board, &history))
+        Some(Story::from_history(&self.board, &history))
     }
 
     /// Returns a story in which the entry on `square` is lost or committed, or `None` if that can't
     /// happen.
     pub fn story_with(&self, ending: Ending, square: Square) -> Option<Story> {
         let future = self.future(ending, square)?;
-        Some(Story::of_future(&self.board, self.history()?, &future, ending, square))
+        Some(Story::from_future(&self.board, self.history()?, &future, ending, square))
     }
 
     pub(crate) fn future(&self, ending: Ending, square: Square) -> Option<Vec<Reign>> {
@@ -390,7 +391,7 @@ fn describe_history(reigns: &[Reign], naming: &Naming) -> String {
         reigns.iter().map(|reign| format!("{} in term {}", naming.node(reign.leader), reign.term));
     let mut text = format!(
         "In one possible history, the {} {}.",
-        form(reigns.len(), "leader is", "leaders are"),
+        singular_or_plural(reigns.len(), "leader is", "leaders are"),
         and_list_without_serial_comma(leaders)
     );
 
@@ -398,7 +399,7 @@ fn describe_history(reigns: &[Reign], naming: &Naming) -> String {
         reigns.iter().filter(|reign| reign.logs[reign.leader].last() != Some(&reign.term));
     let empty_terms: Vec<String> = empty_terms.map(|reign| reign.term.to_string()).collect();
     if !empty_terms.is_empty() {
-        let which = form(empty_terms.len(), "term", "terms");
+        let which = singular_or_plural(empty_terms.len(), "term", "terms");
         text += &format!(
             " In {which} {}, the leader replicates older entries without adding any of its own.",
             and_list_without_serial_comma(&empty_terms)

@@ -32,7 +32,8 @@
 
 use crate::contradiction::{self, Contradiction, lost_election};
 use crate::model::{
-    Log, Rank, Reign, Term, branch_ends, can_win, common_length, majority, rank, receive, through,
+    Log, Rank, Reign, Term, branch_ends, can_win, common_length, entries_through_term, majority,
+    rank, receive,
 };
 use crate::{MAX_NODES, Naming, Square};
 
@@ -163,7 +164,8 @@ fn undo_term(
         let Some(later) = later else { continue };
 
         // The term's entries were written by the node with the most of them. Ties go to the first.
-        let priority = |node: &usize| (rank(through(&logs[*node], term)), MAX_NODES - node);
+        let priority =
+            |node: &usize| (rank(entries_through_term(&logs[*node], term)), MAX_NODES - node);
         let writer = nodes_in(pinned).max_by_key(priority);
 
         for leader in nodes_in(pinned).filter(|node| !needs_leader || Some(*node) == writer) {
@@ -197,10 +199,11 @@ fn undo_term(
 
 /// Compares every log with `own`, the log of a candidate for `term`.
 fn compare_logs(logs: &[Log], own: &Log, term: Term, is_boosted: bool) -> Candidate {
-    let newer_than = |limit: Rank| nodes_where(logs, |log| rank(through(log, term - 1)) > limit);
+    let newer_than =
+        |limit: Rank| nodes_where(logs, |log| rank(entries_through_term(log, term - 1)) > limit);
 
-    let prefixes = nodes_where(logs, |log| own.starts_with(through(log, term)));
-    let newer = newer_than(rank(through(own, term - 1)));
+    let prefixes = nodes_where(logs, |log| own.starts_with(entries_through_term(log, term)));
+    let newer = newer_than(rank(entries_through_term(own, term - 1)));
     let newer_after_boost =
         if is_boosted { newer_than(boosted_rank(logs, own, term)) } else { newer };
     Candidate { prefixes, newer, newer_after_boost }
@@ -208,7 +211,7 @@ fn compare_logs(logs: &[Log], own: &Log, term: Term, is_boosted: bool) -> Candid
 
 fn explain_defeat(logs: &[Log], naming: &Naming, term: Term, defeat: Defeat) -> Contradiction {
     let node = defeat.candidate;
-    let first_entry = Square { node, index: through(&logs[node], term - 1).len() };
+    let first_entry = Square { node, index: entries_through_term(&logs[node], term - 1).len() };
     let newer: Vec<usize> = nodes_in(defeat.denied_by).collect();
     let why = "must already have been there, because later leaders couldn't have delivered \
         them all";
@@ -220,12 +223,12 @@ fn explain_defeat(logs: &[Log], naming: &Naming, term: Term, defeat: Defeat) -> 
 fn boosted_rank(logs: &[Log], own: &Log, term: Term) -> Rank {
     let minority = logs.len() - majority(logs.len());
     (1..term).fold(rank(&[]), |best, earlier| {
-        let is_newer = |node: &usize| rank(through(&logs[*node], earlier - 1)) > best;
+        let is_newer = |node: &usize| rank(entries_through_term(&logs[*node], earlier - 1)) > best;
         let may_lead = !has_entries(logs, earlier)
             && branch_ends(logs, earlier).into_iter().filter(is_newer).count() <= minority;
 
         // A node that led a term with no surviving entries could have written some that were lost.
-        if may_lead { (earlier, 0) } else { best.max(rank(through(own, earlier))) }
+        if may_lead { (earlier, 0) } else { best.max(rank(entries_through_term(own, earlier))) }
     })
 }
 
@@ -246,7 +249,9 @@ fn build_history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
         let term = if term > last_term(logs) { next_term } else { term };
 
         let gets_entries = |node: usize| node == leader || freed >> node & 1 == 1;
-        let length = |node| if gets_entries(node) { through(&logs[node], term).len() } else { 0 };
+        let length = |node| {
+            if gets_entries(node) { entries_through_term(&logs[node], term).len() } else { 0 }
+        };
         plans.push(Plan { term, leader, lengths: (0..logs.len()).map(length).collect() });
     }
 
@@ -258,7 +263,7 @@ fn build_history(logs: &[Log], elections: &[Election]) -> Vec<Reign> {
 /// possible, which makes for an unnatural story.
 fn deliver_early(logs: &[Log], plans: &mut [Plan]) {
     for step in 0..plans.len() {
-        let leader_log = through(&logs[plans[step].leader], plans[step].term);
+        let leader_log = entries_through_term(&logs[plans[step].leader], plans[step].term);
         for (node, log) in logs.iter().enumerate() {
             // Keep the longest prefix with which every leader still wins.
             let needed = plans[step].lengths[node];

@@ -65,8 +65,8 @@ impl Board {
     }
 
     /// Creates a board with the default names, on which no node is down.
-    fn of(logs: Vec<Log>) -> Self {
-        let naming = Naming::plain(logs.len());
+    fn from_logs(logs: Vec<Log>) -> Self {
+        let naming = Naming::default_for(logs.len());
         Self { down: vec![false; logs.len()], leaders: Vec::new(), naming, logs }
     }
 
@@ -81,11 +81,11 @@ impl Board {
     /// Formats the board as one line that [`Board::parse`] can read back, including the names,
     /// indexes, and marks.
     pub fn to_text(&self) -> String {
-        Draft::of(self).to_string()
+        Draft::from_board(self).to_string()
     }
 
     pub fn explain(&self) -> Explanation {
-        Explanation::of(self.clone())
+        Explanation::new(self.clone())
     }
 }
 
@@ -107,7 +107,7 @@ pub fn migrate(text: &str) -> String {
 impl fmt::Display for Board {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let row = |(log, is_down): (&Log, &bool)| {
-            format!("{}{}", words::terms(log), if *is_down { " down" } else { "" })
+            format!("{}{}", words::format_log(log), if *is_down { " down" } else { "" })
         };
         f.write_str(&self.logs.iter().zip(&self.down).map(row).collect::<Vec<_>>().join(" / "))
     }

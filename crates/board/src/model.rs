@@ -48,7 +48,7 @@ pub(crate) fn receive(log: &mut Log, prefix: &[Term]) {
 }
 
 /// The entries of a log up to and including this term.
-pub(crate) fn through(log: &[Term], term: Term) -> &[Term] {
+pub(crate) fn entries_through_term(log: &[Term], term: Term) -> &[Term] {
     &log[..log.partition_point(|own| *own <= term)]
 }
 
@@ -60,7 +60,7 @@ pub(crate) fn common_length(one: &[Term], other: &[Term]) -> usize {
 /// Views the entries from before `term` as a tree, and returns one node for each leaf. No single
 /// log can contain two leaves, so each needed a different node to store it.
 pub(crate) fn branch_ends(logs: &[Log], term: Term) -> Vec<usize> {
-    let earlier = |node: usize| through(&logs[node], term - 1);
+    let earlier = |node: usize| entries_through_term(&logs[node], term - 1);
     // Of several equal logs, the first one stands for them all.
     let covers = |other: usize, node: usize| {
         earlier(other).starts_with(earlier(node))

@@ -2,7 +2,7 @@
 
 use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
-use crate::words::name;
+use crate::words::default_node_name;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Naming {
@@ -18,20 +18,20 @@ impl Naming {
     pub(crate) fn new(labels: &[&str], first_index: usize) -> Self {
         let name_of = |(node, label): (usize, &&str)| {
             let is_unique = labels.iter().filter(|other| *other == label).count() == 1;
-            if is_unique && !label.is_empty() { label.to_string() } else { name(node) }
+            if is_unique && !label.is_empty() { label.to_string() } else { default_node_name(node) }
         };
         let names: Vec<String> = labels.iter().enumerate().map(name_of).collect();
 
         let has_clash = (0..names.len()).any(|node| names[..node].contains(&names[node]));
         if has_clash {
-            return Self { first_index, ..Self::plain(labels.len()) };
+            return Self { first_index, ..Self::default_for(labels.len()) };
         }
         Self { names, first_index }
     }
 
     /// The naming that a cluster uses: `n1`, `n2`, and so on, with indexes starting at 1.
-    pub(crate) fn plain(nodes: usize) -> Self {
-        Self { names: (0..nodes).map(name).collect(), first_index: 1 }
+    pub(crate) fn default_for(nodes: usize) -> Self {
+        Self { names: (0..nodes).map(default_node_name).collect(), first_index: 1 }
     }
 
     pub(crate) fn node(&self, node: usize) -> &str {
@@ -62,7 +62,7 @@ impl Naming {
     pub(crate) fn legend(&self) -> String {
         let nodes: Vec<usize> = (0..self.names.len()).collect();
         let own = self.nodes(&nodes);
-        let plain = Self::plain(nodes.len()).nodes(&nodes);
+        let plain = Self::default_for(nodes.len()).nodes(&nodes);
 
         let mut text = String::new();
         if own != plain {

@@ -8,7 +8,7 @@
 use std::fmt::Write;
 
 use crate::model::{Log, Reign, Term, voters};
-use crate::words::{form, name, terms};
+use crate::words::{default_node_name, format_log, singular_or_plural};
 use crate::{Board, Naming, Square};
 
 /// The lesson ID that all of the blackboard's talks share.
@@ -31,7 +31,7 @@ pub struct Story {
 
 impl Story {
     /// Writes the story of how the board's logs came about.
-    pub(crate) fn of_history(board: &Board, history: &[Reign]) -> Self {
+    pub(crate) fn from_history(board: &Board, history: &[Reign]) -> Self {
         let mut writer = Writer::new("How these logs came about", board);
         for reign in history {
             writer.write_reign(reign);
@@ -40,7 +40,11 @@ impl Story {
         let down: Vec<usize> = (0..board.down.len()).filter(|node| board.down[*node]).collect();
         let goes_down = match down.len() {
             0 => String::new(),
-            count => format!(" {} {} down.", board.naming.nodes(&down), form(count, "goes", "go")),
+            count => format!(
+                " {} {} down.",
+                board.naming.nodes(&down),
+                singular_or_plural(count, "goes", "go")
+            ),
         };
         let text = writer.finish(&format!("The logs now match the blackboard.{goes_down}"), &down);
         Self { text, first_step: 1 }
@@ -48,7 +52,7 @@ impl Story {
 
     /// Writes the story of how an entry is lost or committed. It includes the history, but opens at
     /// the first step after it.
-    pub(crate) fn of_future(
+    pub(crate) fn from_future(
         board: &Board,
         history: &[Reign],
         future: &[Reign],
@@ -128,7 +132,7 @@ impl Writer {
         if nodes.len() == self.logs.len() {
             return self.line("heal");
         }
-        let names: Vec<String> = nodes.iter().copied().map(name).collect();
+        let names: Vec<String> = nodes.iter().copied().map(default_node_name).collect();
         self.line(format_args!("partition {}", names.join(" ")));
     }
 
@@ -156,7 +160,7 @@ impl Writer {
     /// other way to make it step down is a later term, which no node has.
     fn restart_if_leader(&mut self, candidate: usize) {
         if self.leader.take_if(|leader| *leader == candidate).is_some() {
-            self.line(format_args!("kill {0}\nrestart {0}", name(candidate)));
+            self.line(format_args!("kill {0}\nrestart {0}", default_node_name(candidate)));
         }
     }
 
@@ -181,8 +185,9 @@ impl Writer {
         ));
 
         self.restart_if_leader(reign.leader);
-        let old = self.leader.map(|old| format!(" | {}", name(old))).unwrap_or_default();
-        let candidate = name(reign.leader);
+        let old =
+            self.leader.map(|old| format!(" | {}", default_node_name(old))).unwrap_or_default();
+        let candidate = default_node_name(reign.leader);
         self.line(format_args!("partition {candidate}{old}"));
         self.line(format_args!("repeat {count} {{ timeout {candidate}; wait 20ms }}"));
         self.term = reign.term - 1;
@@ -190,12 +195,13 @@ impl Writer {
 
     /// Elects the leader of `reign`. The previous leader is connected only to the candidate.
     fn elect(&mut self, reign: &Reign) {
-        let candidate = name(reign.leader);
+        let candidate = default_node_name(reign.leader);
         self.restart_if_leader(reign.leader);
         match self.leader.replace(reign.leader) {
-            Some(old) => {
-                self.line(format_args!("partition {0}\nmend {0} <-> {candidate}", name(old)))
-            }
+            Some(old) => self.line(format_args!(
+                "partition {0}\nmend {0} <-> {candidate}",
+                default_node_name(old)
+            )),
             None => self.line("heal"),
         }
         self.line(format_args!("timeout {candidate}\nwait until leader {candidate}"));
@@ -209,7 +215,11 @@ impl Writer {
     }
 
     fn wait_for(&mut self, node: usize, log: &[Term]) {
-        self.line(format_args!("wait until log {} on {}", terms(log), name(node)));
+        self.line(format_args!(
+            "wait until log {} on {}",
+            format_log(log),
+            default_node_name(node)
+        ));
     }
 
     /// Updates the followers that should receive only part of the leader's existing log. Sending
@@ -246,7 +256,11 @@ impl Writer {
             self.connect_only(&[&[leader], &nodes[..]].concat());
             for position in self.logs[leader].len()..length {
                 let index = self.naming.index(position);
-                self.line(format_args!("set e{index} t{} via {} once &", reign.term, name(leader)));
+                self.line(format_args!(
+                    "set e{index} t{} via {} once &",
+                    reign.term,
+                    default_node_name(leader)
+                ));
             }
 
             let prefix = &final_log[..length];
@@ -298,7 +312,7 @@ impl Writer {
                 format!("log up to entry {}", self.naming.index(length - 1))
             };
             if !nodes.is_empty() {
-                let verb = form(nodes.len(), "gets", "get");
+                let verb = singular_or_plural(nodes.len(), "gets", "get");
                 text += &format!(" {} {verb} the {part}.", self.naming.nodes(&nodes));
             }
         }
@@ -319,11 +333,11 @@ impl Writer {
         self.begin_step(caption);
         self.line("wait 500ms\nheal\nnetwork latency 10ms..20ms\nhold off");
         for node in down {
-            self.line(format_args!("kill {}", name(*node)));
+            self.line(format_args!("kill {}", default_node_name(*node)));
         }
         for (node, log) in std::mem::take(&mut self.logs).into_iter().enumerate() {
             let terms: String = log.iter().map(|term| format!("{term} ")).collect();
-            self.line(format_args!("expect log {terms}on {}", name(node)));
+            self.line(format_args!("expect log {terms}on {}", default_node_name(node)));
         }
         self.text
     }

@@ -3,12 +3,12 @@
 use crate::model::Term;
 
 /// The name that a cluster gives to the node in this row, such as `n1` for row 0.
-pub(crate) fn name(node: usize) -> String {
+pub(crate) fn default_node_name(node: usize) -> String {
     format!("n{}", node + 1)
 }
 
 /// Formats a log as `1 1 2`, or as `-` if it's empty.
-pub(crate) fn terms(log: &[Term]) -> String {
+pub(crate) fn format_log(log: &[Term]) -> String {
     match log {
         [] => "-".to_string(),
         _ => log.iter().map(Term::to_string).collect::<Vec<_>>().join(" "),
@@ -16,6 +16,10 @@ pub(crate) fn terms(log: &[Term]) -> String {
 }
 
 /// Chooses the singular or the plural to match `count`.
-pub(crate) const fn form(count: usize, one: &'static str, many: &'static str) -> &'static str {
+pub(crate) const fn singular_or_plural(
+    count: usize,
+    one: &'static str,
+    many: &'static str,
+) -> &'static str {
     if count == 1 { one } else { many }
 }

@@ -13,8 +13,8 @@ use kvorum_process::system::{interrupt, platform};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_search::{
-    Background, Effort, Finding, Report, Search, SearchJudgments, ShrunkRun, Size, record_trial,
-    shrink_until,
+    BackgroundFaults, Effort, Finding, Report, Search, SearchJudgments, ShrunkRun, Size,
+    record_trial, shrink_until,
 };
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
@@ -28,7 +28,7 @@ use super::output::Progress;
 pub(super) struct Plan {
     pub(super) search: Search,
     /// The faults that are injected in addition to the ones in `search`.
-    pub(super) background: Background,
+    pub(super) background: BackgroundFaults,
     /// The program that the nodes run, or `None` for the built-in Raft.
     pub(super) program: Option<Source>,
     /// Manages the program's processes, if it runs outside the simulator.
@@ -105,7 +105,7 @@ impl Plan {
         let count_events = || self.record(trial.seed).0.events;
         let first = count_events();
         let second = count_events();
-        engine.end_processes();
+        engine.kill_processes();
         let after_restart = count_events();
 
         self.check_protocol()?;
@@ -155,7 +155,7 @@ impl Plan {
     pub(super) fn trace(&self, end: &Bookmark) -> Result<Option<String>> {
         let Some(engine) = &self.engine else { return Ok(None) };
         let recording = self.with_own_processes(&end.recording);
-        let trace = simulated_time::trace(engine, &recording, Behavior::NEWEST, end.shown);
+        let trace = simulated_time::record_trace(engine, &recording, Behavior::NEWEST, end.shown);
         self.check_protocol()?;
         Ok(Some(trace))
     }
@@ -191,7 +191,7 @@ impl Plan {
 impl Drop for Plan {
     fn drop(&mut self) {
         if let Some(engine) = &self.engine {
-            engine.end_processes();
+            engine.kill_processes();
         }
     }
 }

@@ -11,7 +11,7 @@ pub struct CsvStyle {
 }
 
 impl CsvStyle {
-    pub(crate) fn number(self, number: impl ToString) -> String {
+    pub(crate) fn format_number(self, number: impl ToString) -> String {
         let text = number.to_string();
         if self.decimal_comma { text.replace('.', ",") } else { text }
     }
@@ -30,7 +30,7 @@ impl<'a, T> CsvTable<'a, T> {
     }
 
     /// Adds a column, calling `cell` to get the text for each item.
-    pub(crate) fn add(&mut self, header: &str, cell: impl Fn(&T) -> String) {
+    pub(crate) fn add_column(&mut self, header: &str, cell: impl Fn(&T) -> String) {
         self.headers.push(header.to_string());
         for (row, item) in self.rows.iter_mut().zip(self.items) {
             row.push(cell(item));
@@ -38,16 +38,16 @@ impl<'a, T> CsvTable<'a, T> {
     }
 
     /// Adds a column of notes, unless no item has any.
-    pub(crate) fn add_notes(&mut self, header: &str, notes: fn(&T) -> &[String]) {
+    pub(crate) fn add_notes_column(&mut self, header: &str, notes: fn(&T) -> &[String]) {
         if self.items.iter().any(|item| !notes(item).is_empty()) {
-            self.add(header, |item| notes(item).join("; "));
+            self.add_column(header, |item| notes(item).join("; "));
         }
     }
 
     /// Adds a column of `true` and `false`, unless it would be `false` for every item.
-    pub(crate) fn add_flag(&mut self, header: &str, flag: fn(&T) -> bool) {
+    pub(crate) fn add_flag_column(&mut self, header: &str, flag: fn(&T) -> bool) {
         if self.items.iter().any(flag) {
-            self.add(header, |item| flag(item).to_string());
+            self.add_column(header, |item| flag(item).to_string());
         }
     }
 
@@ -75,7 +75,7 @@ pub(crate) fn as_csv(
 }
 
 /// Formats an optional value for a table cell, which is left empty for `None`.
-pub fn cell(value: Option<impl ToString>) -> String {
+pub fn optional_cell(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
 }
 

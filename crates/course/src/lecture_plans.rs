@@ -28,7 +28,7 @@ impl LecturePlan {
 #[derive(Debug, PartialEq, Eq)]
 pub struct LecturePart {
     /// When this part starts, in minutes from the start of the lecture.
-    pub minute: usize,
+    pub start_minute: usize,
     /// The ID of a lesson or challenge, or `None` for free play on the current cluster.
     pub id: Option<&'static str>,
     /// A question or task for the class. It comes after a lesson, but during any other part.
@@ -46,7 +46,7 @@ impl LecturePart {
 }
 
 const fn part(minute: usize, id: &'static str, prompt: &'static str) -> LecturePart {
-    LecturePart { minute, id: Some(id), prompt }
+    LecturePart { start_minute: minute, id: Some(id), prompt }
 }
 
 // Both plans use these discussion questions.
@@ -65,7 +65,7 @@ pub const LECTURE_PLANS: &[LecturePlan] = &[
             part(16, "one-write", ONE_WRITE),
             part(24, "partition-and-heal", PARTITION),
             LecturePart {
-                minute: 33,
+                start_minute: 33,
                 id: None,
                 prompt: "What should we break next, and what do you think will happen?",
             },

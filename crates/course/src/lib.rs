@@ -28,10 +28,10 @@
 //!
 //! # Lessons
 //!
-//! [`Player`] takes a student through a lesson step by step, while [`Rehearsal`] runs it all at
+//! [`Player`] takes a student through a lesson step by step, while [`LessonTranscript`] runs it all at
 //! once. [`Feedback`] explains wrong answers to the lesson's questions, and [`Quiz`] keeps score. A
-//! [`Talk`] is a walkthrough, which is a lesson that a teacher can edit. Its steps are captured by
-//! a [`Recorder`].
+//! [`Walkthrough`] is a walkthrough, which is a lesson that a teacher can edit. Its steps are captured by
+//! a [`WalkthroughRecorder`].
 //!
 //! # Challenges and homework
 //!
@@ -48,11 +48,11 @@
 //! # Which type runs what
 //!
 //! - [`Player`] runs a lesson at the student's pace, and stops at each question.
-//! - [`Rehearsal`] runs a whole lesson at once, and keeps what each step shows.
-//! - [`ScenePlayer`] runs a script only as far as the moment that a thumbnail shows.
-//! - `ScriptPlayback` runs a challenge's setup or solution at full speed. [`Preparation`] uses it
+//! - [`LessonTranscript`] runs a whole lesson at once, and keeps what each step shows.
+//! - [`ThumbnailRunner`] runs a script only as far as the moment that a thumbnail shows.
+//! - `ChallengeScriptRunner` runs a challenge's setup or solution at full speed. [`Preparation`] uses it
 //!   to get an [`Attempt`] ready.
-//! - `Playthrough` replays a recording rather than a script, and needs no playground. It stops
+//! - `RecordingReplay` replays a recording rather than a script, and needs no playground. It stops
 //!   after every event so that claims can be checked.
 //!
 //! # Which type grades what
@@ -63,7 +63,7 @@
 //! - [`SubmissionGrader`] grades a whole class's submissions for any kind of task. It knows the
 //!   assignment and the students, and it notices copies.
 //! - [`PendingGrade`] is the remaining work on one of those submissions. It uses a `Grading` for a
-//!   challenge, and a `PracticeGrading` for a set of practice problems.
+//!   challenge, and a `PendingPracticeGrade` for a set of practice problems.
 //! - [`ClassGrader`] and [`AnswerGrading`] wrap `SubmissionGrader` and `PendingGrade`,
 //!   respectively, to preserve the library's released interface.
 //!
@@ -73,7 +73,7 @@
 //! - An [`Exercise`] asks the student to write a program.
 //! - A [`Protocol`] is a program that implements Raft or one of its alternatives.
 //! - An [`Incident`] recreates a publicly reported failure.
-//! - A [`Scene`] identifies the moment to show in the thumbnail for a lesson or other item.
+//! - A [`ThumbnailScene`] identifies the moment to show in the thumbnail for a lesson or other item.
 //! - [`CourseSearch`] searches the course material for the answer to a student's question.
 
 mod attempt;
@@ -113,7 +113,7 @@ pub use crate::course_file::directives::MAX_TEXT_CHARS;
 pub use crate::course_file::lesson::{Choice, Heading, Lesson, LessonStep, Slug};
 pub use crate::course_file::subject::step_subjects;
 pub use crate::course_file::{CourseError, CourseFile};
-pub use crate::csv_table::{CsvStyle, cell};
+pub use crate::csv_table::{CsvStyle, optional_cell};
 pub use crate::exercises::{
     Clue, EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT,
     TRIALS_PER_EXERCISE, Verdict,
@@ -129,7 +129,7 @@ pub use crate::grading::submissions::compat::{
     AnswerGrading, ClassGrader, GradeRow, grades_as_csv,
 };
 pub use crate::grading::submissions::export::{
-    ListedAnswer, listed_answers, submissions_as_csv, submissions_as_json,
+    ListedSubmission, listed_submissions, submissions_as_csv, submissions_as_json,
 };
 pub use crate::grading::submissions::graded::{
     ChallengeResult, ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
@@ -140,7 +140,7 @@ pub use crate::grading::submissions::identity::Identity;
 pub use crate::grading::submissions::pending::PendingGrade;
 pub use crate::grading::submissions::practice::{CheckedAnswer, PracticeResult};
 pub use crate::grading::submissions::score::{
-    InvalidPoints, PASSING_PERCENT, PointValues, Points, Score, pass_mark,
+    InvalidPoints, PASSING_PERCENT, PointValues, Points, Score, pass_mark_message,
 };
 pub use crate::grading::submissions::{
     MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions,
@@ -161,17 +161,19 @@ pub use crate::lesson::caption::{Caption, Outcome, Prediction, Question, StepPro
 pub use crate::lesson::feedback::Feedback;
 pub use crate::lesson::player::Player;
 pub use crate::lesson::quiz::{Quiz, QuizScore};
-pub use crate::lesson::rehearsal::{PlayedStep, Rehearsal};
+pub use crate::lesson::rehearsal::{LessonTranscript, PlayedStep};
 pub use crate::lesson::wording::for_all;
 pub use crate::lesson::worksheet::{Worksheet, WorksheetQuestion};
 pub use crate::progress::{BestResult, LessonProgress, Progress};
 pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service, Weakness};
-pub use crate::thumbnails::{Scene, ScenePlayer};
+pub use crate::thumbnails::{ThumbnailRunner, ThumbnailScene};
 pub use crate::tour::{ACTS, Act, Tour};
-pub use crate::walkthrough::link::{TALK_MARK, talk_fragment, talk_in};
-pub use crate::walkthrough::recorder::{Recorder, RecordingStatus};
-pub use crate::walkthrough::storage::Talks;
-pub use crate::walkthrough::{Talk, TalkChoice, TalkQuestion, TalkStep};
+pub use crate::walkthrough::link::{WALKTHROUGH_MARK, walkthrough_fragment, walkthrough_from_link};
+pub use crate::walkthrough::recorder::{RecordingStatus, WalkthroughRecorder};
+pub use crate::walkthrough::storage::StoredWalkthroughs;
+pub use crate::walkthrough::{
+    Walkthrough, WalkthroughChoice, WalkthroughQuestion, WalkthroughStep,
+};
 
 #[cfg(test)]
 mod tests;

@@ -11,22 +11,22 @@ use kvorum_script::{Answers, Claim, UnmetExpectation};
 use kvorum_sim::check::Metric;
 
 /// The most events that the app replays while the user waits. They take about a second.
-pub(super) const MAX_EVENTS: u64 = 300_000;
+pub(super) const MAX_REPLAY_EVENTS: u64 = 300_000;
 
 /// A recording that has been replayed up to some position.
 ///
-/// `Player`, `Rehearsal`, `ScenePlayer`, and `ScriptPlayback` all run scripts in a playground. This
+/// `Player`, `LessonTranscript`, `ThumbnailRunner`, and `ChallengeScriptRunner` all run scripts in a playground. This
 /// type only repeats actions that were already recorded, and it uses its own copy of the cluster,
 /// so it never affects what the user sees.
 #[derive(Clone, Debug)]
-pub(super) struct Playthrough {
+pub(super) struct RecordingReplay {
     history: BranchHistory,
     playback: Playback,
     /// The responses that clients have received, for claims such as `answer ok`.
     answers: Answers,
 }
 
-impl Playthrough {
+impl RecordingReplay {
     /// Creates a replay that's at the start of `recording`.
     pub(super) fn new(recording: &Recording, behavior: Behavior) -> Self {
         let (history, playback) =
@@ -35,9 +35,9 @@ impl Playthrough {
     }
 
     /// Replays `recording` up to `position`, or until the replay diverges from it.
-    pub(super) fn at(recording: &Recording, behavior: Behavior, position: RunPosition) -> Self {
+    pub(super) fn up_to(recording: &Recording, behavior: Behavior, position: RunPosition) -> Self {
         let mut replay = Self::new(recording, behavior);
-        while replay.step_to(position) {}
+        while replay.step_toward(position) {}
         replay
     }
 
@@ -46,7 +46,7 @@ impl Playthrough {
     }
 
     /// Whether `recording` matches everything replayed so far, so that it can take over from here.
-    pub(super) fn can_go_on_with(&self, recording: &Recording) -> bool {
+    pub(super) fn can_continue_with(&self, recording: &Recording) -> bool {
         let actions_done = self.playback.done;
         let current = &self.history.recording;
         current.cluster_config == recording.cluster_config
@@ -54,7 +54,7 @@ impl Playthrough {
     }
 
     /// Takes the remaining actions from `recording`, which must match everything replayed so far.
-    pub(super) fn go_on_with(&mut self, recording: &Recording) {
+    pub(super) fn continue_with(&mut self, recording: &Recording) {
         if self.history.recording.actions != recording.actions {
             self.history.recording.actions.clone_from(&recording.actions);
         }
@@ -62,7 +62,7 @@ impl Playthrough {
 
     /// Replays the next event or action on the way to `position`. Returns `false` if there's
     /// nothing left to replay, or if the replay has diverged from the recording.
-    pub(super) fn step_to(&mut self, position: RunPosition) -> bool {
+    pub(super) fn step_toward(&mut self, position: RunPosition) -> bool {
         if self.history.differs_from.is_some() {
             // The replay has diverged from the recording, so further events would be meaningless.
             return false;
@@ -97,17 +97,17 @@ impl Playthrough {
     }
 
     /// Returns the ID that the next line in the event log will get.
-    pub(super) fn next_sentence(&self) -> u64 {
+    pub(super) fn next_log_line_id(&self) -> u64 {
         self.playback.event_log.numbers().end
     }
 
-    /// Like [`Self::lines`], but skips the detail lines and returns the others as sentences.
-    pub(super) fn sentences(&self, from: u64) -> Vec<Sentence> {
-        self.lines(from).filter(|line| !line.is_detail()).map(LogLine::sentence).collect()
+    /// Like [`Self::log_lines_since`], but skips the detail lines and returns the others as sentences.
+    pub(super) fn sentences_since(&self, from: u64) -> Vec<Sentence> {
+        self.log_lines_since(from).filter(|line| !line.is_detail()).map(LogLine::sentence).collect()
     }
 
     /// Returns the lines that the event log still retains, starting at the ID `from`.
-    pub(super) fn lines(&self, from: u64) -> impl Iterator<Item = LogLine<'_>> {
+    pub(super) fn log_lines_since(&self, from: u64) -> impl Iterator<Item = LogLine<'_>> {
         self.playback.event_log.lines(from, 0)
     }
 

@@ -40,7 +40,7 @@ const THUMBNAIL_QUESTIONS: [(&str, usize); 8] = [
 
 /// The subject of a thumbnail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scene {
+pub enum ThumbnailScene {
     /// Both branches of the rule's counterexample, at the moment of the violation.
     Counterexample(Rule),
     /// An incident, at the end of its story.
@@ -50,14 +50,14 @@ pub enum Scene {
     Exercise(&'static Exercise),
 }
 
-impl Scene {
+impl ThumbnailScene {
     /// Returns the scene for the protocol comparison, which shows Raft after losing its leader.
     pub fn protocol_comparison() -> Self {
         Self::Course(Entry::named("leader-lost").unwrap_or(&crate::catalog::LESSONS[0]))
     }
 
     /// Whether the scene's nodes run a program, which requires the JavaScript engine.
-    pub fn needs_engine(self) -> bool {
+    pub fn needs_js_engine(self) -> bool {
         matches!(self, Self::Course(entry) if entry.text.contains("\nprogram "))
     }
 
@@ -73,7 +73,7 @@ impl Scene {
                 Entry::named(incident.id).map_or("", |story| story.text).to_string()
             }
             Self::Course(entry) => {
-                let end = if self.needs_engine() && !has_engine {
+                let end = if self.needs_js_engine() && !has_engine {
                     entry.text.find("\nprogram ")
                 } else {
                     thumbnail_offset(entry)
@@ -106,12 +106,12 @@ fn open_at_end(branch: ArchivedBranch, behavior: Option<Behavior>) -> Input {
     Input::Open(Box::new(Archive { behavior, branches, ..Archive::default() }))
 }
 
-/// Runs a [`Scene`] in small batches so that the app stays responsive.
+/// Runs a [`ThumbnailScene`] in small batches so that the app stays responsive.
 ///
-/// Unlike [`Player`](crate::Player) and [`Rehearsal`](crate::Rehearsal), it knows nothing about a
+/// Unlike [`Player`](crate::Player) and [`LessonTranscript`](crate::LessonTranscript), it knows nothing about a
 /// lesson's steps. It runs a plain script or opens a saved run, and keeps only the final view.
 #[derive(Debug)]
-pub struct ScenePlayer {
+pub struct ThumbnailRunner {
     /// The inputs for the clusters that haven't been started yet.
     inputs: std::vec::IntoIter<Input>,
     /// The cluster that's currently running.
@@ -120,10 +120,10 @@ pub struct ScenePlayer {
     views: Vec<View>,
 }
 
-impl ScenePlayer {
+impl ThumbnailRunner {
     /// Prepares to run `scene`. If the JavaScript engine isn't available, the scene ends just
     /// before its nodes would load their program.
-    pub fn new(scene: Scene, has_engine: bool) -> Self {
+    pub fn new(scene: ThumbnailScene, has_engine: bool) -> Self {
         Self { inputs: scene.inputs(has_engine).into_iter(), playground: None, views: Vec::new() }
     }
 

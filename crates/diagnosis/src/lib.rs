@@ -73,7 +73,7 @@ impl Explanation {
     /// Returns the lines of the call stack that a report shows above the causes, innermost first.
     /// The more causes there are, the fewer callers fit. If there's an origin, it replaces the
     /// stack.
-    pub fn shown_stack<'s>(&'s self, step: &'s WrongStep) -> Vec<&'s (u32, String)> {
+    pub fn stack_lines_to_show<'s>(&'s self, step: &'s WrongStep) -> Vec<&'s (u32, String)> {
         if let Some(origin) = &self.origin {
             return vec![origin];
         }

@@ -2,11 +2,11 @@
 //!
 //! In a browser, the only way to stop a runaway call is to terminate the worker it's running in.
 //! That isn't an option for the app, which runs its cluster on the main thread. Instead, this crate
-//! adds an exported counter, [`FUEL`], to the module. Each loop iteration costs one unit of fuel,
+//! adds an exported counter, [`FUEL_GLOBAL`], to the module. Each loop iteration costs one unit of fuel,
 //! and bulk copies and fills cost one unit per 32 bytes. The module traps when it runs out, so the
 //! host refills the counter before each call.
 //!
-//! Use [`metered`] to add the counter to a trusted module. For untrusted modules, use [`confined`],
+//! Use [`meter_trusted`] to add the counter to a trusted module. For untrusted modules, use [`meter_untrusted`],
 //! which also charges fuel for function calls and limits memory.
 
 use std::error::Error;
@@ -27,7 +27,7 @@ use wasmparser::{
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 /// The name of the exported counter.
-pub const FUEL: &str = "fuel";
+pub const FUEL_GLOBAL: &str = "fuel";
 
 /// How many bytes can be copied or filled for one unit of fuel.
 const BYTES_PER_UNIT: i32 = 32;
@@ -38,7 +38,7 @@ const PAGE_BYTES: u64 = 1 << 16;
 const MAX_TABLE_ITEMS: u64 = 1 << 20;
 
 /// A module that has been rewritten to use fuel.
-pub struct Metered {
+pub struct MeteredModule {
     pub bytes: Vec<u8>,
     /// The module name and function name of each import, in order.
     pub imports: Vec<(String, String)>,
@@ -48,13 +48,13 @@ pub struct Metered {
 }
 
 /// Adds the fuel counter to a trusted module.
-pub fn metered(bytes: &[u8]) -> Result<Metered> {
+pub fn meter_trusted(bytes: &[u8]) -> Result<MeteredModule> {
     rewrite(bytes, None)
 }
 
 /// Adds the fuel counter to an untrusted module. Function calls also cost fuel, and the module's
 /// memory can't grow beyond `max_bytes`.
-pub fn confined(bytes: &[u8], max_bytes: u64) -> Result<Metered> {
+pub fn meter_untrusted(bytes: &[u8], max_bytes: u64) -> Result<MeteredModule> {
     rewrite(bytes, Some(max_bytes / PAGE_BYTES))
 }
 
@@ -71,7 +71,7 @@ struct Meter {
 /// Copies a module section by section, adding the fuel counter and the code that updates it. New
 /// items go at the end of their sections, so that existing indexes stay valid. `max_pages` is given
 /// only for an untrusted module.
-fn rewrite(bytes: &[u8], max_pages: Option<u64>) -> Result<Metered> {
+fn rewrite(bytes: &[u8], max_pages: Option<u64>) -> Result<MeteredModule> {
     let is_untrusted = max_pages.is_some();
     let mut meter = Meter { charges_calls: is_untrusted, ..Meter::default() };
     let mut module = Module::new();
@@ -118,7 +118,7 @@ fn rewrite(bytes: &[u8], max_pages: Option<u64>) -> Result<Metered> {
     }
 
     let globals = mutable_globals.into_iter().map(global_name).collect();
-    Ok(Metered { bytes: module.finish(), imports, globals })
+    Ok(MeteredModule { bytes: module.finish(), imports, globals })
 }
 
 fn global_name(index: u32) -> String {
@@ -218,7 +218,7 @@ impl Meter {
         for index in mutable_globals {
             exports.export(&global_name(*index), ExportKind::Global, *index);
         }
-        exports.export(FUEL, ExportKind::Global, self.fuel_global);
+        exports.export(FUEL_GLOBAL, ExportKind::Global, self.fuel_global);
         Ok(exports)
     }
 

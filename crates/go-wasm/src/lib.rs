@@ -41,7 +41,7 @@ pub extern "C" fn load() -> usize {
         *buffer = match Module::read(&std::mem::take(buffer)) {
             Ok(module) => {
                 kvorum_go::load(&module, Box::new(runtime::BrowserCode));
-                [format!("{}\n", module.program()).as_bytes(), module.code()].concat()
+                [format!("{}\n", module.module_ref()).as_bytes(), module.code()].concat()
             }
             Err(why) => why.replace('\n', " ").into_bytes(),
         };

@@ -5,7 +5,7 @@
 
 use std::cell::RefCell;
 
-use kvorum_go::{Compiled, Instance, Memory, System};
+use kvorum_go::{CompiledModule, Instance, Memory, System};
 
 /// The largest number of arguments that a WASI call takes.
 const MAX_ARGUMENTS: usize = 9;
@@ -47,13 +47,13 @@ extern "C" fn system_call_arguments() -> *mut [u32; MAX_ARGUMENTS] {
 extern "C" fn system_call(instance: u32, index: usize) -> i32 {
     let arguments = ARGUMENTS.take();
     let memory = &mut BrowserMemory(instance);
-    SYSTEM.with_borrow_mut(|system| system.import(index, &arguments, memory)).unwrap_or(TRAP)
+    SYSTEM.with_borrow_mut(|system| system.call_import(index, &arguments, memory)).unwrap_or(TRAP)
 }
 
 /// The Go module that the app has compiled for this host.
 pub(crate) struct BrowserCode;
 
-impl Compiled for BrowserCode {
+impl CompiledModule for BrowserCode {
     fn instantiate(&self) -> Option<Box<dyn Instance>> {
         match create_instance() {
             0 => None,
@@ -88,11 +88,11 @@ impl Instance for BrowserInstance {
         write_global(self.0, name.as_ptr(), name.len(), value);
     }
 
-    fn size(&mut self) -> usize {
+    fn memory_size(&mut self) -> usize {
         memory_size(self.0)
     }
 
-    fn grow_to(&mut self, size: usize) -> Option<()> {
+    fn grow_memory_to(&mut self, size: usize) -> Option<()> {
         grow_memory(self.0, size).then_some(())
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use kvorum_determinism::digest::Digest;
-use kvorum_program::module::{HIDDEN, Listing, ModuleRef};
+use kvorum_program::module::{HIDDEN_FIELD, Listing, ModuleRef};
 use kvorum_program::{
     Context, Engine, Event, Failure, LineCount, ProgramValue, Source, StepOutput, StepTrace,
 };
@@ -20,7 +20,7 @@ use crate::journal::{self, Journal};
 use crate::memory::Fields;
 use crate::module::{Manifest, Module};
 use crate::records::{StepReader, is_early_timer};
-use crate::runtime::Compiled;
+use crate::runtime::CompiledModule;
 use crate::wasi::{Import, Output};
 use crate::{crash, input, json, trace};
 
@@ -39,7 +39,7 @@ pub(crate) struct LoadedModule {
     pub(crate) manifest: Manifest,
     pub(crate) imports: Arc<[Import]>,
     pub(crate) globals: Vec<String>,
-    pub(crate) compiled: Box<dyn Compiled>,
+    pub(crate) compiled: Box<dyn CompiledModule>,
 }
 
 /// The loaded modules, oldest first.
@@ -53,8 +53,8 @@ thread_local! {
 
 /// Makes a module available to all threads, and unloads the oldest one if there are too many.
 /// `compiled` must be built from the module's [code](Module::code).
-pub fn load(module: &Module, compiled: Box<dyn Compiled>) {
-    let digest = module.program().digest;
+pub fn load(module: &Module, compiled: Box<dyn CompiledModule>) {
+    let digest = module.module_ref().digest;
     let new_module = Arc::new(LoadedModule {
         digest,
         manifest: module.manifest.clone(),
@@ -101,7 +101,7 @@ impl PreparedStep {
         is_traced: bool,
     ) -> Result<Self, &'static str> {
         let (module, loaded) = find_loaded(source).ok_or(NOT_LOADED)?;
-        let hidden = Fields::of(memory.and_then(|memory| memory.get(HIDDEN)));
+        let hidden = Fields::of(memory.and_then(|memory| memory.get(HIDDEN_FIELD)));
 
         let is_hurried = is_early_timer(&hidden, context, event);
         let mode = match (is_hurried, is_traced) {
@@ -123,7 +123,7 @@ impl PreparedStep {
 /// isn't part of the node's journal, so the machine isn't returned to the cache afterward.
 fn inspect(source: &Source, memory: &ProgramValue, subject: &str) -> Option<ProgramValue> {
     let (module, loaded) = find_loaded(source)?;
-    let hidden = Fields::of(memory.get(HIDDEN));
+    let hidden = Fields::of(memory.get(HIDDEN_FIELD));
     let journal = Journal::new(module.digest, &hidden);
     let (last_input, _) = journal.inputs().last()?;
     let input = format!("{} - inspect {subject}", InputLine::parse(last_input).now.as_micros());
@@ -143,7 +143,7 @@ fn inspect(source: &Source, memory: &ProgramValue, subject: &str) -> Option<Prog
 
 /// Describes where a node's goroutines are waiting, such as `raft.go:55 (sleep)`. Returns `None` if
 /// none of them is in the student's code.
-pub fn waiting_places(source: &Source, memory: &ProgramValue) -> Option<String> {
+pub fn describe_waiting_goroutines(source: &Source, memory: &ProgramValue) -> Option<String> {
     let stacks = inspect(source, memory, "goroutines")?;
     let (_, loaded) = find_loaded(source)?;
     let places = crash::waiting_places(&loaded.manifest, stacks.as_str()?);

@@ -5,7 +5,7 @@
 //! traced one, and is `-` otherwise. `harness/node/node.go` handles each kind of input.
 
 use kvorum_determinism::time::Time;
-use kvorum_program::module::{ModuleRef, Part, wire};
+use kvorum_program::module::{ModuleRef, Part, wire_text};
 use kvorum_program::{Context, Event};
 use kvorum_raft::NodeId;
 
@@ -71,7 +71,7 @@ fn harness_input(module: ModuleRef, context: &Context, event: &Event) -> String 
         _ if module.part == Part::LinKv => "wake".to_owned(),
         Event::Timer { .. } => "wake".to_owned(),
         Event::Receive { from, message } => {
-            match wire(message).unwrap_or_default().split_once(' ') {
+            match wire_text(message).unwrap_or_default().split_once(' ') {
                 Some((kind, arguments)) => format!("{kind} {} {arguments}", peer_index(*from)),
                 // The sender runs a different program, so the harness can't decode its message.
                 None => "wake".to_owned(),

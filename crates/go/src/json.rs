@@ -16,7 +16,7 @@ pub(crate) fn number(value: u64) -> ProgramValue {
 }
 
 /// Returns a number without its fractional part, or `None` for any other kind of value.
-pub fn integer(value: &ProgramValue) -> Option<i64> {
+pub fn as_integer(value: &ProgramValue) -> Option<i64> {
     let ProgramValue::Number(number) = value else { return None };
     Some(*number as i64)
 }

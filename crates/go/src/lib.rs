@@ -4,7 +4,7 @@
 //! hosts that module. It supplies the program's clock and random numbers (`wasi`), encodes each
 //! event as a line of input (`input.rs`), and parses the harness's output (`records.rs`). The
 //! `kvorum` command and the browser app share this code, but each provides its own WebAssembly
-//! engine through [`Compiled`]. Start reading at [`Go`] in `engine.rs`.
+//! engine through [`CompiledModule`]. Start reading at [`Go`] in `engine.rs`.
 //!
 //! # Design
 //!
@@ -34,9 +34,9 @@ mod trace;
 mod wasi;
 
 pub use crash::FailureKind;
-pub use engine::{Go, load, waiting_places};
-pub use json::integer;
-pub use memory::{field_names, has_snapshot, own_commit_index, predates_snapshots};
+pub use engine::{Go, describe_waiting_goroutines, load};
+pub use json::as_integer;
+pub use memory::{field_names, has_snapshot, predates_snapshots, raw_commit_index};
 pub use module::{MAX_MODULE_BYTES, Manifest, Module};
-pub use runtime::{Compiled, Instance, Memory};
+pub use runtime::{CompiledModule, Instance, Memory};
 pub use wasi::System;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_determinism::digest::Digest;
-use kvorum_fuel::FUEL;
+use kvorum_fuel::FUEL_GLOBAL;
 
 use crate::engine::LoadedModule;
 use crate::input::InputLine;
@@ -71,7 +71,7 @@ impl Machine {
     /// Gives the program an input, and runs it until all of its goroutines are blocked.
     fn run(&mut self, input: &str, keeps_outputs: bool) -> Result<(), Trap> {
         self.system.begin_step(&InputLine::parse(input), keeps_outputs);
-        self.instance.set_global(FUEL, STEP_FUEL);
+        self.instance.set_global(FUEL_GLOBAL, STEP_FUEL);
         self.steps += 1;
 
         let is_first_step = self.steps == 1;
@@ -86,7 +86,7 @@ impl Machine {
 
     fn describe_trap(&mut self) -> Trap {
         Trap {
-            is_out_of_fuel: self.instance.global(FUEL) < 0,
+            is_out_of_fuel: self.instance.global(FUEL_GLOBAL) < 0,
             is_in_init: false,
             line: self.system.current_line(&mut *self.instance),
         }
@@ -102,7 +102,7 @@ impl Machine {
         let mut buffer = vec![0; CHUNK_BYTES];
         let zeros: Rc<[u8]> = buffer.as_slice().into();
         let mut chunks = Vec::new();
-        for index in 0..self.instance.size() / CHUNK_BYTES {
+        for index in 0..self.instance.memory_size() / CHUNK_BYTES {
             self.instance.read(index * CHUNK_BYTES, &mut buffer)?;
             let chunk: Rc<[u8]> = match base.and_then(|base| base.chunks.get(index)) {
                 Some(previous) if previous[..] == buffer[..] => Rc::clone(previous),
@@ -127,7 +127,8 @@ impl Checkpoint {
     /// Whether this checkpoint can be restored into `machine`. WebAssembly memory can't shrink, so
     /// the machine's must not be larger than the checkpoint's.
     pub(crate) fn fits(&self, machine: &mut Machine) -> bool {
-        machine.module == self.module && machine.instance.size() <= self.chunks.len() * CHUNK_BYTES
+        machine.module == self.module
+            && machine.instance.memory_size() <= self.chunks.len() * CHUNK_BYTES
     }
 
     /// Builds a machine in the saved state. If there's a `spare` machine, which the checkpoint must
@@ -138,7 +139,7 @@ impl Checkpoint {
             None => loaded.compiled.instantiate()?,
         };
 
-        instance.grow_to(self.chunks.len() * CHUNK_BYTES)?;
+        instance.grow_memory_to(self.chunks.len() * CHUNK_BYTES)?;
         for (index, chunk) in self.chunks.iter().enumerate() {
             instance.write(index * CHUNK_BYTES, chunk)?;
         }

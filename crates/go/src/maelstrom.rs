@@ -6,7 +6,7 @@
 //! the response, so a node can forward a request and the leader can respond to the client directly.
 
 use kvorum_program::ProgramValue::{self, List, Number, Text};
-use kvorum_program::module::{HIDDEN, ModuleRef, wire};
+use kvorum_program::module::{HIDDEN_FIELD, ModuleRef, wire_text};
 use kvorum_program::{ClientOp, Context, EffectKind, Event};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Value};
@@ -87,7 +87,7 @@ pub(crate) fn stdin_line(names: NodeNames<'_>, event: &Event) -> Option<String> 
         Event::Request { id, wanted } => (format!("c{id}{:02}", node.0), request_body(wanted)?),
         // A relayed response goes straight to the client, so the program never sees it.
         Event::Receive { .. } if relayed_response(event).is_some() => return None,
-        Event::Receive { message, .. } => return wire(message).map(str::to_owned),
+        Event::Receive { message, .. } => return wire_text(message).map(str::to_owned),
         Event::Timer { .. } => return None,
     };
     Some(json!({ "src": client, "dest": own_name, "body": body }).to_string())
@@ -191,7 +191,7 @@ pub(crate) fn stdout_effect(
     if asked_node == names.context.id {
         return Ok(client_response(&message));
     }
-    let relay = ProgramValue::record([("type", ProgramValue::text(RELAY)), (HIDDEN, hidden)]);
+    let relay = ProgramValue::record([("type", ProgramValue::text(RELAY)), (HIDDEN_FIELD, hidden)]);
     Ok(Some(EffectKind::Send { to: asked_node, message: relay }))
 }
 
@@ -207,7 +207,7 @@ pub(crate) fn relayed_response(event: &Event) -> Option<EffectKind> {
     if message.get("type")?.as_str() != Some(RELAY) {
         return None;
     }
-    client_response(&json::parse(wire(message)?.as_bytes())?)
+    client_response(&json::parse(wire_text(message)?.as_bytes())?)
 }
 
 /// Converts a message for a client into a reply, or into a redirect if the request definitely

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use kvorum_program::ProgramValue;
-use kvorum_program::module::HIDDEN;
+use kvorum_program::module::HIDDEN_FIELD;
 
 /// The hidden field that maps the paper's field names to the student's.
 pub(crate) const FIELD_NAMES: &str = "names";
@@ -72,33 +72,33 @@ impl Fields {
 
     /// Builds a record from these fields, with `hidden` as its last, hidden field.
     pub(crate) fn with_hidden(mut self, hidden: ProgramValue) -> ProgramValue {
-        self.remove(HIDDEN);
-        self.0.push((HIDDEN.into(), hidden));
+        self.remove(HIDDEN_FIELD);
+        self.0.push((HIDDEN_FIELD.into(), hidden));
         self.into_record()
     }
 }
 
 /// Returns the string at `index` in the hidden list of a node's saved data.
 pub(crate) fn hidden_text(saved: &ProgramValue, index: usize) -> Option<&str> {
-    saved.get(HIDDEN)?.as_list()?.get(index)?.as_str()
+    saved.get(HIDDEN_FIELD)?.as_list()?.get(index)?.as_str()
 }
 
 /// Lists the Raft fields that the harness found in a lab, as pairs of the paper's name and the
 /// student's name.
 pub fn field_names(memory: &ProgramValue) -> Vec<(&str, &str)> {
-    let names = memory.get(HIDDEN).and_then(|hidden| hidden.get(FIELD_NAMES));
+    let names = memory.get(HIDDEN_FIELD).and_then(|hidden| hidden.get(FIELD_NAMES));
     let names = names.map(ProgramValue::visible_fields).unwrap_or_default();
     names.iter().filter_map(|(paper, student)| Some((&**paper, student.as_str()?))).collect()
 }
 
 /// Returns the commit index exactly as the lab stores it, which may be offset from the paper's.
-pub fn own_commit_index(memory: &ProgramValue) -> Option<i64> {
-    crate::json::integer(memory.get(HIDDEN)?.get(OWN_COMMIT)?)
+pub fn raw_commit_index(memory: &ProgramValue) -> Option<i64> {
+    crate::json::as_integer(memory.get(HIDDEN_FIELD)?.get(OWN_COMMIT)?)
 }
 
 /// Whether a node runs a lab from before 2021, when the assignment didn't include snapshots.
 pub fn predates_snapshots(memory: &ProgramValue) -> bool {
-    memory.get(HIDDEN).is_some_and(|hidden| hidden.get(NO_SNAPSHOTS).is_some())
+    memory.get(HIDDEN_FIELD).is_some_and(|hidden| hidden.get(NO_SNAPSHOTS).is_some())
 }
 
 /// Whether a node's saved data includes a snapshot.

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use kvorum_determinism::digest::Digest;
-use kvorum_fuel::Metered;
+use kvorum_fuel::MeteredModule;
 use kvorum_program::module::{Listing, ModuleRef, Numbering, Part};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -57,7 +57,7 @@ pub struct Module {
     /// The file without its last section.
     body: Vec<u8>,
     program: ModuleRef,
-    pub(crate) metered: Metered,
+    pub(crate) metered: MeteredModule,
     pub(crate) imports: Arc<[Import]>,
 }
 
@@ -112,8 +112,8 @@ impl Module {
     /// Adds the fuel and memory limits to the code, and checks that the host has all its imports.
     fn with_limits(body: Vec<u8>, manifest: Manifest, program: ModuleRef) -> Result<Self, String> {
         let cannot_run = |why: &dyn std::fmt::Display| format!("This module can't be run: {why}.");
-        let metered =
-            kvorum_fuel::confined(&body, MAX_MEMORY_BYTES).map_err(|why| cannot_run(&why))?;
+        let metered = kvorum_fuel::meter_untrusted(&body, MAX_MEMORY_BYTES)
+            .map_err(|why| cannot_run(&why))?;
 
         let resolve = |(module, name): &(String, String)| {
             Import::named(module, name)
@@ -131,12 +131,12 @@ impl Module {
     }
 
     /// Returns the settings that the module was saved with. A newly built lab runs all its parts.
-    pub fn program(&self) -> ModuleRef {
+    pub fn module_ref(&self) -> ModuleRef {
         self.program
     }
 
     /// Returns the WebAssembly for an engine to compile, which includes the time and memory limits.
-    /// [`System::import`](crate::System::import) identifies its imports by their zero-based index.
+    /// [`System::call_import`](crate::System::call_import) identifies its imports by their zero-based index.
     pub fn code(&self) -> &[u8] {
         &self.metered.bytes
     }

@@ -6,7 +6,9 @@
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
 use kvorum_program::ProgramValue::{self, List, Null, Text};
-use kvorum_program::module::{APPLIED, HIDDEN, MISTAKE, ModuleRef, Part, SNAPSHOT_END, STALE};
+use kvorum_program::module::{
+    APPLIED_FIELD, HIDDEN_FIELD, MISTAKE_FIELD, ModuleRef, Part, SNAPSHOT_END_FIELD, STALE_FIELD,
+};
 use kvorum_program::{Context, Effect, EffectKind, Event, Failure, StepOutput};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;
@@ -64,14 +66,14 @@ impl<'a> StepReader<'a> {
         mut hidden: Fields,
     ) -> Self {
         // A mistake applies only to the step that made it.
-        hidden.remove(MISTAKE);
+        hidden.remove(MISTAKE_FIELD);
 
         let mut visible = Fields::of(memory);
         if let Event::Start { saved } = event
             && module.part != Part::LinKv
         {
             // Remember the snapshot on disk, because `save` records omit it until it changes.
-            let on_disk = saved.as_ref().and_then(|saved| saved.get(HIDDEN)?.as_list());
+            let on_disk = saved.as_ref().and_then(|saved| saved.get(HIDDEN_FIELD)?.as_list());
             if let Some([_state, snapshot]) = on_disk {
                 hidden.set(SNAPSHOT, snapshot.clone());
             }
@@ -163,7 +165,7 @@ impl<'a> StepReader<'a> {
                 let student_line =
                     stack.iter().find_map(|frame| self.manifest.line_of(frame.as_str()?));
                 let line = number(student_line.unwrap_or(line).into());
-                self.hidden.set(MISTAKE, List([line, description.clone()].into()));
+                self.hidden.set(MISTAKE_FIELD, List([line, description.clone()].into()));
             }
             ("busy", [loop_line]) => self.report_busy_loop(as_u32(loop_line)?)?,
             ("fail", [failed_line, Text(why)]) => {
@@ -208,7 +210,7 @@ impl<'a> StepReader<'a> {
         match (kind, items) {
             ("fields", [names]) => self.hidden.set(FIELD_NAMES, names.clone()),
             ("noSnapshots", []) => self.hidden.set(NO_SNAPSHOTS, ProgramValue::Bool(true)),
-            ("stale", [is_stale]) => self.hidden.set(STALE, is_stale.clone()),
+            ("stale", [is_stale]) => self.hidden.set(STALE_FIELD, is_stale.clone()),
             ("role", [role, term]) => {
                 self.visible.set("state", role.clone());
                 self.visible.set("currentTerm", term.clone());
@@ -217,7 +219,7 @@ impl<'a> StepReader<'a> {
             ("log", [kept, List(entries)]) => {
                 self.visible.splice("log", as_usize(kept)?, entries.iter().map(convert_entry));
             }
-            ("snapshotEnd", [index]) => self.hidden.set(SNAPSHOT_END, index.clone()),
+            ("snapshotEnd", [index]) => self.hidden.set(SNAPSHOT_END_FIELD, index.clone()),
             ("commit", [index]) => self.hidden.set(OWN_COMMIT, index.clone()),
             ("indexes", [Text(field), List(indexes)]) => self.set_peer_indexes(field, indexes),
             ("applied", [kept, List(commands)]) => self.set_applied(as_usize(kept)?, commands),
@@ -243,8 +245,8 @@ impl<'a> StepReader<'a> {
     /// Keeps the first `kept` applied commands and appends `commands`. If none are kept, the state
     /// machine is starting over, so its store is emptied too.
     fn set_applied(&mut self, kept: usize, commands: &[ProgramValue]) {
-        self.hidden.splice(APPLIED, kept, commands.to_vec());
-        self.visible.set("lastApplied", number(self.hidden.list(APPLIED).len() as u64));
+        self.hidden.splice(APPLIED_FIELD, kept, commands.to_vec());
+        self.visible.set("lastApplied", number(self.hidden.list(APPLIED_FIELD).len() as u64));
         if kept == 0 {
             self.visible.set("store", ProgramValue::record([]));
         }
@@ -303,11 +305,13 @@ impl<'a> StepReader<'a> {
     /// lower a follower's commit index, and many labs let it run past the end of the log. Both are
     /// harmless, so the visible index does neither.
     fn update_commit_index(&mut self) {
-        let is_stale = self.hidden.get(STALE) == Some(&ProgramValue::Bool(true));
+        let is_stale = self.hidden.get(STALE_FIELD) == Some(&ProgramValue::Bool(true));
         if is_stale || self.visible.get("log").is_none() {
             return;
         }
-        let Some(own_index) = self.hidden.get(OWN_COMMIT).and_then(json::integer) else { return };
+        let Some(own_index) = self.hidden.get(OWN_COMMIT).and_then(json::as_integer) else {
+            return;
+        };
         let Some(offset) = self.module.numbering.commit_index else { return };
 
         let index = u64::try_from(own_index.saturating_add(offset.into())).unwrap_or(0);

@@ -16,7 +16,7 @@ use flate2::write::GzEncoder;
 use sha2::{Digest, Sha256};
 
 /// The app's entry point, which links to all the other files that a handout needs.
-pub const INDEX: &str = "index.html";
+pub const INDEX_FILE: &str = "index.html";
 
 /// The name under which [`Content::file`] is packed.
 const CONTENT_FILE: &str = "content.txt";
@@ -34,11 +34,11 @@ pub struct Content {
 }
 
 impl Content {
-    pub fn of_link(title: impl Into<String>, link: String) -> Self {
+    pub fn from_link(title: impl Into<String>, link: String) -> Self {
         Self { title: title.into(), link, file: None }
     }
 
-    pub fn of_file(title: impl Into<String>, text: String) -> Self {
+    pub fn from_file(title: impl Into<String>, text: String) -> Self {
         Self { title: title.into(), link: String::new(), file: Some(text) }
     }
 }
@@ -73,9 +73,9 @@ impl PackedFile {
     }
 }
 
-/// Lists the files to pack: [`INDEX`] itself, and the files that its text, `index`, links to.
+/// Lists the files to pack: [`INDEX_FILE`] itself, and the files that its text, `index`, links to.
 pub fn file_names(index: &str) -> Vec<&str> {
-    let mut names = vec![INDEX];
+    let mut names = vec![INDEX_FILE];
     for attribute in ["href=\"./", "src=\"./"] {
         names.extend(index.split(attribute).skip(1).filter_map(|rest| rest.split('"').next()));
     }
@@ -87,7 +87,7 @@ pub fn file_names(index: &str) -> Vec<&str> {
 
 /// Builds a handout, calling `read` to get each of the app's files by name.
 pub fn pack<E>(read: impl Fn(&str) -> Result<Vec<u8>, E>, content: &Content) -> Result<String, E> {
-    let index = read(INDEX)?;
+    let index = read(INDEX_FILE)?;
     let mut files = Vec::new();
     for name in file_names(&String::from_utf8_lossy(&index)) {
         files.push(PackedFile::from_bytes(name, &read(name)?));
@@ -148,7 +148,7 @@ mod tests {
 
     fn packed(content: &Content) -> String {
         let read = |name: &str| match name {
-            INDEX => Ok(PAGE.into()),
+            INDEX_FILE => Ok(PAGE.into()),
             "a.css" | "a.js" => Ok(format!("</script> of {name}").into()),
             other => Err(other.to_string()),
         };
@@ -163,8 +163,8 @@ mod tests {
 
     #[test]
     fn the_linked_files_and_the_content_come_back() {
-        let html = packed(&Content::of_file("", "set city Київ".into()));
-        assert_eq!(unpacked(&html, INDEX), PAGE);
+        let html = packed(&Content::from_file("", "set city Київ".into()));
+        assert_eq!(unpacked(&html, INDEX_FILE), PAGE);
         assert_eq!(unpacked(&html, "a.js"), "</script> of a.js");
         assert_eq!(unpacked(&html, CONTENT_FILE), "set city Київ");
         assert!(is_handout(&html) && !is_handout(PAGE));
@@ -174,12 +174,12 @@ mod tests {
     fn a_title_and_a_link_stay_text() {
         let plain = packed(&Content::default());
         for text in ["</script><script>a()</script>", "\"><b>", "</title>--><!--", "週 {files}"] {
-            let html = packed(&Content::of_link(text, format!("?logs={text}")));
+            let html = packed(&Content::from_link(text, format!("?logs={text}")));
             for mark in ['<', '>', '"'] {
                 assert_eq!(html.matches(mark).count(), plain.matches(mark).count(), "{text}");
             }
             assert!(html.is_ascii(), "{text}");
         }
-        assert!(!packed(&Content::of_link("answer=1.", String::new())).contains("answer="));
+        assert!(!packed(&Content::from_link("answer=1.", String::new())).contains("answer="));
     }
 }

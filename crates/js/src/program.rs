@@ -7,7 +7,9 @@ use std::mem;
 
 use kvorum_program::{EffectKind, Evaluation, Failure, LineCount, Source, StepOutput, StepTrace};
 
-use crate::analysis::{self, InstrumentedSource, Outline, mark_sites, restore, trace};
+use crate::analysis::{
+    self, AnalyzedProgram, InstrumentedSource, add_probes, instrument_sites, map_to_original_source,
+};
 use crate::machine::failure::Limit;
 use crate::machine::sandbox::MAX_LOOP_ITERATIONS;
 use crate::machine::tracing::line_counts::LineCounter;
@@ -52,7 +54,7 @@ const MAX_LOG_LINES: usize = 100;
 /// A parsed program and the machines that run it.
 pub(crate) struct Program {
     pub(crate) source: Source,
-    analyzed: Result<Outline, Failure>,
+    analyzed: Result<AnalyzedProgram, Failure>,
     /// The machine that's reused across steps.
     machine: Option<Machine>,
     counter: CounterState,
@@ -69,7 +71,7 @@ enum CounterState {
 
 impl Program {
     pub(crate) fn new(source: Source) -> Self {
-        let analyzed = analysis::read(source.text());
+        let analyzed = analysis::analyze(source.text());
         let counter = CounterState::NotCreated;
         Self { source, analyzed, machine: None, counter, is_counting: false }
     }
@@ -79,7 +81,7 @@ impl Program {
         self.reusable_machine()?;
 
         if let Ok(analyzed) = &self.analyzed
-            && let Some(flaw) = &analyzed.flaw
+            && let Some(flaw) = &analyzed.startup_failure
         {
             return Err(flaw.clone());
         }
@@ -163,7 +165,7 @@ impl Program {
     /// can't be instrumented.
     pub(crate) fn evaluations(&self, step: &Step) -> Vec<Evaluation> {
         let Ok(analyzed) = &self.analyzed else { return Vec::new() };
-        let Some((text, sites)) = mark_sites(&analyzed.text) else { return Vec::new() };
+        let Some((text, sites)) = instrument_sites(&analyzed.text) else { return Vec::new() };
 
         let source = InstrumentedSource { text, probes: Vec::new() };
         match Machine::new(analyzed, Some(source), TRACING_BUDGET) {
@@ -205,11 +207,11 @@ impl Program {
         mut machine: Machine,
     ) -> StepOutput {
         if let Ok(analyzed) = &self.analyzed {
-            if analyzed.is_vague(failure.place) {
+            if analyzed.is_imprecise_place(failure.place) {
                 failure = self.locate_failure(step, &failure, &machine).unwrap_or(failure);
             }
             // Report the failure in terms of the user's source rather than the instrumented one.
-            failure = restore(&failure, &analyzed.text);
+            failure = map_to_original_source(&failure, &analyzed.text);
         }
 
         let mut effects = machine.take_effects();
@@ -257,13 +259,14 @@ impl Program {
 
     fn fresh_machine(&self, budget: Budget) -> Result<Machine, Failure> {
         let analyzed = self.analyzed.as_ref().map_err(Clone::clone)?;
-        Machine::new(analyzed, None, budget).map_err(|failure| restore(&failure, &analyzed.text))
+        Machine::new(analyzed, None, budget)
+            .map_err(|failure| map_to_original_source(&failure, &analyzed.text))
     }
 
     /// Creates a machine whose program has probes, or returns `None` if that program won't load.
     fn machine_with_probes(&self, budget: Budget) -> Option<Machine> {
         let analyzed = self.analyzed.as_ref().ok()?;
-        let source = trace(&analyzed.text)?;
+        let source = add_probes(&analyzed.text)?;
         Machine::new(analyzed, Some(source), budget).ok()
     }
 }

@@ -12,7 +12,7 @@ use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_lab::{Lab, Survey};
 use kvorum_script::recording::replay::step_to_time;
-use kvorum_search::{Background, Report, Search, record_trial};
+use kvorum_search::{BackgroundFaults, Report, Search, record_trial};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, FaultKind, Workload};
 use kvorum_sim::program::module::ModuleRef;
@@ -158,7 +158,7 @@ fn run_trials(program: ModuleRef) -> Vec<Report> {
     }
 
     let search = Search { most_nodes: 5, faults, ..Search::default() };
-    let background = Background::ALL.without_duplicates();
+    let background = BackgroundFaults::ALL.without_duplicates();
     (0..SEED_COUNT)
         .map(|seed| record_trial(&search, background, seed, &[install_on_all_nodes(program)]).0)
         .collect()

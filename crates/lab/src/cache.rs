@@ -49,17 +49,17 @@ fn module_path(digest: Digest) -> Option<PathBuf> {
 }
 
 /// Caches a module along with the settings in `program`, and returns the file's path.
-pub fn keep_module(module: &Module, program: ModuleRef) -> Option<PathBuf> {
+pub fn cache_module(module: &Module, program: ModuleRef) -> Option<PathBuf> {
     let path = module_path(program.digest)?;
     write_and_evict(&path, &module.to_file(program), MAX_MODULES).ok()?;
     Some(path)
 }
 
 /// Returns the module with the given digest, if it's still in the cache.
-pub fn find_module(digest: Digest) -> Option<Module> {
+pub fn find_cached_module(digest: Digest) -> Option<Module> {
     let bytes = fs::read(module_path(digest)?).ok()?;
     let module = Module::read(&bytes).ok()?;
-    if module.program().digest == digest { Some(module) } else { None }
+    if module.module_ref().digest == digest { Some(module) } else { None }
 }
 
 /// Returns the machine code that's cached under `key`, unless the digest at the end of its file

@@ -325,13 +325,13 @@ impl Lab {
     }
 
     /// Returns the paths of the student's files that a build reads.
-    pub fn paths(&self) -> Vec<PathBuf> {
+    pub fn source_paths(&self) -> Vec<PathBuf> {
         self.all_files().into_iter().chain(self.go_mod.clone()).map(|file| file.path).collect()
     }
 
     /// Returns the contents of the student's files that a build reads. If they change, the lab
     /// needs to be rebuilt.
-    pub fn texts(&self) -> Vec<String> {
+    pub fn source_texts(&self) -> Vec<String> {
         self.all_files().into_iter().chain(self.go_mod.clone()).map(|file| file.text).collect()
     }
 }

@@ -35,7 +35,7 @@ mod tokens;
 mod toolchain;
 
 pub use build::{BuiltModule, build};
-pub use cache::{find_module, keep_module, runs_folder};
+pub use cache::{cache_module, find_cached_module, runs_folder};
 pub use confirmation::confirmation;
 pub use layout::Lab;
 #[cfg(feature = "runtime")]

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 
 use anyhow::{Result, anyhow};
 use kvorum_determinism::digest::Digest;
-use kvorum_go::{Compiled, Go, Instance, Memory, Module, System};
+use kvorum_go::{CompiledModule, Go, Instance, Memory, Module, System};
 use wasmtime::{Caller, Config, Engine, InstancePre, Linker, OptLevel, Store, TypedFunc, Val};
 
 use crate::cache;
@@ -120,12 +120,12 @@ fn call_import(mut caller: Caller<'_, Host>, index: usize, args: &[u32]) -> wasm
     let trap = || wasmtime::Error::msg("the host has ended the step");
     let memory = caller.data().memory.ok_or_else(trap)?;
     let (bytes, host) = memory.data_and_store_mut(&mut caller);
-    host.system.import(index, args, &mut MemorySlice(bytes)).ok_or_else(trap)
+    host.system.call_import(index, args, &mut MemorySlice(bytes)).ok_or_else(trap)
 }
 
 struct LinkedModule(InstancePre<Host>);
 
-impl Compiled for LinkedModule {
+impl CompiledModule for LinkedModule {
     fn instantiate(&self) -> Option<Box<dyn Instance>> {
         let mut store = Store::new(self.0.module().engine(), Host::default());
         let instance = self.0.instantiate(&mut store).ok()?;
@@ -178,12 +178,12 @@ impl Instance for WasmtimeInstance {
         let _ = global.set(&mut self.store, value);
     }
 
-    fn size(&mut self) -> usize {
+    fn memory_size(&mut self) -> usize {
         self.memory.data_size(&self.store)
     }
 
-    fn grow_to(&mut self, size: usize) -> Option<()> {
-        let pages = size.saturating_sub(self.size()).div_ceil(PAGE_BYTES);
+    fn grow_memory_to(&mut self, size: usize) -> Option<()> {
+        let pages = size.saturating_sub(self.memory_size()).div_ceil(PAGE_BYTES);
         self.memory.grow(&mut self.store, pages as u64).ok().map(drop)
     }
 }

@@ -9,7 +9,8 @@ use anyhow::{Result, bail};
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_go::{
-    FailureKind, Module, field_names, has_snapshot, integer, own_commit_index, predates_snapshots,
+    FailureKind, Module, as_integer, field_names, has_snapshot, predates_snapshots,
+    raw_commit_index,
 };
 use kvorum_raft::MessageKind;
 use kvorum_script::recording::replay::step_to_time;
@@ -33,27 +34,27 @@ pub struct Survey {
     /// The module, set to run the last part that the student has started.
     pub program: ModuleRef,
     /// The next part and why it doesn't count as started, or `None` if the lab has no more parts.
-    pub missing: Option<(Part, &'static str)>,
+    pub unstarted_part: Option<(Part, &'static str)>,
     /// Whether the lab is from before 2021, when persistence was its last part.
     pub predates_snapshots: bool,
     /// The paper's name and the student's name for each field that was found. The program's
     /// numbering determines which of them are used.
-    pub fields: Vec<(String, String)>,
+    pub field_names: Vec<(String, String)>,
 }
 
 impl Survey {
     /// Surveys a module, which must already be [loaded](crate::load). Fails if the harness doesn't
     /// understand the lab.
     pub fn of(module: &Module) -> Result<Self> {
-        let program = module.program();
+        let program = module.module_ref();
 
         // A Maelstrom program has no parts to detect.
         if program.part == Part::LinKv {
             return Ok(Self {
                 program,
-                missing: None,
+                unstarted_part: None,
                 predates_snapshots: false,
-                fields: Vec::new(),
+                field_names: Vec::new(),
             });
         }
 
@@ -89,7 +90,7 @@ impl Survey {
         let names = nodes().find_map(Server::memory).map(field_names).unwrap_or_default();
         let fields = names.into_iter().map(|(paper, own)| (paper.into(), own.into())).collect();
         let program = ModuleRef { part, numbering, ..program };
-        Ok(Self { program, missing, predates_snapshots, fields })
+        Ok(Self { program, unstarted_part: missing, predates_snapshots, field_names: fields })
     }
 }
 
@@ -183,7 +184,7 @@ impl FaultFreeRun {
             return Numbering::without_log();
         }
 
-        let commit_index = leader.memory().and_then(own_commit_index);
+        let commit_index = leader.memory().and_then(raw_commit_index);
         let commit_index_offset = commit_index.map(|index| log_length as i64 - index);
         let leader_commit_offset = self.leader_commit_offset;
 
@@ -254,7 +255,7 @@ impl FaultFreeRun {
         let log = step.after.log_items();
         for (_, kind, _, message) in step.sent() {
             let offset_of = |field, paper_index: usize| {
-                Some(paper_index as i64 - integer(message.get(field)?)?)
+                Some(paper_index as i64 - as_integer(message.get(field)?)?)
             };
 
             if kind == MessageKind::RequestVote {

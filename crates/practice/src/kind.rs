@@ -100,12 +100,12 @@ impl Kinds {
     }
 
     /// The kind, if only one is selected.
-    pub fn only(self) -> Option<Kind> {
+    pub fn single_kind(self) -> Option<Kind> {
         self.iter().next().filter(|kind| Self::from(*kind) == self)
     }
 
     pub fn title(self) -> &'static str {
-        self.only().map_or("Mixed problems", Kind::title)
+        self.single_kind().map_or("Mixed problems", Kind::title)
     }
 }
 

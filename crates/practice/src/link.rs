@@ -45,7 +45,8 @@ impl Link {
 
         let chosen_kinds = if topic.is_empty() { None } else { Some(Kinds::parse(topic)?) };
         if let Some(code) = parameter(query, "problem") {
-            let kind = chosen_kinds.and_then(Kinds::only).ok_or(Error::DamagedLink("practice"))?;
+            let kind =
+                chosen_kinds.and_then(Kinds::single_kind).ok_or(Error::DamagedLink("practice"))?;
             let id = ProblemId::from_code(version, kind, &code);
             return id.ok_or(Error::DamagedLink("problem"))?.validate().map(Self::Problem);
         }

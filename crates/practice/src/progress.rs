@@ -11,7 +11,7 @@
 
 use std::cmp::Ordering;
 
-use crate::words::form;
+use crate::words::singular_or_plural;
 use crate::{Error, Kind, Kinds, ProblemId};
 
 pub const MAX_PROGRESS_BYTES: usize = 65_536;
@@ -122,7 +122,10 @@ impl Progress {
         match attempted as usize {
             0 => "Not started".to_string(),
             MAX_RESULTS_PER_KIND => format!("{solved} of your last {attempted} problems solved"),
-            count => format!("{solved} of {count} {} solved", form(count, "problem", "problems")),
+            count => format!(
+                "{solved} of {count} {} solved",
+                singular_or_plural(count, "problem", "problems")
+            ),
         }
     }
 

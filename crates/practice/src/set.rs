@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::generate::random::Random;
 use crate::generate::{easy_count, scenario_count};
-use crate::words::form;
+use crate::words::singular_or_plural;
 use crate::{
     Error, FIRST_VERSION, Kind, Kinds, Problem, ProblemId, Response, VERSION, check_version,
 };
@@ -108,8 +108,8 @@ impl ProblemSet {
     /// For example, "Practice: Handle RequestVote (8 problems)".
     pub fn title(&self) -> String {
         let count = self.count;
-        let noun = form(count as usize, "problem", "problems");
-        match self.kinds.only() {
+        let noun = singular_or_plural(count as usize, "problem", "problems");
+        match self.kinds.single_kind() {
             Some(kind) => format!("Practice: {} ({count} {noun})", kind.title()),
             None => format!("Practice: {count} mixed {noun}"),
         }
@@ -128,7 +128,7 @@ impl ProblemSet {
     }
 
     /// Whether a student can retake this set with new problems.
-    pub fn has_attempts(&self) -> bool {
+    pub fn allows_retakes(&self) -> bool {
         self.version > FIRST_VERSION
     }
 
@@ -139,7 +139,7 @@ impl ProblemSet {
     #[must_use]
     pub fn variant_for_attempt(&self, student_name: &str, attempt: u32) -> Self {
         let variant = self.variant_for(student_name);
-        if !self.has_attempts() {
+        if !self.allows_retakes() {
             return variant;
         }
 

@@ -5,7 +5,11 @@ use kvorum_determinism::text::lists::and_list;
 use crate::{EntryId, Index, NodeId};
 
 /// Chooses between the singular and the plural.
-pub(crate) fn form(count: usize, one: &'static str, many: &'static str) -> &'static str {
+pub(crate) fn singular_or_plural(
+    count: usize,
+    one: &'static str,
+    many: &'static str,
+) -> &'static str {
     if count == 1 { one } else { many }
 }
 
@@ -25,7 +29,7 @@ pub(crate) fn entry(EntryId { index, term }: EntryId) -> String {
 
 /// For example, "n4 and n5 are down".
 pub(crate) fn are_down(nodes: &[NodeId]) -> String {
-    format!("{} {} down", and_list(nodes), form(nodes.len(), "is", "are"))
+    format!("{} {} down", and_list(nodes), singular_or_plural(nodes.len(), "is", "are"))
 }
 
 /// Says that a variable keeps its value or gets a new one.

@@ -289,7 +289,7 @@ pub struct LineCount {
 /// The stack size for a thread that calls an engine. In a debug build, the JavaScript parser needs
 /// more than 8 MB for the 100 levels of brackets that a program may have. Unused stack costs only
 /// address space.
-pub const STACK_BYTES: usize = 32 << 20;
+pub const ENGINE_STACK_BYTES: usize = 32 << 20;
 
 /// Runs programs.
 pub trait Engine: Sync {

@@ -13,17 +13,17 @@ use super::{Engine, ProgramValue, Source};
 
 /// The field in which an engine can keep data that isn't displayed. It must be the last field of a
 /// memory, a message, or saved data.
-pub const HIDDEN: &str = "kvorum:hidden";
+pub const HIDDEN_FIELD: &str = "kvorum:hidden";
 
-/// In a memory's [`HIDDEN`] record, the list of applied commands.
-pub const APPLIED: &str = "applied";
-/// In a memory's [`HIDDEN`] record, whether the visible fields are out of date.
-pub const STALE: &str = "stale";
-/// In a memory's [`HIDDEN`] record, a forbidden step that only the engine can see, as a list of its
+/// In a memory's [`HIDDEN_FIELD`] record, the list of applied commands.
+pub const APPLIED_FIELD: &str = "applied";
+/// In a memory's [`HIDDEN_FIELD`] record, whether the visible fields are out of date.
+pub const STALE_FIELD: &str = "stale";
+/// In a memory's [`HIDDEN_FIELD`] record, a forbidden step that only the engine can see, as a list of its
 /// line and its description.
-pub const MISTAKE: &str = "mistake";
-/// In a memory's [`HIDDEN`] record, the number of entries that a snapshot has replaced.
-pub const SNAPSHOT_END: &str = "snapshotEnd";
+pub const MISTAKE_FIELD: &str = "mistake";
+/// In a memory's [`HIDDEN_FIELD`] record, the number of entries that a snapshot has replaced.
+pub const SNAPSHOT_END_FIELD: &str = "snapshotEnd";
 
 /// In a [`StepTrace`](super::StepTrace), the name under which the step's first statement is listed.
 pub const HANDLER: &str = "handler";
@@ -267,13 +267,13 @@ pub enum Rpc {
 }
 
 /// Returns the text that the receiver's harness gets, which is hidden inside the message.
-pub fn wire(message: &ProgramValue) -> Option<&str> {
-    message.get(HIDDEN)?.as_list()?.first()?.as_str()
+pub fn wire_text(message: &ProgramValue) -> Option<&str> {
+    message.get(HIDDEN_FIELD)?.as_list()?.first()?.as_str()
 }
 
-/// Identifies a lab's message by the start of its [`wire`] text: `call 7 …` or `reply 7 …`.
+/// Identifies a lab's message by the start of its [`wire_text`] text: `call 7 …` or `reply 7 …`.
 pub fn rpc_of(message: &ProgramValue) -> Option<Rpc> {
-    let mut words = wire(message)?.split(' ');
+    let mut words = wire_text(message)?.split(' ');
     match (words.next()?, words.next()?.parse().ok()?) {
         ("call", id) => Some(Rpc::Call(id)),
         ("reply", id) => Some(Rpc::Reply(id)),
@@ -294,17 +294,19 @@ pub enum CallLoss {
 }
 
 /// Whether a message comes from a harness that understands [`CallLoss::Interrupted`], which it
-/// signals with a second `true` after the [`wire`] text. Older modules must keep their timing.
+/// signals with a second `true` after the [`wire_text`] text. Older modules must keep their timing.
 pub fn is_interruptible(message: &ProgramValue) -> bool {
-    let hidden = message.get(HIDDEN).and_then(ProgramValue::as_list);
+    let hidden = message.get(HIDDEN_FIELD).and_then(ProgramValue::as_list);
     matches!(hidden, Some([_, _, ProgramValue::Bool(true)]))
 }
 
 /// Builds the message that tells a lab's caller that its call, or the reply to it, was lost.
-/// Returns `None` unless `message` asks for this with a `true` after its [`wire`] text. The oldest
+/// Returns `None` unless `message` asks for this with a `true` after its [`wire_text`] text. The oldest
 /// harness doesn't ask, because its calls time out by themselves.
 pub fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, ProgramValue)> {
-    let [_, ProgramValue::Bool(true), ..] = message.get(HIDDEN)?.as_list()? else { return None };
+    let [_, ProgramValue::Bool(true), ..] = message.get(HIDDEN_FIELD)?.as_list()? else {
+        return None;
+    };
     let rpc @ (Rpc::Call(id) | Rpc::Reply(id)) = rpc_of(message)?;
 
     let cause = match loss {
@@ -316,7 +318,7 @@ pub fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, Progr
     let notice = ProgramValue::record([
         ("type", ProgramValue::text(LOSS_NOTICE)),
         ("cause", ProgramValue::text(cause)),
-        (HIDDEN, wire),
+        (HIDDEN_FIELD, wire),
     ]);
     Some((rpc, notice))
 }
@@ -344,13 +346,13 @@ mod tests {
     #[test]
     fn only_a_message_that_asks_for_it_gets_a_notice_of_its_loss() {
         let message = |items: &[ProgramValue]| {
-            ProgramValue::record([(HIDDEN, ProgramValue::List(items.into()))])
+            ProgramValue::record([(HIDDEN_FIELD, ProgramValue::List(items.into()))])
         };
         let reply = ProgramValue::text("reply 7 a b");
         assert_eq!(loss_notice(&message(std::slice::from_ref(&reply)), CallLoss::Dropped), None);
         let (rpc, notice) =
             loss_notice(&message(&[reply, ProgramValue::Bool(true)]), CallLoss::Dropped).unwrap();
-        assert_eq!((rpc, wire(&notice)), (Rpc::Reply(7), Some("lost 7 dropped")));
+        assert_eq!((rpc, wire_text(&notice)), (Rpc::Reply(7), Some("lost 7 dropped")));
         assert_eq!(loss_notice(&notice, CallLoss::Dropped), None);
     }
 
@@ -359,9 +361,9 @@ mod tests {
         for (flags, expected) in [(1, "lost 7 unreachable"), (2, "lost 7 interrupted")] {
             let mut hidden = vec![ProgramValue::text("reply 7 a b")];
             hidden.resize(1 + flags, ProgramValue::Bool(true));
-            let message = ProgramValue::record([(HIDDEN, ProgramValue::List(hidden.into()))]);
+            let message = ProgramValue::record([(HIDDEN_FIELD, ProgramValue::List(hidden.into()))]);
             let (_, notice) = loss_notice(&message, CallLoss::Interrupted).unwrap();
-            assert_eq!(wire(&notice), Some(expected));
+            assert_eq!(wire_text(&notice), Some(expected));
         }
     }
 

@@ -7,7 +7,7 @@ use kvorum_determinism::digest::{Digest, Digester};
 use kvorum_raft::store::{Command, Quoted};
 use serde::{Deserialize, Serialize};
 
-use super::module::HIDDEN;
+use super::module::HIDDEN_FIELD;
 
 /// A JSON value, a map or a set. Clones share their contents.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -42,11 +42,11 @@ impl ProgramValue {
         fields.iter().find(|(field_name, _)| **field_name == *name).map(|(_, value)| value)
     }
 
-    /// Returns an object's fields without the trailing [`HIDDEN`] one. Other values have no fields.
+    /// Returns an object's fields without the trailing [`HIDDEN_FIELD`] one. Other values have no fields.
     pub fn visible_fields(&self) -> &[(Arc<str>, Self)] {
         let Self::Record(fields) = self else { return &[] };
         match fields.split_last() {
-            Some(((name, _), others)) if **name == *HIDDEN => others,
+            Some(((name, _), others)) if **name == *HIDDEN_FIELD => others,
             _ => fields,
         }
     }

@@ -14,7 +14,7 @@ use kvorum_raft::NodeId;
 use test_support::sweep;
 
 use crate::content::{Absence, StoreRows, label_messages, last_requests, row_count, store_rows};
-use crate::display_list::messages::{FlyingMessage, Layer, Viewing, messages};
+use crate::display_list::messages::{FlyingMessage, Layer, MessageDisplayOptions, messages};
 use crate::format::sentences::nodes_in;
 use crate::geometry::clients::{ClientNeeds, MIN_WIDTH_FOR_TEXT, with_large_clients};
 use crate::geometry::layout::Layout;
@@ -116,7 +116,7 @@ impl Viewer {
     fn check(&mut self) {
         let frame = self.frame();
         let has_request = frame.view.request_traces.iter().any(|it| it.answer.is_none());
-        let viewing = Viewing { has_request, ..Viewing::default() };
+        let viewing = MessageDisplayOptions { has_request, ..MessageDisplayOptions::default() };
         let drawn = messages(&frame.motion.messages, &self.layout, viewing);
         let beat = self.playground.director().beat().cloned();
         let new = beat.as_ref().filter(|_| beat != self.last_beat);

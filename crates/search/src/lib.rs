@@ -33,13 +33,13 @@ mod statistics;
 mod steered;
 mod trial;
 
-pub use faults::{Background, Fault, FaultChoice};
+pub use faults::{BackgroundFaults, Fault, FaultChoice};
 pub use replay::Replay;
 pub use shrink::{Effort, ShrunkRun, Size, shrink, shrink_until};
 pub use statistics::activity::Activity;
 pub use statistics::check_results::SearchJudgments;
 pub use steered::{SteeredProgress, SteeredRun, SteeredSearch};
-pub use trial::stalls::split_votes;
+pub use trial::stalls::count_split_votes;
 pub use trial::{
-    Finding, MAX_SWARM_NODES, Report, Search, play_trial, record_trial, run_with_behavior,
+    Finding, MAX_SWARM_NODES, Report, Search, record_trial, run_trial, run_with_behavior,
 };

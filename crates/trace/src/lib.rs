@@ -38,7 +38,7 @@ pub use cluster::in_flight::HELD;
 pub use cluster::{Cluster, RELEASE_DELAY};
 pub use dialect::{Dialect, Interpreter, LearnedNames};
 pub use format::message::{Entry, Kind, RaftMessage};
-pub use format::time_precision::Resolution;
+pub use format::time_precision::TimePrecision;
 pub use format::{FromObserver, FromPage, Report, Role, TraceError, TraceEvent, TraceEventKind};
 pub use import::read as read_raft_trace;
 pub use leadership::LeaderChange;

@@ -35,7 +35,7 @@ pub struct TracedProgram {
     pub title: String,
     pub dialect: Dialect,
     /// Converts one of the program's messages to JSON.
-    pub body: fn(&ProgramValue) -> Option<Value>,
+    pub message_to_json: fn(&ProgramValue) -> Option<Value>,
     /// The trace stops once it reaches this size.
     pub max_bytes: usize,
 }
@@ -46,7 +46,7 @@ pub fn with_trace(file: String, recording: &Recording, behavior: Behavior, end: 
     let program = TracedProgram {
         title: "A program in Go".to_owned(),
         dialect: Dialect::default(),
-        body: module_message_to_json,
+        message_to_json: module_message_to_json,
         max_bytes: MAX_EMBEDDED_BYTES,
     };
     let trace = trace(program, recording, behavior, end);
@@ -111,7 +111,7 @@ pub fn trace(
     behavior: Behavior,
     end: Instant,
 ) -> String {
-    let TracedProgram { title, dialect, body, max_bytes } = program;
+    let TracedProgram { title, dialect, message_to_json: body, max_bytes } = program;
     let mut tracer = Tracer {
         run: Run::with_behavior(recording.cluster_config, behavior),
         interpreter: Interpreter::new(dialect),

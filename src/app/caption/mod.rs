@@ -19,7 +19,7 @@ use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::Popup;
 use crate::model::{AppState, Event};
 use crate::ui::session::Session;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 pub(super) struct CaptionLine<'a> {
     pub(super) state: &'a AppState,
@@ -58,7 +58,7 @@ impl CaptionLine<'_> {
 
         html! {
             <section class="caption" aria-label="What has just happened">
-                <p dir="auto">{ text_with_marks(text) }</p>
+                <p dir="auto">{ formatted_text(text) }</p>
                 if !appearance.screen.projector {
                     <button
                         type="button"
@@ -90,7 +90,7 @@ impl CaptionLine<'_> {
 
         html! {
             <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
-                <p dir="auto">{ text_with_marks(explanation) }</p>
+                <p dir="auto">{ formatted_text(explanation) }</p>
                 if let Some(demonstration) = self.textbook_demonstration() {
                     { demonstration_button(session, demonstration, "button") }
                 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_board::{FIGURES, Figure};
-use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS, Scene};
+use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS, ThumbnailScene};
 use kvorum_playground::Landmark;
 use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
 use kvorum_practice::{Kind, Kinds};
@@ -129,7 +129,7 @@ fn shortcut_synonyms(shortcut: &Shortcut) -> &'static str {
         Shortcut::Practice(None) => "practice, problems, drill, exam, study, test yourself",
         Shortcut::Code => "editor, program, edit",
         Shortcut::Homework(HomeworkDialog::Grade) => "grade answers",
-        Shortcut::Homework(HomeworkDialog::Sheets) => "sheets to print",
+        Shortcut::Homework(HomeworkDialog::Worksheets) => "sheets to print",
         Shortcut::Counterexample(_) => "famous, bug",
         _ => "",
     }
@@ -332,7 +332,7 @@ fn explore_commands() -> Vec<Command> {
 
             // A rule's title is too long for a hint, and people search by its name in scripts.
             let hint = match item.scene {
-                Scene::Counterexample(rule) => rule.to_string(),
+                ThumbnailScene::Counterexample(rule) => rule.to_string(),
                 _ => item.label,
             };
             commands.push(Command::shortcut(label, hint, item.shortcut));

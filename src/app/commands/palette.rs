@@ -23,9 +23,9 @@ use crate::browser::dom;
 use crate::model::keys::KEYS;
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_now, close_then_send};
 use crate::ui::widgets::events::{callback, field_value};
-use crate::ui::widgets::text::marked_text::{problem_text, text_with_marks};
+use crate::ui::widgets::text::marked_text::{formatted_text, problem_text};
 
 #[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {
@@ -105,7 +105,7 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
             class="dialog at-top commands"
             id="commands-title"
             title="Search"
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             <form {onsubmit}>
                 <input
@@ -166,7 +166,7 @@ fn list_item(
             <span>{ &command.label }</span>
             if let Some(answer) = command.answer {
                 <small class={opens_something.then_some("tag")}>{ &command.hint }</small>
-                <p>{ text_with_marks(answer) }</p>
+                <p>{ formatted_text(answer) }</p>
             } else if !command.hint.is_empty() {
                 { hint(command) }
             }
@@ -220,7 +220,7 @@ fn execute_callback(session: Session, palette: PaletteHandle, field: NodeRef) ->
                 return;
             }
             CommandAction::Shortcut(shortcut) => {
-                close_then(&session).emit(shortcut);
+                close_then_send(&session).emit(shortcut);
                 return;
             }
             CommandAction::JumpToNext(landmark) => Input::Next(landmark),
@@ -290,5 +290,5 @@ fn scroll_row_into_view(index: usize) {
 
 /// Returns the rows that match `text`, or a message that explains why there are none.
 fn find_rows(props: &Props, text: &str) -> Result<Vec<Command>, String> {
-    search(&props.session.state(), &props.nodes, &props.keys.look(), text)
+    search(&props.session.state(), &props.nodes, &props.keys.keymap(), text)
 }

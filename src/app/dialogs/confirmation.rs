@@ -7,7 +7,7 @@ use yew::{Html, Properties, component, html};
 use crate::model::Event;
 use crate::model::run::confirmation::Confirmation;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -108,10 +108,15 @@ pub(crate) fn ConfirmationDialog(Props { session, question }: &Props) -> Html {
     let [first_paragraph, second_paragraph] = paragraphs;
 
     let on_confirm = session.sender().reform(|_| Event::Confirmed);
-    let on_cancel = closer(session).reform(|_| ());
+    let on_cancel = close_callback(session).reform(|_| ());
 
     html! {
-        <Dialog class="dialog small" id="confirmation-title" {title} on_close={closer(session)}>
+        <Dialog
+            class="dialog small"
+            id="confirmation-title"
+            {title}
+            on_close={close_callback(session)}
+        >
             <p>{ first_paragraph }</p>
             <p>{ second_paragraph }</p>
             <p class="quiet">{ footnote }</p>

@@ -22,8 +22,8 @@ use crate::features::course::plan_homework::PlanHomeworkDialog;
 use crate::features::course::walkthrough::editor::WalkthroughEditor;
 use crate::features::explore::ExploreDialog;
 use crate::features::runs::dialog::RunsDialog;
-use crate::features::runs::share::Share;
-use crate::features::runs::share_trace::ShareTrace;
+use crate::features::runs::share::ShareDialog;
+use crate::features::runs::share_trace::ShareRecordingDialog;
 use crate::model::layout::panels::Dialog;
 use crate::model::{AppState, LoadState};
 
@@ -68,11 +68,11 @@ impl App {
                 />
                 <homework::NewAssignmentDialog
                     session={session()}
-                    opening={opening(Dialog::Homework(HomeworkDialog::Give))}
+                    opening={opening(Dialog::Homework(HomeworkDialog::NewAssignment))}
                 />
                 <homework::ChallengeBuilder
                     session={session()}
-                    opening={opening(Dialog::Homework(HomeworkDialog::Build))}
+                    opening={opening(Dialog::Homework(HomeworkDialog::ChallengeBuilder))}
                 />
                 <homework::GradingDialog
                     session={session()}
@@ -96,12 +96,6 @@ impl App {
         let handles = self.handles.clone();
         let keys = self.handles.keys.clone();
         let term = self.view_cache.view.summary.term;
-        let student = homework::student::StudentProps {
-            session: session.clone(),
-            progress: self.guide.progress.clone(),
-            solutions: self.guide.solutions.clone(),
-            responses: self.handles.practice_responses.clone(),
-        };
 
         Some(match dialog {
             Dialog::Lessons => html! {
@@ -124,9 +118,9 @@ impl App {
                 }
             }
             Dialog::Share if state.observation().is_some() => {
-                html! { <ShareTrace {key} {handles} /> }
+                html! { <ShareRecordingDialog {key} {handles} /> }
             }
-            Dialog::Share => html! { <Share {key} {session} choices={handles.choices} /> },
+            Dialog::Share => html! { <ShareDialog {key} {session} choices={handles.choices} /> },
             Dialog::Runs => {
                 html! { <RunsDialog {key} {handles} storage={self.runtime.storage.clone()} /> }
             }
@@ -141,25 +135,33 @@ impl App {
             }
             Dialog::PlanHomework(plan) => html! { <PlanHomeworkDialog {key} {session} {plan} /> },
             Dialog::New => html! { <NewClusterDialog {key} {session} /> },
-            Dialog::Homework(HomeworkDialog::Assignment) => {
+            Dialog::Homework(dialog) => self.temporary_homework_dialog(state, dialog)?,
+            Dialog::Protocols | Dialog::Class | Dialog::Talk => return None,
+        })
+    }
+
+    /// Does the same as [`Self::temporary_dialog`] for the homework dialogs.
+    fn temporary_homework_dialog(&self, state: &AppState, dialog: HomeworkDialog) -> Option<Html> {
+        let key = state.panels.dialog_generation;
+        let session = self.session().clone();
+        let student = homework::student::StudentProps {
+            session: session.clone(),
+            progress: self.guide.progress.clone(),
+            solutions: self.guide.solutions.clone(),
+            responses: self.handles.practice_responses.clone(),
+        };
+
+        Some(match dialog {
+            HomeworkDialog::Assignment => {
                 let link = state.homework.assignment_link.clone();
                 html! { <homework::AssignmentDialog {key} {student} {link} /> }
             }
-            Dialog::Homework(HomeworkDialog::Answer) => {
-                html! { <homework::HandInDialog {key} ..student /> }
-            }
-            Dialog::Homework(HomeworkDialog::Progress) => {
-                html! { <homework::ProgressFile {key} ..student /> }
-            }
-            Dialog::Homework(HomeworkDialog::Sheets) => {
-                html! { <homework::WorksheetDialog {key} {session} /> }
-            }
-            Dialog::Homework(
-                HomeworkDialog::Give | HomeworkDialog::Build | HomeworkDialog::Grade,
-            )
-            | Dialog::Protocols
-            | Dialog::Class
-            | Dialog::Talk => return None,
+            HomeworkDialog::HandIn => html! { <homework::HandInDialog {key} ..student /> },
+            HomeworkDialog::Progress => html! { <homework::ProgressDialog {key} ..student /> },
+            HomeworkDialog::Worksheets => html! { <homework::WorksheetDialog {key} {session} /> },
+            HomeworkDialog::NewAssignment
+            | HomeworkDialog::ChallengeBuilder
+            | HomeworkDialog::Grade => return None,
         })
     }
 }

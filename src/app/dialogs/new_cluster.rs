@@ -8,7 +8,7 @@ use crate::browser::random;
 use crate::features::programs::module_runs;
 use crate::ui::session::{Session, SessionProps};
 use crate::ui::widgets::choices::{Segments, segment};
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback};
 use crate::ui::widgets::events::{field_value, set_state};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
@@ -20,7 +20,7 @@ const COMMON_SIZES: [&str; 3] = ["3", "5", "7"];
 /// Asks for a number of nodes and a seed, and then replaces the current cluster with a new one.
 #[component]
 pub(crate) fn NewClusterDialog(props: &SessionProps) -> Html {
-    let on_close = closer(&props.session);
+    let on_close = close_callback(&props.session);
 
     // The fields are kept as text, so that invalid input stays there for the user to correct.
     let nodes = use_state_eq(|| props.session.view().nodes.len().to_string());
@@ -49,9 +49,7 @@ pub(crate) fn NewClusterDialog(props: &SessionProps) -> Html {
             <form id="new-cluster" class="stack" {onsubmit} novalidate=true>
                 <p>{ ABOUT_NEW_CLUSTER }</p>
                 <div class="field">
-                    <label for="new-nodes">
-                        { format!("Nodes (1 to {MAX_START_NODES})") }
-                    </label>
+                    <label for="new-nodes">{ format!("Nodes (1 to {MAX_START_NODES})") }</label>
                     <div class="cluster-size">
                         { number_input("new-nodes", &nodes) }
                         { common_sizes(&nodes) }
@@ -111,5 +109,5 @@ fn create_cluster(session: &Session, nodes: &str, seed: &str) -> Result<(), Stri
         return Err(format!("The seed must be a whole number from 0 to {}.", u64::MAX));
     };
 
-    module_runs::begin_cluster(session, node_count, seed)
+    module_runs::start_cluster(session, node_count, seed)
 }

@@ -11,7 +11,7 @@ use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::{Segments, segment, switch};
-use crate::ui::widgets::dialog::{Dialog, closer, status_line};
+use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::callback;
 
 const ABOUT_SHORTCUTS: &str = "To set a shortcut, select its field and press a key, or press \
@@ -46,7 +46,7 @@ pub(crate) fn SettingsDialog(props: &Props) -> Html {
             class="dialog at-top settings"
             id="settings-title"
             title="Settings"
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             <div class="lined-list">
                 { for ALL.map(|preference| preference_row(preference, &report)) }
@@ -124,7 +124,7 @@ fn shortcut_settings(keys: &Keys, report: &Callback<String>) -> Html {
         <details class="own-keys">
             <summary>{ "Keyboard shortcuts" }</summary>
             <div class="stack">
-                { switch(defaults_label, keys.look().has_defaults(), &on_defaults) }
+                { switch(defaults_label, keys.keymap().has_defaults(), &on_defaults) }
                 <p class="quiet">{ ABOUT_SHORTCUTS }</p>
                 <ul role="list" class="lined-list">{ for rows }</ul>
             </div>
@@ -150,7 +150,7 @@ fn shortcut_row(
     binding: &DefaultBinding,
     report: &Callback<String>,
 ) -> Html {
-    let custom_key = keys.look().custom_key(index).map_or("", key_name).to_string();
+    let custom_key = keys.keymap().custom_key(index).map_or("", key_name).to_string();
 
     html! {
         <li key={index}>

@@ -17,7 +17,7 @@ use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::screen::Screen;
 use crate::ui::session::Session;
 use crate::ui::widgets::icons;
-use crate::ui::widgets::start_over::start_over;
+use crate::ui::widgets::start_over::start_over_button;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -78,7 +78,7 @@ fn buttons(props: &Props) -> Html {
     html! {
         <div class="top-buttons">
             { props.children.clone() }
-            { start_over(session, props.is_own_cluster) }
+            { start_over_button(session, props.is_own_cluster) }
             <button
                 type="button"
                 class="button text search-button"

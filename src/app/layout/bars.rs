@@ -13,7 +13,7 @@ use crate::browser::deferred;
 use crate::cluster::requests::bar::RequestBar;
 use crate::cluster::requests::draft::example_overwrites;
 use crate::features::timeline::navigation::Navigation;
-use crate::features::timeline::transport::Transport;
+use crate::features::timeline::transport::PlaybackControls;
 use crate::model::AppState;
 
 impl App {
@@ -48,15 +48,15 @@ impl App {
         let has_tools = state.appearance.screen.shows_details() && deferred::is_loaded();
 
         html! {
-            <Transport
+            <PlaybackControls
                 session={self.session().clone()}
                 frame={self.handles.frame.clone()}
-                playing={view.clock.playing}
+                is_playing={view.clock.playing}
                 speed={view.clock.speed}
-                past={view.clock.past}
+                is_in_past={view.clock.past}
                 span={self.handles.frame.span()}
-                is_own={state.is_editor_available()}
-                has_base={state.playground.base().is_some() && state.observation().is_none()}
+                is_own_cluster={state.is_editor_available()}
+                has_discarded_history={state.playground.base().is_some() && state.observation().is_none()}
                 tools={has_tools.then(|| self.timeline_tools(state))}
             />
         }

@@ -45,7 +45,7 @@ use crate::model::AppState;
 use crate::model::layout::main_view::{Popup, ViewMode};
 use crate::model::layout::panels::Sheet;
 use crate::model::notice::{Notice, Offer};
-use crate::ui::widgets::note::note;
+use crate::ui::widgets::note::action_note;
 use crate::ui::widgets::placeholder::placeholder;
 use crate::ui::widgets::text::glossary_term::GlossaryPopovers;
 
@@ -65,7 +65,7 @@ impl App {
         let session = self.session();
         let screen = &state.appearance.screen;
         let view_mode = state.main_view.view_mode;
-        let guide_content = self.guide.shown();
+        let guide_content = self.guide.content();
         let follows_host = state.is_mirror();
         let needs_consent = state.asks_for_consent();
         let notice = self.current_notice(state);
@@ -93,7 +93,7 @@ impl App {
                 data-embed={screen.embed.clone()}
                 data-guided={guide_kind}
                 data-guide-beside={self.has_guide_beside(state).then_some("")}
-                data-tour={guide::act(guide_content)}
+                data-tour={guide::highlighted_tour_step(guide_content)}
                 data-follows={follows_host.then_some("")}
                 data-observed={observed_attribute(state)}
                 data-notice={notice.as_ref().map(notice_attribute)}
@@ -109,12 +109,12 @@ impl App {
                 { self.guide_column(state) }
                 <ViewSwitcher session={session.clone()} observed={state.observed()} {view_mode} />
                 { self.main_view(state) }
-                { note(session, &state.main_view.note) }
+                { action_note(session, &state.main_view.note) }
                 { self.manual_controls(state, menu) }
                 { self.caption(state).render(session) }
                 { self.request_bar(state) }
                 { side }
-                { projector::full_page_link(screen, guide_content.and_then(GuideContent::guided)) }
+                { projector::full_page_link(screen, guide_content.and_then(GuideContent::course_address)) }
                 { projector::spotlight(screen) }
                 { self.playback_bar(state) }
                 { self.notices(state, notice) }
@@ -179,7 +179,7 @@ impl App {
             return None;
         }
 
-        let is_guided = !matches!(self.guide.shown(), None | Some(GuideContent::AfterLesson(..)));
+        let is_guided = !matches!(self.guide.content(), None | Some(GuideContent::AfterLesson(..)));
         let is_in_class = state.is_followed() || state.participant().is_some();
         if is_guided || is_in_class || state.appearance.screen.projector {
             return None;
@@ -213,7 +213,7 @@ impl App {
                 store={store_status}
                 not_contacted={unpolled_nodes}
                 node_count={self.view_cache.nodes.len()}
-                heading={state.practice.is_open().then(|| practice::heading(state))}
+                heading={state.practice.is_open().then(|| practice::header_status(state))}
             >
                 if state.practice.is_open() { { practice::exit_button(self.session()) } }
                 { self.class_button(state) }
@@ -301,7 +301,7 @@ impl App {
 
     /// What the views should highlight: the subject of the caption, or else of the lesson's step.
     fn subject(&self, state: &AppState) -> Subject {
-        self.caption(state).subject().unwrap_or_else(|| guide::subject(self.guide.shown()))
+        self.caption(state).subject().unwrap_or_else(|| guide::step_subject(self.guide.content()))
     }
 
     fn caption<'a>(&'a self, state: &'a AppState) -> CaptionLine<'a> {
@@ -354,7 +354,7 @@ impl App {
             pool: self.runtime.pool.clone(),
             on_sync: self.runtime.on_editor_sync.clone(),
             is_shown: state.is_editor_open(),
-            follows: state.appearance.screen.projector,
+            follows_execution: state.appearance.screen.projector,
             progress: self.guide.progress.clone(),
             solutions: self.guide.solutions.clone(),
         };

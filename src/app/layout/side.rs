@@ -63,8 +63,8 @@ impl App {
                 {nodes}
                 selected={state.panels.selected}
                 {request_traces}
-                reason={explanation}
-                {events}
+                {explanation}
+                event_count={events}
                 feed={self.view_cache.feed}
                 is_open={state.panels.sheet == Some(Sheet::Log)}
                 branches={view.branches.clone()}

@@ -19,7 +19,7 @@ use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::notice::{Notice, Offer};
 use crate::ui::session::Session;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -160,7 +160,7 @@ fn offer_button(
 /// may contain a note from whoever shared the run, so they're shown exactly as typed.
 fn notice_text(notice: &Notice) -> Html {
     if notice.is_problem {
-        text_with_marks(&notice.text)
+        formatted_text(&notice.text)
     } else {
         html! { { &notice.text } }
     }
@@ -221,28 +221,28 @@ fn stop_job(session: &Session) {
 
 /// Closes the notice and opens the *Checks* tab.
 fn show_checks(session: &Session) {
-    session.forget_notice();
+    session.dismiss_notice();
     session.send(Shortcut::Checks);
 }
 
 /// Closes the notice and starts the walkthrough from the link, which the user has agreed to run.
 fn start_walkthrough(session: &Session) {
-    session.forget_notice();
+    session.dismiss_notice();
 
     let has_consent = true;
-    stored::begin_linked(session, has_consent);
+    stored::start_from_url(session, has_consent);
 }
 
 /// Closes the notice and plays the run from the beginning.
 fn play_from_start(session: &Session) {
-    session.forget_notice();
+    session.dismiss_notice();
     session.send(Input::Seek(Time::ZERO));
     session.send(Input::Play);
 }
 
 /// Closes the notice and jumps to just before the run's last action, if it has one.
 fn jump_to_last_action(session: &Session) {
-    session.forget_notice();
+    session.dismiss_notice();
 
     let position = session.playground().before_last_action();
     if let Some(position) = position {

@@ -6,7 +6,7 @@ use yew::{Html, html};
 use crate::app::commands::type_ahead;
 use crate::model::layout::panels::{self, Panels, Sheet};
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback};
 use crate::ui::widgets::placeholder::placeholder;
 
 /// Renders a placeholder for the *Faults* panel.
@@ -44,7 +44,7 @@ pub(crate) fn dialog_placeholder(session: &Session, panels: &Panels) -> Html {
             id="loading-title"
             title={if is_search { "Search" } else { "Loading" }}
             {opening}
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             if is_search { { type_ahead::field(panels.dialog_generation) } }
             { placeholder() }

@@ -205,8 +205,8 @@ fn on_deferred_loaded(session: &Session, app: &Scope<App>) {
     session.send(Event::Deferred { is_loaded: true });
 
     // Open any homework, run, or trace that came with the page.
-    files::open_homework(session);
-    spawn_local(files::open_packed(session.clone()));
+    files::open_linked_homework(session);
+    spawn_local(files::open_embedded_content(session.clone()));
 
     if session.state().lists_runs() {
         // Cache the app for offline use, and render a notice when a new version is ready.
@@ -331,5 +331,5 @@ impl FrameLoop {
 
 /// Whether the last render showed every node's current role, term, and status.
 fn shows_current_roles(session: &Session, frame: &FrameContext) -> bool {
-    frame.look().roles == session.shown().roles()
+    frame.borrow().roles == session.shown().roles()
 }

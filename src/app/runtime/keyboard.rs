@@ -56,7 +56,7 @@ fn on_keyup(event: &KeyboardEvent, handles: &Handles) {
     }
 
     let is_modified = false;
-    let shortcut = handles.keys.look().shortcut(" ", focus_kind(event), is_modified);
+    let shortcut = handles.keys.keymap().shortcut(" ", focus_kind(event), is_modified);
     if shortcut.is_some() {
         event.prevent_default();
     }
@@ -76,7 +76,7 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
 
     let press = key_press(event);
     let focus = focus_kind(event);
-    let shortcut = keys.look().shortcut_of(&press, focus);
+    let shortcut = keys.keymap().shortcut_of(&press, focus);
 
     // Practice mode hides the cluster and the lesson, so keys must not act on them.
     if session.state().practice.is_open() && !is_escape {
@@ -87,7 +87,7 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
         return;
     }
 
-    if let Some(answer) = guide::answer_key(&press.name(), focus)
+    if let Some(answer) = guide::request_for_answer_key(&press.name(), focus)
         && !press.is_modified()
         && dom::exists(".answers")
     {
@@ -118,14 +118,14 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
 /// Maps a key from the keyboard or a presenter's remote to a request to continue, go back, or leave
 /// the lesson. Returns `None` if the key does none of those right now.
 fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequest> {
-    if let Some(request) = guide::key(key, focus)
+    if let Some(request) = guide::request_for_key(key, focus)
         && dom::exists(KEYBOARD_GUIDE_SELECTOR)
         && !dom::exists(".practice")
     {
         return Some(request);
     }
 
-    let request = guide::remote_key(key)?;
+    let request = guide::request_for_remote_key(key)?;
     accepts_remote(&session.state()).then_some(request)
 }
 

@@ -22,7 +22,7 @@ use crate::app::{App, Message};
 use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, deferred_styles, dev_server, dom, focus, history, storage, url};
-use crate::features::class::connections::{Connections, open_window};
+use crate::features::class::connections::{Connections, open_second_window};
 use crate::features::class::lost_tab;
 use crate::features::course::guide;
 use crate::features::course::walkthrough::stored;
@@ -78,7 +78,7 @@ impl Runtime {
             let runtime = Rc::clone(&runtime);
             move |effect| runtime.perform(effect)
         };
-        session.attach(Some(on_effect.into()));
+        session.set_effect_handler(Some(on_effect.into()));
         runtime
     }
 
@@ -120,7 +120,7 @@ impl Runtime {
             Effect::EnterGuide => history::enter_lesson(),
             Effect::LeaveGuide => move_focus_out_of_guide(),
             Effect::Popup(change) => self.on_popup_change(change),
-            Effect::Highlight(item) => self.handles.pointer.point(item),
+            Effect::Highlight(item) => self.handles.pointer.set_highlight(item),
             Effect::SyncEditor => self.sync_editor(),
             Effect::NextTheme => {
                 THEME.choose_next();
@@ -138,7 +138,7 @@ impl Runtime {
                 program_loader::fetch_modules(session, needed, for_all_branches);
             }
             Effect::Search(program, weakness) => {
-                self.pool.begin_for_program(&program, &weakness.search())
+                self.pool.start_for_program(&program, &weakness.search())
             }
 
             Effect::OpenStorage(lookup) => self.storage.clone().open(lookup),
@@ -151,7 +151,7 @@ impl Runtime {
             Effect::ToHub(message) => connections.upstream.send(&message),
             Effect::ToHost(message) => connections.upstream.send(&message),
             Effect::ListenToWindows(id) => connections.listen_to_windows(&id, session),
-            Effect::OpenWindow(id) => open_window(&id, &session),
+            Effect::OpenWindow(id) => open_second_window(&id, &session),
             Effect::ToWindows(message) => connections.windows.send(&message),
             Effect::ShareFocus { with, is_first } => {
                 connections.share_focus(with, is_first, self.handles.pointer.highlight());
@@ -168,9 +168,9 @@ impl Runtime {
             }
 
             Effect::FindWalkthrough(position) => stored::resume(&session, position),
-            Effect::BeginsLesson(lesson) => guide::note_beginning(&session, lesson.as_ref()),
-            Effect::LinkWalkthrough(text) => stored::link(&text),
-            Effect::SaveWalkthrough(walkthrough) => stored::keep(&session, &walkthrough),
+            Effect::BeginsLesson(lesson) => guide::on_guide_started(&session, lesson.as_ref()),
+            Effect::LinkWalkthrough(text) => stored::put_in_url(&text),
+            Effect::SaveWalkthrough(walkthrough) => stored::save(&session, &walkthrough),
             Effect::SavePracticeResponse(set, position, response) => {
                 practice_responses::save(&self.handles.practice_responses, set, position, response);
             }

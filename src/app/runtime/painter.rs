@@ -22,15 +22,15 @@ use crate::cluster::animation::detail_scheduler::Detail;
 use crate::cluster::animation::renderer::{
     ClusterRenderer, DrawContext, Interaction, OTHER_VIEW_PREFIX,
 };
-use crate::features::diagrams::charts::Veil;
+use crate::features::diagrams::charts::FutureVeil;
 use crate::features::diagrams::clients::OperationsRenderer;
-use crate::features::diagrams::spacetime::SpaceTimeRenderer;
+use crate::features::diagrams::spacetime::SpacetimeRenderer;
 use crate::features::timeline::scale::Scale;
 use crate::features::timeline::scrubber::ScrubberThumb;
 use crate::features::timeline::strip;
 use crate::ui::canvas::palette::{Palette, Probes};
 use crate::ui::handles::Handles;
-use crate::ui::highlight::Marker;
+use crate::ui::highlight::HighlightMarker;
 
 /// Draws the animations, and holds the state that they need from one frame to the next.
 pub(crate) struct Painter {
@@ -53,14 +53,14 @@ pub(crate) struct Painter {
     other_cluster: ClusterRenderer,
     other_traffic: Option<Rc<Traffic>>,
 
-    timeline_strip: strip::Strip,
+    timeline_strip: strip::StripRenderer,
     timeline_thumb: ScrubberThumb,
-    spacetime: SpaceTimeRenderer,
+    spacetime: SpacetimeRenderer,
     operations: OperationsRenderer,
     /// Covers the part of the charts that lies in the future.
-    chart_veil: Veil,
+    chart_veil: FutureVeil,
     /// Highlights the item under the pointer everywhere that it appears.
-    highlighter: Marker,
+    highlighter: HighlightMarker,
 }
 
 impl Painter {
@@ -83,12 +83,12 @@ impl Painter {
             traffic: None,
             other_cluster: ClusterRenderer::new("other-canvas", OTHER_VIEW_PREFIX),
             other_traffic: None,
-            timeline_strip: strip::Strip::default(),
+            timeline_strip: strip::StripRenderer::default(),
             timeline_thumb: ScrubberThumb::default(),
-            spacetime: SpaceTimeRenderer::default(),
+            spacetime: SpacetimeRenderer::default(),
             operations: OperationsRenderer::default(),
-            chart_veil: Veil::default(),
-            highlighter: Marker::default(),
+            chart_veil: FutureVeil::default(),
+            highlighter: HighlightMarker::default(),
         })
     }
 
@@ -102,7 +102,8 @@ impl Painter {
         self.draw_messages(now_ms);
 
         // The diagrams' code is in the deferred module, so we can't call it until that has loaded.
-        let may_show_diagram = self.handles.frame.look().shows_other_view && deferred::is_loaded();
+        let may_show_diagram =
+            self.handles.frame.borrow().shows_other_view && deferred::is_loaded();
         if may_show_diagram {
             self.draw_diagrams();
         }
@@ -121,11 +122,12 @@ impl Painter {
     /// cluster. The traffic is saved for drawing the election timer rings later.
     fn draw_messages(&mut self, now_ms: f64) {
         // Copy what we need from the last render, so that it isn't borrowed while we draw.
-        let rendered = self.handles.frame.look();
+        let rendered = self.handles.frame.borrow();
         let area = rendered.cluster.clone();
-        let other_area = rendered.other.clone();
+        let other_area = rendered.other_cluster.clone();
         let highlight = self.handles.pointer.highlight();
-        let interaction = Interaction { mark: rendered.mark, line: rendered.line, highlight };
+        let interaction =
+            Interaction { mark: rendered.marked_message, line: rendered.partition_line, highlight };
         drop(rendered);
 
         let session = &self.handles.session;
@@ -136,7 +138,8 @@ impl Painter {
             prefers_reduced_motion: self.prefers_reduced_motion,
         };
 
-        let traffic = Rc::new(area.shown(self.without_unwanted_motion(session.traffic())));
+        let traffic =
+            Rc::new(area.prepare_traffic(self.without_unwanted_motion(session.traffic())));
         self.cluster.draw_messages(&context, &traffic, &area, interaction);
         self.traffic = Some(traffic);
 
@@ -146,7 +149,7 @@ impl Painter {
 
         // The second cluster shares the highlight, but the user can't interact with it.
         let interaction = Interaction { highlight, ..Interaction::default() };
-        let traffic = Rc::new(other_area.shown(self.without_unwanted_motion(traffic)));
+        let traffic = Rc::new(other_area.prepare_traffic(self.without_unwanted_motion(traffic)));
         self.other_cluster.draw_messages(&context, &traffic, &other_area, interaction);
         self.other_traffic = Some(traffic);
     }
@@ -163,7 +166,7 @@ impl Painter {
     /// Makes the browser compile the drawing code ahead of time by drawing some sample traffic. The
     /// user never sees it, because we draw a real frame over it before the browser paints.
     pub(crate) fn warm_up(&mut self, sample_traffic: Traffic) {
-        let area = self.handles.frame.look().cluster.clone();
+        let area = self.handles.frame.borrow().cluster.clone();
         let now_ms = clock::now_ms();
         let context = DrawContext {
             document: &self.document,
@@ -171,7 +174,7 @@ impl Painter {
             now_ms,
             prefers_reduced_motion: false,
         };
-        let traffic = Rc::new(area.shown(sample_traffic));
+        let traffic = Rc::new(area.prepare_traffic(sample_traffic));
         self.cluster.draw_messages(&context, &traffic, &area, Interaction::default());
 
         self.draw_frame(now_ms, &[]);
@@ -181,7 +184,7 @@ impl Painter {
     pub(crate) fn draw_detail(&mut self, detail: Detail) {
         let session = &self.handles.session;
         let document = &self.document;
-        let timeline_scale = || Scale::of(&*session.shown(), &self.handles.frame);
+        let timeline_scale = || Scale::current(&*session.shown(), &self.handles.frame);
 
         match detail {
             Detail::Strip => {
@@ -189,7 +192,7 @@ impl Painter {
                 self.timeline_strip.draw(document, &self.palette, &state, &timeline_scale());
             }
             Detail::Slider => {
-                self.timeline_thumb.follow(document, &*session.shown(), &timeline_scale());
+                self.timeline_thumb.update(document, &*session.shown(), &timeline_scale());
             }
             Detail::Rings => {
                 if let Some(traffic) = &self.traffic {

@@ -20,7 +20,7 @@ pub(crate) fn read_context(saves_runs: bool) -> StartupContext {
     // happen before we read the URL and the storage, because it restores both.
     let is_new_host =
         saves_runs && matches!(role, Role::Host { was_host_before_reload: false, .. });
-    let continues_lost_tab = is_new_host && lost_tab::adopt();
+    let continues_lost_tab = is_new_host && lost_tab::take_over();
 
     let mut context = StartupContext { role, saves_runs, ..read_url_and_storage() };
     if continues_lost_tab {

@@ -7,7 +7,7 @@ use yew::{Html, Properties, component, html, use_callback, use_node_ref, use_sta
 use crate::browser::viewport;
 use crate::cluster::area::{self, ClusterArea};
 use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs_message, use_throttled};
-use crate::features::course::guide::TableNeeds;
+use crate::features::course::guide::LogTableNeeds;
 use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::main_view::{CardPart, MainViewMessage, Popup};
 use crate::ui::widgets::size::use_size;
@@ -24,7 +24,7 @@ pub(crate) struct Props {
     /// Whether the table may go below the cards. When a drawer is open, the cards need that room.
     pub(crate) allows_table_below: bool,
     /// What the current lesson needs from the table.
-    pub(crate) table_needs: TableNeeds,
+    pub(crate) table_needs: LogTableNeeds,
     /// Whether a guide is to the right of this view in a wide window.
     pub(crate) has_guide_beside: bool,
 }
@@ -38,7 +38,7 @@ pub(crate) fn ClusterView(props: &Props) -> Html {
 
     let view = &props.area.view;
     let is_collapsed = props.is_table_collapsed;
-    let max_rows = view.nodes.len().max(props.table_needs.rows);
+    let max_rows = view.nodes.len().max(props.table_needs.max_nodes);
     let is_beside_guide = props.has_guide_beside && !viewport::has_sheets();
     let panel = if is_beside_guide { None } else { fit_log_panel(props, *size, max_rows) };
     let placement = panel.map(|panel| match panel.side {
@@ -76,14 +76,14 @@ pub(crate) fn ClusterView(props: &Props) -> Html {
 }
 
 /// Whether the logs go in a table below the guide, rather than on the cards.
-pub(crate) fn has_table_below_guide(area: &area::Props, needs: TableNeeds) -> bool {
+pub(crate) fn has_table_below_guide(area: &area::Props, needs: LogTableNeeds) -> bool {
     // A short window can't always fit the table, so the cards have to show the logs.
     if needs.is_hands_on && viewport::matches_media("(height < 800px)") {
         return false;
     }
 
     let nodes = &area.view.nodes;
-    nodes.len().max(needs.rows) <= MAX_NODES_ON_THE_RIGHT && no_logs_message(nodes).is_none()
+    nodes.len().max(needs.max_nodes) <= MAX_NODES_ON_THE_RIGHT && no_logs_message(nodes).is_none()
 }
 
 /// Finds a place for the log table in a view of the given size. Returns `None` if the table doesn't

@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::app::views::cluster::{LogTablePanel, has_table_below_guide};
 use crate::browser::{deferred, dom};
 use crate::cluster::area;
-use crate::features::course::guide::{self, GuideContent, TableNeeds};
+use crate::features::course::guide::{self, GuideContent, LogTableNeeds};
 use crate::model::AppState;
 use crate::model::class::participant::Connection;
 use crate::model::layout::main_view::ViewMode;
@@ -26,7 +26,7 @@ impl App {
     pub(crate) fn has_guide_beside(&self, state: &AppState) -> bool {
         let is_in_class = state.participant().is_some_and(|it| it.status != Connection::Dismissed);
         let is_asking_class = state.server.class().is_some_and(|it| it.class.question.is_some());
-        let has_guide = self.guide.shown().is_some() || is_in_class || is_asking_class;
+        let has_guide = self.guide.content().is_some() || is_in_class || is_asking_class;
 
         let is_width_taken = state.appearance.screen.embed.is_some()
             || state.is_editor_open()
@@ -51,8 +51,8 @@ impl App {
     #[inline(never)]
     fn guide_logs(&self, state: &AppState) -> Html {
         let needs = self.guide.table_needs();
-        let subject = guide::subject(self.guide.shown());
-        let step = match self.guide.shown() {
+        let subject = guide::step_subject(self.guide.content());
+        let step = match self.guide.content() {
             Some(GuideContent::Lesson(caption, _)) => caption.number,
             _ => 0,
         };
@@ -72,7 +72,7 @@ impl App {
 #[derive(Properties, PartialEq)]
 struct Props {
     area: area::Props,
-    needs: TableNeeds,
+    needs: LogTableNeeds,
     /// The number of the lesson's step, or 0 for any other guide.
     step: usize,
     is_collapsed: bool,

@@ -13,9 +13,9 @@ use crate::cluster::log_table::LogsView;
 use crate::cluster::split_view::split_view;
 use crate::features::blackboard::{self, BlackboardView, FollowedBoard, played};
 use crate::features::diagrams::charts::ChartsView;
-use crate::features::diagrams::clients::Clients;
+use crate::features::diagrams::clients::ClientsView;
 use crate::features::diagrams::data::DataView;
-use crate::features::diagrams::difference::Differences;
+use crate::features::diagrams::difference::DifferencesView;
 use crate::features::diagrams::spacetime::SpacetimeView;
 use crate::features::search::laboratory::Laboratory;
 use crate::features::search::worker_pool::WorkerPool;
@@ -44,7 +44,9 @@ pub(super) fn selected_view(
         ViewMode::Cluster => {
             let cluster = render_cluster();
             return match state.played_board() {
-                Some(board) => played::beside_stage(cluster, board, &view_cache.nodes, &session),
+                Some(board) => {
+                    played::logs_beside_cluster(cluster, board, &view_cache.nodes, &session)
+                }
                 None => cluster,
             };
         }
@@ -59,7 +61,7 @@ pub(super) fn selected_view(
         ViewMode::Data => data_view(state, view_cache, session),
         ViewMode::Logs => logs_view(state, view_cache, subject, session),
         ViewMode::Spacetime => html! { <SpacetimeView handles={handles.clone()} {feed} /> },
-        ViewMode::Clients => html! { <Clients handles={handles.clone()} {feed} /> },
+        ViewMode::Clients => html! { <ClientsView handles={handles.clone()} {feed} /> },
         ViewMode::Charts => {
             html! {
                 <ChartsView
@@ -72,7 +74,7 @@ pub(super) fn selected_view(
         }
         ViewMode::Difference => {
             html! {
-                <Differences
+                <DifferencesView
                     {session}
                     choices={handles.choices.clone()}
                     nodes={view_cache.node_ids()}
@@ -95,7 +97,7 @@ fn data_view(state: &AppState, view_cache: &ViewCache, session: Session) -> Html
     let cut_off: Vec<_> = minority_sides.flatten().copied().collect();
     let highlighted_key = state.main_view.key.clone();
 
-    html! { <DataView {session} nodes={nodes.clone()} {cut_off} marked={highlighted_key} /> }
+    html! { <DataView {session} nodes={nodes.clone()} {cut_off} marked_key={highlighted_key} /> }
 }
 
 /// Renders the *Logs* view, which shows either the cluster's logs or the blackboard, where users
@@ -114,7 +116,7 @@ fn logs_view(
         (Some(board), _) if state.is_mirror() => return html! { <FollowedBoard {board} /> },
         (Some(board), _) => html! { <BlackboardView session={session.clone()} {board} /> },
         // The cluster was created from a blackboard, so show its logs in the same form.
-        (None, Some(board)) => return played::alone(board, &view_cache.nodes, &session),
+        (None, Some(board)) => return played::logs_alone(board, &view_cache.nodes, &session),
         (None, None) => html! {
             <LogsView
                 nodes={view_cache.nodes.clone()}

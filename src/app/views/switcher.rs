@@ -195,12 +195,13 @@ fn open_list_on_arrow_key(event: KeyboardEvent) {
 pub(crate) fn view_container(view_mode: ViewMode, handles: &Handles, content: Html) -> Html {
     let highlight_target = callback(handles.pointer.clone(), move |pointer, event: Event| {
         let target = event.target_dyn_into::<Element>();
-        if let Some(item) = target.as_ref().and_then(Highlight::of) {
-            pointer.point(Some(item));
+        if let Some(item) = target.as_ref().and_then(Highlight::from_element) {
+            pointer.set_highlight(Some(item));
         }
     });
-    let clear_highlight =
-        callback(handles.pointer.clone(), move |pointer, _: yew::MouseEvent| pointer.point(None));
+    let clear_highlight = callback(handles.pointer.clone(), move |pointer, _: yew::MouseEvent| {
+        pointer.set_highlight(None)
+    });
 
     let view = MAIN_VIEWS.iter().chain(&MORE_VIEWS).find(|view| view.mode == view_mode);
     let name = view.map_or("", |view| view.name);

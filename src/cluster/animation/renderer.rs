@@ -27,7 +27,7 @@ use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs;
 use crate::ui::canvas::signs::SignStyle;
 use crate::ui::canvas::surface::set_origin_and_scale;
-use crate::ui::frame_context::{AnimationData, Mark, MessageEmphasis};
+use crate::ui::frame_context::{AnimationData, MarkedMessage, MessageEmphasis};
 
 /// The prefix of the `data-ring` attributes in the second, read-only cluster view.
 pub(crate) const OTHER_VIEW_PREFIX: &str = "other-";
@@ -78,7 +78,7 @@ struct Scene {
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Interaction {
     /// The message whose card is open.
-    pub(crate) mark: Option<Mark>,
+    pub(crate) mark: Option<MarkedMessage>,
     /// The endpoints of the partition line that the user is drawing.
     pub(crate) line: Option<(Point, Point)>,
     /// The item that the user is pointing at.
@@ -105,7 +105,7 @@ impl ClusterRenderer {
     pub(crate) fn new(canvas_id: &'static str, ring_prefix: &'static str) -> Self {
         let is_main_view = ring_prefix != OTHER_VIEW_PREFIX;
         Self {
-            canvas: CachedCanvas::moving(canvas_id),
+            canvas: CachedCanvas::animated(canvas_id),
             sprites: SpriteCache::default(),
             rings: TimerRings::new(ring_prefix),
             loss_points: SortedMap::new(),
@@ -143,13 +143,13 @@ impl ClusterRenderer {
         self.sprites.set_scale(scale * pixel_ratio);
         self.sprites.next_frame();
 
-        let messages = view.messages(traffic, frame.prefers_reduced_motion);
+        let messages = view.position_messages(traffic, frame.prefers_reduced_motion);
         if let Some(callouts) = &mut self.callouts {
             callouts.show_messages(frame.document, &messages);
         }
         self.update_bursts(&messages, &view.cracks, frame.now_ms);
 
-        let bands = pulse::bands(&traffic.pulses, layout, view.data.leader);
+        let bands = pulse::bands(&traffic.pulses, layout, view.emphasis.leader);
         draw_pulses(&ctx, frame.palette, view, &bands, pixel_ratio);
 
         ctx.save();
@@ -180,10 +180,10 @@ impl ClusterRenderer {
         let has_motion = !traffic.messages.is_empty() || !traffic.pulses.is_empty();
         let has_bursts = !self.bursts.is_empty();
 
-        self.canvas.begin(frame.document, frame.palette, |_size| Scene {
+        self.canvas.begin_redraw(frame.document, frame.palette, |_size| Scene {
             traffic: has_motion.then(|| Rc::clone(traffic)),
             layout: Rc::clone(&view.layout),
-            data: view.data,
+            data: view.emphasis,
             interaction,
             prefers_reduced_motion: frame.prefers_reduced_motion,
             is_paused: view.is_paused,
@@ -286,7 +286,7 @@ impl ClusterRenderer {
                 burst.y * pixel_ratio,
                 scale * pixel_ratio,
             );
-            signs::burst(
+            signs::draw_burst(
                 ctx,
                 frame.palette,
                 if frame.prefers_reduced_motion { 0.0 } else { progress },

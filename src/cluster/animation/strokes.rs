@@ -4,7 +4,7 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_render::display_list::messages::{FlyingMessage, TAIL_OPACITY, TAIL_WIDTH};
 use kvorum_render::display_list::pulse::Band;
 use kvorum_render::geometry::layout::{Layout, Rect};
-use kvorum_render::geometry::message_path::inside_of;
+use kvorum_render::geometry::message_path::card_text_area;
 use kvorum_render::geometry::signs::Color;
 use kvorum_render::geometry::{Point, partition_line};
 use wasm_bindgen::JsValue;
@@ -12,7 +12,7 @@ use web_sys::{CanvasRenderingContext2d, CanvasWindingRule};
 
 use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::surface::set_origin_and_scale;
-use crate::ui::frame_context::{AnimationData, Mark};
+use crate::ui::frame_context::{AnimationData, MarkedMessage};
 
 /// Sets the canvas's transform so that coordinates are in CSS pixels, like those of the layout.
 fn switch_to_css_pixels(ctx: &CanvasRenderingContext2d, pixel_ratio: f64) {
@@ -31,7 +31,7 @@ pub(super) fn clip_around_card_text(
     pixel_ratio: f64,
 ) {
     switch_to_css_pixels(ctx, pixel_ratio);
-    clip_around(ctx, layout, &mut layout.nodes.values().map(inside_of));
+    clip_around(ctx, layout, &mut layout.nodes.values().map(card_text_area));
 }
 
 /// Keeps later drawing out of the `holes`, which must not overlap.
@@ -139,7 +139,7 @@ pub(super) fn draw_tails(
 pub(super) fn draw_mark(
     ctx: &CanvasRenderingContext2d,
     palette: &Palette,
-    mark: Mark,
+    mark: MarkedMessage,
     (x, y): Point,
     pixel_ratio: f64,
 ) {

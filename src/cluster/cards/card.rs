@@ -14,7 +14,7 @@ use kvorum_playground::director::Tally;
 use kvorum_playground::view::{DiskState, Membership, NodeView, Part, RoleView, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::content::log_marks::LogMarks;
-use kvorum_render::content::{CardNote, StoreRows, empty_store_words, rows_in};
+use kvorum_render::content::{CardNote, StoreRows, empty_store_words, rows_for_height};
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::{Density, Rect};
 use kvorum_sim::cluster::Action;
@@ -121,7 +121,8 @@ impl Props {
     fn visible_notes(&self) -> VisibleNotes<'_> {
         // An empty store still takes up a row for its placeholder.
         let used_rows = self.store.rows.len().max(1);
-        let has_free_row = self.node.program.is_none() && used_rows < rows_in(self.rect.height);
+        let has_free_row =
+            self.node.program.is_none() && used_rows < rows_for_height(self.rect.height);
         let first_two_len: usize = self.notes.iter().take(2).map(|note| note.text.len()).sum();
         let two_fit = first_two_len as f64 * BODY_CHAR_WIDTH < self.rect.width;
         let notes_per_row = if two_fit { 2 } else { 1 };
@@ -250,7 +251,7 @@ pub(crate) fn Card(props: &Props) -> Html {
             data-side={props.side.map(|side| side.to_string())}
             data-side-labeled={(props.side.is_some() && props.is_side_labeled).then_some("")}
             data-pairs={props.shows_store_rows().then_some("true")}
-            data-full={(props.store.rows.len() > rows_in(props.rect.height)).then_some("")}
+            data-full={(props.store.rows.len() > rows_for_height(props.rect.height)).then_some("")}
             data-single-row={props.has_single_row().then_some("")}
             data-selected={props.selected.then_some("true")}
             data-named={props.highlighted.then_some("true")}

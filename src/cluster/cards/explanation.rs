@@ -11,8 +11,8 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::focus;
 use crate::model::layout::main_view::CardPart;
-use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys, popup_head};
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::popup::{POPUP_SELECTOR, place_popup, popup_head, popup_key_handler};
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 // The popup's width and estimated height in pixels, for finding it a place beside the card.
 const WIDTH: f64 = 288.0;
@@ -46,7 +46,7 @@ pub(crate) fn Explanation(props: &Props) -> Html {
     let sentences: Vec<_> = parts.into_iter().filter_map(|part| explain(props, part)).collect();
 
     let height = TITLE_AND_BUTTON_HEIGHT + SENTENCE_HEIGHT * sentences.len() as f64;
-    let (style, _) = beside(&props.layout, card, (WIDTH, height));
+    let (style, _) = place_popup(&props.layout, card, (WIDTH, height));
 
     let on_close = props.on_close.clone();
     let on_inspect = props.on_inspect.reform(move |_| {
@@ -63,11 +63,11 @@ pub(crate) fn Explanation(props: &Props) -> Html {
             aria-label={title.clone()}
             aria-describedby="explanation"
             {style}
-            onkeydown={keys(&props.on_close)}
+            onkeydown={popup_key_handler(&props.on_close)}
         >
             { popup_head(&title, &props.on_close) }
             <div id="explanation" class="explanation group">
-                { for sentences.iter().map(|text| html! { <p>{ text_with_marks(text) }</p> }) }
+                { for sentences.iter().map(|text| html! { <p>{ formatted_text(text) }</p> }) }
                 if sentences.is_empty() { <p>{ "This is no longer on the card." }</p> }
             </div>
             <div class="row fault-buttons">

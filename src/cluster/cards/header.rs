@@ -10,7 +10,7 @@ use kvorum_playground::view::{Membership, NodeView, Part, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::content::candidate_tally;
 use kvorum_render::format::decimals::Fixed;
-use kvorum_render::format::words::{outsider_words, role_words, shown_vote};
+use kvorum_render::format::words::{non_member_label, role_words, shown_vote};
 use kvorum_render::geometry::layout::Density;
 use kvorum_render::geometry::signs;
 use kvorum_sim::cluster::Action;
@@ -164,7 +164,7 @@ struct RoleText {
 fn role_text(props: &HeaderProps) -> RoleText {
     let node = &props.node;
     // A node outside the cluster shows "Not joined" or "Removed" instead of a role.
-    let non_member_text = outsider_words(node, props.membership);
+    let non_member_text = non_member_label(node, props.membership);
     let full_text = non_member_text.map_or_else(|| role_words(node), String::from);
 
     let label = match (node.status, node.role) {

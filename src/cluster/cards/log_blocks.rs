@@ -12,7 +12,7 @@ use web_sys::Element;
 use yew::{Callback, Html, MouseEvent, TargetCast, html};
 
 use crate::ui::canvas::palette::hue;
-use crate::ui::widgets::text::entry_words;
+use crate::ui::widgets::text::describe_entry;
 
 /// The most entries that a card shows.
 pub(in crate::cluster) const MAX_BLOCKS: usize = 20;
@@ -153,7 +153,7 @@ fn set_tooltip_on_hover(node: &Rc<NodeView>) -> Callback<MouseEvent> {
             && let Ok(index) = attribute.parse::<u64>()
             && let Some(entry) = node.log.iter().find(|entry| entry.index == index)
         {
-            let _ = block.set_attribute("title", &entry_words(entry));
+            let _ = block.set_attribute("title", &describe_entry(entry));
         }
     })
 }

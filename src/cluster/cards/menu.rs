@@ -20,7 +20,7 @@ use crate::model::layout::main_view::{CardPart, Popup};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::permit::{PermissionContext, Permit};
-use crate::ui::widgets::popup::{beside, keys};
+use crate::ui::widgets::popup::{place_popup, popup_key_handler};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -54,7 +54,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
     };
 
     let groups = item_groups(props, permission.as_ref());
-    let (style, _) = beside(&props.layout, card, (WIDTH, menu_height(&groups)));
+    let (style, _) = place_popup(&props.layout, card, (WIDTH, menu_height(&groups)));
 
     html! {
         <>
@@ -64,7 +64,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
                 role="group"
                 aria-label={format!("Menu for {id}")}
                 {style}
-                onkeydown={keys(&props.on_close)}
+                onkeydown={popup_key_handler(&props.on_close)}
             >
                 for (position, items) in groups.into_iter().enumerate() {
                     if position > 0 { <hr /> }

@@ -4,14 +4,12 @@ use kvorum_playground::view::{NodeView, ProgramView};
 use kvorum_render::format::sentences::sentence;
 use yew::{Html, html};
 
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// Explains why the node failed, or returns `None` if it hasn't.
 pub(super) fn failure_message(node: &NodeView) -> Option<Html> {
     let failure = sentence(node.failure.as_deref()?);
-    Some(
-        html! { <p class="card-failure" title={failure.clone()}>{ text_with_marks(&failure) }</p> },
-    )
+    Some(html! { <p class="card-failure" title={failure.clone()}>{ formatted_text(&failure) }</p> })
 }
 
 /// Renders the program's fields, or the reason it failed.

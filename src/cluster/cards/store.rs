@@ -4,7 +4,7 @@ use kvorum_playground::view::NodeView;
 use kvorum_render::content::{KeyRow, Staleness, StoreRows};
 use yew::{Html, html};
 
-use crate::ui::widgets::value::{direction, value};
+use crate::ui::widgets::value::{dir_attribute, store_value};
 
 /// Remembers the values that were waiting to be applied, so that a card can show which of them a
 /// new leader has overwritten.
@@ -88,7 +88,7 @@ fn key_row(row: &KeyRow, lost_values: &LostValues, hidden_key_count: usize) -> H
         >
             <span
                 class="pair-key"
-                dir={direction(&row.key)}
+                dir={dir_attribute(&row.key)}
                 translate="no"
                 title={row.key.clone()}
             >
@@ -109,25 +109,25 @@ fn applied_value(row: &KeyRow) -> Option<Html> {
         return None;
     }
 
-    let text = row.applied.as_deref().unwrap_or(row.absence.words());
+    let text = row.applied.as_deref().unwrap_or(row.absence.label());
     let (state, description) = match row.staleness {
         Staleness::Current if row.applied.is_none() => ("absent", ""),
         Staleness::Current => ("applied", ""),
         Staleness::OutOfDate => ("stale", "out of date"),
         Staleness::Differs => ("differs", "differs from other nodes"),
     };
-    Some(value(Some(text), state, description))
+    Some(store_value(Some(text), state, description))
 }
 
 /// The write to this key that's in the node's log but hasn't been applied yet.
 fn waiting_value(row: &KeyRow) -> Option<Html> {
     let (_position, new_value) = row.waiting.as_ref()?;
     let text = new_value.as_deref().unwrap_or("delete");
-    Some(value(Some(text), "waiting", "not applied yet"))
+    Some(store_value(Some(text), "waiting", "not applied yet"))
 }
 
 /// The value for this key that a new leader overwrote before the node could apply it.
 fn lost_value(row: &KeyRow, lost_values: &LostValues) -> Option<Html> {
     let text = lost_values.get(&row.key)?;
-    Some(value(Some(text), "lost", "overwritten by a new leader"))
+    Some(store_value(Some(text), "lost", "overwritten by a new leader"))
 }

@@ -6,7 +6,9 @@ use yew::{Html, Properties, component, html, use_state};
 use crate::cluster::faults::action_callback;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::settings::{CHANCES, chance, percent, single};
+use crate::ui::widgets::settings::{
+    CHANCE_STOPS, chance_from_percent, percent_from_ppm, slider_setting,
+};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
@@ -25,10 +27,10 @@ pub(crate) fn Chaos(props: &Props) -> Html {
 
     let on_level = action_callback(&props.session, problem.setter(), |percent| match percent {
         0 => Action::Chaos(None),
-        _ => Action::Chaos(chance(percent)),
+        _ => Action::Chaos(chance_from_percent(percent)),
     });
 
-    let level = percent(props.level);
+    let level = percent_from_ppm(props.level);
     let label = if level == 0 { "off".to_string() } else { format!("{level} %") };
     let hint = match (level, props.is_broken) {
         (0, false) => "Inject random faults based on this run's seed",
@@ -40,7 +42,7 @@ pub(crate) fn Chaos(props: &Props) -> Html {
         <section class="group">
             <h3>{ "Random faults" }</h3>
             <Permit action={Action::Chaos(None)}>
-                { single("Chaos", &CHANCES, level, &label, on_level) }
+                { slider_setting("Chaos", &CHANCE_STOPS, level, &label, on_level) }
             </Permit>
             <small>{ hint }</small>
             { problem_alert(problem.as_deref()) }

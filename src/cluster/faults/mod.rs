@@ -22,8 +22,11 @@ use crate::cluster::faults::partition::Partition;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::settings::{CHANCES, LATENCIES, chance, percent, range, single, span};
-use crate::ui::widgets::text::marked_text::{problem_alert, text_with_marks};
+use crate::ui::widgets::settings::{
+    CHANCE_STOPS, LATENCY_STOPS, chance_from_percent, duration_setting, percent_from_ppm,
+    range_setting, slider_setting,
+};
+use crate::ui::widgets::text::marked_text::{formatted_text, problem_alert};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -161,7 +164,7 @@ fn read_only_notice(session: &Session) -> Html {
     html! {
         <section class="group">
             <h3>{ if is_api_only { "API access only" } else { "Recorded run" } }</h3>
-            <p class="quiet">{ text_with_marks(&reason) }</p>
+            <p class="quiet">{ formatted_text(&reason) }</p>
             if is_api_only {
                 <p class="quiet">
                     { "Kvorum can't show votes, entries, or messages because it can't see the \
@@ -191,24 +194,27 @@ fn NetworkControls(SectionProps { session, network }: &SectionProps) -> Html {
         Action::Network(LinkChange { latency: Some(range), ..LinkChange::default() })
     });
 
-    let loss = percent(network.loss);
+    let loss = percent_from_ppm(network.loss);
     let on_loss = action_callback(session, problem.setter(), |percent| {
-        Action::Network(LinkChange { loss: chance(percent), ..LinkChange::default() })
+        Action::Network(LinkChange { loss: chance_from_percent(percent), ..LinkChange::default() })
     });
 
-    let duplicates = percent(network.duplicate);
+    let duplicates = percent_from_ppm(network.duplicate);
     let duplicates_label = format!("{duplicates} %");
     let on_duplicates = action_callback(session, problem.setter(), |percent| {
-        Action::Network(LinkChange { duplicate: chance(percent), ..LinkChange::default() })
+        Action::Network(LinkChange {
+            duplicate: chance_from_percent(percent),
+            ..LinkChange::default()
+        })
     });
 
     html! {
         <section class="group">
             <h3>{ "Network" }</h3>
             <Permit action={Action::Network(LinkChange::default())}>
-                { range("Latency", &LATENCIES, network.latency, &on_latency) }
-                { single("Loss", &CHANCES, loss, &format!("{loss} %"), on_loss) }
-                { single("Duplicates", &CHANCES, duplicates, &duplicates_label, on_duplicates) }
+                { range_setting("Latency", &LATENCY_STOPS, network.latency, &on_latency) }
+                { slider_setting("Loss", &CHANCE_STOPS, loss, &format!("{loss} %"), on_loss) }
+                { slider_setting("Duplicates", &CHANCE_STOPS, duplicates, &duplicates_label, on_duplicates) }
             </Permit>
             { problem_alert(problem.as_deref()) }
         </section>
@@ -235,8 +241,8 @@ fn TimingControls(SectionProps { session, network }: &SectionProps) -> Html {
         <section class="group">
             <h3>{ "Timing" }</h3>
             <Permit action={Action::Timing(Timing::default())}>
-                { range("Election timeout", &ELECTION_TIMEOUTS_MS, timeout, &on_timeout) }
-                { span("Heartbeat", &HEARTBEATS_MS, heartbeat, &heartbeat_label, &on_heartbeat) }
+                { range_setting("Election timeout", &ELECTION_TIMEOUTS_MS, timeout, &on_timeout) }
+                { duration_setting("Heartbeat", &HEARTBEATS_MS, heartbeat, &heartbeat_label, &on_heartbeat) }
             </Permit>
             if let Some(warning) = timing_warning(timeout, heartbeat) {
                 <p class="problem" role="status">{ warning }</p>
@@ -263,7 +269,7 @@ fn WorkloadControls(SectionProps { session, network }: &SectionProps) -> Html {
         <section class="group">
             <h3>{ "Clients" }</h3>
             <Permit action={Action::Clients(None)}>
-                { single("Workload", &CLIENT_COUNTS, client_count, &label, on_change) }
+                { slider_setting("Workload", &CLIENT_COUNTS, client_count, &label, on_change) }
             </Permit>
             { problem_alert(problem.as_deref()) }
         </section>
@@ -279,7 +285,7 @@ fn workload(client_count: u64) -> Option<Workload> {
     Some(Workload {
         clients: u32::try_from(client_count).ok()?,
         keys: WORKLOAD_KEY_COUNT,
-        writes: chance(WORKLOAD_WRITE_PERCENT).unwrap_or(Chance::NEVER),
+        writes: chance_from_percent(WORKLOAD_WRITE_PERCENT).unwrap_or(Chance::NEVER),
         every: Duration::from_millis(WORKLOAD_INTERVAL_MS),
         reads: Consistency::Linearizable,
     })

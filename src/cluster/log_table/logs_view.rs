@@ -10,11 +10,11 @@ use web_sys::{Element, FocusEvent, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state_eq};
 
 use super::{
-    EntryId, LogTable, Logs, Sizes, describe_entry, entry_containing, legend, no_logs_message,
+    EntryId, LogTable, Logs, Sizes, describe_entry_at, entry_containing, legend, no_logs_message,
 };
 use crate::browser::{focus, viewport};
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 const PHONE_MEDIA_QUERY: &str = "(width < 600px)";
 
@@ -50,7 +50,7 @@ pub(crate) fn LogsView(props: &Props) -> Html {
     let Props { nodes, subject, sides, failed_checks, initial_size, naming, is_projector } = props;
     let selected = use_state_eq(|| None::<EntryId>);
     if let Some(reason) = no_logs_message(nodes) {
-        return html! { <div class="matrix empty-state"><p>{ text_with_marks(reason) }</p></div> };
+        return html! { <div class="matrix empty-state"><p>{ formatted_text(reason) }</p></div> };
     }
 
     let on_select = callback(selected.setter(), move |selected, target: Option<Element>| {
@@ -58,7 +58,7 @@ pub(crate) fn LogsView(props: &Props) -> Html {
             selected.set(Some(entry));
         }
     });
-    let description = (*selected).and_then(|entry| describe_entry(nodes, entry));
+    let description = (*selected).and_then(|entry| describe_entry_at(nodes, entry));
 
     let sizes = if viewport::matches_media(PHONE_MEDIA_QUERY) {
         Sizes { row_height: PHONE_ROW_HEIGHT, font_size: PHONE_FONT_SIZE }

@@ -31,7 +31,7 @@ use yew::{
 use self::row::{Progress, Row};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::size::use_size;
-use crate::ui::widgets::text::entry_words;
+use crate::ui::widgets::text::describe_entry;
 
 pub(crate) use self::legend::legend;
 pub(crate) use self::logs::{Logs, use_throttled};
@@ -280,7 +280,7 @@ fn set_tooltip_on_hover(nodes: &[Rc<NodeView>]) -> Callback<MouseEvent> {
         if let Some(target) = event.target_dyn_into::<Element>()
             && let Ok(Some(block)) = target.closest(".block")
             && let Some(entry) = entry_containing(&block)
-            && let Some(description) = describe_entry(nodes, entry)
+            && let Some(description) = describe_entry_at(nodes, entry)
         {
             let _ = block.set_attribute("title", &description);
         }
@@ -288,10 +288,10 @@ fn set_tooltip_on_hover(nodes: &[Rc<NodeView>]) -> Callback<MouseEvent> {
 }
 
 /// Describes an entry in full, or returns `None` if it's no longer in the node's view.
-fn describe_entry(nodes: &[Rc<NodeView>], (node_id, index): EntryId) -> Option<String> {
+fn describe_entry_at(nodes: &[Rc<NodeView>], (node_id, index): EntryId) -> Option<String> {
     let node = nodes.iter().find(|node| node.id == node_id)?;
     let entry = node.log.iter().find(|entry| entry.index == index)?;
-    Some(format!("{node_id}, {}", entry_words(entry)))
+    Some(format!("{node_id}, {}", describe_entry(entry)))
 }
 
 /// Keeps the arrow keys from reaching the app's shortcuts, so that they scroll the focused table

@@ -94,7 +94,7 @@ pub(super) fn Row(props: &Props) -> Html {
                     { board_name.as_ref().map(|name| format!(" {name}")) }
                 </span>
                 if is_leader {
-                    { icons::picture(signs::role(node.status, node.role), (16, 16)) }
+                    { icons::sign_icon(signs::role(node.status, node.role), (16, 16)) }
                     <span class="hidden">{ " leader" }</span>
                 } else if is_down {
                     <span class="hidden">{ " down" }</span>

@@ -19,8 +19,11 @@ use crate::browser::focus;
 use crate::cluster::props::ClusterSnapshot;
 use crate::model::layout::main_view::Popup;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys, popup_head};
-use crate::ui::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span};
+use crate::ui::widgets::popup::{POPUP_SELECTOR, place_popup, popup_head, popup_key_handler};
+use crate::ui::widgets::settings::{
+    CHANCE_STOPS, LATENCY_STOPS, chance_from_percent, duration_setting, percent_from_ppm,
+    slider_setting,
+};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -67,7 +70,8 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
     let LinkView { from: a, to: b, .. } = props.directions[0].link;
     use_effect_with((a, b), |_| focus::set(".one-way button"));
 
-    let (style, _) = beside(&props.layout, &area_to_keep_clear(&props.layout, a, b), CARD_SIZE);
+    let (style, _) =
+        place_popup(&props.layout, &area_to_keep_clear(&props.layout, a, b), CARD_SIZE);
 
     let controls =
         props.directions.iter().map(|direction| direction_controls(direction, &props.on_action));
@@ -81,7 +85,7 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
             role="dialog"
             aria-label={format!("Link between {a} and {b}")}
             {style}
-            onkeydown={keys(&props.on_close)}
+            onkeydown={popup_key_handler(&props.on_close)}
         >
             { popup_head(&format!("Link {a} ↔ {b}"), &props.on_close) }
             { for controls }
@@ -184,14 +188,20 @@ fn direction_controls(direction: &Direction, on_action: &Callback<Action>) -> Ht
     });
     let (_, max_latency) = link.latency;
     let latency_text = latency_words(link.latency);
-    let latency_slider =
-        span(format!("Latency {name}"), &LATENCIES, max_latency, &latency_text, &on_latency);
+    let latency_slider = duration_setting(
+        format!("Latency {name}"),
+        &LATENCY_STOPS,
+        max_latency,
+        &latency_text,
+        &on_latency,
+    );
 
     let on_loss = on_action.reform(move |percent| {
-        change_action(LinkChange { loss: chance(percent), ..LinkChange::default() })
+        change_action(LinkChange { loss: chance_from_percent(percent), ..LinkChange::default() })
     });
-    let loss = percent(link.loss);
-    let loss_slider = single(format!("Loss {name}"), &CHANCES, loss, &format!("{loss} %"), on_loss);
+    let loss = percent_from_ppm(link.loss);
+    let loss_slider =
+        slider_setting(format!("Loss {name}"), &CHANCE_STOPS, loss, &format!("{loss} %"), on_loss);
 
     html! {
         <fieldset key={name.clone()} class="one-way" data-cut={is_cut.to_string()}>
@@ -229,7 +239,7 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
     let Some(card_rect) = layout.node(node) else {
         return html! { <div hidden=true /> };
     };
-    let (style, _) = beside(layout, card_rect, LIST_SIZE);
+    let (style, _) = place_popup(layout, card_rect, LIST_SIZE);
 
     let peers = layout.nodes.keys().copied().filter(|peer| *peer != node);
     let menu_item = |peer: NodeId| {
@@ -253,7 +263,7 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
                 role="group"
                 aria-label={format!("Network links for {node}")}
                 {style}
-                onkeydown={keys(&on_close)}
+                onkeydown={popup_key_handler(&on_close)}
             >
                 { for peers.map(menu_item) }
             </div>

@@ -24,12 +24,12 @@ use yew::{
 use crate::browser::focus;
 use crate::browser::preferences::wants_less_motion;
 use crate::model::layout::main_view::Popup;
-use crate::ui::frame_context::{FrameContext, Mark};
+use crate::ui::frame_context::{FrameContext, MarkedMessage};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys, popup_head};
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::popup::{POPUP_SELECTOR, place_popup, popup_head, popup_key_handler};
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -69,8 +69,10 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
     use_effect_with((id, anchor), {
         let frame = props.frame.clone();
         move |&(message, anchor)| {
-            frame.change(|rendered| rendered.mark = Some(Mark { message, anchor }));
-            move || frame.change(|rendered| rendered.mark = None)
+            frame.change(|rendered| {
+                rendered.marked_message = Some(MarkedMessage { message, anchor })
+            });
+            move || frame.change(|rendered| rendered.marked_message = None)
         }
     });
 
@@ -86,12 +88,12 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
             aria-label={format!("Message m{id}")}
             aria-describedby="explanation"
             {style}
-            onkeydown={keys(&props.on_close)}
+            onkeydown={popup_key_handler(&props.on_close)}
         >
             { popup_head(&props.message.title(), &props.on_close) }
             <small>{ format!("m{id}: {from} → {to}") }</small>
             <p id="explanation" class="explanation">
-                { explanation.as_deref().map(text_with_marks) }
+                { explanation.as_deref().map(formatted_text) }
             </p>
             { delivery_progress(&props.message) }
             { fields(&props.message) }
@@ -109,14 +111,14 @@ fn focus_first(selector: &str) {
 /// visible. Returns the card's CSS and the point on its edge that faces the message.
 fn card_position(props: &Props) -> (String, Point) {
     let Props { session, frame, layout, message, .. } = props;
-    let traffic = frame.look().cluster.shown(session.traffic());
-    let visible_messages = frame.look().cluster.messages(&traffic, wants_less_motion());
+    let traffic = frame.borrow().cluster.prepare_traffic(session.traffic());
+    let visible_messages = frame.borrow().cluster.position_messages(&traffic, wants_less_motion());
 
     let (x, y) = match visible_messages.iter().find(|flying| flying.message.id == message.id) {
         Some(flying) => flying.at,
         None => (layout.width / 2.0, layout.height / 2.0),
     };
-    beside(layout, &Rect::around(x, y, MESSAGE_CLEARANCE), CARD_SIZE)
+    place_popup(layout, &Rect::around(x, y, MESSAGE_CLEARANCE), CARD_SIZE)
 }
 
 /// Explains the card's message in plain words. Returns `None` if it's no longer in flight.
@@ -271,7 +273,7 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
                 class="popup menu-list menu message-list"
                 role="dialog"
                 aria-label="Messages in flight"
-                onkeydown={keys(&on_close)}
+                onkeydown={popup_key_handler(&on_close)}
             >
                 { popup_head("Messages in flight", &on_close) }
                 <small>{ subtitle }</small>

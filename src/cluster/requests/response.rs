@@ -2,11 +2,11 @@
 
 use kvorum_playground::view::{AnswerKind, RequestTraceView};
 use kvorum_raft::NodeId;
-use kvorum_render::format::columns::fitted;
+use kvorum_render::format::columns::truncate_to_columns;
 use kvorum_render::format::sentences::abridged;
 use yew::{Html, classes, html};
 
-use crate::ui::widgets::request_trace::{stale_label, tone, translate_attribute};
+use crate::ui::widgets::request_trace::{stale_label, tone_attribute, translate_attribute};
 
 // The most characters to show before cutting the text off. Wide characters count double.
 const MAX_REQUEST_COLUMNS: usize = 28;
@@ -29,8 +29,8 @@ pub(super) fn response_summary(
     // The tone selects the response's color.
     let (tone, response_text) = match &request.answer {
         Some(response) => {
-            let tone = if stale_badge.is_some() { "stale" } else { tone(response.kind) };
-            (tone, fitted(&response.text, MAX_RESPONSE_COLUMNS))
+            let tone = if stale_badge.is_some() { "stale" } else { tone_attribute(response.kind) };
+            (tone, truncate_to_columns(&response.text, MAX_RESPONSE_COLUMNS))
         }
         None if is_paused => ("waiting", "waiting because the cluster is paused".to_string()),
         None => ("waiting", "waiting for a reply".to_string()),
@@ -47,7 +47,7 @@ pub(super) fn response_summary(
             data-tone={tone}
             title={format!("{command}: {response_text}")}
         >
-            <code translate="no">{ fitted(&command, MAX_REQUEST_COLUMNS) }</code>
+            <code translate="no">{ truncate_to_columns(&command, MAX_REQUEST_COLUMNS) }</code>
             <span
                 class={classes!("journey-answer", long_value.is_some().then_some("hidden"))}
                 {translate}

@@ -9,7 +9,7 @@ use yew::{Html, Properties, component, html};
 use crate::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER, WINNERS_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 const QUESTIONS: [&str; 3] = ["Can this happen?", "Who can win?", "Which entries are safe?"];
 
@@ -96,7 +96,7 @@ fn reveal_button(position: usize, hidden: [bool; 3], session: &Session) -> Html 
 fn possibility_answer(explanation: &Explanation) -> Answer {
     Answer {
         verdict: explanation.verdict().to_string(),
-        details: html! { <p>{ text_with_marks(&explanation.reason()) }</p> },
+        details: html! { <p>{ formatted_text(&explanation.reason()) }</p> },
         is_contradiction: explanation.contradiction().is_some(),
     }
 }
@@ -134,16 +134,16 @@ fn safety_answer(explanation: &Explanation, props: &Props) -> Answer {
         Some(session) => html! {
             <>
                 <p>{ entry_select(&entries, entry, session) }</p>
-                <p>{ text_with_marks(&entry.reason) }</p>
+                <p>{ formatted_text(&entry.reason) }</p>
                 if explanation.is_possible() == Some(true) { { ending_buttons(entry, session) } }
             </>
         },
         None => html! {
-            <p>{ format!("Not safe: {}. ", entry.label) }{ text_with_marks(&entry.reason) }</p>
+            <p>{ format!("Not safe: {}. ", entry.label) }{ formatted_text(&entry.reason) }</p>
         },
     });
 
-    let details = html! { <><p>{ text_with_marks(&reason) }</p>{ entry_details }</> };
+    let details = html! { <><p>{ formatted_text(&reason) }</p>{ entry_details }</> };
     Answer { verdict, details, is_contradiction: false }
 }
 

@@ -22,7 +22,7 @@ use self::squares::{Marks, editable_squares, read_only_squares};
 use crate::features::blackboard::state::{BoardEvent, BoardView, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::Dialog;
-use crate::ui::widgets::events::{field_value, switch_off, toggle};
+use crate::ui::widgets::events::{field_value, set_false, toggle};
 use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
@@ -95,7 +95,7 @@ pub(crate) fn BlackboardView(Props { session, board }: &Props) -> Html {
                 />
                 { actions(parsed.offers_history(*hidden), *hidden, session) }
             </div>
-            if *shows_link { { link_dialog(board, &switch_off(&shows_link)) } }
+            if *shows_link { { link_dialog(board, &set_false(&shows_link)) } }
         </div>
     }
 }

@@ -13,7 +13,7 @@ use crate::features::blackboard::state::BoardEvent;
 use crate::ui::session::Session;
 
 /// Puts the full logs beside the cluster view, because a card has room for only the end of its log.
-pub(crate) fn beside_stage(
+pub(crate) fn logs_beside_cluster(
     cluster_view: Html,
     board_text: &str,
     nodes: &[Rc<NodeView>],
@@ -32,7 +32,7 @@ pub(crate) fn beside_stage(
 }
 
 /// Shows the full logs on their own, for the *Logs* view.
-pub(crate) fn alone(board_text: &str, nodes: &[Rc<NodeView>], session: &Session) -> Html {
+pub(crate) fn logs_alone(board_text: &str, nodes: &[Rc<NodeView>], session: &Session) -> Html {
     let draft = Draft::parse(board_text);
     html! {
         <div class="played-logs" style={size_style(&draft)}>

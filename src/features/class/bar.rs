@@ -14,9 +14,9 @@ use crate::model::class::participant::{Connection, ParticipantEvent, Participant
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
-use crate::ui::widgets::bar::{Parts, bar};
+use crate::ui::widgets::bar::{GuideParts, guide_panel};
 use crate::ui::widgets::question;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -35,13 +35,13 @@ pub(crate) fn ClassBar(Props { view, session }: &Props) -> Html {
         Feedback::for_class(question.as_ref()?, (*choice)?)
     });
 
-    let mut parts = Parts {
+    let mut parts = GuideParts {
         title: if view.is_window { String::new() } else { "Class".to_string() },
         beside_title: status_and_name(view, session),
-        text: question.map_or_else(|| caption(view), |question| text_with_marks(&question.text)),
-        trouble: rejection_message(&view.status),
+        text: question.map_or_else(|| caption(view), |question| formatted_text(&question.text)),
+        problem: rejection_message(&view.status),
         aside: html! { <div hidden=true /> },
-        ..Parts::default()
+        ..GuideParts::default()
     };
     let state = match question {
         Some(question) if is_open(question) => {
@@ -59,7 +59,7 @@ pub(crate) fn ClassBar(Props { view, session }: &Props) -> Html {
         }
     };
 
-    bar("Class", (Some("class"), state), parts, Callback::<KeyboardEvent>::noop())
+    guide_panel("Class", (Some("class"), state), parts, Callback::<KeyboardEvent>::noop())
 }
 
 /// Whether participants can still answer, because the host hasn't revealed the results yet.
@@ -130,7 +130,7 @@ fn caption(view: &ParticipantView) -> Html {
         _ if has_nothing_to_read && !view.is_window => {
             "The host's captions and questions will appear here."
         }
-        _ => return text_with_marks(&view.host.sentence),
+        _ => return formatted_text(&view.host.sentence),
     };
     html! { { hint } }
 }
@@ -202,15 +202,15 @@ pub(crate) fn HostQuestion(HostProps { class: hosted, session }: &HostProps) -> 
     let progress = format!("{answered} of {present} have answered");
     let buttons = question_buttons(question, &on_command);
 
-    let parts = Parts {
+    let parts = GuideParts {
         title: "Question".to_string(),
         beside_title: html! { <span class="guide-step">{ progress }</span> },
-        text: text_with_marks(&question.text),
+        text: formatted_text(&question.text),
         outcome: question::answers(question, None, None),
         buttons: html! { <div class="guide-buttons">{ buttons }</div> },
-        ..Parts::default()
+        ..GuideParts::default()
     };
-    bar("Question for the class", (Some("class"), "answered"), parts, Callback::noop())
+    guide_panel("Question for the class", (Some("class"), "answered"), parts, Callback::noop())
 }
 
 /// The host's buttons for removing the current question and revealing its results.

@@ -126,7 +126,7 @@ impl Connections {
 
 /// Opens a second window that follows this tab, or tells the user that the browser blocked it.
 #[inline(never)]
-pub(crate) fn open_window(channel_id: &str, session: &Session) {
+pub(crate) fn open_second_window(channel_id: &str, session: &Session) {
     let has_opened = tab::open_popup(&format!("?{FOLLOW_PARAMETER}={channel_id}&projector"));
     if !has_opened {
         let message = "Your browser blocked the second window. Allow pop-ups for this page.";

@@ -11,7 +11,7 @@ use crate::model::startup::StorageKey;
 /// fragment, followed by a line for each of the [`SESSION_KEYS`].
 const NOTE_KEY: &str = "kvorum-lost-tab";
 
-/// The session storage values that the new tab inherits. [`adopt`] expects the run to come first.
+/// The session storage values that the new tab inherits. [`take_over`] expects the run to come first.
 const SESSION_KEYS: [StorageKey; 4] =
     [StorageKey::Run, StorageKey::Link, StorageKey::Guide, StorageKey::TabMode];
 
@@ -34,7 +34,7 @@ pub(crate) fn remove_note() {
 
 /// Restores the URL and session storage of a recently disconnected tab, unless this tab has a
 /// different URL or run of its own. Returns whether it took over.
-pub(crate) fn adopt() -> bool {
+pub(crate) fn take_over() -> bool {
     let Some(note) = storage::local_get(NOTE_KEY) else { return false };
     let lines: Vec<&str> = note.split('\n').collect();
     let [written_at, query, fragment, session_values @ ..] = &lines[..] else { return false };

@@ -27,11 +27,11 @@ use crate::model::startup::StorageKey;
 use crate::ui::session::{Session, SessionProps};
 use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::confirm::ConfirmButton;
-use crate::ui::widgets::dialog::{Dialog, close_then, closer};
-use crate::ui::widgets::events::{callback, switch_off, toggle};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
+use crate::ui::widgets::events::{callback, set_false, toggle};
 use crate::ui::widgets::link::QrDialog;
 use crate::ui::widgets::question;
-use crate::ui::widgets::text::marked_text::{problem_alert, text_with_marks};
+use crate::ui::widgets::text::marked_text::{formatted_text, problem_alert};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -50,7 +50,7 @@ pub(crate) fn ClassPanel(Props { opening, session, class }: &Props) -> Html {
 
     let on_command = session.sender().reform(HubEvent::Command);
     // Asking a question closes the dialog, so that the room can see the cluster while answering.
-    let on_ask = close_then(session).reform(HubEvent::Command);
+    let on_ask = close_then_send(session).reform(HubEvent::Command);
     let on_end = callback((tallies.clone(), on_command.clone()), |(tallies, on_command), ()| {
         download_tallies_if_class_answered(tallies);
         on_command.emit(Command::End);
@@ -71,7 +71,7 @@ pub(crate) fn ClassPanel(Props { opening, session, class }: &Props) -> Html {
             id="class-title"
             title="Class"
             opening={*opening}
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             { controls }
             if is_open {
@@ -233,7 +233,7 @@ fn Address(props: &AddressProps) -> Html {
                 </p>
             }
             if *shows_qr_code {
-                <QrDialog link={address.clone()} on_close={switch_off(&shows_qr_code)} />
+                <QrDialog link={address.clone()} on_close={set_false(&shows_qr_code)} />
             }
         </>
     }
@@ -280,7 +280,7 @@ fn current_question(
     let (present, answered) = hosted.counts();
     html! {
         <section class="group" aria-label="Question for the class">
-            <h3>{ text_with_marks(&question.text) }</h3>
+            <h3>{ formatted_text(&question.text) }</h3>
             { question::answers(question, None, None) }
             <p role="status">{ format!("{answered} of {present} have answered.") }</p>
             <div class="row">{ question_buttons(question, on_command) }</div>

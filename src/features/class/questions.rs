@@ -22,9 +22,9 @@ use crate::ui::stored_document::StoredDocument;
 use crate::ui::stored_value::{StorageSpec, StoredValue};
 use crate::ui::widgets::confirm::ConfirmButton;
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::fields::{area, open_file};
+use crate::ui::widgets::fields::{text_area, text_file_button};
 use crate::ui::widgets::other_versions::{VersionChoice, other_versions};
-use crate::ui::widgets::text::marked_text::{problem_text, text_with_marks};
+use crate::ui::widgets::text::marked_text::{formatted_text, problem_text};
 
 /// The prepared questions, as they were typed.
 const QUESTIONS: StorageSpec<String> = StorageSpec {
@@ -173,9 +173,9 @@ fn question_editor(
                        asterisk. The explanation is optional." }
                 </p>
                 <pre class="message-box" translate="no">{ EXAMPLE }</pre>
-                { area("Your questions (saved in this browser)", text, EDITOR_ROWS, on_edit) }
+                { text_area("Your questions (saved in this browser)", text, EDITOR_ROWS, on_edit) }
                 <div class="row">
-                    { open_file("Replace from a file…", MAX_FILE_BYTES, on_file) }
+                    { text_file_button("Replace from a file…", MAX_FILE_BYTES, on_file) }
                     <button
                         type="button"
                         class="button"
@@ -235,7 +235,7 @@ fn question_row(question: &PreparedQuestion, tallies: &Tallies, props: &Props) -
 
     html! {
         <li class="item-row">
-            <div>{ text_with_marks(&question.text) }<small>{ summary }</small></div>
+            <div>{ formatted_text(&question.text) }<small>{ summary }</small></div>
             if let Some(hosted) = active_class { { ask_button(question, hosted, &props.on_ask) } }
         </li>
     }

@@ -7,9 +7,7 @@ pub(super) fn toolbar_button(
     title: &'static str,
     onclick: Callback<MouseEvent>,
 ) -> Html {
-    html! {
-        <button type="button" class="button text compact" {onclick} {title}>{ label }</button>
-    }
+    html! { <button type="button" class="button text compact" {onclick} {title}>{ label }</button> }
 }
 
 /// Browsers ignore the `selected` attribute on an option that the user has touched, so the key

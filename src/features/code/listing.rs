@@ -7,7 +7,7 @@ use yew::{Html, Properties, component, html, use_effect_with};
 
 use crate::browser::dom;
 use crate::features::code::wrong_step::Annotation;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// Line numbers here count through all the files of a [`Listing`].
 #[derive(Clone, Default, PartialEq)]
@@ -64,11 +64,15 @@ fn source_line(number: u32, text: &str, file_offset: u32, marks: &Marks) -> Html
     let (code, comment) = text.split_at(comment_start(text));
 
     html! {
-        <div data-line={number.to_string()} data-mark={mark} data-revealed={is_revealed.then_some("")}>
+        <div
+            data-line={number.to_string()}
+            data-mark={mark}
+            data-revealed={is_revealed.then_some("")}
+        >
             if code.starts_with("func ") { <b>{ code }</b> } else { { code } }
             if !comment.is_empty() { <span>{ comment }</span> }
             if let Some(annotation) = annotation {
-                <p translate="yes">{ text_with_marks(&annotation.message) }</p>
+                <p translate="yes">{ formatted_text(&annotation.message) }</p>
             }
         </div>
     }

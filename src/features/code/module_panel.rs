@@ -132,13 +132,15 @@ impl ModulePanel {
         };
         let on_save = on_click(save_module);
         let on_use_latest = on_click(|session, _| module_runs::run_latest_build(session));
-        let on_close = on_click(|session, _| module_runs::leave(session));
+        let on_close = on_click(|session, _| module_runs::close_module(session));
 
         html! {
             <div class="row workbench-bar">
                 <h2>
                     { format!("Go, {} ", module.part) }
-                    <span class="quiet" role="status">{ is_building.then_some("Building…") }</span>
+                    <span class="quiet" role="status">
+                        { is_building.then_some("Building…") }
+                    </span>
                 </h2>
                 { self.file_select(ctx, listing) }
                 { toolbar_button("Save module", SAVE_TOOLTIP, on_save) }
@@ -257,7 +259,9 @@ fn build_error(message: &str) -> Html {
         >
             <div role="status"><h3>{ "Build failed" }</h3></div>
             <pre translate="no">{ message }</pre>
-            <p>{ "The nodes are still running the last successful build, which is shown above." }</p>
+            <p>
+                { "The nodes are still running the last successful build, which is shown above." }
+            </p>
         </div>
     }
 }

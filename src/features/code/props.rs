@@ -19,7 +19,7 @@ pub(crate) struct Props {
     /// Other modes only hide the panel, so that the editor keeps its position and undo history.
     pub(crate) is_shown: bool,
     /// Whether the panel follows the lines that just ran while the cluster plays.
-    pub(crate) follows: bool,
+    pub(crate) follows_execution: bool,
     pub(crate) progress: StoredProgress,
     pub(crate) solutions: StoredSolutions,
 }
@@ -34,7 +34,7 @@ impl PartialEq for Props {
 impl Props {
     /// The lines that just ran. During playback, they're only marked if the panel follows them.
     pub(super) fn lines_that_ran<'a>(&self, playground: &'a Playground) -> &'a [u32] {
-        if playground.is_playing() && !self.follows {
+        if playground.is_playing() && !self.follows_execution {
             return &[];
         }
         playground.lines_that_ran().map_or(&[], |(_, lines)| lines)

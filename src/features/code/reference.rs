@@ -2,7 +2,7 @@
 
 use yew::{Html, html};
 
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 const PARAGRAPHS: [&str; 6] = [
     "Kvorum calls `start(node)`, `timer(node, name)`, `receive(node, from, msg)` and \
@@ -22,7 +22,7 @@ pub(super) fn api_reference() -> Html {
     html! {
         <details>
             <summary>{ "API reference" }</summary>
-            { for PARAGRAPHS.map(|text| html! { <p>{ text_with_marks(text) }</p> }) }
+            { for PARAGRAPHS.map(|text| html! { <p>{ formatted_text(text) }</p> }) }
         </details>
     }
 }

@@ -112,7 +112,7 @@ fn start_or_stop_search(props: &Props) -> Callback<Search> {
 
         // The focus may be on *Find two leaders*, which is about to disappear.
         focus::set(".workbench-search > button");
-        pool.begin_for_program(&program, &search);
+        pool.start_for_program(&program, &search);
     })
 }
 

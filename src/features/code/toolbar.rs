@@ -12,10 +12,10 @@ use crate::browser::download::download;
 use crate::features::code::controls::{select_option, toolbar_button};
 use crate::features::code::drafts::Draft;
 use crate::features::code::examples;
-use crate::features::runs::share::open_button;
+use crate::features::runs::share::open_file_button;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::Dialog;
-use crate::ui::widgets::events::{selected_index, set_state, switch_off};
+use crate::ui::widgets::events::{selected_index, set_false, set_state};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -55,7 +55,12 @@ pub(super) fn Toolbar(props: &Props) -> Html {
             >
                 { "Reset" }
             </button>
-            <button type="button" class="button text compact" aria-haspopup="dialog" onclick={on_open_dialog}>
+            <button
+                type="button"
+                class="button text compact"
+                aria-haspopup="dialog"
+                onclick={on_open_dialog}
+            >
                 { "Open…" }
             </button>
             { toolbar_button("Save", "Save the program as a file", on_save) }
@@ -64,7 +69,7 @@ pub(super) fn Toolbar(props: &Props) -> Html {
                 <OpenProgramDialog
                     session={props.session.clone()}
                     on_open={props.on_open.clone()}
-                    on_close={switch_off(&is_dialog_open)}
+                    on_close={set_false(&is_dialog_open)}
                 />
             }
         </div>
@@ -151,7 +156,7 @@ fn OpenProgramDialog(props: &DialogProps) -> Html {
             <div
                 class="dialog-foot"
             >
-                { open_button(&props.session, props.on_close.clone()) }
+                { open_file_button(&props.session, props.on_close.clone()) }
             </div>
         </Dialog>
     }

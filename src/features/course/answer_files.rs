@@ -12,7 +12,7 @@ use crate::ui::session::Session;
 
 /// Reads `files` in the background, and sends the submissions and the assignment that they contain
 /// to the gradebook.
-pub(crate) fn collect(session: Session, files: Vec<File>) {
+pub(crate) fn read_submission_files(session: Session, files: Vec<File>) {
     let total_bytes: f64 = files.iter().map(|file| file.size()).sum();
     if total_bytes > MAX_SUBMISSION_BYTES as f64 {
         session.show_problem("These files are too large to be a class's submissions.");
@@ -35,7 +35,7 @@ pub(crate) fn collect(session: Session, files: Vec<File>) {
         }
 
         let assignment = handouts.choose(&mut submissions);
-        grade(&session, submissions, assignment.as_ref());
+        send_to_gradebook(&session, submissions, assignment.as_ref());
     });
 }
 
@@ -50,7 +50,7 @@ fn handout_text(bytes: &[u8]) -> Option<String> {
 
 /// Sends submissions to the gradebook, or tells the user why there are none. An assignment without
 /// submissions is accepted only if the gradebook already has some.
-pub(crate) fn grade(
+pub(crate) fn send_to_gradebook(
     session: &Session,
     mut submissions: Submissions,
     assignment: Option<&Assignment>,

@@ -14,15 +14,15 @@ use crate::features::course::{lesson, summary};
 use crate::model::guide::is_lesson_disturbed;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
-use crate::ui::widgets::bar::{Parts, bar};
+use crate::ui::widgets::bar::{GuideParts, guide_panel};
 use crate::ui::widgets::popup::is_guide_popover_open;
 use crate::ui::widgets::question;
-use crate::ui::widgets::text::glossary_term::text_with_words;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::glossary_term::text_with_glossary_links;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) shown: Option<GuideContent>,
+    pub(crate) content: Option<GuideContent>,
     pub(crate) session: Session,
     pub(crate) is_paused: bool,
     /// Whether another window shows the cluster, so that only the teacher sees this one.
@@ -37,11 +37,11 @@ pub(crate) struct Props {
 /// The panel for whichever guide is active. It's hidden if there is none.
 #[component]
 pub(crate) fn GuideBar(props: &Props) -> Html {
-    let Props { shown, session, .. } = props;
+    let Props { content, session, .. } = props;
     let on_request = &session.sender();
 
-    let mut parts = match shown {
-        None => Parts::default(),
+    let mut parts = match content {
+        None => GuideParts::default(),
         Some(GuideContent::Tour(tour)) => {
             let has_glossary = session.state().has_deferred;
             tour_panel(*tour, has_glossary, on_request)
@@ -67,26 +67,26 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     };
 
     // The tally waits for the end of the step, so that the class watches the cluster first.
-    let state = panel_state(shown.as_ref());
+    let state = panel_state(content.as_ref());
     let tally = match &props.tally {
         Some(tally) if state != "waiting" => Some(question::answers(tally, None, None)),
         _ => None,
     };
     parts.outcome = html! { <>{ parts.outcome }{ tally }</> };
 
-    if let Some(GuideContent::Lesson(caption, _)) = shown
+    if let Some(GuideContent::Lesson(caption, _)) = content
         && props.has_second_window
     {
         parts.aside = lesson::teacher_aside(caption);
     }
 
-    let kind = shown.as_ref().map(GuideContent::kind);
-    bar("Guide", (kind, state), parts, on_keydown(on_request))
+    let kind = content.as_ref().map(GuideContent::kind);
+    guide_panel("Guide", (kind, state), parts, on_keydown(on_request))
 }
 
 /// The value of the panel's `data-state` attribute, which the stylesheet matches.
-fn panel_state(shown: Option<&GuideContent>) -> &'static str {
-    match shown {
+fn panel_state(content: Option<&GuideContent>) -> &'static str {
+    match content {
         Some(GuideContent::Lesson(caption, _)) => lesson_state(caption),
         Some(GuideContent::Tour(tour)) if !tour.is_done() => "waiting",
         _ => "ready",
@@ -126,7 +126,7 @@ fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
     })
 }
 
-fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> Parts {
+fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> GuideParts {
     let (act, number) = tour.act();
     let next_label = if tour.is_last() {
         "First lesson"
@@ -136,7 +136,7 @@ fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest
         "Skip"
     };
 
-    Parts {
+    GuideParts {
         title: act.title.to_string(),
         beside_title: html! {
             <>
@@ -147,9 +147,9 @@ fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest
             </>
         },
         text: if has_glossary {
-            text_with_words(tour.text())
+            text_with_glossary_links(tour.text())
         } else {
-            text_with_marks(tour.text())
+            formatted_text(tour.text())
         },
         buttons: html! {
             <div class="guide-buttons">
@@ -165,6 +165,6 @@ fn tour_panel(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest
                 { next_button(on_request, next_label) }
             </div>
         },
-        ..Parts::default()
+        ..GuideParts::default()
     }
 }

@@ -7,7 +7,7 @@ use crate::model::guide::request::GuideRequest;
 use crate::ui::widgets::popup::popover_head;
 use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::glossary_term::GLOSSARY_ID;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 const NOTES_ID: &str = "teachers-notes";
 
@@ -93,7 +93,7 @@ pub(super) fn notes_button(notes: &[String]) -> Html {
 
 pub(super) fn note_paragraphs(notes: &[String]) -> Html {
     let texts = notes.iter().map(|text| with_section_signs(text));
-    texts.map(|text| html! { <p dir="auto">{ text_with_marks(&text) }</p> }).collect()
+    texts.map(|text| html! { <p dir="auto">{ formatted_text(&text) }</p> }).collect()
 }
 
 /// Renders a button that suggests what to do after a finished lesson or challenge.

@@ -15,13 +15,13 @@ use crate::features::course::buttons::{
     popover_button,
 };
 use crate::features::course::guide::NextLinks;
-use crate::features::course::homework::{is_locked, terms_of};
+use crate::features::course::homework::{assignment_terms, is_solution_locked};
 use crate::features::course::summary::{onward_buttons, takeaways};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::popup::popover_head;
-use crate::ui::widgets::text::glossary_term::text_with_words;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::glossary_term::text_with_glossary_links;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 const COMMANDS_ID: &str = "allowed-commands";
 
@@ -62,7 +62,7 @@ pub(crate) fn ChallengeBar(props: &Props) -> Html {
         }
     });
 
-    let can_show_solution = !is_locked(view.challenge.id(), props.best.is_some());
+    let can_show_solution = !is_solution_locked(view.challenge.id(), props.best.is_some());
     let is_confirming = *is_confirming && can_show_solution;
     let state = if view.solved.is_some() { "solved" } else { "ready" };
     let subtitle = if view.was_shown { "Challenge: showing the solution" } else { "Challenge" };
@@ -108,7 +108,7 @@ fn task_and_hints(view: &ChallengeView) -> Html {
         html! {
             <p key={hint.clone()} class="message-box">
                 <b>{ "Hint: " }</b>
-                { text_with_marks(hint) }
+                { formatted_text(hint) }
             </p>
         }
     };
@@ -116,7 +116,7 @@ fn task_and_hints(view: &ChallengeView) -> Html {
     html! {
         <>
             <div class="guide-text" role="status" tabindex="-1">
-                { text_with_words(&challenge.task) }
+                { text_with_glossary_links(&challenge.task) }
             </div>
             <ul class="goals" role="list" aria-label="Goals">
                 { for goals.map(|(goal, is_met)| goal_item(goal, *is_met)) }
@@ -147,7 +147,7 @@ fn goal_item(goal: &Goal, is_met: bool) -> Html {
     html! {
         <li key={goal.told.clone()} data-is={state}>
             <b aria-hidden="true">{ sign }</b>
-            <span>{ text_with_marks(&goal.told) }{ " " }<small>{ status }</small></span>
+            <span>{ formatted_text(&goal.told) }{ " " }<small>{ status }</small></span>
         </li>
     }
 }
@@ -197,7 +197,7 @@ fn secondary_buttons(
             <button
                 type="button"
                 class="button text"
-                hidden={is_solved || !terms_of(view.challenge.id()).is_assigned}
+                hidden={is_solved || !assignment_terms(view.challenge.id()).is_assigned}
                 disabled={view.grade.actions == 0 || view.was_shown}
                 title="Show your teacher how far you got. Available after your first action."
                 onclick={session.on_click(GuideRequest::SubmitHomework)}

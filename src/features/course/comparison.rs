@@ -17,7 +17,9 @@ use crate::features::programs::program_loader::await_engine;
 use crate::model::guide::request::GuideRequest;
 use crate::model::notice::Notice;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, StayingProps, close_now, close_then, closer};
+use crate::ui::widgets::dialog::{
+    Dialog, PersistentDialogProps, close_callback, close_now, close_then_send,
+};
 
 const FAILURE_COLUMN_TITLE: &str = "classic failure";
 
@@ -27,7 +29,7 @@ type Results = Option<Result<Vec<Rc<ExperimentResult>>, String>>;
 
 /// A table with a row for each protocol, which fills in as the experiments finish.
 #[component]
-pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
+pub(crate) fn ProtocolComparison(props: &PersistentDialogProps) -> Html {
     let results = use_state(|| Results::None);
     use_effect_with(props.opening, {
         let session = props.session.clone();
@@ -51,7 +53,7 @@ pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
             id="protocols-title"
             title="Raft and other protocols"
             opening={props.opening}
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             if props.opening.is_some() {
                 <p>
@@ -168,7 +170,8 @@ fn protocol_row(
 
 /// Renders the button that closes the dialog and searches for a protocol's classic failure.
 fn find_failure_button(weakness: &'static Weakness, session: &Session) -> Html {
-    let onclick = close_then(session).reform(move |_| GuideRequest::FindCounterexample(weakness));
+    let onclick =
+        close_then_send(session).reform(move |_| GuideRequest::FindCounterexample(weakness));
     html! {
         <button type="button" class="button" {onclick}>
             { format!("Find {}", weakness.words) }

@@ -13,17 +13,21 @@ use crate::features::course::outcome::{events_popover, question_outcome};
 use crate::model::guide::request::GuideRequest;
 use crate::model::guide::{is_lesson_disturbed, is_lesson_finished};
 use crate::ui::session::Session;
-use crate::ui::widgets::bar::Parts;
+use crate::ui::widgets::bar::GuideParts;
 use crate::ui::widgets::question::answer_buttons;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 pub(super) const EXIT_TITLE: &str =
     "Exit and keep the cluster, with the lesson's faults cleared (Esc)";
 
 /// The panel's content for one step. `feedback` explains the student's wrong answer.
 #[inline(never)]
-pub(super) fn step_panel(caption: &Caption, feedback: Option<&str>, session: &Session) -> Parts {
+pub(super) fn step_panel(
+    caption: &Caption,
+    feedback: Option<&str>,
+    session: &Session,
+) -> GuideParts {
     let on_request = &session.sender();
     let retry_position = session.state().retry_position(caption.number);
     let is_retry = retry_position.is_some();
@@ -41,7 +45,7 @@ pub(super) fn step_panel(caption: &Caption, feedback: Option<&str>, session: &Se
     };
     let is_finished = is_lesson_finished(caption) && !is_retry;
 
-    Parts {
+    GuideParts {
         title: caption.title.clone(),
         beside_title: html! {
             <>
@@ -60,14 +64,14 @@ pub(super) fn step_panel(caption: &Caption, feedback: Option<&str>, session: &Se
                 if is_finished { <p class="guide-note">{ "The cluster is yours now." }</p> }
             </>
         },
-        trouble: caption.trouble.as_ref().map(describe_problem),
+        problem: caption.trouble.as_ref().map(describe_problem),
         buttons: html! {
             <>
                 <div class="guide-answers">{ answers }</div>
                 { button_row(caption, is_retry, on_request) }
             </>
         },
-        ..Parts::default()
+        ..GuideParts::default()
     }
 }
 
@@ -158,7 +162,7 @@ pub(super) fn teacher_aside(caption: &Caption) -> Html {
         <aside class="guide-aside message-box" aria-label="For the teacher">
             { note_paragraphs(&caption.notes) }
             if let Some(next) = &caption.next {
-                <p class="quiet"><b>{ "Next: " }</b>{ text_with_marks(next) }</p>
+                <p class="quiet"><b>{ "Next: " }</b>{ formatted_text(next) }</p>
             }
         </aside>
     }

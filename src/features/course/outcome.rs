@@ -9,8 +9,8 @@ use crate::features::course::lesson::unexplained_terms;
 use crate::ui::session::Session;
 use crate::ui::widgets::popup::popover_head;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
-use crate::ui::widgets::text::marked_text::text_with_marks;
-use crate::ui::widgets::time_buttons::moment;
+use crate::ui::widgets::text::marked_text::formatted_text;
+use crate::ui::widgets::time_buttons::seek_button;
 
 const EVENTS_ID: &str = "since-the-question";
 
@@ -96,9 +96,9 @@ fn explanation(reason: Option<&str>, outcome: &Outcome, session: &Session) -> Ht
     html! {
         <span class="guide-because">
             { " Decided at " }
-            { moment(session, event.at) }
+            { seek_button(session, event.at) }
             { ": " }
-            { text_with_marks(&abridged(&event.plain)) }
+            { formatted_text(&abridged(&event.plain)) }
             { " " }
         </span>
     }
@@ -116,8 +116,8 @@ pub(super) fn events_popover(caption: &Caption, has_feedback: bool, session: &Se
     let event_row = |event: &Sentence| {
         html! {
             <li key={event.id}>
-                { moment(session, event.at) }
-                <span>{ text_with_marks(&abridged(&event.plain)) }</span>
+                { seek_button(session, event.at) }
+                <span>{ formatted_text(&abridged(&event.plain)) }</span>
             </li>
         }
     };
@@ -131,7 +131,7 @@ pub(super) fn events_popover(caption: &Caption, has_feedback: bool, session: &Se
             aria-label="What happened since the question"
         >
             { popover_head("What happened", EVENTS_ID) }
-            <p dir="auto" hidden={explanation.is_none()}>{ explanation.map(text_with_marks) }</p>
+            <p dir="auto" hidden={explanation.is_none()}>{ explanation.map(formatted_text) }</p>
             <h3 hidden={events.is_empty()}>{ "Since the question" }</h3>
             <ul role="list" class="guide-events">{ for events.iter().map(event_row) }</ul>
         </div>

@@ -4,9 +4,9 @@ use kvorum_course::{Entry, LECTURE_PLANS};
 use web_sys::KeyboardEvent;
 use yew::{Html, Properties, component, html};
 
-use crate::features::course::guide::remote_key;
+use crate::features::course::guide::request_for_remote_key;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::link::{Audience, Link};
 
@@ -25,10 +25,10 @@ pub(crate) fn PlanHomeworkDialog(props: &Props) -> Html {
     let entries = plan.homework.iter().filter_map(|id| Entry::named(id));
     let titles: Vec<String> = entries.map(|entry| format!("“{}”", entry.title())).collect();
 
-    let on_close = closer(&props.session);
+    let on_close = close_callback(&props.session);
     // A teacher who has only a presenter's remote must be able to close the dialog.
     let onkeydown = callback(on_close.clone(), |on_close, event: KeyboardEvent| {
-        if remote_key(&event.key()).is_some() {
+        if request_for_remote_key(&event.key()).is_some() {
             event.prevent_default();
             on_close.emit(());
         }

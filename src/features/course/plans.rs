@@ -31,7 +31,7 @@ fn plan_details(
         html! {
             <button type="button" class="menu-item" {onclick}>
                 { part.title() }
-                <small>{ format!(" at minute {}", part.minute) }</small>
+                <small>{ format!(" at minute {}", part.start_minute) }</small>
             </button>
         }
     });
@@ -48,7 +48,7 @@ fn plan_details(
 /// Renders the button that continues a lecture with the part at `next`.
 pub(super) fn next_part_button(next: PlanPosition, session: &Session) -> Html {
     let prefix = match next.get() {
-        Some(part) => format!("Minute {}", part.minute),
+        Some(part) => format!("Minute {}", part.start_minute),
         None => "Lecture".to_string(),
     };
     let label = format!("{prefix}: {}", next.title());

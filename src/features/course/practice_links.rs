@@ -7,7 +7,7 @@ use crate::features::course::buttons::{SECONDARY_CLASS, onward_button};
 use crate::features::practice::state::PracticeEvent;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::close_then;
+use crate::ui::widgets::dialog::close_then_send;
 
 /// Renders the *Practice* button in the *Lessons* dialog.
 pub(super) fn menu_button(session: &Session) -> Html {
@@ -16,7 +16,7 @@ pub(super) fn menu_button(session: &Session) -> Html {
             type="button"
             class="button text"
             aria-description="Solve problems as a Raft node and get feedback"
-            onclick={close_then(session).reform(|_| Shortcut::Practice(None))}
+            onclick={close_then_send(session).reform(|_| Shortcut::Practice(None))}
         >
             { "Practice" }
         </button>

@@ -11,15 +11,15 @@ use crate::features::course::buttons::{
     onward_button,
 };
 use crate::features::course::guide::NextLinks;
-use crate::features::course::homework::student::assignment::NextPart;
-use crate::features::course::homework::terms_of;
+use crate::features::course::homework::assignment_terms;
+use crate::features::course::homework::student::assignment::NextPartButton;
 use crate::features::course::lesson::{EXIT_TITLE, unexplained_terms};
 use crate::features::course::plans::next_part_button;
 use crate::features::course::practice_links;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
-use crate::ui::widgets::bar::Parts;
+use crate::ui::widgets::bar::GuideParts;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
 
 /// The panel's content after a lesson's last step.
@@ -29,7 +29,7 @@ pub(super) fn lesson_summary(
     links: NextLinks,
     score: Option<QuizScore>,
     session: &Session,
-) -> Parts {
+) -> GuideParts {
     let on_request = &session.sender();
     let id = caption.id.as_str();
     let related_button = side_by_side_button(id, session)
@@ -43,7 +43,7 @@ pub(super) fn lesson_summary(
         None => score.map(|score| score_line(score, session)).unwrap_or_default(),
     };
 
-    Parts {
+    GuideParts {
         title: caption.title.clone(),
         beside_title: html! {
             <>
@@ -60,7 +60,7 @@ pub(super) fn lesson_summary(
         text: takeaways(&caption.after, &unexplained_terms(session)),
         outcome,
         buttons: onward_buttons(related_button, &caption.id, links, session),
-        ..Parts::default()
+        ..GuideParts::default()
     }
 }
 
@@ -105,7 +105,7 @@ fn side_by_side_button(id: &str, session: &Session) -> Option<Html> {
 /// If `id` is an incident's story, renders the link to the original report.
 fn report_link(id: &str) -> Option<Html> {
     let incident = INCIDENTS.iter().find(|incident| incident.id == id)?;
-    let href = incident.source();
+    let href = incident.report_url();
     Some(html! {
         <a class={SECONDARY_CLASS} {href} target="_blank" rel="noopener noreferrer">
             { "Read the report\u{a0}↗" }
@@ -134,7 +134,7 @@ pub(super) fn onward_buttons(
         return html! { <div class="guide-buttons guide-onward">{ button }</div> };
     }
 
-    let is_assigned = terms_of(id).is_assigned;
+    let is_assigned = assignment_terms(id).is_assigned;
     let primary = primary_button(id, links, session);
     let challenge_class = if primary.is_some() { SECONDARY_CLASS } else { PRIMARY_CLASS };
     let challenge_button =
@@ -146,7 +146,11 @@ pub(super) fn onward_buttons(
             { related_button }
             { onward_button("button onward play-freely", "Play freely", on_play_freely) }
             if is_assigned {
-                <NextPart after={id.clone()} session={session.clone()} on_ask={session.sender()} />
+                <NextPartButton
+                    finished_part={id.clone()}
+                    session={session.clone()}
+                    on_request={session.sender()}
+                />
             } else {
                 { links.challenge.map(challenge_button) }
                 { primary }

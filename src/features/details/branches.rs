@@ -11,9 +11,9 @@ use yew::{Callback, Html, MouseEvent, Properties, UseStateHandle, component, htm
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
 use crate::ui::session::Session;
-use crate::ui::widgets::difference_table::difference;
+use crate::ui::widgets::difference_table::difference_table;
 use crate::ui::widgets::events::{field_value, set_state};
-use crate::ui::widgets::text::marked_text::{problem_alert, text_with_marks};
+use crate::ui::widgets::text::marked_text::{formatted_text, problem_alert};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -282,7 +282,7 @@ fn comparison_section(props: &Props, comparison: &ComparisonView, apply: &Callba
             html! { <p>{ "The nodes are identical in both branches." }</p> }
         }
         Some(nodes) => {
-            html! { <>{ for nodes.iter().map(|node| difference(node, ours, theirs)) }</> }
+            html! { <>{ for nodes.iter().map(|node| difference_table(node, ours, theirs)) }</> }
         }
     };
 
@@ -347,7 +347,7 @@ fn step_row(branch_name: &str, step: Option<&DivergentStep>) -> Html {
     html! {
         <div key={branch_name.to_string()}>
             <dt>{ branch_name }</dt>
-            <dd>{ text_with_marks(&abridged(&description)) }</dd>
+            <dd>{ formatted_text(&abridged(&description)) }</dd>
         </div>
     }
 }

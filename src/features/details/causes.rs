@@ -15,11 +15,11 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with, use_stat
 
 use crate::browser::{dom, focus};
 use crate::model::layout::main_view::Highlight;
-use crate::ui::highlight::Pointer;
+use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::switch;
 use crate::ui::widgets::events::set_state;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// Matches a *Why?* button that has focus.
 const FOCUSED_WHY_BUTTON: &str = ".why:focus, .verdict-asks button:focus";
@@ -27,7 +27,7 @@ const FOCUSED_WHY_BUTTON: &str = ".why:focus, .verdict-asks button:focus";
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) pointer: Pointer,
+    pub(crate) pointer: SharedHighlight,
     pub(crate) explanation: Rc<Explanation>,
     /// The number of events up to the time on screen, which identifies the current step.
     pub(crate) event_count: u64,
@@ -73,7 +73,7 @@ pub(crate) fn CauseList(props: &Props) -> Html {
                    broken link may also have played a part." }
             </p>
             <p class="message-box" hidden={unseen.is_none()}>
-                { text_with_marks(unseen.as_deref().unwrap_or_default()) }
+                { formatted_text(unseen.as_deref().unwrap_or_default()) }
             </p>
         </section>
     }
@@ -180,7 +180,7 @@ fn step_item(props: &Props, row: &Row<'_>) -> Html {
                 <span class="reason-from" hidden={causes.is_empty()}>
                     { format!("from {}", causes.join(", ")) }
                 </span>
-                <p>{ text_with_marks(&abridged(&step.text)) }</p>
+                <p>{ formatted_text(&abridged(&step.text)) }</p>
             </div>
         </li>
     }
@@ -189,7 +189,7 @@ fn step_item(props: &Props, row: &Row<'_>) -> Html {
 /// A click handler that goes to the event and highlights the node where it happened.
 pub(super) fn go_to_cause(
     session: &Session,
-    pointer: &Pointer,
+    pointer: &SharedHighlight,
     cause: &CauseView,
 ) -> Callback<yew::MouseEvent> {
     let session = session.clone();
@@ -198,7 +198,7 @@ pub(super) fn go_to_cause(
 
     Callback::from(move |_| {
         session.send(Input::Return(spot));
-        pointer.point(node.map(Highlight::Node));
+        pointer.set_highlight(node.map(Highlight::Node));
     })
 }
 

@@ -25,16 +25,16 @@ use crate::features::details::causes::{CauseList, go_to_cause};
 use crate::model::Event;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
-use crate::ui::highlight::Pointer;
+use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::citation::with_section_signs;
-use crate::ui::widgets::text::glossary_term::text_with_words;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::glossary_term::text_with_glossary_links;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) pointer: Pointer,
+    pub(crate) pointer: SharedHighlight,
     /// Increases when there are new events, to trigger a render.
     pub(crate) feed: u64,
     /// The last *Why?* question, with its explanation.
@@ -93,7 +93,7 @@ pub(crate) fn ChecksTab(props: &Props) -> Html {
     let session = &props.session;
     let rows = {
         let shown = session.shown();
-        judged(shown.verdicts(), &shown.judgments(), &shown.contradictions())
+        verdict_rows(shown.verdicts(), &shown.judgments(), &shown.contradictions())
     };
 
     // The property whose *Why?* list is open.
@@ -124,7 +124,7 @@ pub(crate) fn ChecksTab(props: &Props) -> Html {
 
     html! {
         <div class="verdicts" role="group" aria-label="Property checks">
-            <p class="verdicts-words" role="status">{ heading(&rows, is_observed) }</p>
+            <p class="verdicts-words" role="status">{ summary_text(&rows, is_observed) }</p>
             <ul role="list">{ for items }</ul>
         </div>
     }
@@ -156,7 +156,7 @@ fn toggle_explanation(
 }
 
 /// The summary above the list. For an observed cluster, it only claims that no violation was seen.
-pub(crate) fn heading(rows: &[VerdictRow], is_observed: bool) -> String {
+pub(crate) fn summary_text(rows: &[VerdictRow], is_observed: bool) -> String {
     let count = |state| rows.iter().filter(|row| row.state == state).count() as u64;
     let total = rows.len() as u64;
     let violated = count(PropertyState::Violated);
@@ -186,7 +186,7 @@ pub(crate) fn heading(rows: &[VerdictRow], is_observed: bool) -> String {
 }
 
 /// Says how much evidence supports a property, or why it wasn't checked and what would help.
-pub(crate) fn evidence(row: &VerdictRow) -> String {
+pub(crate) fn evidence_text(row: &VerdictRow) -> String {
     match &row.judgment {
         Some(Judgment::Holds { count, unit }) => format!("Evidence: {}.", unit.counted(*count)),
         Some(Judgment::NotJudged(gap)) => format!("{} {}", sentence(&gap.reason), gap.advice),
@@ -196,7 +196,7 @@ pub(crate) fn evidence(row: &VerdictRow) -> String {
 
 /// Builds a row for each property. Violations come first, in the order in which they happened,
 /// followed by later violations, the properties that hold, and those that weren't checked.
-pub(crate) fn judged(
+pub(crate) fn verdict_rows(
     mut verdicts: Vec<Verdict>,
     judgments: &Judgments,
     contradictions: &[Contradiction],
@@ -254,14 +254,14 @@ fn property_item(
                     </span>
                 </summary>
                 <div class="group">
-                    <p>{ text_with_words(verdict.means) }</p>
+                    <p>{ text_with_glossary_links(verdict.means) }</p>
                     if is_violated {
                         { violation_details(props, row) }
                         { violation_buttons(props, verdict.property, is_explained, on_why) }
                         { turning_point_box(props, turning_point) }
                         { cause_list(props, verdict.property, is_explained) }
                     } else {
-                        <p>{ evidence(row) }</p>
+                        <p>{ evidence_text(row) }</p>
                     }
                     <small>
                         <code translate="no">{ verdict.property }</code>
@@ -287,7 +287,7 @@ fn violation_details(props: &Props, row: &VerdictRow) -> Html {
 
     html! {
         <>
-            <p class="problem">{ text_with_marks(&abridged(&description)) }</p>
+            <p class="problem">{ formatted_text(&abridged(&description)) }</p>
             if let Some(contradiction) = &row.contradiction {
                 { contradicting_facts(props, contradiction, row.state) }
             } else {
@@ -323,8 +323,8 @@ fn fact_box(props: &Props, fact: &ContraryFact) -> Html {
             data-tone="fault"
             data-node={fact.made_by.node.map(|node| node.0.to_string())}
         >
-            <h3>{ text_with_marks(&abridged(&fact.title)) }</h3>
-            <p>{ text_with_marks(&abridged(&fact.made_by.text)) }</p>
+            <h3>{ formatted_text(&abridged(&fact.title)) }</h3>
+            <p>{ formatted_text(&abridged(&fact.made_by.text)) }</p>
             { go_to_button(props, &fact.made_by) }
         </div>
     }
@@ -402,7 +402,7 @@ fn turning_point_box(props: &Props, turning_point: Option<&TurningPoint>) -> Htm
     html! {
         <div class="message-box turning" role="status">
             if let Some(point) = turning_point {
-                <p>{ text_with_marks(&abridged(&point.text)) }</p>
+                <p>{ formatted_text(&abridged(&point.text)) }</p>
                 { button }
             }
         </div>

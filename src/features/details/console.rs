@@ -190,7 +190,8 @@ fn on_keydown(session: &Session, line: &UseStateHandle<InputLine>, event: &Keybo
         }
         "Escape" => line.set(InputLine { hints: Vec::new(), ..(**line).clone() }),
         "Tab" if !event.shift_key() && !line.text.is_empty() => {
-            let (text, hints) = complete(&line.text, session.shown().completions(&line.text));
+            let (text, hints) =
+                complete_last_word(&line.text, session.shown().completions(&line.text));
             // If there's nothing to complete, Tab moves the focus as usual.
             if text != line.text || !hints.is_empty() {
                 event.prevent_default();
@@ -210,7 +211,7 @@ fn recall_history(line: &UseStateHandle<InputLine>, history_offset: usize) {
 
 /// Completes the last word to the candidates' common prefix. Also returns the candidates if several
 /// remain.
-pub(crate) fn complete(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
+pub(crate) fn complete_last_word(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
     let word = line.rfind(char::is_whitespace).map_or(line, |space| &line[space + 1..]);
     let head = &line[..line.len() - word.len()];
 

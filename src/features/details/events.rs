@@ -169,7 +169,7 @@ fn row(session: &Session, key: usize, event: &Sentence, search: &str) -> Html {
 
     html! {
         <li
-            key={key}
+            {key}
             class="event"
             data-topic={event.topic.name()}
             data-detail={event.detail.then_some("true")}

@@ -18,16 +18,16 @@ use crate::features::details::{machine, process, program};
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::PanelMessage;
 use crate::ui::canvas::palette::hue;
-use crate::ui::highlight::Pointer;
+use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::{Segments, segment};
-use crate::ui::widgets::text::glossary_term::name_with_word;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::glossary_term::name_with_glossary_link;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) pointer: Pointer,
+    pub(crate) pointer: SharedHighlight,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) selected: Option<NodeId>,
     /// The last *Why?* question, with its explanation.
@@ -52,7 +52,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
             <h3 class="hidden" translate="no">{ node.id.to_string() }</h3>
             { cause_list(props, node.id) }
             if let Some(failure) = &node.failure {
-                <p class="problem">{ text_with_marks(&sentence(failure)) }</p>
+                <p class="problem">{ formatted_text(&sentence(failure)) }</p>
             }
             { node.process.as_deref().map(process::problem_list) }
             { node_fields(session, node) }
@@ -143,8 +143,8 @@ fn follower_table(node: &NodeView) -> Html {
             <thead>
                 <tr>
                     <th scope="col">{ "Node" }</th>
-                    <th scope="col">{ name_with_word("matchIndex") }</th>
-                    <th scope="col">{ name_with_word("nextIndex") }</th>
+                    <th scope="col">{ name_with_glossary_link("matchIndex") }</th>
+                    <th scope="col">{ name_with_glossary_link("nextIndex") }</th>
                 </tr>
             </thead>
             <tbody>{ for node.followers.iter().map(row) }</tbody>

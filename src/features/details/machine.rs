@@ -9,7 +9,7 @@ use yew::{Callback, Html, html};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::settings::{single, span};
+use crate::ui::widgets::settings::{duration_setting, slider_setting};
 
 // The values that the sliders stop at.
 const FSYNC_TIMES_MS: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
@@ -41,13 +41,13 @@ pub(crate) fn controls(session: &Session, node: &NodeView) -> Html {
         <section class="group machine" aria-label={format!("{name}'s machine")}>
             { disk_state_menu(session, node) }
             <Permit action={Action::Disk { node: id, fsync: node.fsync }}>
-                { span(disk_label, &FSYNC_TIMES_MS, node.fsync, &millis(node.fsync), &on_fsync) }
+                { duration_setting(disk_label, &FSYNC_TIMES_MS, node.fsync, &millis(node.fsync), &on_fsync) }
             </Permit>
             <Permit action={Action::Clock { node: id, change: ClockChange::default() }}>
-                { single(clock_label, &CLOCK_PERCENTS, percent, &format!("{percent} %"), on_rate) }
+                { slider_setting(clock_label, &CLOCK_PERCENTS, percent, &format!("{percent} %"), on_rate) }
             </Permit>
             <Permit action={Action::Cpu { node: id, takes: node.cpu }}>
-                { span(cpu_label, &CPU_TIMES_MS, node.cpu, &millis(node.cpu), &on_cpu) }
+                { duration_setting(cpu_label, &CPU_TIMES_MS, node.cpu, &millis(node.cpu), &on_cpu) }
             </Permit>
         </section>
     }

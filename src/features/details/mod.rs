@@ -33,9 +33,9 @@ use crate::features::details::console::Console;
 use crate::features::details::events::Events;
 use crate::features::details::inspector::Inspector;
 use crate::model::layout::panels::{PanelMessage, Tab};
-use crate::ui::highlight::Pointer;
+use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
-use crate::ui::widgets::events::next_tab;
+use crate::ui::widgets::events::tab_for_key;
 
 /// The properties of the *Events* and *Console* tabs.
 #[derive(Properties, PartialEq)]
@@ -48,7 +48,7 @@ pub(crate) struct LogProps {
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) pointer: Pointer,
+    pub(crate) pointer: SharedHighlight,
     /// The tabs that apply to this cluster, from left to right.
     pub(crate) tabs: Vec<Tab>,
     pub(crate) tab: Tab,
@@ -61,9 +61,9 @@ pub(crate) struct Props {
     /// Whether the panel is open on a narrow screen, where it's a sheet.
     pub(crate) is_open: bool,
     /// The last *Why?* question, with its explanation.
-    pub(crate) reason: Option<Rc<Explanation>>,
+    pub(crate) explanation: Option<Rc<Explanation>>,
     /// The number of events up to the time on screen, to mark the explanation's current step.
-    pub(crate) events: u64,
+    pub(crate) event_count: u64,
     pub(crate) branches: Vec<BranchView>,
     pub(crate) comparison: Option<ComparisonView>,
     /// The time on screen, which only matters to a comparison.
@@ -113,7 +113,7 @@ fn select_with_arrows(props: &Props) -> Callback<KeyboardEvent> {
     let current = tabs.iter().position(|tab| *tab == props.tab).unwrap_or_default();
 
     Callback::from(move |event: KeyboardEvent| {
-        let Some(next) = next_tab(&event.key(), current, tabs.len()) else { return };
+        let Some(next) = tab_for_key(&event.key(), current, tabs.len()) else { return };
 
         event.prevent_default();
         event.stop_propagation();
@@ -146,17 +146,15 @@ fn tab_button(props: &Props, tab: Tab) -> Html {
 fn tab_content(props: &Props) -> Html {
     let session = props.session.clone();
     let pointer = props.pointer.clone();
-    let explanation = props.reason.clone();
-    let Props { feed, events: event_count, selected, now, .. } = *props;
+    let explanation = props.explanation.clone();
+    let Props { feed, event_count, selected, now, .. } = *props;
 
     match props.tab {
         Tab::Events => html! { <Events {session} {feed} /> },
         Tab::Requests => trace_list(&session, &props.request_traces),
         Tab::Inspector => {
             let nodes = props.nodes.clone();
-            html! {
-                <Inspector {session} {pointer} {nodes} {selected} {explanation} {event_count} />
-            }
+            html! { <Inspector {session} {pointer} {nodes} {selected} {explanation} {event_count} /> }
         }
         Tab::Checks => {
             html! { <ChecksTab {session} {pointer} {feed} {explanation} {event_count} /> }

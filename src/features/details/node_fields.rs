@@ -12,7 +12,7 @@ use yew::{Html, html};
 
 use crate::features::details::causes::why_button;
 use crate::ui::session::Session;
-use crate::ui::widgets::text::glossary_term::name_with_word;
+use crate::ui::widgets::text::glossary_term::name_with_glossary_link;
 
 struct Field {
     name: &'static str,
@@ -42,7 +42,7 @@ impl Field {
 
         html! {
             <div key={self.name}>
-                <dt>{ name_with_word(self.name) }</dt>
+                <dt>{ name_with_glossary_link(self.name) }</dt>
                 <dd><b>{ self.value }</b>{ button }<small>{ self.note }</small></dd>
             </div>
         }

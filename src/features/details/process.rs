@@ -7,12 +7,12 @@ use kvorum_playground::view::ProcessView;
 use kvorum_render::format::sentences::sentence;
 use yew::{Html, html};
 
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// A paragraph for each of the process's problems, newest first.
 pub(super) fn problem_list(process: &ProcessView) -> Html {
     let paragraph = |problem: &Arc<str>| {
-        html! { <p class="problem">{ text_with_marks(&sentence(problem)) }</p> }
+        html! { <p class="problem">{ formatted_text(&sentence(problem)) }</p> }
     };
     process.problems.iter().rev().map(paragraph).collect()
 }

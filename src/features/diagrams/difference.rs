@@ -12,7 +12,7 @@ use yew::{Callback, Event, Html, Properties, component, html, use_force_update};
 
 use crate::ui::session::Session;
 use crate::ui::view_choices::{ComparedNodes, ViewChoices};
-use crate::ui::widgets::difference_table::difference;
+use crate::ui::widgets::difference_table::difference_table;
 use crate::ui::widgets::events::{callback, field_value};
 
 #[derive(Properties, PartialEq)]
@@ -25,7 +25,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Differences(props: &Props) -> Html {
+pub(crate) fn DifferencesView(props: &Props) -> Html {
     let Props { session, choices, nodes, .. } = props;
     let rerender = use_force_update();
 
@@ -34,12 +34,12 @@ pub(crate) fn Differences(props: &Props) -> Html {
         choices.change(|choices| choices.compared = compared);
         rerender.force_update();
     });
-    let on_subject = on_choose.reform(move |who| ComparedNodes { who, ..chosen });
-    let on_base = on_choose.reform(move |with| ComparedNodes { with, ..chosen });
+    let on_subject = on_choose.reform(move |subject| ComparedNodes { subject, ..chosen });
+    let on_base = on_choose.reform(move |base| ComparedNodes { base, ..chosen });
 
     // A chosen node may have been removed from the cluster since then.
-    let subject = chosen.who.filter(|node| nodes.contains(node));
-    let mut base = chosen.with.filter(|node| nodes.contains(node));
+    let subject = chosen.subject.filter(|node| nodes.contains(node));
+    let mut base = chosen.base.filter(|node| nodes.contains(node));
     let pin = session.playground().pin();
     if base.is_none() && pin.is_none() {
         base = default_base(props, subject);
@@ -181,7 +181,7 @@ fn comparison(
             DiffBase::Pin => format!("current ({now})"),
             DiffBase::Node(_) => node.id.to_string(),
         };
-        difference(node, &base_name, &own_name)
+        difference_table(node, &base_name, &own_name)
     };
 
     html! {

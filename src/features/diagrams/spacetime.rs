@@ -31,7 +31,7 @@ use crate::ui::handles::{FeedProps, Handles};
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::time_buttons::{moment, zoom_buttons};
+use crate::ui::widgets::time_buttons::{seek_button, zoom_buttons};
 
 const MAX_TABLE_ROWS: usize = 30;
 
@@ -45,7 +45,7 @@ pub(crate) fn SpacetimeView(props: &FeedProps) -> Html {
     let diagram = session.shown().spacetime();
 
     let onmousemove = callback(handles.clone(), |handles, event: MouseEvent| {
-        handles.pointer.point(highlight_under_pointer(handles, &event));
+        handles.pointer.set_highlight(highlight_under_pointer(handles, &event));
     });
     let onclick = callback(handles.clone(), seek_to_pointer);
     let on_zoom = callback(handles.choices.clone(), zoom);
@@ -76,8 +76,8 @@ fn seek_to_pointer(handles: &Handles, event: MouseEvent) {
 }
 
 fn zoom(choices: &ViewChoices, zooms_in: bool) {
-    if let Some(duration) = zoomed(choices.get().spacetime, zooms_in) {
-        choices.change(|choices| choices.spacetime = duration);
+    if let Some(duration) = zoomed(choices.get().spacetime_span, zooms_in) {
+        choices.change(|choices| choices.spacetime_span = duration);
     }
 }
 
@@ -102,7 +102,7 @@ fn message_table(session: &Session, diagram: &Spacetime) -> Html {
     let row = |trace: &MessageTrace| {
         html! {
             <tr key={trace.id.to_string()} data-message={trace.id.to_string()}>
-                <td>{ moment(session, trace.sent_at) }</td>
+                <td>{ seek_button(session, trace.sent_at) }</td>
                 <td>{ trace.from.to_string() }</td>
                 <td>{ trace.to.to_string() }</td>
                 <td>{ message_name(trace.shape) }</td>
@@ -138,7 +138,7 @@ fn describe_outcome(trace: &MessageTrace) -> String {
 /// The current diagram, and its layout on a canvas of this size.
 fn lay_out_diagram(handles: &Handles, size: (f64, f64)) -> (Spacetime, Chart) {
     let diagram = handles.session.shown().spacetime();
-    let chart = Chart::new(&diagram, handles.choices.get().spacetime, size);
+    let chart = Chart::new(&diagram, handles.choices.get().spacetime_span, size);
     (diagram, chart)
 }
 
@@ -183,7 +183,7 @@ fn distance_to_segment((x, y): Point, [x1, y1, x2, y2]: [f64; 4]) -> f64 {
 }
 
 /// Draws the diagram while this view is shown.
-pub(crate) struct SpaceTimeRenderer {
+pub(crate) struct SpacetimeRenderer {
     canvas: CachedCanvas<SpacetimeKey>,
 }
 
@@ -196,23 +196,25 @@ struct SpacetimeKey {
     highlight: Option<Highlight>,
 }
 
-impl Default for SpaceTimeRenderer {
+impl Default for SpacetimeRenderer {
     fn default() -> Self {
         Self { canvas: CachedCanvas::new("spacetime-canvas") }
     }
 }
 
-impl SpaceTimeRenderer {
+impl SpacetimeRenderer {
     /// Redraws the diagram if anything in it has changed.
     pub(crate) fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
         let session = &handles.session;
         let cache_key = |_| SpacetimeKey {
             revision: session.shown().revision(),
             now: session.now(),
-            visible_duration: handles.choices.get().spacetime,
+            visible_duration: handles.choices.get().spacetime_span,
             highlight: handles.pointer.highlight(),
         };
-        let Some((ctx, ratio)) = self.canvas.begin(document, palette, cache_key) else { return };
+        let Some((ctx, ratio)) = self.canvas.begin_redraw(document, palette, cache_key) else {
+            return;
+        };
 
         let (diagram, chart) = lay_out_diagram(handles, self.canvas.size());
         let focus = handles.pointer.highlight().and_then(Highlight::focus);

@@ -5,7 +5,7 @@
 
 mod terminal;
 
-use kvorum_course::Scene;
+use kvorum_course::ThumbnailScene;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::features::explore::terminal::TerminalCommands;
@@ -13,9 +13,9 @@ use crate::model::explore::{Item, Topic};
 use crate::model::keys::Shortcut;
 use crate::model::run::programs::ProgramEvent;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_then, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
 use crate::ui::widgets::dialog_tabs::DialogTabs;
-use crate::ui::widgets::figures::figures;
+use crate::ui::widgets::figures::blackboard_buttons;
 use crate::ui::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
@@ -37,7 +37,7 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
     });
 
     let on_topic = props.session.sender().reform(|index: usize| Shortcut::Topic(Topic::ALL[index]));
-    let on_choose = close_then(&props.session);
+    let on_choose = close_then_send(&props.session);
     let tiles = topic.items().into_iter().map(|item| tile(item, props.has_engine, &on_choose));
 
     html! {
@@ -45,7 +45,7 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
             class="dialog wide at-top explore"
             id="explore-title"
             title="Explore"
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             <DialogTabs
                 label="Topics"
@@ -60,7 +60,7 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
                     <ul role="list" class="tiles">{ for tiles }</ul>
                 }
             </DialogTabs>
-            <div class="dialog-foot">{ figures(&on_choose) }</div>
+            <div class="dialog-foot">{ blackboard_buttons(&on_choose) }</div>
         </Dialog>
     }
 }
@@ -71,7 +71,7 @@ fn tile(item: Item, has_engine: bool, on_choose: &Callback<Shortcut>) -> Html {
     let description = description.replace('`', "");
 
     // There are many counterexamples and incidents, so their descriptions go in a tooltip.
-    let is_brief = matches!(scene, Scene::Counterexample(_) | Scene::Incident(_));
+    let is_brief = matches!(scene, ThumbnailScene::Counterexample(_) | ThumbnailScene::Incident(_));
 
     html! {
         <li key={title}>

@@ -5,7 +5,7 @@ use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 use crate::model::explore::TERMINAL_COMMANDS;
 use crate::ui::widgets::dialog::status_line;
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::link::{copy, select_all};
+use crate::ui::widgets::link::{copy_to_clipboard, select_all_on_focus};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -58,7 +58,7 @@ fn TerminalCommand(&CommandProps { title, description, line }: &CommandProps) ->
     let status = use_state(String::new);
 
     let on_copy = callback((field.clone(), status.setter()), move |(field, status), _| {
-        copy("command", line.to_string(), field.clone(), status.clone())
+        copy_to_clipboard("command", line.to_string(), field.clone(), status.clone())
     });
 
     html! {
@@ -74,7 +74,7 @@ fn TerminalCommand(&CommandProps { title, description, line }: &CommandProps) ->
                     translate="no"
                     aria-label={format!("Command: {title}")}
                     value={line}
-                    onfocus={select_all()}
+                    onfocus={select_all_on_focus()}
                 />
                 <button
                     type="button"

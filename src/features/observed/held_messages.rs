@@ -22,7 +22,7 @@ pub(crate) struct HeldMessages {
 impl HeldMessages {
     /// Holds the messages that the open popup shows, and releases the others.
     #[inline(never)]
-    pub(crate) fn follow(&mut self, session: &Session) {
+    pub(crate) fn sync_with_popup(&mut self, session: &Session) {
         let popup = session.state().main_view.popup;
         let popup_changed = self.popup != popup;
         let is_list_open = popup == Some(Popup::Messages);

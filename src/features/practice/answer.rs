@@ -175,9 +175,7 @@ fn log_editor(question: &AppendQuestion, response: &AppendResponse, editor: &Edi
     let rows = html! {
         <>
             { logs::row("Your log".into(), width, own_cell) }
-            if !request.entries.is_empty() {
-                { logs::row("Message".into(), width, message_cell) }
-            }
+            if !request.entries.is_empty() { { logs::row("Message".into(), width, message_cell) } }
             { logs::row("Result".into(), width, result_cell) }
         </>
     };

@@ -76,7 +76,7 @@ fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -
 
 /// The line that replaces the cluster's status in the header.
 #[inline(never)]
-pub(crate) fn heading(state: &AppState) -> String {
+pub(crate) fn header_status(state: &AppState) -> String {
     let round = match &state.practice.round {
         Some(round) if state.practice.view == PracticeView::Round => round,
         _ => return "Practice".to_string(),

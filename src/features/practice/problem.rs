@@ -10,7 +10,7 @@ use super::{actions, answer, feedback, review};
 use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::state::round::{Attempt, Round};
 use crate::ui::session::Session;
-use crate::ui::widgets::events::{switch_off, toggle};
+use crate::ui::widgets::events::{set_false, toggle};
 
 /// Lets the *Check answer* button submit the form from outside it.
 pub(super) const FORM_ID: &str = "practice-form";
@@ -53,7 +53,7 @@ pub(super) fn ProblemView(Props { session, round, can_watch }: &Props) -> Html {
                 <LinkDialog
                     problem={attempt.problem.id()}
                     source={round.source}
-                    on_close={switch_off(&is_link_dialog_open)}
+                    on_close={set_false(&is_link_dialog_open)}
                 />
             }
         </div>

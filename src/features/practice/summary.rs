@@ -39,10 +39,12 @@ fn homework_result(set: ProblemSet, correct: u32, session: &Session) -> Html {
                 { "You've answered every problem in this set. Go back to the assignment to review \
                    your answers and hand them in." }
             </p>
-            if set.has_attempts() {
+            if set.allows_retakes() {
                 <p>{ "You can also start a new attempt there. Your best attempt counts." }</p>
             }
-            <div class="row">
+            <div
+                class="row"
+            >
                 { button("Back to the assignment", "button primary", back, session) }
             </div>
         </>

@@ -53,7 +53,5 @@ fn variable_item(Variable { name, before, now }: &Variable) -> Html {
     let has_changed = before != now;
     let value = if has_changed { format!("{before} → {now}") } else { now.clone() };
 
-    html! {
-        <div data-changed={has_changed.then_some("")}><dt>{ name }</dt><dd>{ value }</dd></div>
-    }
+    html! { <div data-changed={has_changed.then_some("")}><dt>{ name }</dt><dd>{ value }</dd></div> }
 }

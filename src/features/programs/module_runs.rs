@@ -19,7 +19,7 @@ pub(crate) fn supply_or_run(session: &Session, module: ModuleRef) {
         return session.send(ProgramEvent::Supplied(module.digest));
     }
 
-    session.forget_notice();
+    session.dismiss_notice();
     run(session, module, None);
     session.send(EditorEvent::ShowModule);
 }
@@ -52,7 +52,7 @@ fn restart_with(session: &Session, module: ModuleRef, nodes: u32, seed: u64) -> 
 
 /// Starts a new cluster that runs the current Go module, or else the lab's, or else the built-in
 /// Raft.
-pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
+pub(crate) fn start_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
     let module = session.state().module().or_else(|| session.state().lab().map(|lab| lab.program));
     let Some(module) = module.filter(|module| go::is_open(module.digest)) else {
         return restart_built_in(session, nodes, seed);
@@ -75,7 +75,7 @@ fn restart_built_in(session: &Session, nodes: u32, seed: u64) -> Result<(), Stri
 }
 
 /// If the run uses a Go module, starts a new cluster without it.
-pub(crate) fn leave(session: &Session) {
+pub(crate) fn close_module(session: &Session) {
     let ClusterConfig { nodes, seed } = session.playground().recording().cluster_config;
     if session.state().module().is_some() {
         // This only fails in a tab that mirrors another one, and such a tab has no editor.

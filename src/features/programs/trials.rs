@@ -80,7 +80,7 @@ pub(crate) type VerdictCache = RefCell<BTreeMap<String, Verdict>>;
 /// Why some programs didn't get a verdict.
 pub(crate) enum GradingError {
     /// The caller canceled the grading.
-    GivenUp,
+    Canceled,
     /// The JavaScript engine couldn't be loaded, which says nothing about the programs.
     NoEngine,
 }
@@ -118,7 +118,7 @@ impl GradingJob {
 ///
 /// `should_continue` gets the number of finished programs and the total, not counting those that
 /// were cached. It can cancel the grading by returning `false`.
-pub(crate) async fn learn(
+pub(crate) async fn grade_programs(
     grader: &mut SubmissionGrader,
     (submissions, cache): (&[Submission], &VerdictCache),
     session: &Session,
@@ -160,7 +160,7 @@ pub(crate) async fn learn(
 
         let finished = total - queue.len() - jobs.len();
         if !should_continue(finished, total) {
-            return Err(GradingError::GivenUp);
+            return Err(GradingError::Canceled);
         }
     }
     Ok(())
@@ -175,7 +175,7 @@ fn final_verdict(reported: Option<Verdict>, waited_ms: f64) -> Option<Verdict> {
 
 /// Runs a job inside a worker, and posts its progress and verdict through `report`. Returns `None`
 /// if the job doesn't contain an exercise's program.
-pub(crate) fn serve(job: &str, report: &dyn Fn(&str)) -> Option<()> {
+pub(crate) fn run_worker_job(job: &str, report: &dyn Fn(&str)) -> Option<()> {
     let (job_kind, program) = job.split_once('\n')?;
     let program = ExerciseProgram::parse(program)?;
 

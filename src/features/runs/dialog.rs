@@ -12,11 +12,11 @@ use crate::browser::clock;
 use crate::features::runs::rows::row_button;
 use crate::features::runs::run_store::{MAX_RUNS, StoreEntry, format_key};
 use crate::features::runs::save_as::SaveAs;
-use crate::features::runs::share::open_button;
+use crate::features::runs::share::open_file_button;
 use crate::features::runs::storage::Storage;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::ui::handles::Handles;
-use crate::ui::widgets::dialog::{Dialog, closer, status_line};
+use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, field_value};
 
 const UNREADABLE_RUN: &str =
@@ -56,7 +56,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
             class="dialog at-top runs"
             id="runs-title"
             title="Saved runs"
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             <div class="group">
                 <label class="field">
@@ -75,7 +75,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
             </section>
             <div class="dialog-foot">
                 { status_line(&status) }
-                { open_button(session, closer(session)) }
+                { open_file_button(session, close_callback(session)) }
             </div>
         </Dialog>
     }
@@ -156,7 +156,7 @@ fn row(props: &Props, index: usize, entry: &StoreEntry, reload: &Callback<()>) -
 fn on_open(props: &Props, run: &StoredRun) -> Callback<MouseEvent> {
     let storage = props.storage.clone();
     let run = TabRun { id: run.id.clone(), line: run.line.clone() };
-    let on_close = closer(&props.handles.session);
+    let on_close = close_callback(&props.handles.session);
 
     Callback::from(move |_| {
         let storage = storage.clone();

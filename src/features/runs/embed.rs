@@ -21,7 +21,7 @@ use crate::ui::widgets::choices::{Segments, segment, toggle_segment};
 use crate::ui::widgets::dialog::{Dialog, status_line};
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::hand_out::HandOut;
-use crate::ui::widgets::link::{copy, select_all, use_render_again};
+use crate::ui::widgets::link::{copy_to_clipboard, select_all_on_focus, use_rerender};
 
 /// A size that the user can choose for the frame, in pixels.
 struct FrameSize {
@@ -129,7 +129,7 @@ impl Frame {
             Some(query) => format!("?{query}"),
             None => format!("#{fragment}"),
         };
-        let content = Content::of_link(self.title(run_title), link);
+        let content = Content::from_link(self.title(run_title), link);
         Callback::from(move |()| content.clone())
     }
 
@@ -150,7 +150,7 @@ pub(super) fn Embed(props: &Props) -> Html {
     let markup_ref = use_node_ref();
     let status = use_state(String::new);
     let on_preview_load = use_escape_in_frame(&props.on_close);
-    let on_address = use_render_again();
+    let on_address = use_rerender();
     let frame = use_state(|| Frame::new(props.walkthrough.is_some()));
     // The frame shows the run as it was when the dialog opened.
     let fragment = use_memo((), |()| match &props.walkthrough {
@@ -170,7 +170,7 @@ pub(super) fn Embed(props: &Props) -> Html {
     });
     let on_copy = callback((markup.clone(), markup_ref.clone(), status.setter()), |captured, _| {
         let (markup, markup_ref, status) = captured.clone();
-        copy("embed code", markup, markup_ref, status);
+        copy_to_clipboard("embed code", markup, markup_ref, status);
     });
 
     html! {
@@ -213,7 +213,7 @@ fn markup_field(markup: String, node_ref: NodeRef) -> Html {
                 readonly=true
                 spellcheck="false"
                 value={markup}
-                onfocus={select_all()}
+                onfocus={select_all_on_focus()}
             />
         </label>
     }

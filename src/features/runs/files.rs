@@ -20,7 +20,7 @@ use crate::browser::download::{download, file_name};
 use crate::browser::files::{UNREADABLE, files_in, read_bytes};
 use crate::browser::{deferred, dom, handout, opened_link, tab, url};
 use crate::features::blackboard::state::BoardEvent;
-use crate::features::course::answer_files::{collect, grade};
+use crate::features::course::answer_files::{read_submission_files, send_to_gradebook};
 use crate::features::course::homework::state::HomeworkEvent;
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::module_runs;
@@ -39,7 +39,7 @@ const SUBMISSION_EXTENSIONS: [&str; 3] = [".csv", ".tsv", ".eml"];
 
 /// Downloads the run with all its branches. If it runs a Go module, the file also includes the
 /// current branch's trace, so that it can be opened without the module.
-pub(crate) fn save(session: &Session, run_name: &str) {
+pub(crate) fn download_run(session: &Session, run_name: &str) {
     let playground = session.playground();
     let run = playground.saved_run();
     let mut text = run.to_string();
@@ -103,7 +103,7 @@ fn open_single_file(session: Session, file: File) {
     let has_gradebook = session.state().homework.class_submissions.is_some();
 
     // The current notice may be about an earlier version of this file.
-    session.forget_notice();
+    session.dismiss_notice();
 
     spawn_local(async move {
         let Some(bytes) = read_bytes(file.clone()).await else {
@@ -119,9 +119,9 @@ fn open_single_file(session: Session, file: File) {
             open_program(&session, &bytes);
         } else if has_gradebook && is_handout(&decode(&bytes).0) {
             // While grading, a standalone HTML file goes to the gradebook instead of being opened.
-            collect(session, vec![file]);
+            read_submission_files(session, vec![file]);
         } else if let Some(submissions) = submissions_to_grade(&name, &bytes, has_gradebook) {
-            grade(&session, submissions, None);
+            send_to_gradebook(&session, submissions, None);
         } else {
             open_text(&session, &decode(&bytes).0);
         }
@@ -135,7 +135,7 @@ fn open_program(session: &Session, bytes: &[u8]) {
         return;
     }
 
-    module_runs::leave(session);
+    module_runs::close_module(session);
     session.send(EditorEvent::File(decode(bytes).0.to_string()));
 }
 
@@ -172,7 +172,7 @@ fn submissions_to_grade(name: &str, bytes: &[u8], has_gradebook: bool) -> Option
 fn open_text(session: &Session, text: &str) {
     if is_handout(text) {
         open_standalone_file(session, text);
-    } else if let Some(link) = BoardLink::find(text) {
+    } else if let Some(link) = BoardLink::from_url(text) {
         open_blackboard(session, link);
     } else if SavedRun::has_base(text) {
         open_run_with_base(session, text);
@@ -266,7 +266,7 @@ fn run_script(session: &Session, text: &str) {
 }
 
 /// If the app is a standalone HTML file with a run or a trace packed into it, opens that content.
-pub(crate) async fn open_packed(session: Session) {
+pub(crate) async fn open_embedded_content(session: Session) {
     if let Some(text) = handout::embedded_content().await {
         open_text(&session, &text);
     }
@@ -274,7 +274,7 @@ pub(crate) async fn open_packed(session: Session) {
 
 /// Opens the assignment or submission that the URL links to, if any.
 #[inline(never)]
-pub(crate) fn open_homework(session: &Session) {
+pub(crate) fn open_linked_homework(session: &Session) {
     if let Some(link) = opened_link::homework() {
         session.send(HomeworkEvent::OpenLink(link));
     }
@@ -291,11 +291,11 @@ fn open_changed_fragment(session: &Session) {
         return tab::reload();
     }
 
-    open_homework(session);
+    open_linked_homework(session);
 
     let run_or_trace_link = opened_link::run_or_trace();
     if opened_link::walkthrough().is_some() {
-        stored::begin_linked(session, false);
+        stored::start_from_url(session, false);
     } else if let Some(link) = run_or_trace_link {
         session.send(Event::Link(link));
     }

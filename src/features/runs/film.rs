@@ -98,7 +98,7 @@ fn run_scenes(
         ));
     };
 
-    let film = session.exported().film(time_range, frame_count);
+    let film = session.exportable().film(time_range, frame_count);
     Ok(vec![Scene { film, caption: None }])
 }
 
@@ -128,9 +128,7 @@ fn duration_select(selected_secs: &UseStateHandle<u32>) -> Html {
         }
     };
 
-    html! {
-        <select class="compact" {onchange}>{ for DURATIONS_SECS.iter().map(option) }</select>
-    }
+    html! { <select class="compact" {onchange}>{ for DURATIONS_SECS.iter().map(option) }</select> }
 }
 
 /// Formats a time in seconds, as in `1.234`.

@@ -9,7 +9,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use crate::browser::files::read_bytes;
-use crate::features::course::answer_files::collect;
+use crate::features::course::answer_files::read_submission_files;
 use crate::model::run::observed::ObservedEvent;
 use crate::ui::session::Session;
 
@@ -22,14 +22,16 @@ pub(super) fn merge_or_grade(session: Session, files: Vec<File>) {
             let problem = "These logs are too large to open here. Merge them with `kvorum import`.";
             return session.show_problem(problem);
         }
-        return collect(session, files);
+        return read_submission_files(session, files);
     }
 
     let run_ids_before = session.state().run_ids();
     spawn_local(async move {
         let texts = read_texts(&files).await;
         let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
-        let Some(import) = import_dropped(&logs) else { return collect(session, files) };
+        let Some(import) = import_dropped(&logs) else {
+            return read_submission_files(session, files);
+        };
         let merged = import
             .and_then(|import| Observation::of_import(import).map_err(|error| error.to_string()));
 

@@ -30,7 +30,7 @@ pub(super) async fn open(session: &Session, file: &File) -> Option<ModuleRef> {
 
     // Another notice may have replaced ours in the meantime, and that one should stay.
     if session.state().notice() == Some(progress_notice) {
-        session.forget_notice();
+        session.dismiss_notice();
     }
 
     result.map_err(|problem| session.show_problem(problem)).ok()

@@ -108,7 +108,7 @@ fn save_button(props: &Props, picture: Picture, format: ImageFormat) -> Html {
     let on_save = Callback::from(move |_: MouseEvent| {
         let file = file_name(&format!("{run_name} {}", picture.name()), format.extension());
         let options = picture_options(&handles);
-        let drawing = picture.draw(&*handles.session.exported(), &options, &run_name);
+        let drawing = picture.draw(&*handles.session.exportable(), &options, &run_name);
         match drawing {
             Ok(svg) => format.save(svg, file, &status),
             Err(error) => status.set(error.to_string()),
@@ -121,10 +121,11 @@ fn save_button(props: &Props, picture: Picture, format: ImageFormat) -> Html {
 
 /// Collects the user's settings for each view, so that a picture matches what's on screen.
 fn picture_options(handles: &Handles) -> PictureOptions {
-    let Choices { spacetime, operations, compared, .. } = handles.choices.get();
-    let diff_base = compared.with.map_or(DiffBase::Pin, DiffBase::Node);
+    let Choices { spacetime_span: spacetime, operations_span: operations, compared, .. } =
+        handles.choices.get();
+    let diff_base = compared.base.map_or(DiffBase::Pin, DiffBase::Node);
     let charts = Some(handles.frame.span());
-    PictureOptions { spacetime, operations, charts, compared: (compared.who, diff_base) }
+    PictureOptions { spacetime, operations, charts, compared: (compared.subject, diff_base) }
 }
 
 async fn save_png(svg: String, file: String, status: UseStateSetter<String>) {

@@ -49,7 +49,7 @@ impl SaveFormat {
 pub(crate) fn SaveAs(props: &Props) -> Html {
     let Props { handles, name, status } = props;
     let session = &handles.session;
-    let run_name = if name.is_empty() { session.exported().title() } else { name.clone() };
+    let run_name = if name.is_empty() { session.exportable().title() } else { name.clone() };
     let subject = if session.observed().is_some() { "the recording" } else { "this branch" };
 
     let formats = Format::ALL.map(SaveFormat::Text).into_iter().chain([SaveFormat::Storyboard]);
@@ -106,7 +106,7 @@ struct ExportedFile {
 
 /// Starts exporting the run in a text format, which may produce several files.
 fn save_text(session: &Session, run_name: &str, format: Format, status: UseStateSetter<String>) {
-    let mut export = session.exported().export(format);
+    let mut export = session.exportable().export(format);
     let step = move || -> Result<ExportProgress, String> {
         let Some(text) = export.go_on().map_err(|too_long| too_long.to_string())? else {
             return Ok(ExportProgress::Working { percent: export.percent() });
@@ -126,7 +126,7 @@ fn save_text(session: &Session, run_name: &str, format: Format, status: UseState
 /// Starts exporting the run's key moments as an HTML page.
 fn save_storyboard(session: &Session, run_name: &str, status: UseStateSetter<String>) {
     let title = run_name.to_string();
-    let mut export = session.exported().storyboard();
+    let mut export = session.exportable().storyboard();
     let step = move || -> Result<ExportProgress, String> {
         let Some(moments) = export.go_on() else {
             return Ok(ExportProgress::Working { percent: export.percent() });

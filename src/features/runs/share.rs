@@ -23,12 +23,12 @@ use crate::features::runs::share_lesson::{LessonLink, SharedLesson};
 use crate::features::runs::slides::Slides;
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;
-use crate::ui::widgets::dialog::{Dialog, closer, status_line};
-use crate::ui::widgets::events::{switch_off, toggle};
+use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
+use crate::ui::widgets::events::{set_false, toggle};
 use crate::ui::widgets::fields::file_button;
 use crate::ui::widgets::hand_out::HandOut;
 use crate::ui::widgets::link::{
-    MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_render_again,
+    MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_rerender,
 };
 
 const GO_MODULE_NOTE: &str = "The link doesn't include your Go code, so recipients also need the \
@@ -82,26 +82,26 @@ fn standalone_content(session: &Session, target: &Target, link: &str) -> Callbac
         {
             let lesson = shared.public_walkthrough_link().or(target.lesson.clone());
             let public_link = link_to(&session, &Target { lesson, start: target.start });
-            return Content::of_link(&shared.lesson.heading.title, public_link);
+            return Content::from_link(&shared.lesson.heading.title, public_link);
         }
 
         // If a link can't hold the run, pack its current branch as a file instead.
         let playground = session.playground();
         if playground.base().is_some() || link.len() >= LIMITS.link {
             let current_branch = playground.saved_run().shown_alone().to_string();
-            return Content::of_file(playground.title(), current_branch);
+            return Content::from_file(playground.title(), current_branch);
         }
 
-        Content::of_link(playground.title(), link.clone())
+        Content::from_link(playground.title(), link.clone())
     })
 }
 
 #[component]
-pub(crate) fn Share(props: &Props) -> Html {
+pub(crate) fn ShareDialog(props: &Props) -> Html {
     let session = &props.session;
     let status = use_state(String::new);
     let is_embed_open = use_state(|| false);
-    let on_address = use_render_again();
+    let on_address = use_rerender();
     let lesson = use_memo((), |()| SharedLesson::active(session));
     let lesson = (*lesson).as_ref();
     // During a walkthrough, link to it by default, because a link to its run has no captions.
@@ -133,7 +133,7 @@ pub(crate) fn Share(props: &Props) -> Html {
             class="dialog at-top share"
             id="share-title"
             title={if is_walkthrough { "Share this walkthrough" } else { "Share this run" }}
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             { lesson.map(|shared| shared.link_choices(target.lesson.as_ref(), &on_lesson)) }
             if has_link {
@@ -154,7 +154,7 @@ pub(crate) fn Share(props: &Props) -> Html {
                     session={session.clone()}
                     {start}
                     walkthrough={walkthrough.and_then(SharedLesson::to_embed)}
-                    on_close={switch_off(&is_embed_open)}
+                    on_close={set_false(&is_embed_open)}
                 />
             }
         </Dialog>
@@ -230,7 +230,7 @@ fn footer(
     html! {
         <div class="dialog-foot">
             { status_line(status) }
-            { open_button(session, closer(session)) }
+            { open_file_button(session, close_callback(session)) }
             <button
                 type="button"
                 class="button"
@@ -282,7 +282,7 @@ fn on_save(
         } else {
             let stored_name = session.state().saved_as().map(|entry| entry.name.clone());
             let name = stored_name.unwrap_or_else(|| session.playground().title());
-            files::save(&session, &name);
+            files::download_run(&session, &name);
             "the run with all its branches"
         };
 
@@ -338,7 +338,7 @@ fn start_description(start: LinkStart) -> &'static str {
 }
 
 /// Renders the *Open a file…* button, which calls `on_close` once the user has chosen some files.
-pub(crate) fn open_button(session: &Session, on_close: Callback<()>) -> Html {
+pub(crate) fn open_file_button(session: &Session, on_close: Callback<()>) -> Html {
     let session = session.clone();
     let allows_multiple = true;
     file_button("Open a file…", Some(OPENABLE_FILE_TYPES), allows_multiple, move |chosen_files| {

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Entry, Feedback, Lesson, Talk, talk_fragment};
+use kvorum_course::{Entry, Feedback, Lesson, Walkthrough, walkthrough_fragment};
 use yew::{Callback, Html, html};
 
 use crate::browser::dom;
@@ -57,9 +57,9 @@ impl SharedLesson {
         let step_number = session.state().caption()?.number;
 
         let walkthrough_text =
-            stored::find(session, |other| *other == lesson).map(|(_, text)| text);
+            stored::find_lesson(session, |other| *other == lesson).map(|(_, text)| text);
         let source = stored::source_of(&lesson, session);
-        let feedback = Rc::new(source.as_deref().map(Feedback::of).unwrap_or_default());
+        let feedback = Rc::new(source.as_deref().map(Feedback::parse).unwrap_or_default());
         let links = lesson_links(&lesson, step_number, walkthrough_text.as_deref());
 
         Some(Self { lesson: Rc::new(lesson), feedback, step_number, walkthrough_text, links })
@@ -135,16 +135,16 @@ fn lesson_links(
     let mut links = Vec::new();
 
     if let Some(text) = walkthrough_text
-        && let Ok(walkthrough) = Talk::parse(text)
+        && let Ok(walkthrough) = Walkthrough::parse(text)
     {
         let public_text = walkthrough.without_notes().to_string();
         let label = format!("The walkthrough “{title}”, with captions");
-        links.push(LessonLink::new(label, None, Some(talk_fragment(&public_text))));
+        links.push(LessonLink::new(label, None, Some(walkthrough_fragment(&public_text))));
 
         let has_private_notes = lesson.steps.iter().any(|step| !step.notes.is_empty());
         if has_private_notes {
             let label = "The walkthrough, including your private notes".to_string();
-            links.push(LessonLink::new(label, None, Some(talk_fragment(text))));
+            links.push(LessonLink::new(label, None, Some(walkthrough_fragment(text))));
         }
     } else if Entry::named(id.as_str()).is_some() {
         let label = format!("Step {step_number} of the lesson “{title}”");

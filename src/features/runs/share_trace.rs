@@ -7,10 +7,10 @@ use yew::{Html, Properties, classes, component, html, use_memo, use_state};
 
 use crate::browser::download::file_name;
 use crate::features::runs::save_as::SaveAs;
-use crate::features::runs::share::open_button;
+use crate::features::runs::share::open_file_button;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, closer, status_line};
+use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::link::{Audience, Link, MAX_LINK_BYTES};
 
@@ -20,14 +20,14 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn ShareTrace(props: &Props) -> Html {
+pub(crate) fn ShareRecordingDialog(props: &Props) -> Html {
     let session = &props.handles.session;
     let status = use_state(String::new);
     // A live cluster keeps changing, so the link is only made once, when the dialog opens.
     let link = use_memo((), |()| link_to_recording(session));
     let opened_at = use_memo((), |()| session.now());
 
-    let name = session.exported().title();
+    let name = session.exportable().title();
     let on_save = callback(session.clone(), |session, _| session.save_recording());
 
     html! {
@@ -35,7 +35,7 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
             class="dialog at-top share"
             id="share-title"
             title="Share this recording"
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             if let Some(link) = &*link {
                 <Link
@@ -52,7 +52,9 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
             <SaveAs handles={props.handles.clone()} {name} status={status.setter()} />
             <div class="dialog-foot">
                 { status_line(&status) }
-                if !session.state().is_live() { { open_button(session, closer(session)) } }
+                if !session.state().is_live() {
+                    { open_file_button(session, close_callback(session)) }
+                }
                 <button
                     type="button"
                     class={classes!("button", link.is_none().then_some("primary"))}

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Feedback, Lesson, PlayedStep, Rehearsal};
+use kvorum_course::{Feedback, Lesson, LessonTranscript, PlayedStep};
 use kvorum_playground::Playground;
 use kvorum_render::drawing::lesson::deck::deck;
 use kvorum_render::drawing::lesson::slide::{SLIDE, caption_of, slide};
@@ -90,7 +90,7 @@ pub(super) fn Slides(props: &Props) -> Html {
 fn on_export(props: &Props, save: SaveLesson) -> Callback<MouseEvent> {
     let lesson = Rc::clone(&props.lesson);
     let status = props.status.clone();
-    Callback::from(move |_: MouseEvent| match Rehearsal::of(&lesson).whole() {
+    Callback::from(move |_: MouseEvent| match LessonTranscript::run(&lesson).into_all_steps() {
         Ok(played_steps) => save(&lesson, &played_steps),
         Err(error) => status.set(sentence(&error)),
     })
@@ -135,8 +135,9 @@ fn picture_button(props: &Props, step_index: usize, format: ImageFormat) -> Html
 /// through `last`. Fails with a message for the user if a step can't run.
 fn lesson_scenes(lesson: &Lesson, first: usize, last: usize) -> Result<Vec<Scene>, String> {
     let mut playground = Playground::new(1, 1);
-    let played_steps =
-        Rehearsal::on(lesson, &mut playground).whole().map_err(|error| sentence(&error))?;
+    let played_steps = LessonTranscript::run_in(lesson, &mut playground)
+        .into_all_steps()
+        .map_err(|error| sentence(&error))?;
 
     let to_scene = |(step, played): (_, &PlayedStep)| Scene {
         film: playground.film(played.span, STEP_SECS * FRAMES_PER_SECOND),

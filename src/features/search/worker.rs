@@ -46,7 +46,7 @@ fn run_job(scope: &DedicatedWorkerGlobalScope, job: &str) {
     if let Some(search) = WorkerTask::parse(job) {
         search.run(&mut |report| post(scope, &report.to_string()));
     } else {
-        trials::serve(job, &|report| post(scope, report));
+        trials::run_worker_job(job, &|report| post(scope, report));
     }
 }
 

@@ -87,7 +87,7 @@ impl WorkerPool {
 
     /// Starts searching for a run in which `program` fails, and switches to the cluster view as
     /// soon as there is one.
-    pub(crate) fn begin_for_program(&self, program: &Program, search: &Search) {
+    pub(crate) fn start_for_program(&self, program: &Program, search: &Search) {
         self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
 
         let first_seed = self.first_seed(search, 0);

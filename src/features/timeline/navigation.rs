@@ -35,13 +35,13 @@ pub(crate) fn Navigation(props: &Props) -> Html {
         onclick: Some(session.on_click(Input::Next(landmark))),
     };
     let zoom_out = Tool {
-        icon: icons::WIDER,
+        icon: icons::ZOOM_OUT,
         label: "Zoom out".to_string(),
         title: "Zoom out (Shift+z)".to_string(),
         onclick: props.is_zoomed.then(|| session.on_click(TimelineMessage::ZoomOut)),
     };
     let zoom_in = Tool {
-        icon: icons::CLOSER,
+        icon: icons::ZOOM_IN,
         label: "Zoom in".to_string(),
         title: "Zoom in on this point (z)".to_string(),
         onclick: Some(session.on_click(TimelineMessage::ZoomIn)),

@@ -18,8 +18,8 @@ pub(crate) struct Scale {
 impl Scale {
     /// The current scale. The simple timeline fits the whole run by squeezing idle time, while the
     /// detailed one shows the frame's span linearly.
-    pub(crate) fn of(playground: &dyn ViewSource, frame: &FrameContext) -> Self {
-        let has_simple_timeline = frame.look().has_simple_timeline;
+    pub(crate) fn current(playground: &dyn ViewSource, frame: &FrameContext) -> Self {
+        let has_simple_timeline = frame.borrow().has_simple_timeline;
         if !has_simple_timeline {
             return Self { squeeze: Squeeze::default(), span: frame.span(), has_simple_timeline };
         }

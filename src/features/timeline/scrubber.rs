@@ -76,7 +76,7 @@ fn seek_to_thumb(session: &Session, frame: &FrameContext, event: &InputEvent) {
 
     // The slider's value is in squeezed time.
     let squeezed_time = Time::from_micros(micros.max(0.0) as u64);
-    let squeeze = Scale::of(&*session.shown(), frame).squeeze;
+    let squeeze = Scale::current(&*session.shown(), frame).squeeze;
 
     // Seeking is never rejected.
     let _ = session.apply(Input::Seek(squeeze.invert(squeezed_time)));
@@ -125,7 +125,7 @@ struct DescriptionKey {
 
 impl ScrubberThumb {
     /// Moves the thumb to the current instant, and updates the text alternative.
-    pub(crate) fn follow(
+    pub(crate) fn update(
         &mut self,
         document: &Document,
         playground: &dyn ViewSource,

@@ -23,14 +23,14 @@ use crate::features::timeline::scale::Scale;
 use crate::model::AppState;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::palette::Palette;
-use crate::ui::canvas::signs::{SignStyle, draw_at, draw_crowd};
+use crate::ui::canvas::signs::{SignStyle, draw_at, draw_copies};
 
-pub(crate) struct Strip {
+pub(crate) struct StripRenderer {
     canvas: CachedCanvas<StripKey>,
     names: EventNames,
 }
 
-impl Default for Strip {
+impl Default for StripRenderer {
     fn default() -> Self {
         Self { canvas: CachedCanvas::new("timeline-canvas"), names: EventNames::default() }
     }
@@ -122,7 +122,7 @@ const PROJECTOR_FONT_SIZE: u8 = 16;
 /// The width that's kept free for the "Can't rewind past 0" notice.
 const REWIND_END_WIDTH: f64 = 310.0;
 
-impl Strip {
+impl StripRenderer {
     /// Draws the strip if anything in it has changed.
     pub(crate) fn draw(
         &mut self,
@@ -152,7 +152,9 @@ impl Strip {
             diverges_at: playground.parting(),
             branch: current_branch(state),
         };
-        let Some((ctx, ratio)) = self.canvas.begin(document, palette, cache_key) else { return };
+        let Some((ctx, ratio)) = self.canvas.begin_redraw(document, palette, cache_key) else {
+            return;
+        };
 
         // With this attribute, the style sheet shows only the bar until the timeline is used.
         if let Some(canvas) = ctx.canvas() {
@@ -362,7 +364,7 @@ impl StripPainter<'_> {
             self.fill_bar(
                 left,
                 term_width(left, right),
-                self.palette.term(term.term),
+                self.palette.term_color(term.term),
                 TERM_OPACITY,
             );
             self.draw_term_label(term.term, left, right, &mut row);
@@ -399,7 +401,7 @@ impl StripPainter<'_> {
         let start = timeline.marks().partition_point(|mark| mark.at < self.span.from);
         let end = timeline.marks().partition_point(|mark| mark.at <= self.span.to());
         let visible_marks = || timeline.marks().range(start..end);
-        let style = SignStyle::of_mark(self.palette);
+        let style = SignStyle::for_mark(self.palette);
 
         // Commits come in dense runs, so thin them out and draw them all at once.
         let mut commits = Vec::new();
@@ -409,7 +411,7 @@ impl StripPainter<'_> {
                 commits.push((x, BELOW as i32));
             }
         }
-        draw_crowd(&self.ctx, signs::mark(MarkKind::Commit), &commits, &style);
+        draw_copies(&self.ctx, signs::mark(MarkKind::Commit), &commits, &style);
 
         for mark in visible_marks().filter(|mark| mark.kind != MarkKind::Commit) {
             let y = if mark.kind == MarkKind::Violation { ABOVE } else { BELOW };

@@ -14,30 +14,34 @@ use crate::ui::session::Session;
 use crate::ui::widgets::events::selected_index;
 use crate::ui::widgets::icons::{self, icon};
 use crate::ui::widgets::settings::slider::Slider;
-use crate::ui::widgets::start_over::start_over;
+use crate::ui::widgets::start_over::start_over_button;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
-    pub(crate) playing: bool,
+    pub(crate) is_playing: bool,
     pub(crate) speed: Speed,
     /// Whether the user has rewound, so that the branch continues after the current instant.
-    pub(crate) past: bool,
+    pub(crate) is_in_past: bool,
     /// The part of the history that the timeline shows.
     pub(crate) span: Span,
     /// Whether the cluster is the user's own, outside of a lesson.
-    pub(crate) is_own: bool,
+    pub(crate) is_own_cluster: bool,
     /// Whether older history was discarded, so that the user can't rewind to it.
-    pub(crate) has_base: bool,
+    pub(crate) has_discarded_history: bool,
     /// The buttons that jump and zoom, which appear beside the timeline while *Details* is open.
     pub(crate) tools: Option<Html>,
 }
 
 #[component]
-pub(crate) fn Transport(props: &Props) -> Html {
+pub(crate) fn PlaybackControls(props: &Props) -> Html {
     html! {
-        <footer class="transport" aria-label="Playback" data-past={props.past.then_some("true")}>
+        <footer
+            class="transport"
+            aria-label="Playback"
+            data-past={props.is_in_past.then_some("true")}
+        >
             { playback_buttons(props) }
             { timeline(props) }
             { clock(props) }
@@ -57,7 +61,7 @@ fn timeline(props: &Props) -> Html {
                     frame={props.frame.clone()}
                     span={props.span}
                 />
-                if props.has_base {
+                if props.has_discarded_history {
                     <p class="rewind-end">
                         { "Can't rewind past 0" }
                         <span>{ " (older history was discarded)" }</span>
@@ -77,7 +81,7 @@ fn clock(props: &Props) -> Html {
                 type="button"
                 class="button text compact square to-end"
                 onclick={props.session.on_click(Input::SeekEnd)}
-                disabled={!props.past}
+                disabled={!props.is_in_past}
                 title="Jump to the latest point on this branch (n)"
                 aria-label="Jump to latest"
             >
@@ -110,7 +114,7 @@ fn playback_buttons(props: &Props) -> Html {
             >
                 { icon(icons::STEP_BACK) }
             </button>
-            { play_button(&props.session, props.playing) }
+            { play_button(&props.session, props.is_playing) }
             <button
                 type="button"
                 class="button text square"
@@ -130,7 +134,7 @@ fn playback_buttons(props: &Props) -> Html {
                 { icon(icons::UNDO) }
                 <span>{ "Undo" }</span>
             </button>
-            { start_over(&props.session, props.is_own) }
+            { start_over_button(&props.session, props.is_own_cluster) }
         </div>
     }
 }

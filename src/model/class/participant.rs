@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use kvorum_hub_protocol::{
     ClassQuestion, ClassView, ClientRequest, FromParticipant, LIMITS, RunUpdate, ToParticipant,
-    follow, read, tidy, write,
+    inputs_for_mirror, read, tidy, write,
 };
 use kvorum_playground::{Chain, Input, MirrorUpdate, SavedRun};
 
@@ -346,7 +346,7 @@ impl AppState {
     /// Applies the host's latest changes to the mirrored run, and warns the user once if the two
     /// runs have diverged.
     fn apply_host_update(&mut self, update: &RunUpdate) {
-        match follow(update, &mut self.playground) {
+        match inputs_for_mirror(update, &mut self.playground) {
             Ok(inputs) => {
                 for input in inputs {
                     self.handle_or_queue(Event::Background(input));

@@ -2,8 +2,8 @@
 //! challenge, or recording a walkthrough.
 
 use kvorum_course::{
-    Attempt, Caption, ChallengeView, GradingStatus, Lesson, Player, Preparation, Quiz, Recorder,
-    RecordingStatus, StepProblem, Tour,
+    Attempt, Caption, ChallengeView, GradingStatus, Lesson, Player, Preparation, Quiz,
+    RecordingStatus, StepProblem, Tour, WalkthroughRecorder,
 };
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Spot};
@@ -22,7 +22,7 @@ pub(crate) enum Activity {
     Tour(Tour),
     Lesson(Box<ActiveLesson>),
     Challenge(Box<ActiveChallenge>),
-    Recording(Box<Recorder>),
+    Recording(Box<WalkthroughRecorder>),
 }
 
 pub(crate) struct ActiveLesson {
@@ -296,7 +296,7 @@ impl AppState {
 
         let recording = self.recording()?;
         let id = format!("{}{}", GuidePosition::RECORDING, recording.id);
-        Some(GuidePosition { id, number: recording.kept })
+        Some(GuidePosition { id, number: recording.kept_steps })
     }
 
     /// Whether the cluster is running the paper's Raft because the user chose it, rather than

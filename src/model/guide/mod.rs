@@ -132,7 +132,7 @@ impl AppState {
             }
             (GuideRequest::CompareProtocols, _) => self.panels.open(Dialog::Protocols),
             (GuideRequest::SubmitHomework, _) => {
-                self.panels.open(Dialog::Homework(HomeworkDialog::Answer))
+                self.panels.open(Dialog::Homework(HomeworkDialog::HandIn))
             }
             (GuideRequest::Walkthrough(request), _) => self.on_walkthrough_request(request),
             (GuideRequest::Leave, _) => {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Challenge, CourseFile, Lesson, Slug, Talk, Weakness};
+use kvorum_course::{Challenge, CourseFile, Lesson, Slug, Walkthrough, Weakness};
 
 use crate::model::guide::lecture::PlanPosition;
 
@@ -91,13 +91,13 @@ pub(crate) enum WalkthroughRequest {
     /// Records a new walkthrough that opens with everything the user has done in this run.
     RecordRun,
     /// Keeps this many steps of a walkthrough and records the rest again.
-    RecordAfter(Rc<Talk>, usize),
+    RecordAfter(Rc<Walkthrough>, usize),
     /// Resumes recording after a reload. Holds the walkthrough's ID, its stored version if there is
     /// one, and the number of steps to keep.
-    RecordAgain(Slug, Option<Rc<Talk>>, usize),
+    RecordAgain(Slug, Option<Rc<Walkthrough>>, usize),
     /// Stops recording and opens the editor.
     Finish,
-    Edit(Rc<Talk>),
+    Edit(Rc<Walkthrough>),
     /// Starts a walkthrough and opens the *Share* dialog.
     Share(Rc<Lesson>),
 }

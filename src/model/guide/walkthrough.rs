@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Recorder, Slug, Talk};
+use kvorum_course::{Slug, Walkthrough, WalkthroughRecorder};
 use kvorum_playground::{Chain, Input, Playground};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, ClusterConfig};
@@ -26,11 +26,16 @@ impl AppState {
             WalkthroughRequest::RecordRun => self.record_current_run(new_id),
             WalkthroughRequest::RecordAfter(talk, kept_steps) => {
                 let talk = Rc::unwrap_or_clone(talk);
-                self.start_recording(|playground| Recorder::after(talk, kept_steps, playground))
+                self.start_recording(|playground| {
+                    WalkthroughRecorder::start_after_steps(talk, kept_steps, playground)
+                })
             }
             WalkthroughRequest::RecordAgain(id, stored_talk, kept_steps) => {
-                let talk = stored_talk.map_or_else(|| Talk::new(id, config), Rc::unwrap_or_clone);
-                self.start_recording(|playground| Recorder::again(talk, kept_steps, playground))
+                let talk =
+                    stored_talk.map_or_else(|| Walkthrough::new(id, config), Rc::unwrap_or_clone);
+                self.start_recording(|playground| {
+                    WalkthroughRecorder::resume(talk, kept_steps, playground)
+                })
             }
             WalkthroughRequest::Finish => self.finish_recording(),
             WalkthroughRequest::Edit(talk) => return self.open_walkthrough_editor(talk),
@@ -47,11 +52,11 @@ impl AppState {
 
     /// Starts recording a walkthrough on a new cluster that has this configuration and a new seed.
     fn record_new_cluster(&mut self, id: Slug, config: ClusterConfig) -> Result<(), String> {
-        let talk = Talk::new(id, ClusterConfig { seed: self.random_seed(), ..config });
+        let talk = Walkthrough::new(id, ClusterConfig { seed: self.random_seed(), ..config });
         let uses_paper_raft = self.has_chosen_paper();
 
         self.start_recording(|playground| {
-            let recorder = Recorder::after(talk, 0, playground)?;
+            let recorder = WalkthroughRecorder::start_after_steps(talk, 0, playground)?;
             if uses_paper_raft {
                 let switch_to_paper = Input::Together(Action::choose_raft(true));
                 playground.apply(switch_to_paper).map_err(|error| error.to_string())?;
@@ -69,14 +74,14 @@ impl AppState {
                 .to_string());
         }
 
-        self.start_recording(|playground| Ok(Recorder::of_run(id, playground)))
+        self.start_recording(|playground| Ok(WalkthroughRecorder::from_run(id, playground)))
     }
 
     /// Switches from the current activity to recording a walkthrough. `new_recorder` may replace
     /// the run, in which case the user is offered a way back to it.
     fn start_recording(
         &mut self,
-        new_recorder: impl FnOnce(&mut Playground) -> Result<Recorder, String>,
+        new_recorder: impl FnOnce(&mut Playground) -> Result<WalkthroughRecorder, String>,
     ) -> Result<(), String> {
         if self.observation().is_some() {
             return Err("Walkthroughs only work with a simulated cluster.".to_string());
@@ -110,7 +115,7 @@ impl AppState {
         Ok(())
     }
 
-    fn open_walkthrough_editor(&mut self, talk: Rc<Talk>) {
+    fn open_walkthrough_editor(&mut self, talk: Rc<Walkthrough>) {
         // The editor always shows the most recently saved walkthrough.
         self.emit(Effect::SaveWalkthrough(talk));
         self.panels.open(Dialog::Talk);

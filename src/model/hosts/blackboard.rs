@@ -44,7 +44,7 @@ impl AppState {
             self.blackboard = blackboard;
             self.loaded_board =
                 self.startup.stored(StorageKey::LoadedBoard).and_then(LoadedBoard::from_saved);
-        } else if let Some(link) = BoardLink::of_query(&self.startup.query) {
+        } else if let Some(link) = BoardLink::from_query(&self.startup.query) {
             let hides_answers = link.hides_answers || self.startup.is_class_host();
             self.blackboard = Blackboard::new(link.logs, [hides_answers; 3]);
             self.blackboard.is_open = true;

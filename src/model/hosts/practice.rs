@@ -106,7 +106,7 @@ impl AppState {
                 }
                 Request::SaveProgress(text) => self.store(StorageKey::PracticeProgress, Some(text)),
                 Request::Watch(watch) => self.start_watching(watch),
-                Request::RunLine(line) => self.deliver_watched_message(line),
+                Request::DeliverMessage(line) => self.deliver_watched_message(line),
                 Request::OpenAssignment => {
                     self.panels.open(Dialog::Homework(HomeworkDialog::Assignment))
                 }
@@ -164,7 +164,7 @@ impl AppState {
 
     /// Whether the run or the board that *Watch it* set up is still on screen.
     fn shows_watched_problem(&self) -> bool {
-        match self.practice.watched {
+        match self.practice.watched_run {
             Some(run) => run.id == self.playground.run_id(),
             None => self.shows_blackboard() || self.played_board().is_some(),
         }
@@ -177,10 +177,10 @@ impl AppState {
 
     /// Whether the watched run is still at the moment before the problem's message arrives.
     pub(crate) fn can_deliver_watched_message(&self) -> bool {
-        let Some(watched) = self.practice.watched else { return false };
+        let Some(watched) = self.practice.watched_run else { return false };
 
         let action_count = self.playground.recording().actions.len();
-        watched.actions == action_count && !self.playground.is_past()
+        watched.action_count == action_count && !self.playground.is_past()
     }
 
     /// Shows the current problem on the blackboard or in the cluster.
@@ -192,7 +192,7 @@ impl AppState {
         // Otherwise, the user's own run would still be paused when they return to it.
         self.resume_after_practice();
 
-        self.practice.watched = match watch {
+        self.practice.watched_run = match watch {
             Watch::Board(text) => {
                 self.leave_activity();
                 self.on_board_event(BoardEvent::Show(text));
@@ -233,7 +233,7 @@ impl AppState {
         self.show_problem_caption(Problem::arrival_caption);
 
         let actions = self.playground.recording().actions.len();
-        Ok(WatchedRun { id: self.playground.run_id(), actions })
+        Ok(WatchedRun { id: self.playground.run_id(), action_count: actions })
     }
 
     /// Advances the cluster until the script has finished or the batch limit is reached.
@@ -279,7 +279,7 @@ impl AppState {
             self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         }
 
-        let watched_run = self.practice.watched.take();
+        let watched_run = self.practice.watched_run.take();
         if watched_run.is_some() && self.is_only_visiting() {
             self.go_back();
         }

@@ -45,7 +45,7 @@ impl Requests {
             self.last_busy_ms = now_ms;
         }
 
-        let responses = self.gateway.take_answers(playground).into_iter();
+        let responses = self.gateway.take_responses(playground).into_iter();
         responses.map(|(ticket, response)| FromPage::answer(ticket, response)).collect()
     }
 
@@ -70,7 +70,7 @@ impl Requests {
             self.stream_length = 0;
         }
 
-        let response = self.gateway.ask(ticket, request, playground);
+        let response = self.gateway.start_request(ticket, request, playground);
         if response.is_none() && matches!(request, LiveRequest::Store(_)) {
             self.stream_length = self.stream_length.saturating_add(1);
         }

@@ -121,7 +121,7 @@ impl ServerSession {
         // If this tab has lost track of the store, another tab may have used *Undo* already.
         self.shows_store()
             && matches!(self.store, Some(Store { has_previous: true, .. }))
-            && !self.follower().is_some_and(Follower::is_lost)
+            && !self.follower().is_some_and(Follower::needs_whole_run)
     }
 
     /// Whether the server is a store that keeps its data on disk.
@@ -180,7 +180,7 @@ impl AppState {
     #[inline(never)]
     pub(in crate::model) fn costs_store_majority(&self, input: &Input) -> bool {
         let Some(follower) = self.server.follower() else { return false };
-        self.server.is_connected() && follower.costs_majority(input, &self.playground)
+        self.server.is_connected() && follower.would_lose_majority(input, &self.playground)
     }
 
     fn set_store_state(&mut self, state: FollowState) {
@@ -320,7 +320,7 @@ impl AppState {
                 }
 
                 if let Some(follower) = self.server.follower_mut() {
-                    follower.hear(message, &mut self.playground);
+                    follower.on_message(message, &mut self.playground);
                 }
             }
         }
@@ -374,7 +374,7 @@ impl AppState {
                 self.detach_from_store()
             }
             FollowState::Following(_) if has_moved_on => self.detach_from_store(),
-            FollowState::Following(follower) if !follower.is_on(&self.playground) => {
+            FollowState::Following(follower) if !follower.is_on_store_branch(&self.playground) => {
                 // If the same run now has different actions, the user has turned it into a copy.
                 if store.mirrored_run == Some(shown_run) {
                     self.show_notice(copy_notice(&store.repairs));
@@ -414,7 +414,7 @@ impl AppState {
             return self.request_store_run(FromFollower::Begin, true);
         }
 
-        if !follower.is_lost() {
+        if !follower.needs_whole_run() {
             for message in follower.poll(&self.playground) {
                 self.send_to_server(message);
             }
@@ -464,7 +464,7 @@ impl AppState {
             if !follower.has_pending_input() {
                 store.action_deadline_ms = self.now_ms + ACTION_TIMEOUT_MS;
             }
-            let message = follower.send(input, &self.playground)?;
+            let message = follower.forward_input(input, &self.playground)?;
             self.send_to_server(message);
         } else if follower.is_for_store(input, &self.playground) {
             return Some(Err(NO_SERVER_ERROR.into()));

@@ -116,7 +116,7 @@ fn describe_first_leader_change(history: &LeaderHistory) -> Vec<String> {
     let mut sentences = vec![format!("At {}, {first}", clock_text(first.at))];
     if let Some(cause) = first.main_cause() {
         sentences.push(cause.to_string());
-    } else if let Some(open_question) = first.unknown() {
+    } else if let Some(open_question) = first.open_question() {
         sentences.push(format!("Kvorum can't tell {open_question}"));
     }
 

@@ -8,7 +8,7 @@ use web_sys::{Event, HtmlDialogElement, HtmlElement, MouseEvent};
 
 use super::mounted::{MountedApp, text};
 use crate::model::layout::main_view::Highlight;
-use crate::ui::highlight::Marker;
+use crate::ui::highlight::HighlightMarker;
 
 /// Twice real time.
 const FAST: &str = "seed=42&speed=2000";
@@ -222,7 +222,8 @@ async fn the_mark_on_an_entry_follows_it_into_another_block() {
     let block = app.find("#card-1 .block:last-child").await;
     let index_of = |block: &HtmlElement| block.get_attribute("data-entry").expect("an index");
     let index = index_of(&block);
-    let (mut marker, entry) = (Marker::default(), index.parse().ok().map(Highlight::Entry));
+    let (mut marker, entry) =
+        (HighlightMarker::default(), index.parse().ok().map(Highlight::Entry));
     let marked = || app.all("#card-1 [data-lit]").iter().map(index_of).collect::<Vec<_>>();
     marker.mark(entry);
     set_on_first_card(&app, "i").await;

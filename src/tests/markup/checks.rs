@@ -4,12 +4,12 @@ use super::header_markup;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
 
-use crate::features::details::checks::{evidence, heading, judged};
+use crate::features::details::checks::{evidence_text, summary_text, verdict_rows};
 
 /// The panel's heading, and the evidence of all rows.
 fn panel(playground: &Playground) -> (String, Vec<String>) {
-    let rows = judged(playground.verdicts(), &playground.judgments(), &[]);
-    (heading(&rows, false), rows.iter().map(evidence).collect())
+    let rows = verdict_rows(playground.verdicts(), &playground.judgments(), &[]);
+    (summary_text(&rows, false), rows.iter().map(evidence_text).collect())
 }
 
 async fn header(playground: &Playground) -> String {

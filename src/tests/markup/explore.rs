@@ -1,7 +1,8 @@
 //! The contents of the dialog *Explore*.
 
 use kvorum_course::{
-    CHALLENGES, COUNTEREXAMPLES, Entry, Exercise, LESSONS, Lesson, Rehearsal, Scene, ScenePlayer,
+    CHALLENGES, COUNTEREXAMPLES, Entry, Exercise, LESSONS, Lesson, LessonTranscript,
+    ThumbnailRunner, ThumbnailScene,
 };
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::View;
@@ -30,8 +31,8 @@ fn play(archive: Archive) -> Playground {
     playground
 }
 
-fn views(scene: Scene) -> Vec<View> {
-    let mut player = ScenePlayer::new(scene, false);
+fn views(scene: ThumbnailScene) -> Vec<View> {
+    let mut player = ThumbnailRunner::new(scene, false);
     loop {
         if let Some(views) = player.advance() {
             return views.to_vec();
@@ -44,16 +45,16 @@ fn every_item_of_explore_is_found_by_its_name_and_opens() {
     for item in Topic::ALL.into_iter().flat_map(Topic::items) {
         assert!(finds(item.title, item.shortcut), "{}", item.title);
         match item.scene {
-            Scene::Counterexample(rule) => {
+            ThumbnailScene::Counterexample(rule) => {
                 let archive = COUNTEREXAMPLES[rule as usize].archive().expect("a run");
                 assert!(play(archive).view().summary.violation.is_some(), "{}", item.title);
                 assert!(finds(rule.about().name, item.shortcut), "{}", item.title);
             }
-            Scene::Incident(incident) => {
+            ThumbnailScene::Incident(incident) => {
                 let mut playground = Playground::new(1, 1);
                 let story = Lesson::parse(Entry::named(incident.id).expect("a story").text)
                     .expect("a talk");
-                Rehearsal::on(&story, &mut playground);
+                LessonTranscript::run_in(&story, &mut playground);
                 assert_eq!(story.heading.title, item.title);
                 let picture = &views(item.scene)[0];
                 assert_eq!(
@@ -64,7 +65,7 @@ fn every_item_of_explore_is_found_by_its_name_and_opens() {
                 );
                 assert!(finds("incident", item.shortcut) && finds(&item.label, item.shortcut));
             }
-            Scene::Course(_) | Scene::Exercise(_) => {}
+            ThumbnailScene::Course(_) | ThumbnailScene::Exercise(_) => {}
         }
         match item.shortcut {
             Shortcut::Course(id) => assert!(Entry::named(id).is_some()),
@@ -89,7 +90,7 @@ fn the_picture_of_a_counterexample_breaks_on_the_left_only() {
 #[test]
 fn every_item_of_the_course_has_a_picture_without_the_engine() {
     for entry in LESSONS.iter().chain(CHALLENGES) {
-        assert_eq!(views(Scene::Course(entry)).len(), 1, "{}", entry.id);
+        assert_eq!(views(ThumbnailScene::Course(entry)).len(), 1, "{}", entry.id);
     }
     for item in Topic::BuildIt.items() {
         assert!(views(item.scene)[0].clock.events > 0, "{}", item.title);

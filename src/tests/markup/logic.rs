@@ -19,7 +19,7 @@ use crate::app::commands::list::{CommandAction, commands, completion_rows, match
 use crate::app::runtime::announcer::Announcer;
 use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::cluster::animation::ticker::Pacer;
-use crate::features::details::console::complete;
+use crate::features::details::console::complete_last_word;
 use crate::model::keys::keymap::Keymap;
 use crate::model::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
 use crate::model::layout::screen::{Mode, Screen};
@@ -271,10 +271,10 @@ fn no_key_does_two_things() {
 #[test]
 fn completion_goes_as_far_as_all_candidates_agree() {
     let words = |words: &[&str]| words.iter().map(ToString::to_string).collect::<Vec<_>>();
-    assert_eq!(complete("ki", words(&["kill"])), ("kill ".to_string(), vec![]));
-    let (line, hints) = complete("set n", words(&["node1", "node2"]));
+    assert_eq!(complete_last_word("ki", words(&["kill"])), ("kill ".to_string(), vec![]));
+    let (line, hints) = complete_last_word("set n", words(&["node1", "node2"]));
     assert_eq!((line.as_str(), hints.len()), ("set node", 2));
-    assert_eq!(complete("nonsense", vec![]), ("nonsense".to_string(), vec![]));
+    assert_eq!(complete_last_word("nonsense", vec![]), ("nonsense".to_string(), vec![]));
 }
 
 #[test]

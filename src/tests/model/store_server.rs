@@ -29,12 +29,13 @@ impl StoreServer {
         let (path, query) = request.split_once('?').unwrap_or((request, ""));
         let parameters = parse_form(query.as_bytes()).expect("a query");
         let request = StoreRequest { path: path.into(), parameters, client: None };
-        self.feed.overtake_pages(&mut self.playground);
+        self.feed.advance_past_tabs(&mut self.playground);
         let mut gateway = Gateway::default();
-        let answer = gateway.ask(1, &request.into(), &mut self.playground).unwrap_or_else(|| {
-            self.playground.finish_outside_requests().expect("no script");
-            gateway.take_answers(&mut self.playground).remove(0).1
-        });
+        let answer =
+            gateway.start_request(1, &request.into(), &mut self.playground).unwrap_or_else(|| {
+                self.playground.finish_outside_requests().expect("no script");
+                gateway.take_responses(&mut self.playground).remove(0).1
+            });
         answer.body
     }
 
@@ -44,7 +45,7 @@ impl StoreServer {
     }
 
     pub(super) fn update(&mut self) -> Option<ToFollower> {
-        let update = self.feed.update(self.awaited?, &self.playground)?;
+        let update = self.feed.update_since(self.awaited?, &self.playground)?;
         self.awaited = None;
         Some(update)
     }
@@ -65,9 +66,9 @@ impl StoreServer {
         match message {
             FromFollower::Join { .. } => {}
             FromFollower::Next(cursor) => self.awaited = Some(cursor),
-            FromFollower::Pace(seen) => self.feed.pace(0, seen, &mut self.playground),
+            FromFollower::Pace(seen) => self.feed.keep_pace_with_tab(0, seen, &mut self.playground),
             FromFollower::Act(seen, lines) => {
-                let result = self.feed.act(0, seen, &lines, &mut self.playground);
+                let result = self.feed.perform_actions(0, seen, &lines, &mut self.playground);
                 return Some(ToFollower::Acted(result));
             }
             FromFollower::Begin => return Some(self.whole_run()),
@@ -90,6 +91,6 @@ impl StoreServer {
     fn whole_run(&mut self) -> ToFollower {
         self.whole_runs += 1;
         self.awaited = None;
-        self.feed.whole(self.playground.saved_run(), self.previous.is_some()).into()
+        self.feed.whole_run(self.playground.saved_run(), self.previous.is_some()).into()
     }
 }

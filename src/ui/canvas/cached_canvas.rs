@@ -30,13 +30,13 @@ impl<K: PartialEq> CachedCanvas<K> {
 
     /// Creates a canvas that changes in every frame, with a lower limit on its resolution. A pixel
     /// ratio of 3 would double the cost of drawing, and motion hides the difference.
-    pub(crate) fn moving(element_id: &'static str) -> Self {
+    pub(crate) fn animated(element_id: &'static str) -> Self {
         Self { max_pixel_ratio: 2.0, ..Self::new(element_id) }
     }
 
     /// Clears the canvas for a redraw, and returns its context and the device pixel ratio. Returns
     /// `None` if the canvas is missing or already shows the picture that `key_for_size` describes.
-    pub(crate) fn begin(
+    pub(crate) fn begin_redraw(
         &mut self,
         document: &Document,
         palette: &Rc<Palette>,

@@ -39,7 +39,7 @@ pub(crate) struct Fonts {
 
 impl Palette {
     /// A term's color. Term 0 has its own, and later terms cycle through [`TERM_HUES`] colors.
-    pub(crate) fn term(&self, term: u64) -> &str {
+    pub(crate) fn term_color(&self, term: u64) -> &str {
         let index = if term == 0 { 0 } else { (term - 1) % TERM_HUES + 1 };
         self.terms.get(index as usize).map_or("", String::as_str)
     }
@@ -51,14 +51,14 @@ impl Palette {
     pub(crate) fn paint(&self, paint: Paint) -> &str {
         match paint {
             Paint::Color(color) => self.get(color),
-            Paint::Term(term) => self.term(term),
+            Paint::Term(term) => self.term_color(term),
             Paint::Token(_) => self.get(Color::Ink),
         }
     }
 
     /// Resolves one of a sign's colors, where `Color::Own` stands for the color of `term`.
-    pub(crate) fn of_sign(&self, color: Color, term: u64) -> &str {
-        if color == Color::Own { self.term(term) } else { self.get(color) }
+    pub(crate) fn sign_color(&self, color: Color, term: u64) -> &str {
+        if color == Color::Own { self.term_color(term) } else { self.get(color) }
     }
 }
 

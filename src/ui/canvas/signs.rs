@@ -29,7 +29,7 @@ pub(crate) struct SignStyle<'a> {
 
 impl<'a> SignStyle<'a> {
     /// The style of a mark, which has no term and no label.
-    pub(crate) fn of_mark(palette: &'a Palette) -> Self {
+    pub(crate) fn for_mark(palette: &'a Palette) -> Self {
         Self { palette, term: 0, label: "" }
     }
 }
@@ -63,7 +63,7 @@ pub(crate) fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, style: &SignStyle
 }
 
 fn draw_label(ctx: &CanvasRenderingContext2d, style: &SignStyle<'_>) {
-    ctx.set_fill_style_str(style.palette.of_sign(Color::OnTerm, style.term));
+    ctx.set_fill_style_str(style.palette.sign_color(Color::OnTerm, style.term));
     ctx.set_font(&style.palette.fonts.label);
     ctx.set_text_align("center");
     ctx.set_text_baseline("middle");
@@ -91,7 +91,7 @@ pub(crate) fn draw_at(
 
 /// Draws the same sign at many points, leaving the context's state unchanged. All copies of a part
 /// share one path, so that they can be painted at once.
-pub(crate) fn draw_crowd(
+pub(crate) fn draw_copies(
     ctx: &CanvasRenderingContext2d,
     sign: Sign,
     centers: &[(i32, i32)],
@@ -112,11 +112,11 @@ pub(crate) fn draw_crowd(
 fn paint_part(ctx: &CanvasRenderingContext2d, part: Part, path: &Path2d, style: &SignStyle<'_>) {
     let (_, fill, stroke) = part.drawn();
     if let Some(color) = fill {
-        ctx.set_fill_style_str(style.palette.of_sign(color, style.term));
+        ctx.set_fill_style_str(style.palette.sign_color(color, style.term));
         ctx.fill_with_path_2d(path);
     }
     if let Some((color, width)) = stroke {
-        ctx.set_stroke_style_str(style.palette.of_sign(color, style.term));
+        ctx.set_stroke_style_str(style.palette.sign_color(color, style.term));
         ctx.set_line_width(width);
         ctx.set_line_cap("round");
         ctx.set_line_join("round");
@@ -126,9 +126,9 @@ fn paint_part(ctx: &CanvasRenderingContext2d, part: Part, path: &Path2d, style: 
 
 /// Draws the burst for a lost message at the origin: a cross with rays, which spread out and fade
 /// as `progress` goes from 0 to 1.
-pub(crate) fn burst(ctx: &CanvasRenderingContext2d, palette: &Palette, progress: f64) {
+pub(crate) fn draw_burst(ctx: &CanvasRenderingContext2d, palette: &Palette, progress: f64) {
     ctx.set_global_alpha(1.0 - progress);
-    draw(ctx, signs::mark(MarkKind::Fault), &SignStyle::of_mark(palette));
+    draw(ctx, signs::mark(MarkKind::Fault), &SignStyle::for_mark(palette));
 
     // The rays reuse the cross's stroke style.
     let inner_radius = 6.0 + 8.0 * progress;

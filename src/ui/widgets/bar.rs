@@ -13,7 +13,7 @@ pub(crate) const PANEL_CALLOUT_ID: &str = "panel-callout";
 /// The panel's content. Every kind of guide has the same parts, so that screen readers find the
 /// same regions.
 #[derive(Default)]
-pub(crate) struct Parts {
+pub(crate) struct GuideParts {
     pub(crate) title: String,
     /// The step counter (`.guide-step`) and the small buttons (`.guide-small`).
     pub(crate) beside_title: Html,
@@ -22,7 +22,7 @@ pub(crate) struct Parts {
     /// The result, which screen readers announce too.
     pub(crate) outcome: Html,
     /// A problem, which is shown as an alert.
-    pub(crate) trouble: Option<String>,
+    pub(crate) problem: Option<String>,
     /// A question's answers (`.answers`), the row of buttons (`.guide-buttons`), or both.
     pub(crate) buttons: Html,
     /// Content for the teacher only.
@@ -31,10 +31,10 @@ pub(crate) struct Parts {
 
 /// Renders the guide's panel. The stylesheet reads `kind` and `state`, and the panel is hidden if
 /// there's no `kind`.
-pub(crate) fn bar(
+pub(crate) fn guide_panel(
     accessible_name: &'static str,
     (kind, state): (Option<&'static str>, &'static str),
-    parts: Parts,
+    parts: GuideParts,
     onkeydown: Callback<KeyboardEvent>,
 ) -> Html {
     html! {
@@ -62,7 +62,7 @@ pub(crate) fn bar(
                     { parts.outcome }
                 </div>
                 <p class="guide-trouble problem" role="alert">
-                    { problem_text(parts.trouble.as_deref()) }
+                    { problem_text(parts.problem.as_deref()) }
                 </p>
             </div>
             { parts.buttons }

@@ -42,7 +42,7 @@ pub(crate) struct Props {
 
 /// The properties of a dialog that stays rendered while it is closed.
 #[derive(Properties, PartialEq)]
-pub(crate) struct StayingProps {
+pub(crate) struct PersistentDialogProps {
     pub(crate) session: Session,
     pub(crate) opening: Option<u32>,
 }
@@ -125,7 +125,7 @@ impl Drop for Modal {
 }
 
 /// A callback that closes the current dialog, unless another one has been opened since.
-pub(crate) fn closer(session: &Session) -> Callback<()> {
+pub(crate) fn close_callback(session: &Session) -> Callback<()> {
     let close_message = PanelMessage::CloseDialog(session.state().panels.dialog_generation);
     session.sender().reform(move |()| close_message)
 }
@@ -139,7 +139,7 @@ pub(crate) fn close_now(session: &Session) {
 }
 
 /// A callback that closes the current dialog and then sends its argument.
-pub(crate) fn close_then<T: Into<Event> + 'static>(session: &Session) -> Callback<T> {
+pub(crate) fn close_then_send<T: Into<Event> + 'static>(session: &Session) -> Callback<T> {
     let session = session.clone();
     Callback::from(move |event: T| {
         close_now(&session);

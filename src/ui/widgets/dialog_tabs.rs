@@ -4,7 +4,7 @@ use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::focus;
-use crate::ui::widgets::events::{callback, next_tab};
+use crate::ui::widgets::events::{callback, tab_for_key};
 
 const PANEL_ID: &str = "dialog-tab-panel";
 
@@ -29,7 +29,7 @@ pub(crate) fn DialogTabs(props: &Props) -> Html {
 
     let count = props.titles.len();
     let onkeydown = callback(props.on_select.clone(), move |on_select, event: KeyboardEvent| {
-        if let Some(next) = next_tab(&event.key(), selected, count) {
+        if let Some(next) = tab_for_key(&event.key(), selected, count) {
             event.prevent_default();
             on_select.emit(next);
         }

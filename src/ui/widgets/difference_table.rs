@@ -4,7 +4,11 @@ use kvorum_playground::view::NodeDifference;
 use yew::{Html, html};
 
 /// Renders a row for each field that differs, with its two values side by side.
-pub(crate) fn difference(node: &NodeDifference, left_heading: &str, right_heading: &str) -> Html {
+pub(crate) fn difference_table(
+    node: &NodeDifference,
+    left_heading: &str,
+    right_heading: &str,
+) -> Html {
     let row = |(field, left, right): &(&'static str, String, String)| {
         html! {
             <tr key={*field}><th scope="row">{ *field }</th><td>{ left }</td><td>{ right }</td></tr>

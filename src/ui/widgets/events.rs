@@ -41,12 +41,12 @@ pub(crate) fn toggle<E: 'static>(state: &UseStateHandle<bool>) -> Callback<E> {
 
 /// A callback that sets `state` to `false`. Unlike [`toggle`], it's safe as a dialog's `on_close`,
 /// which may be called for both `cancel` and `close`.
-pub(crate) fn switch_off(state: &UseStateHandle<bool>) -> Callback<()> {
+pub(crate) fn set_false(state: &UseStateHandle<bool>) -> Callback<()> {
     set_state(state).reform(|()| false)
 }
 
 /// The index of the tab that `key` moves to, if any. The arrow keys wrap around at either end.
-pub(crate) fn next_tab(key: &str, current: usize, count: usize) -> Option<usize> {
+pub(crate) fn tab_for_key(key: &str, current: usize, count: usize) -> Option<usize> {
     match key {
         "ArrowRight" => Some((current + 1) % count),
         "ArrowLeft" => Some((current + count - 1) % count),

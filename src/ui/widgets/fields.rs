@@ -9,7 +9,7 @@ use crate::browser::files::{UNREADABLE, read_bytes, take_chosen};
 use crate::ui::widgets::events::field_value;
 
 /// Renders a labeled text area.
-pub(crate) fn area(label: &str, value: &str, rows: u8, on_input: Callback<String>) -> Html {
+pub(crate) fn text_area(label: &str, value: &str, rows: u8, on_input: Callback<String>) -> Html {
     let oninput = on_input.reform(field_value);
     html! {
         <label class="field">
@@ -27,7 +27,7 @@ pub(crate) fn area(label: &str, value: &str, rows: u8, on_input: Callback<String
 
 /// A button that opens a text file of at most `max_bytes` bytes, and emits its text or an error
 /// message.
-pub(crate) fn open_file(
+pub(crate) fn text_file_button(
     label: &'static str,
     max_bytes: usize,
     on_text: Callback<Result<String, String>>,

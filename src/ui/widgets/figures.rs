@@ -6,7 +6,7 @@ use yew::{Callback, Html, html};
 use crate::model::keys::Shortcut;
 
 /// Renders a button for entering your own logs, followed by one for each predefined figure.
-pub(crate) fn figures(on_choose: &Callback<Shortcut>) -> Html {
+pub(crate) fn blackboard_buttons(on_choose: &Callback<Shortcut>) -> Html {
     let button = |label: &'static str, title: &'static str, figure: Option<usize>| {
         let onclick = on_choose.reform(move |_| Shortcut::Blackboard(figure));
         html! { <button type="button" class="button" {title} {onclick}>{ label }</button> }

@@ -68,9 +68,7 @@ pub(crate) fn HandOut(props: &Props) -> Html {
                 </button>
                 <p aria-live="polite">{ status }</p>
             </div>
-            if let Some(address) = typed_address {
-                { address_field(address, props) }
-            }
+            if let Some(address) = typed_address { { address_field(address, props) } }
         </div>
     }
 }

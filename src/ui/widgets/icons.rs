@@ -29,7 +29,7 @@ fn sign_part(index: usize, part: Part) -> Html {
 }
 
 /// Renders a sign centered in its own SVG element of the given size.
-pub(crate) fn picture(shape: Sign, (width, height): (i32, i32)) -> Html {
+pub(crate) fn sign_icon(shape: Sign, (width, height): (i32, i32)) -> Html {
     let view_box = format!("{} {} {width} {height}", -width / 2, -height / 2);
     html! {
         <svg
@@ -68,10 +68,10 @@ pub(crate) const STEP_BACK: &str = "M13.5 2.5v11L6 8zM2.5 2.5H5v11H2.5z";
 pub(crate) const END: &str = "M1.5 2.5v11L7 8zM7 2.5v11L12.5 8zM12.5 2.5h2v11h-2z";
 pub(crate) const NEXT_MARK: &str = "M2 2.5v11L8 8zM10.5 4.5 14 8l-3.5 3.5L7.6 8z";
 pub(crate) const PREVIOUS_MARK: &str = "M14 2.5v11L8 8zM5.5 4.5 2 8l3.5 3.5L8.4 8z";
-pub(crate) const CLOSER: &str = "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 \
+pub(crate) const ZOOM_IN: &str = "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 \
     1zm0 1.8a3.7 3.7 0 1 0 0 7.4 3.7 3.7 0 0 0 0-7.4zM5.8 \
     4.2h1.5v1.6h1.5v1.5H7.3v1.5H5.8V7.3H4.2V5.8h1.6z";
-pub(crate) const WIDER: &str = "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 \
+pub(crate) const ZOOM_OUT: &str = "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 \
     1zm0 1.8a3.7 3.7 0 1 0 0 7.4 3.7 3.7 0 0 0 0-7.4zM4.2 5.8h4.6v1.5H4.2z";
 pub(crate) const SEARCH: &str = "M6.5 1a5.5 5.5 0 0 1 4.4 8.8l4 4-1.3 1.3-4-4A5.5 5.5 0 1 1 6.5 \
     1zm0 1.8a3.7 3.7 0 1 0 0 7.4 3.7 3.7 0 0 0 0-7.4z";

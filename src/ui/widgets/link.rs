@@ -16,7 +16,7 @@ use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::{dom, public_address};
 use crate::model::link_scope::LinkScope;
 use crate::ui::widgets::dialog::{Dialog, status_line};
-use crate::ui::widgets::events::{callback, switch_off, toggle};
+use crate::ui::widgets::events::{callback, set_false, toggle};
 use crate::ui::widgets::hand_out::HandOut;
 
 /// Too many applications truncate longer links.
@@ -55,7 +55,7 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Link(props: &Props) -> Html {
     let field = use_node_ref();
-    let on_address = use_render_again();
+    let on_address = use_rerender();
     let link = public_address::link(&props.target);
 
     // A message such as "Copied the link" is no longer true once the link changes.
@@ -111,7 +111,7 @@ pub(crate) fn link_field(
                 readonly=true
                 spellcheck="false"
                 value={link.to_string()}
-                onfocus={select_all()}
+                onfocus={select_all_on_focus()}
             />
         </label>
     }
@@ -125,7 +125,7 @@ pub(crate) fn copy_link_button(
     is_primary: bool,
 ) -> Html {
     let onclick = callback((link.to_string(), field.clone()), move |(link, field), _| {
-        copy("link", link.clone(), field.clone(), status.clone());
+        copy_to_clipboard("link", link.clone(), field.clone(), status.clone());
     });
 
     html! {
@@ -195,7 +195,7 @@ fn form_field_warning(link: &str) -> Html {
 fn audience_advice(props: &Props, on_address: Callback<()>) -> Html {
     match &props.audience {
         Audience::Anybody { title } => {
-            let content = Content::of_link(title, props.target.clone());
+            let content = Content::from_link(title, props.target.clone());
             html! { <HandOut content={move |()| content.clone()} {on_address} /> }
         }
         Audience::Teacher => {
@@ -212,13 +212,13 @@ fn audience_advice(props: &Props, on_address: Callback<()>) -> Html {
 
 /// Returns a callback that rerenders the component, so that its links pick up a new public URL.
 #[yew::hook]
-pub(crate) fn use_render_again() -> Callback<()> {
+pub(crate) fn use_rerender() -> Callback<()> {
     let updater = yew::use_force_update();
     Callback::from(move |()| updater.force_update())
 }
 
 /// Selects a field's text when it gets the focus.
-pub(crate) fn select_all() -> Callback<yew::FocusEvent> {
+pub(crate) fn select_all_on_focus() -> Callback<yew::FocusEvent> {
     Callback::from(|event: yew::FocusEvent| {
         if let Some(field) = event.target_dyn_into::<HtmlTextAreaElement>() {
             field.select();
@@ -228,7 +228,7 @@ pub(crate) fn select_all() -> Callback<yew::FocusEvent> {
 
 /// Copies `text`, which `field` shows, and reports the result in `status`. `noun` is what the
 /// report calls the text, such as "link."
-pub(crate) fn copy(
+pub(crate) fn copy_to_clipboard(
     noun: &'static str,
     text: String,
     field: NodeRef,
@@ -289,7 +289,7 @@ pub(crate) fn QrButton(props: &QrButtonProps) -> Html {
             <button type="button" class="button" onclick={toggle(&is_open)}>
                 { "Show QR code" }
             </button>
-            if *is_open { <QrDialog link={props.link.clone()} on_close={switch_off(&is_open)} /> }
+            if *is_open { <QrDialog link={props.link.clone()} on_close={set_false(&is_open)} /> }
         </>
     }
 }

@@ -7,9 +7,9 @@ use yew::{Html, html};
 
 use crate::model::layout::main_view::Note;
 use crate::ui::session::Session;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
-pub(crate) fn note(session: &Session, note: &Note) -> Html {
+pub(crate) fn action_note(session: &Session, note: &Note) -> Html {
     let compare_button = note.compare.map(|branch| {
         let onclick = session.on_click(Input::Compare(Some(branch)));
         html! { <button type="button" class="button" {onclick}>{ "Compare" }</button> }
@@ -17,7 +17,7 @@ pub(crate) fn note(session: &Session, note: &Note) -> Html {
 
     html! {
         <section class="stage-note" aria-label="Status message" hidden={note.text.is_empty()}>
-            <p role="status">{ text_with_marks(&abridged(&note.text)) }</p>
+            <p role="status">{ formatted_text(&abridged(&note.text)) }</p>
             { compare_button }
         </section>
     }

@@ -18,12 +18,12 @@ pub(crate) fn placeholder() -> Html {
     } else {
         "This part of the app failed to load. The cluster is still running."
     };
-    failed_part(message, Callback::from(|_| deferred::load_or_retry()))
+    load_failure_alert(message, Callback::from(|_| deferred::load_or_retry()))
 }
 
 /// Shows `message` with a button to retry. If retrying can't help because the host has a new
 /// version, this offers that version instead.
-pub(crate) fn failed_part(message: &'static str, on_retry: Callback<MouseEvent>) -> Html {
+pub(crate) fn load_failure_alert(message: &'static str, on_retry: Callback<MouseEvent>) -> Html {
     let (label, onclick) = if offline::is_outdated() {
         ("Use the new version", Callback::from(|_| offline::switch_to_new_version()))
     } else {

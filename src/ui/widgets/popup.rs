@@ -30,7 +30,7 @@ const OPEN_GUIDE_POPOVER: &str = ".guide-popover:popover-open";
 /// Places a popup below `target` if there's room, or else above or beside it. If the popup fits
 /// nowhere, it scrolls on the side with the most room, and it covers `target` only if no side has
 /// usable room. Returns the popup's style, and the point on its edge that faces `target`.
-pub(crate) fn beside(
+pub(crate) fn place_popup(
     layout: &Layout,
     target: &Rect,
     (width, height): (f64, f64),
@@ -148,7 +148,7 @@ fn is_on_dimmed_page(event: &Event) -> bool {
 }
 
 /// Handles a popup's keys. Escape closes it, and the up and down arrows move between its buttons.
-pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
+pub(crate) fn popup_key_handler(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
     let on_close = on_close.clone();
     Callback::from(move |event: KeyboardEvent| {
         // Sliders and text fields need the arrow keys themselves.

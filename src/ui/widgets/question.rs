@@ -3,7 +3,7 @@
 use kvorum_hub_protocol::ClassQuestion;
 use yew::{Callback, Html, html};
 
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// Renders the answers to a class's question. They're bars once the host has revealed the tally.
 /// Until then, they're buttons if the user may answer, and a plain list otherwise.
@@ -76,17 +76,13 @@ fn tally_bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Ht
                 data-chosen={(chosen == Some(index)).then_some("")}
             >
                 <span class="tally-label">{ if is_right { "✓ " } else { "" } }{ label }</span>
-                <span
-                    class="tally-bar"
-                    aria-hidden="true"
-                    style={format!("--part:{percent}%")}
-                />
+                <span class="tally-bar" aria-hidden="true" style={format!("--part:{percent}%")} />
                 <b>{ count }</b>
             </li>
         }
     });
 
-    let explanation = question.because.as_deref().map(text_with_marks);
+    let explanation = question.because.as_deref().map(formatted_text);
     html! {
         <>
             <ol role="list" class="tally" aria-label="How the class answered">{ for bars }</ol>

@@ -23,7 +23,7 @@ pub(crate) fn RequestTrace(props: &Props) -> Html {
     let (tone, response_text) = match answer {
         None => ("waiting", "waiting for a reply".to_string()),
         Some(response) if stale_warning.is_some() => ("stale", abridged(&response.text)),
-        Some(response) => (tone(response.kind), abridged(&response.text)),
+        Some(response) => (tone_attribute(response.kind), abridged(&response.text)),
     };
     let translate = translate_attribute(&props.request_trace);
     let layout = if hops.len() > MAX_HOPS_IN_A_ROW { "list" } else { "line" };
@@ -55,7 +55,7 @@ pub(crate) fn stale_label(request: &RequestTraceView) -> Option<Html> {
 }
 
 /// The `data-tone` attribute, which the stylesheet uses to color a response.
-pub(crate) fn tone(kind: AnswerKind) -> &'static str {
+pub(crate) fn tone_attribute(kind: AnswerKind) -> &'static str {
     match kind {
         AnswerKind::Success => "success",
         AnswerKind::Negative => "negative",

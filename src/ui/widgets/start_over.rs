@@ -7,7 +7,7 @@ use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 
 /// Renders the button, which is visible only for the user's own cluster, outside of a lesson.
-pub(crate) fn start_over(session: &Session, is_own_cluster: bool) -> Html {
+pub(crate) fn start_over_button(session: &Session, is_own_cluster: bool) -> Html {
     html! {
         <button
             type="button"

@@ -5,7 +5,7 @@
 
 use std::cell::{Cell, RefCell};
 
-use kvorum_course::{Scene, ScenePlayer};
+use kvorum_course::{ThumbnailRunner, ThumbnailScene};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use wasm_bindgen_futures::spawn_local;
 use yew::{
@@ -20,7 +20,7 @@ const SLICE_MS: f64 = 8.0;
 
 #[derive(Clone, Copy, PartialEq)]
 struct PictureKey {
-    scene: Scene,
+    scene: ThumbnailScene,
     /// Whether the scene is run with the JavaScript engine.
     uses_engine: bool,
 }
@@ -40,7 +40,7 @@ thread_local! {
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) scene: Scene,
+    pub(crate) scene: ThumbnailScene,
     /// Whether the JavaScript engine is loaded. A thumbnail never loads it.
     pub(crate) has_engine: bool,
 }
@@ -48,7 +48,7 @@ pub(crate) struct Props {
 /// Shows a scene's picture, and queues it for drawing if it isn't cached yet.
 #[component]
 pub(crate) fn Thumbnail(props: &Props) -> Html {
-    let uses_engine = props.has_engine && props.scene.needs_engine();
+    let uses_engine = props.has_engine && props.scene.needs_js_engine();
     let key = PictureKey { scene: props.scene, uses_engine };
 
     let element = use_node_ref();
@@ -67,7 +67,7 @@ pub(crate) fn Thumbnail(props: &Props) -> Html {
     // Until the picture that needs the engine is ready, keep showing the one drawn without it.
     let fallback_key = PictureKey { uses_engine: false, ..key };
     let svg = cached_picture(key).or_else(|| cached_picture(fallback_key));
-    let is_pair = matches!(props.scene, Scene::Counterexample(_));
+    let is_pair = matches!(props.scene, ThumbnailScene::Counterexample(_));
 
     html! {
         <span
@@ -133,7 +133,7 @@ fn take_nearest(queue: &mut Vec<Request>) -> Option<Request> {
 /// SVG.
 async fn draw_scene(key: PictureKey) -> String {
     let mut slice_start_ms = clock::now_ms();
-    let mut player = ScenePlayer::new(key.scene, key.uses_engine);
+    let mut player = ThumbnailRunner::new(key.scene, key.uses_engine);
     loop {
         if clock::now_ms() - slice_start_ms > SLICE_MS {
             task::yield_to_browser().await;

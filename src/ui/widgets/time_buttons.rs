@@ -8,7 +8,7 @@ use yew::{Callback, Html, html};
 use crate::ui::session::Session;
 
 /// A button that shows a time and seeks to it.
-pub(crate) fn moment(session: &Session, at: Time) -> Html {
+pub(crate) fn seek_button(session: &Session, at: Time) -> Html {
     let onclick = session.on_click(Input::Seek(at));
     html! {
         <button

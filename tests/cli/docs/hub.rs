@@ -77,11 +77,11 @@ fn ask(playground: &mut Playground, request: &str) -> CurlAnswer {
     let parameters = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
     let request = StoreRequest { path: path.to_string(), parameters, client: None };
     let mut gateway = Gateway::default();
-    let at_once = gateway.ask(1, &request.into(), playground);
+    let at_once = gateway.start_request(1, &request.into(), playground);
     at_once.unwrap_or_else(|| {
         loop {
             apply(playground, Input::Advance(RealTime::from_millis(10)));
-            if let Some((_, answer)) = gateway.take_answers(playground).pop() {
+            if let Some((_, answer)) = gateway.take_responses(playground).pop() {
                 return answer;
             }
         }

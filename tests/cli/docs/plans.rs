@@ -7,7 +7,7 @@ use super::made::{assert_made, table};
 #[test]
 fn the_plans_of_the_page_are_listed() {
     let row = |part: &LecturePart| {
-        vec![part.minute.to_string(), format!("*{}*", part.title()), part.prompt.to_string()]
+        vec![part.start_minute.to_string(), format!("*{}*", part.title()), part.prompt.to_string()]
     };
     let plan = |LecturePlan { minutes, parts, .. }: &LecturePlan| {
         let title = format!("{minutes}-minute class");

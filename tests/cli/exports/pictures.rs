@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Exportable, Input, Playground, Speed};
 use kvorum_render::content::label_messages;
-use kvorum_render::display_list::messages::{Viewing, messages};
+use kvorum_render::display_list::messages::{MessageDisplayOptions, messages};
 use kvorum_render::drawing::film::{Animation, SIZE, frame};
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::stage::{PICTURE, stage, stage_of_facts};
@@ -89,7 +89,7 @@ fn a_picture_has_the_signs_of_the_table() {
         let layout = Layout::new(PICTURE.0, PICTURE.1, &ids);
         label_messages(&mut facts.traffic.messages, &layout);
         let roles = view.nodes.iter().map(|node| (signs::in_ring(node.status, node.role), ""));
-        let paused = Viewing { is_paused: true, ..Viewing::default() };
+        let paused = MessageDisplayOptions { is_paused: true, ..MessageDisplayOptions::default() };
         let flying = messages(&facts.traffic.messages, &layout, paused);
         for (sign, label) in roles.chain(flying.iter().map(|it| (it.sign, it.label))) {
             for (path, inside, line) in sign.iter().map(|part| part.drawn()) {

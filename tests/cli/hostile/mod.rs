@@ -157,6 +157,6 @@ fn a_program_that_hangs_ends_with_a_killed_kvorum() {
 fn a_worker_that_never_answers_is_killed() {
     let mut command = Command::new("sleep");
     command.arg("600");
-    let output = worker::ask(command, String::new(), Duration::from_millis(10));
+    let output = worker::run_job(command, String::new(), Duration::from_millis(10));
     assert_eq!(output.expect("it starts"), None);
 }

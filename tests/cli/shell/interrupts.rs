@@ -6,7 +6,7 @@ use std::process::{Child, Stdio};
 use std::time::Duration;
 use std::{fs, thread};
 
-use kvorum_process::system::platform::interrupt;
+use kvorum_process::system::platform::send_interrupt;
 use test_server::{Client, Response, Server};
 
 use super::{APP, DUMP, SCRIPT, SUBMISSIONS, start_store};
@@ -48,7 +48,7 @@ fn interrupt_after(mut process: Child, text: &str, status: i32) -> String {
     let mut lines = BufReader::new(process.stdout.take().expect("a pipe")).lines();
     assert!(lines.any(|line| line.expect("text").contains(text)), "`{text}` wasn't printed");
 
-    interrupt(process.id()).expect("a running command");
+    send_interrupt(process.id()).expect("a running command");
     let rest: String = lines.map(|line| line.expect("text") + "\n").collect();
     let (_, errors) = expect_status(process.wait_with_output().expect("an exit status"), status);
     rest + &errors
@@ -99,7 +99,7 @@ fn a_class_finishes_its_open_requests() {
 fn assert_finishes_open_write(folder: &Folder, mut server: Server, address: &str) {
     let mut request = begin_write(address);
 
-    interrupt(server.child.id()).expect("a running server");
+    send_interrupt(server.child.id()).expect("a running server");
     wait_until(|| TcpStream::connect(address).is_err());
     request.write_all(DUMP.as_bytes()).expect("an open connection");
 
@@ -115,9 +115,9 @@ fn a_second_ctrl_c_stops_a_store_immediately() {
     let (mut server, address) = start_store(&folder);
     let _request = begin_write(&address);
 
-    interrupt(server.child.id()).unwrap();
+    send_interrupt(server.child.id()).unwrap();
     wait_until(|| TcpStream::connect(&address).is_err());
-    interrupt(server.child.id()).unwrap();
+    send_interrupt(server.child.id()).unwrap();
 
     assert_eq!(server.child.wait().unwrap().code(), Some(130));
 }
@@ -128,7 +128,7 @@ fn swarm_saves_its_run_and_says_which_seeds_remain() {
     let swarm = spawn(&folder, "swarm --seeds 0..50000 --save saved");
     wait_until(|| is_ready_for_ctrl_c(&swarm));
 
-    interrupt(swarm.id()).unwrap();
+    send_interrupt(swarm.id()).unwrap();
     let (report, _) = expect_status(swarm.wait_with_output().unwrap(), 2);
 
     let summary = report.lines().find(|line| line.ends_with("0 findings")).expect(&report);
@@ -146,7 +146,7 @@ fn load_reports_exactly_how_many_keys_it_stored() {
     let mut client = Client::at(&address);
     wait_until(|| client.status("GET /get?key=0") == 200);
 
-    interrupt(load.id()).unwrap();
+    send_interrupt(load.id()).unwrap();
     let (_, error) = expect_status(load.wait_with_output().unwrap(), 2);
 
     let stored = client.ok("GET /dump", "").lines().count();
@@ -208,7 +208,7 @@ fn grade_says_how_far_it_got_and_writes_no_grades() {
     wait_until(|| is_ready_for_ctrl_c(&grade));
 
     // Holding back the submissions ensures that grading can't finish before Ctrl-C.
-    interrupt(grade.id()).unwrap();
+    send_interrupt(grade.id()).unwrap();
     grade.stdin.take().unwrap().write_all(SUBMISSIONS.1.as_bytes()).unwrap();
     let (_, error) = expect_status(grade.wait_with_output().unwrap(), 2);
 

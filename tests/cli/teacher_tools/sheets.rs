@@ -30,7 +30,7 @@ fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers(
 fn only_the_key_explains_the_wrong_choices() {
     let text = "# T\n#\n#id t\n#chapter t\ncluster 3\n#: Intro.\nwait 0s\n#predict How many?\n\
         #choice Two :: right\n#feedback Unused.\n#choice One :: wrong\n#feedback Too few.\n";
-    let (made, feedback) = (sheet_of(text).unwrap(), Feedback::of(text));
+    let (made, feedback) = (sheet_of(text).unwrap(), Feedback::parse(text));
     let key = sheet_with_feedback(&made, &feedback, Reader::Teacher);
     assert!(key.contains("<b>Why not B?</b> Too few.") && !key.contains("Unused."));
     assert!(!sheet_with_feedback(&made, &feedback, Reader::Student).contains("Too few."));

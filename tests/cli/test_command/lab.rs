@@ -1,4 +1,4 @@
-//! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE` switches
+//! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE_FIELD` switches
 //! on, so each is compiled only once.
 
 mod forms;

@@ -135,11 +135,14 @@ async fn an_exception_is_quoted_for_a_stall_in_real_time() {
     let folder = store(false, THROWS);
     let file = folder.0.path().join("node.py").display().to_string();
     let program = NodeCommand::new(&["python3".into(), "-S".into(), file]).expect("a command");
-    let options = Options { nodes: 1, ..Options::new(program, folder.0.path().join("data")) };
+    let options = Options { node_count: 1, ..Options::new(program, folder.0.path().join("data")) };
     let cluster = Cluster::start(options).await.expect("the node starts");
-    let plan = Plan { patience: 2, ..Plan::new(Duration::from_secs(1), 1, Workload::LinKv) };
-    let report =
-        fault_injection::play(cluster.into(), &plan).await.expect("a possible plan").to_string();
+    let plan =
+        Plan { liveness_timeout_beats: 2, ..Plan::new(Duration::from_secs(1), 1, Workload::LinKv) };
+    let report = fault_injection::run_plan(cluster.into(), &plan)
+        .await
+        .expect("a possible plan")
+        .to_string();
     assert_has(
         &report,
         &["liveness: BROKEN", "n1: printed to stderr: KeyError: 'peers' (", "line 6, in answer"],

@@ -18,7 +18,7 @@ Student,ID,SIS User ID,SIS Login ID,Section,Quiz (76),Homework (77)
 /// Eight RequestVote problems.
 fn set() -> AssignedSet {
     let id = Slug::new("practice-1-1-8-7").expect("a valid ID");
-    AssignedSet::of(&Part::Known(id)).expect("a practice set")
+    AssignedSet::from_part(&Part::Known(id)).expect("a practice set")
 }
 
 fn submission(name: &str, respond: fn(&Problem) -> Response) -> String {

@@ -2,7 +2,7 @@
 
 use driver::stories::{self, choose, shared, step};
 use driver::{Outcome, Page, Window};
-use kvorum_course::{ACTS, Entry, Lesson, Rehearsal};
+use kvorum_course::{ACTS, Entry, Lesson, LessonTranscript};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
@@ -115,11 +115,13 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             page.tab_to("button", &lesson.heading.title).await?;
             page.press(Key::Enter + "").await?;
             page.wait_until_gone("complementary", "Faults").await?;
-            let played = Rehearsal::of(&lesson).whole()?;
+            let played = LessonTranscript::run(&lesson).into_all_steps()?;
             let mut answered = 0;
             for (place, wanted) in lesson.steps.iter().enumerate() {
                 page.shows("region", "Guide", &wanted.sentence.replace('`', "")).await?;
-                if let Some((choices, right)) = wanted.choices.as_ref().zip(played[place].right) {
+                if let Some((choices, right)) =
+                    wanted.choices.as_ref().zip(played[place].right_choice)
+                {
                     page.shows("region", "Guide", "time is paused").await?;
                     page.press("1").await?;
                     let verdict = match right {

@@ -40,7 +40,7 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         let handout = handout.as_str().ok_or("the page wasn't saved")?;
         teacher.press(Key::Escape + "").await?;
 
-        let set = AssignedSet::of(&Assignment::parse(handout)?.parts[0]).ok_or("no set")?;
+        let set = AssignedSet::from_part(&Assignment::parse(handout)?.parts[0]).ok_or("no set")?;
         assert_eq!(set.problems().version(), 2);
         let submission = solve(&save("practice-homework.html", handout)).await?;
         teacher.drop_files(&[("ada.txt", &submission), ("week-3.html", handout)]).await?;

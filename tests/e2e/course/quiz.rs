@@ -1,7 +1,7 @@
 //! Feedback on wrong answers, the score at the end of a lesson, and the offers of a lecture plan.
 
 use driver::{Outcome, Page, Window};
-use kvorum_course::{Assignment, LECTURE_PLANS, talk_fragment};
+use kvorum_course::{Assignment, LECTURE_PLANS, walkthrough_fragment};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
@@ -23,7 +23,7 @@ async fn answer(page: &Page, question: &str, key: &str, verdict: &str) -> WebDri
 #[tokio::test]
 async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outcome {
     Window::LAPTOP
-        .open(&format!("?speed=2000#{}", talk_fragment(QUIZ)), async |page| {
+        .open(&format!("?speed=2000#{}", walkthrough_fragment(QUIZ)), async |page| {
             answer(page, "How many of three", "1", "One node could be cut off.").await?;
             assert!(!page.text("region", "Guide").await?.contains("Two is more than half."));
             page.click("button", "What happened").await?;
@@ -59,7 +59,7 @@ async fn begin_part(page: &Page, part: usize) -> WebDriverResult<()> {
     page.click("button", "Lessons").await?;
     page.find("dialog", "Lessons and challenges").await?;
     page.script("document.querySelector('.plans details').open = true").await?;
-    page.click("button", &format!("{} at minute {}", part.title(), part.minute)).await
+    page.click("button", &format!("{} at minute {}", part.title(), part.start_minute)).await
 }
 
 #[tokio::test]

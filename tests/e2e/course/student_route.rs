@@ -96,7 +96,7 @@ async fn hand_in_only_set(page: &Page) -> TestResult<PracticeSubmission> {
     page.click("button", "Hand in a solution").await?;
     let answer = Answer::parse(&link(page, "Link to your submission", "#answer=").await?)?;
     assert!(page.find_all("combobox", "What to hand in").await?.is_empty());
-    Ok(PracticeSubmission::of(&answer).ok_or("not a practice set")??)
+    Ok(PracticeSubmission::from_answer(&answer).ok_or("not a practice set")??)
 }
 
 /// The submissions in a file, sorted by task.
@@ -286,7 +286,7 @@ async fn next_years_identical_assignment_starts_afresh() -> Outcome {
         page.reload().await?;
         make_and_open_week_3(page).await?;
         page.shows("dialog", "Week 3", "0 of 1 part done").await?;
-        assert!(open_set(page, "Start").await?.has_attempts());
+        assert!(open_set(page, "Start").await?.allows_retakes());
         Ok(())
     };
     SMALL_LAPTOP.open("?paused", story).await

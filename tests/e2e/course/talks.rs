@@ -1,7 +1,7 @@
 //! A teacher records a talk, writes its captions, and takes it everywhere.
 
 use driver::{Outcome, Page, Window, files};
-use kvorum_course::{Assignment, Part, Slug, talk_fragment, talk_in};
+use kvorum_course::{Assignment, Part, Slug, walkthrough_fragment, walkthrough_from_link};
 use roxmltree::{Document, ParsingOptions};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
@@ -84,7 +84,7 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
             page.script(CAPTURE_DOWNLOADS).await?;
             page.menu("Share…").await?;
             let link = link(page, "Link", "#talk=").await?;
-            let shared = talk_in(&link).expect("a talk")?;
+            let shared = walkthrough_from_link(&link).expect("a talk")?;
             assert!(shared.contains(CAPTION) && !shared.contains("Only for me"), "{shared}");
             assert!(shared.contains("#feedback A majority is still running."), "{shared}");
             assert!(saved(page, "Save as file").await?.contains("#note Only for me"));
@@ -203,8 +203,9 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
 
 #[tokio::test]
 async fn a_link_with_a_program_waits_for_consent_and_a_cut_one_is_explained() -> Outcome {
-    let link =
-        talk_fragment(&TALK.replace("wait leader\n#: A pause", "program example raft\n#: A pause"));
+    let link = walkthrough_fragment(
+        &TALK.replace("wait leader\n#: A pause", "program example raft\n#: A pause"),
+    );
     Window::LAPTOP
         .open(&format!("#{link}"), async |page| {
             page.sees("This walkthrough runs a JavaScript program").await?;
@@ -253,9 +254,9 @@ async fn a_caption_runs_in_the_direction_of_its_script() -> Outcome {
             page.shows("region", "Guide", "מבקש קולות").await?;
             assert_eq!(page.script(DIRECTION).await?, "rtl");
             let lesson = kvorum_course::Lesson::parse(HEBREW)?;
-            let played = kvorum_course::Rehearsal::of(&lesson).steps;
+            let played = kvorum_course::LessonTranscript::run(&lesson).steps;
             let file = files::output_path("votes.html");
-            let feedback = kvorum_course::Feedback::of(HEBREW);
+            let feedback = kvorum_course::Feedback::parse(HEBREW);
             std::fs::write(
                 &file,
                 kvorum_render::drawing::lesson::deck::deck(&lesson, &feedback, &played),

@@ -3,7 +3,7 @@
 use driver::handout::{PLAIN, export, reload_and_lesson, save, search};
 use driver::states::{built, link_of};
 use driver::{Outcome, Page, Window, files};
-use kvorum_course::{Assignment, EXERCISES, Part, talk_in};
+use kvorum_course::{Assignment, EXERCISES, Part, walkthrough_from_link};
 use kvorum_handout::{Content, to_html};
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
@@ -113,7 +113,7 @@ async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
         teacher.wait_until_text_gone("submissions passed").await?;
         let parts = vec![Part::Own(CHALLENGE.into()), Part::Known(EXERCISES[0].slug())];
         let both = Assignment { parts, ..Assignment::default() }.to_fragment();
-        let both = to_html(Vec::new(), &Content::of_link("Both", format!("#{both}")));
+        let both = to_html(Vec::new(), &Content::from_link("Both", format!("#{both}")));
         teacher.drop_files(&[("ada.txt", &answer), ("both.html", &both)]).await?;
         teacher.sees("both.html: this file was used as your assignment").await?;
         teacher.shows("group", "Students", "1 of 2").await?;
@@ -165,7 +165,7 @@ async fn a_file_opens_with_its_run_its_board_or_its_talk_without_the_notes() -> 
         page.command("Share").await?;
         page.click("radio", "The walkthrough, including your private notes").await?;
         for html in [from_terminal, saved_page(page).await?] {
-            let talk = talk_in(&html).ok_or("no talk")??;
+            let talk = walkthrough_from_link(&html).ok_or("no talk")??;
             assert!(talk.contains("Three nodes wait.") && !talk.contains("Secret"), "{talk}");
         }
         Ok(())

@@ -15,11 +15,11 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use kvorum_handout::Content;
 use time::OffsetDateTime;
-use xtask::app::build::release_page;
-use xtask::app::files::digest;
+use xtask::app::build::build_release;
+use xtask::app::files::sha256_hex;
 use xtask::app::postprocess::ACTIVE_CSP;
 use xtask::install_check;
-use xtask::tools::{Toolbox, git, output, prerequisites, run as run_command};
+use xtask::tools::{Toolbox, capture_output, git_output, prerequisites, run as run_command};
 
 use crate::archive::Archive;
 use crate::licenses::{self, VERSION};
@@ -85,11 +85,11 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
         None => host_target()?,
     };
     let target_to_build = if options.programs.is_none() { Some(target.as_str()) } else { None };
-    let toolbox = prerequisites::to_release(root, !options.no_build, target_to_build)?;
+    let toolbox = prerequisites::install_for_release(root, !options.no_build, target_to_build)?;
 
     if !options.no_build {
         println!("building the app (this takes a few minutes)");
-        release_page(&toolbox)?;
+        build_release(&toolbox)?;
     }
     let dist = root.join("dist");
     let app = read_app(&dist)?;
@@ -133,7 +133,7 @@ fn write_downloads(folder: &Path, downloads: &[Download]) -> Result<()> {
 
     let mut checksums = String::new();
     for Download { name, bytes } in downloads {
-        checksums += &format!("{}  {name}\n", digest(bytes));
+        checksums += &format!("{}  {name}\n", sha256_hex(bytes));
         fs::write(folder.join(name), bytes).with_context(|| format!("Couldn't write {name}."))?;
         println!("{} ({:.1} MB)", folder.join(name).display(), bytes.len() as f64 / 1e6);
     }
@@ -202,7 +202,7 @@ fn is_windows(target: &str) -> bool {
 
 /// Builds the binary for `target` with the app embedded, and returns the folder that it's in.
 fn build_binary(toolbox: &Toolbox, target: &str, app_zip: &[u8]) -> Result<PathBuf> {
-    let zip_path = toolbox.target()?.join("page.zip");
+    let zip_path = toolbox.target_folder()?.join("page.zip");
     fs::write(&zip_path, app_zip)
         .context("Couldn't write the app archive to embed in the binary.")?;
 
@@ -216,13 +216,13 @@ fn build_binary(toolbox: &Toolbox, target: &str, app_zip: &[u8]) -> Result<PathB
         command.args(["--config", &setting]);
     }
     run_command(&mut command)?;
-    Ok(toolbox.target()?.join(target).join(PROFILE))
+    Ok(toolbox.target_folder()?.join(target).join(PROFILE))
 }
 
 /// Returns this machine's target triple. On Linux, it picks musl, which is linked statically,
 /// because a glibc binary wouldn't start on a system with an older glibc.
 fn host_target() -> Result<String> {
-    let version_info = output(Command::new("rustc").arg("-vV"))?;
+    let version_info = capture_output(Command::new("rustc").arg("-vV"))?;
     let host = version_info.lines().find_map(|line| line.strip_prefix("host: "));
     let host = host.context("Couldn't find the host target in the output of `rustc -vV`.")?;
     Ok(host.replace("linux-gnu", "linux-musl"))
@@ -232,7 +232,7 @@ fn host_target() -> Result<String> {
 /// time. It can't be a constant, because browsers and hosts use it for caching.
 fn release_time(root: &Path) -> Result<OffsetDateTime> {
     let from_environment = env::var("SOURCE_DATE_EPOCH").ok();
-    let seconds = from_environment.or_else(|| git(root, &["log", "-1", "--format=%ct"]));
+    let seconds = from_environment.or_else(|| git_output(root, &["log", "-1", "--format=%ct"]));
     let seconds = seconds.context(
         "Couldn't get the commit's timestamp from Git. Set SOURCE_DATE_EPOCH to a Unix timestamp \
          (seconds since 1970).",

@@ -12,7 +12,7 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 use spdx::{Expression, LicenseId, Licensee, ParseMode};
 use xtask::app::lazy_assets::editor;
-use xtask::tools::{Toolbox, output};
+use xtask::tools::{Toolbox, capture_output};
 
 pub(crate) const FILE_NAME: &str = "licences.html";
 
@@ -58,7 +58,7 @@ type LibrariesByLicense<'a> = BTreeMap<(&'static str, String), BTreeSet<&'a Libr
 pub(crate) fn generate_html(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result<String> {
     let mut libraries = third_party_crates(toolbox, packages, target)?;
     if packages.contains(&"page") {
-        for folder in editor::packages(toolbox)? {
+        for folder in editor::bundled_packages(toolbox)? {
             libraries.push(Library::from_npm_folder(folder)?);
         }
     }
@@ -81,7 +81,7 @@ fn third_party_crates(toolbox: &Toolbox, packages: &[&str], target: &str) -> Res
     let linked = linked_packages(toolbox, packages, target)?;
 
     let arguments = ["metadata", "--locked", "--format-version", "1", "--filter-platform", target];
-    let metadata: Value = serde_json::from_str(&output(&mut toolbox.cargo(&arguments)?)?)?;
+    let metadata: Value = serde_json::from_str(&capture_output(&mut toolbox.cargo(&arguments)?)?)?;
     let all_packages =
         metadata["packages"].as_array().context("`cargo metadata` didn't list any packages.")?;
 
@@ -108,7 +108,7 @@ fn linked_packages(
             package => command.args(["--package", package]),
         };
     }
-    let tree = output(&mut command)?;
+    let tree = capture_output(&mut command)?;
 
     // A line looks like `yew v0.23.0`, with a suffix if the package was already listed.
     let parse_line = |line: &str| {
@@ -279,7 +279,7 @@ mod tests {
     #[test]
     fn the_page_names_its_libraries_and_their_authors() {
         let root = xtask::repository().unwrap();
-        let toolbox = Toolbox::of(&root, [].iter()).unwrap();
+        let toolbox = Toolbox::with_tools(&root, [].iter()).unwrap();
         let page = generate_html(&toolbox, &["page"], xtask::tools::WASM_TARGET).unwrap();
         for part in
             ["Justin Starry", ">slab ", "Copyright (c) 2019 Carl Lerche", "Boost Software License"]

@@ -15,7 +15,7 @@ use crate::app::bundle::{BoundModule, bundle};
 use crate::app::postprocess;
 use crate::app::watcher::last_change;
 use crate::output::prefix::{PrefixedOutput, Verbosity};
-use crate::tools::workspace_tools::OwnTool;
+use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, WASM_TARGET, draft, prerequisites, run as run_command};
 
 /// The Cargo profile for a release of the app.
@@ -47,33 +47,33 @@ const RELEASE_INPUTS: [&str; 15] = [
 const RELEASE_FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-relocs";
 
 pub(crate) fn run(root: &Path) -> Result<()> {
-    release_page(&prerequisites::to_build(root)?)?;
+    build_release(&prerequisites::install_for_build(root)?)?;
     println!("built the app in dist/, ready to deploy to any static host");
     Ok(())
 }
 
 /// Builds a release of the app in `dist/`.
-pub fn release_page(toolbox: &Toolbox) -> Result<()> {
+pub fn build_release(toolbox: &Toolbox) -> Result<()> {
     let mut compile = compile_command(toolbox, RELEASE_PROFILE)?;
-    PrefixedOutput::of("page").run(&mut compile, Verbosity::Progress)?;
+    PrefixedOutput::new("page").run(&mut compile, Verbosity::Progress)?;
     assemble_release(toolbox, &toolbox.root().join("dist"), &[])
 }
 
 /// Builds a release of the app using only Rust, and zips it. The root package's `build.rs` runs
 /// this to embed the app in the binary.
-pub(crate) fn packed_page(root: &Path, zip_path: &Path) -> Result<()> {
-    let toolbox = Toolbox::of(root, [].iter())?;
+pub(crate) fn build_release_zip(root: &Path, zip_path: &Path) -> Result<()> {
+    let toolbox = Toolbox::with_tools(root, [].iter())?;
     run_command(&mut compile_command(&toolbox, RELEASE_PROFILE)?)?;
 
-    let folder = toolbox.target()?.join("packed");
+    let folder = toolbox.target_folder()?.join("packed");
     assemble_release(&toolbox, &folder, &["--no-minify"])?;
-    run_command(OwnTool::Release.command(&toolbox)?.arg("zip").args([&folder, zip_path]))
+    run_command(WorkspaceTool::Release.command(&toolbox)?.arg("zip").args([&folder, zip_path]))
 }
 
 /// Replaces the contents of `folder` with a release of the app, which must already be compiled.
 /// `options` are passed to `xtask-release page`, which post-processes the bundled files.
 fn assemble_release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Result<()> {
-    let mut release_tool = OwnTool::Release.command(toolbox)?;
+    let mut release_tool = WorkspaceTool::Release.command(toolbox)?;
 
     let module = run_bindgen(toolbox, &compiled_module_path(toolbox, RELEASE_PROFILE)?)?;
     let (html, mut files) = bundle(toolbox.root(), &module)?;
@@ -94,19 +94,15 @@ fn assemble_release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Resul
 
 /// Returns the command that compiles the app's module with the given Cargo profile.
 pub(crate) fn compile_command(toolbox: &Toolbox, profile: &str) -> Result<Command> {
-    cargo_for_page(toolbox, "build", profile)
+    cargo_for_app(toolbox, "build", profile)
 }
 
 /// Returns a `cargo build` or `cargo test` command for the app. Both get the same settings so that
 /// they can share compiled libraries.
-pub(crate) fn cargo_for_page(
-    toolbox: &Toolbox,
-    subcommand: &str,
-    profile: &str,
-) -> Result<Command> {
+pub(crate) fn cargo_for_app(toolbox: &Toolbox, subcommand: &str, profile: &str) -> Result<Command> {
     let mut command = toolbox.cargo(&[subcommand, "--locked"])?;
     command.args(SELECT_APP).args(["--profile", profile, "--target", WASM_TARGET]);
-    command.args(draft::argument(toolbox)?);
+    command.args(draft::cargo_argument(toolbox)?);
     if profile == RELEASE_PROFILE {
         set_release_flags(&mut command);
     }
@@ -116,14 +112,16 @@ pub(crate) fn cargo_for_page(
 /// Returns the path of the module that [`compile_command`] writes.
 pub(crate) fn compiled_module_path(toolbox: &Toolbox, profile: &str) -> Result<PathBuf> {
     let folder = if profile == "dev" { "debug" } else { profile };
-    Ok(toolbox.target()?.join(WASM_TARGET).join(folder).join("page.wasm"))
+    Ok(toolbox.target_folder()?.join(WASM_TARGET).join(folder).join("page.wasm"))
 }
 
 /// Runs wasm-bindgen on the app's compiled module, and reads its output into memory.
 pub(crate) fn run_bindgen(toolbox: &Toolbox, module_path: &Path) -> Result<BoundModule> {
     let temp_dir = tempfile::tempdir()?;
     let output_folder = temp_dir.path();
-    run_command(OwnTool::Wasm.command(toolbox)?.arg("bind").args([module_path, output_folder]))?;
+    run_command(
+        WorkspaceTool::Wasm.command(toolbox)?.arg("bind").args([module_path, output_folder]),
+    )?;
 
     let script = fs::read_to_string(output_folder.join("page.js"))?;
     let wasm = fs::read(output_folder.join("page_bg.wasm"))?;
@@ -137,7 +135,7 @@ pub(crate) fn set_release_flags(command: &mut Command) -> &mut Command {
 }
 
 /// Whether the release in `dist/` is missing, or is older than one of its inputs.
-pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
+pub(crate) fn is_release_outdated(toolbox: &Toolbox) -> Result<bool> {
     let root = toolbox.root();
     let index_path = root.join("dist/index.html");
 

@@ -6,13 +6,13 @@ use sha2::{Digest, Sha256};
 const FINGERPRINT_DIGITS: usize = 16;
 
 /// Returns the SHA-256 hash of `content` in hexadecimal.
-pub fn digest(content: &[u8]) -> String {
+pub fn sha256_hex(content: &[u8]) -> String {
     Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Returns a short content hash for file names.
 pub fn fingerprint(content: &[u8]) -> String {
-    digest(content)[..FINGERPRINT_DIGITS].to_owned()
+    sha256_hex(content)[..FINGERPRINT_DIGITS].to_owned()
 }
 
 /// Replaces `from` with `to`, or fails if `from` doesn't occur exactly once.

@@ -11,13 +11,13 @@ use anyhow::{Context, Result};
 
 use crate::app::files::replace_once;
 use crate::app::lazy_assets;
-use crate::tools::workspace_tools::OwnTool;
+use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, prerequisites, run as run_command};
 
 /// The attribute that activates the content security policy. Only a release has it.
 pub const ACTIVE_CSP: &str = r#"http-equiv="Content-Security-Policy""#;
 /// The opening tag of the element in which a release stores its first picture of the cluster.
-pub const FIRST_PICTURE: &str = "<template id=\"picture\">";
+pub const FIRST_PICTURE_TAG: &str = "<template id=\"picture\">";
 
 const BACKEND_DISABLED: &str = r#"name="kvorum-hub" content="none""#;
 const BACKEND_ENABLED: &str = r#"name="kvorum-hub" content="here""#;
@@ -52,10 +52,10 @@ fn edit_index_html(folder: &Path, edit: fn(&str) -> Result<String>) -> Result<()
 
 /// Turns the bundled app in `folder` into a release, which is minified if the tools are available.
 fn run_release_tool(root: &Path, folder: &Path, has_backend: bool) -> Result<()> {
-    let mut command = OwnTool::Release.command(&Toolbox::of(root, [].iter())?)?;
+    let mut command = WorkspaceTool::Release.command(&Toolbox::with_tools(root, [].iter())?)?;
     command.arg("page").arg(folder);
 
-    if let Err(error) = prerequisites::to_build(root) {
+    if let Err(error) = prerequisites::install_for_build(root) {
         println!("note: The app won't be minified, so it will take longer to download. {error:#}");
         command.arg("--no-minify");
     }

@@ -31,45 +31,45 @@ pub(crate) struct PrefixedOutput {
 }
 
 impl PrefixedOutput {
-    pub(crate) fn of(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         Self { name: name.to_owned() }
     }
 
-    pub(crate) fn say(&self, line: &str) {
+    pub(crate) fn print(&self, line: &str) {
         println!("{}: {line}", self.name);
     }
 
     /// Runs a command to completion, printing as much of its output as `verbosity` asks for.
     pub(crate) fn run(&self, command: &mut Command, verbosity: Verbosity) -> Result<()> {
-        self.watch(command, verbosity, |_, _| {})
+        self.run_with_progress(command, verbosity, |_, _| {})
     }
 
     /// Like [`Self::run`], but also calls `on_progress(compiled, total)` as Cargo's build advances.
-    pub(crate) fn watch(
+    pub(crate) fn run_with_progress(
         &self,
         command: &mut Command,
         verbosity: Verbosity,
         on_progress: impl Fn(usize, usize),
     ) -> Result<()> {
         if verbosity == Verbosity::Progress {
-            ask_for_progress(command);
+            force_progress_bar(command);
         }
 
         let mut tail = VecDeque::new();
         let mut last_milestone = 0;
         let result = for_each_line(command, |line| {
-            if let Some((compiled, total)) = progress(line) {
+            if let Some((compiled, total)) = parse_progress(line) {
                 on_progress(compiled, total);
                 let milestone = compiled * MAX_PROGRESS_REPORTS / total;
                 if milestone > last_milestone {
                     last_milestone = milestone;
-                    self.say(&format!("compiled {compiled} of {total}"));
+                    self.print(&format!("compiled {compiled} of {total}"));
                 }
             }
 
             let line = visible_text(line);
             if verbosity == Verbosity::All {
-                self.say(line);
+                self.print(line);
             }
             if tail.len() == MAX_TAIL_LINES {
                 tail.pop_front();
@@ -80,7 +80,7 @@ impl PrefixedOutput {
         // The output was hidden, but the user needs its last lines to see what went wrong.
         if result.is_err() && verbosity == Verbosity::Progress {
             for line in &tail {
-                self.say(line);
+                self.print(line);
             }
         }
         result
@@ -89,7 +89,7 @@ impl PrefixedOutput {
 
 /// Makes Cargo print its progress bar even when its output is piped. The bar is the only place
 /// where Cargo says how many units it has to compile.
-pub(crate) fn ask_for_progress(command: &mut Command) -> &mut Command {
+pub(crate) fn force_progress_bar(command: &mut Command) -> &mut Command {
     command.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "80")
 }
 
@@ -101,7 +101,7 @@ pub(crate) fn visible_text(line: &str) -> &str {
 
 /// Parses the last Cargo progress bar in `line`. For `Building [==>  ] 45/230: boa_engine`, this
 /// returns `(45, 230)`. The total is never zero, so it's safe to divide by.
-pub(crate) fn progress(line: &str) -> Option<(usize, usize)> {
+pub(crate) fn parse_progress(line: &str) -> Option<(usize, usize)> {
     let (_, bar) = line.rsplit_once("Building [")?;
     let (_, counts) = bar.split_once("] ")?;
     let (compiled, after_slash) = counts.split_once('/')?;
@@ -202,15 +202,15 @@ mod tests {
     fn the_latest_progress_of_cargo_is_read() {
         let line = "    Building [>   ] 4/230: libm \r    Building [=>  ] 45/230: boa_gc, syn \
             \r   Compiling yew";
-        assert_eq!(progress(line), Some((45, 230)));
-        assert_eq!(progress("   Compiling yew v0.23.0"), None);
+        assert_eq!(parse_progress(line), Some((45, 230)));
+        assert_eq!(parse_progress("   Compiling yew v0.23.0"), None);
     }
 
     #[cfg(unix)]
     #[test]
     fn a_failure_names_the_command() {
         let error =
-            PrefixedOutput::of("test").run(&mut shell("exit 3"), Verbosity::Progress).unwrap_err();
+            PrefixedOutput::new("test").run(&mut shell("exit 3"), Verbosity::Progress).unwrap_err();
         assert!(error.to_string().contains("`sh -c exit 3` failed"), "{error}");
     }
 }

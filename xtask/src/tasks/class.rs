@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use crate::app::build::release_page;
+use crate::app::build::build_release;
 use crate::tasks::serve;
 use crate::tools::{exec, prerequisites};
 
@@ -20,11 +20,11 @@ pub(crate) fn run(root: &Path, listen: SocketAddr) -> Result<()> {
     })?;
     drop(listener);
 
-    let toolbox = prerequisites::to_build(root)?;
+    let toolbox = prerequisites::install_for_build(root)?;
     println!("building the app for your class (this takes a few minutes the first time)");
-    release_page(&toolbox)?;
+    build_release(&toolbox)?;
 
-    let mut server = serve::hub(&toolbox)?;
+    let mut server = serve::build_server_command(&toolbox)?;
     server.arg("--class").arg(root.join("dist")).args(["--listen", &listen.to_string()]);
     exec(&mut server)
 }

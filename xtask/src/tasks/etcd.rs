@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 
-use crate::app::build::release_page;
+use crate::app::build::build_release;
 use crate::tasks::serve;
 use crate::tools::{exec, prerequisites};
 
@@ -39,12 +39,12 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     );
     drop(listener);
 
-    let toolbox = prerequisites::to_watch_etcd(root)?;
+    let toolbox = prerequisites::install_for_etcd(root)?;
     println!("building the app (this takes a few minutes the first time)");
-    release_page(&toolbox)?;
+    build_release(&toolbox)?;
 
-    let mut server = serve::hub(&toolbox)?;
-    server.arg("--etcd").arg(toolbox.file("etcd")?).arg("--page").arg(root.join("dist"));
+    let mut server = serve::build_server_command(&toolbox)?;
+    server.arg("--etcd").arg(toolbox.find_executable("etcd")?).arg("--page").arg(root.join("dist"));
     server.arg("--data").arg(root.join("target/etcd"));
     server.args(["--members", &members.to_string(), "--listen", &format!("127.0.0.1:{port}")]);
     server.args(fast.then_some("--fast")).args(new.then_some("--new"));

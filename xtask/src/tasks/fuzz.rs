@@ -14,7 +14,7 @@ const TARGETS: [&str; 8] =
 
 pub(crate) fn run(root: &Path, seconds: u32) -> Result<()> {
     let steps = Steps::new(1 + TARGETS.len());
-    let toolbox = steps.run("set up tools", || prerequisites::to_fuzz(root))?;
+    let toolbox = steps.run("set up tools", || prerequisites::install_for_fuzzing(root))?;
 
     for target in TARGETS {
         steps.run(&format!("fuzz `{target}` for {seconds} s"), || {

@@ -6,13 +6,13 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use crate::app::build::release_page;
+use crate::app::build::build_release;
 use crate::output::steps::Steps;
 use crate::tasks::test::commands::{chromium_test, measurement_arguments};
 use crate::tools::{prerequisites, run as run_command};
 
 /// Where the monkey test's input comes from.
-pub(crate) enum Play {
+pub(crate) enum Input {
     Seeds { first: u64, seeds: u64, limit: Limit },
     File(PathBuf),
 }
@@ -26,11 +26,12 @@ pub(crate) enum Limit {
     Steps(u64),
 }
 
-pub(crate) fn run(root: &Path, no_build: bool, input: &Play) -> Result<()> {
+pub(crate) fn run(root: &Path, no_build: bool, input: &Input) -> Result<()> {
     let steps = Steps::new(if no_build { 2 } else { 3 });
-    let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+    let (toolbox, browser) =
+        steps.run("set up tools", || prerequisites::install_for_browser_automation(root))?;
     if !no_build {
-        steps.run("build the app for release in dist/", || release_page(&toolbox))?;
+        steps.run("build the app for release in dist/", || build_release(&toolbox))?;
     }
 
     steps.run("run the monkey test", || {
@@ -44,9 +45,9 @@ pub(crate) fn run(root: &Path, no_build: bool, input: &Play) -> Result<()> {
 }
 
 /// Sets the environment variables that tell the monkey test what to run.
-fn set_input_variables(command: &mut Command, input: &Play) -> Result<()> {
+fn set_input_variables(command: &mut Command, input: &Input) -> Result<()> {
     match input {
-        Play::Seeds { first, seeds, limit } => {
+        Input::Seeds { first, seeds, limit } => {
             command.env("KVORUM_MONKEY_SEED", first.to_string());
             command.env("KVORUM_MONKEY_SEEDS", seeds.to_string());
             let (variable, value) = match *limit {
@@ -55,7 +56,7 @@ fn set_input_variables(command: &mut Command, input: &Play) -> Result<()> {
             };
             command.env(variable, value.to_string());
         }
-        Play::File(file) => {
+        Input::File(file) => {
             command.env("KVORUM_MONKEY_REPLAY", std::path::absolute(file)?);
         }
     }

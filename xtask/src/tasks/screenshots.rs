@@ -7,7 +7,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use crate::app::build::release_page;
+use crate::app::build::build_release;
 use crate::output::steps::Steps;
 use crate::tasks::test::commands::{chromium_test, measurement_arguments};
 use crate::tools::{prerequisites, run as run_command};
@@ -30,9 +30,10 @@ const DOCS_SCREENSHOTS: [(&str, &str); 12] = [
 
 pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
     let steps = Steps::new(if no_build { 2 } else { 3 });
-    let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+    let (toolbox, browser) =
+        steps.run("set up tools", || prerequisites::install_for_browser_automation(root))?;
     if !no_build {
-        steps.run("build the app for release in dist/", || release_page(&toolbox))?;
+        steps.run("build the app for release in dist/", || build_release(&toolbox))?;
     }
 
     if accept {
@@ -46,7 +47,7 @@ pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
         steps.run("save screenshots to target/screenshots/ and docs/", || {
             let mut command = chromium_test(&toolbox, &browser)?;
             command.args(measurement_arguments("screenshots")).env("KVORUM_PICTURES", &folder);
-            run_command(command.env("ETCD", toolbox.file("etcd")?))?;
+            run_command(command.env("ETCD", toolbox.find_executable("etcd")?))?;
             copy_to_docs(&folder, &root.join("docs"))
         })?;
     }

@@ -23,11 +23,11 @@ pub(super) fn is_on_path(root: &Path) -> Result<bool> {
 
 /// Builds both executables, unless they're up to date.
 pub(super) fn build(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
-    log.run(&mut command(toolbox)?, Verbosity::Progress)
+    log.run(&mut build_command(toolbox)?, Verbosity::Progress)
 }
 
 /// Creates the Cargo command that builds both executables.
-pub(crate) fn command(toolbox: &Toolbox) -> Result<Command> {
+pub(crate) fn build_command(toolbox: &Toolbox) -> Result<Command> {
     let mut command = workspace_tools::cargo(toolbox, "build")?;
     command.args(PROGRAMS.iter().flat_map(|program| ["--bin", program]));
     Ok(command)
@@ -38,7 +38,7 @@ pub(super) fn folder_for_path(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
     if is_on_path(toolbox.root())? {
         return Ok(None);
     }
-    Ok(Some(toolbox.target()?.join("chores")))
+    Ok(Some(toolbox.target_folder()?.join("chores")))
 }
 
 /// Looks up a package's version in `Cargo.lock`, where it's on the line after the package's name.

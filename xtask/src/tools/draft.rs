@@ -15,22 +15,22 @@ use anyhow::{Context, Result};
 use super::Toolbox;
 
 /// Whether this toolbox makes draft builds, as it normally does until they're turned off.
-pub(crate) fn is_on(toolbox: &Toolbox) -> Result<bool> {
+pub(crate) fn is_enabled(toolbox: &Toolbox) -> Result<bool> {
     Ok(!toolbox.is_optimizing && !optimized_marker(toolbox)?.exists())
 }
 
 /// Returns the Cargo argument for a draft build, or `None` if drafts are off.
-pub(crate) fn argument(toolbox: &Toolbox) -> Result<Option<&'static str>> {
-    Ok(is_on(toolbox)?.then_some("--config=xtask/draft.toml"))
+pub(crate) fn cargo_argument(toolbox: &Toolbox) -> Result<Option<&'static str>> {
+    Ok(is_enabled(toolbox)?.then_some("--config=xtask/draft.toml"))
 }
 
 /// Turns drafts off for all future builds in this target folder.
-pub(crate) fn end(toolbox: &Toolbox) -> Result<()> {
+pub(crate) fn disable(toolbox: &Toolbox) -> Result<()> {
     let file = optimized_marker(toolbox)?;
     fs::write(&file, "").with_context(|| format!("Couldn't write {}.", file.display()))
 }
 
 /// Returns the path of the empty file whose presence turns drafts off.
 fn optimized_marker(toolbox: &Toolbox) -> Result<PathBuf> {
-    Ok(toolbox.target()?.join("optimized"))
+    Ok(toolbox.target_folder()?.join("optimized"))
 }

@@ -53,7 +53,7 @@ pub struct Toolbox {
 
 impl Toolbox {
     /// Creates a toolbox with `tools`, which must be installed already.
-    pub fn of<'a>(root: &Path, tools: impl Iterator<Item = &'a Tool>) -> Result<Self> {
+    pub fn with_tools<'a>(root: &Path, tools: impl Iterator<Item = &'a Tool>) -> Result<Self> {
         let mut toolbox = Self::without_tools(root);
         for tool in tools {
             toolbox.prepend_to_path(tool.folder_for_path()?)?;
@@ -84,24 +84,24 @@ impl Toolbox {
     }
 
     /// Returns a toolbox with the same tools for another copy of the repository.
-    pub(crate) fn beside(&self, root: PathBuf) -> Self {
+    pub(crate) fn with_root(&self, root: PathBuf) -> Self {
         Self { root, ..self.clone() }
     }
 
     /// Returns a toolbox whose commands run at a low priority, so that they don't slow down the
     /// browser or a build that someone is waiting for.
-    pub fn in_background(&self) -> Self {
+    pub fn with_low_priority(&self) -> Self {
         Self { is_low_priority: true, ..self.clone() }
     }
 
     /// Returns a toolbox that always makes an optimized build rather than a [`draft`].
-    pub(crate) fn optimizing(&self) -> Self {
+    pub(crate) fn without_drafts(&self) -> Self {
         Self { is_optimizing: true, ..self.clone() }
     }
 
     /// Creates a command that runs `program` in the repository's root with this toolbox's `PATH`.
     pub fn command(&self, program: &str) -> Result<Command> {
-        let file = self.file(program)?;
+        let file = self.find_executable(program)?;
         let mut command =
             if self.is_low_priority { low_priority_command(&file) } else { Command::new(file) };
 
@@ -112,7 +112,7 @@ impl Toolbox {
     }
 
     /// Finds an executable on this toolbox's `PATH`.
-    pub(crate) fn file(&self, program: &str) -> Result<PathBuf> {
+    pub(crate) fn find_executable(&self, program: &str) -> Result<PathBuf> {
         which::which_in(program, Some(&self.path), &self.root)
             .with_context(|| format!("Couldn't find {program} on your PATH."))
     }
@@ -128,38 +128,38 @@ impl Toolbox {
     }
 
     /// Returns the JSON that `cargo metadata` prints for the workspace's own packages.
-    pub(crate) fn metadata(&self) -> Result<String> {
+    pub(crate) fn cargo_metadata(&self) -> Result<String> {
         let arguments = ["metadata", "--locked", "--no-deps", "--format-version", "1"];
-        output(&mut self.cargo(&arguments)?)
+        capture_output(&mut self.cargo(&arguments)?)
     }
 
     /// Lists the packages that Cargo would compile with these arguments, each with its features, as
     /// in `serde v1.0.229 [alloc,std]`.
     #[cfg(test)]
-    pub(crate) fn tree(
+    pub(crate) fn dependency_tree(
         &self,
         arguments: impl IntoIterator<Item: AsRef<std::ffi::OsStr>>,
     ) -> Result<std::collections::BTreeSet<String>> {
         let tree_arguments = ["tree", "--locked", "--prefix=none", "--format={p} [{f}]"];
-        let text = output(self.cargo(&tree_arguments)?.args(arguments))?;
+        let text = capture_output(self.cargo(&tree_arguments)?.args(arguments))?;
         let lines = text.lines().filter(|line| !line.is_empty());
         // Cargo marks a package with `(*)` if it has already been listed.
         Ok(lines.map(|line| line.trim_end_matches(" (*)").to_owned()).collect())
     }
 
     /// Returns Cargo's output folder, which is `target` unless the user has chosen another.
-    pub fn target(&self) -> Result<PathBuf> {
+    pub fn target_folder(&self) -> Result<PathBuf> {
         self.folder_from_metadata("target_directory")
     }
 
     /// Returns Cargo's folder for intermediate files, which CI keeps between runs. It's the same as
     /// the output folder unless `build.build-dir` is set.
-    pub fn intermediate(&self) -> Result<PathBuf> {
+    pub fn intermediate_folder(&self) -> Result<PathBuf> {
         self.folder_from_metadata("build_directory")
     }
 
     fn folder_from_metadata(&self, key: &str) -> Result<PathBuf> {
-        let metadata: Value = serde_json::from_str(&self.metadata()?)?;
+        let metadata: Value = serde_json::from_str(&self.cargo_metadata()?)?;
         let folder = metadata[key].as_str();
         folder.map(PathBuf::from).with_context(|| format!("`cargo metadata` didn't report {key}."))
     }
@@ -210,7 +210,7 @@ pub(crate) fn exec(command: &mut Command) -> Result<()> {
 
 /// Runs a command to completion and returns its standard output. Its standard error goes to the
 /// terminal.
-pub fn output(command: &mut Command) -> Result<String> {
+pub fn capture_output(command: &mut Command) -> Result<String> {
     let output = command
         .stderr(Stdio::inherit())
         .output()
@@ -248,7 +248,7 @@ fn remove_outer_cargo_variables(command: &mut Command) {
 
 /// Runs Git in `root` and returns its trimmed output. Returns `None` if Git is missing or fails, as
 /// it does in a copy of the source that has no history.
-pub fn git(root: &Path, arguments: &[&str]) -> Option<String> {
+pub fn git_output(root: &Path, arguments: &[&str]) -> Option<String> {
     let mut command = Command::new("git");
     command.args(arguments).current_dir(root).stderr(Stdio::null());
     let output = command.output().ok().filter(|output| output.status.success())?;

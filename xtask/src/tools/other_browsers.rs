@@ -14,12 +14,12 @@ pub(crate) struct OtherBrowsers {
     pub(crate) mini_browser: PathBuf,
     pub(crate) webkit_driver: PathBuf,
     /// Xvfb, a virtual display. WebKit's MiniBrowser needs one because it has no headless mode.
-    pub(crate) screen: PathBuf,
+    pub(crate) xvfb: PathBuf,
 }
 
 impl OtherBrowsers {
     /// Finds the executables, which should be installed by now.
-    pub(crate) fn found() -> Result<Self> {
+    pub(crate) fn require() -> Result<Self> {
         Self::find().context("Couldn't find Firefox and WebKit after installing them.")
     }
 
@@ -29,7 +29,7 @@ impl OtherBrowsers {
             firefox: find_program("FIREFOX", &["firefox-esr", "firefox"])?,
             mini_browser: find_program("MINIBROWSER", &[]).or_else(find_mini_browser)?,
             webkit_driver: find_program("WEBKITDRIVER", &["WebKitWebDriver"])?,
-            screen: find_program("XVFB", &["Xvfb"])?,
+            xvfb: find_program("XVFB", &["Xvfb"])?,
         })
     }
 }

@@ -11,7 +11,7 @@ use anyhow::{Result, bail};
 use super::browser::{self, Browser, Lookup};
 use super::install::{debian_mirror, install_system_package};
 use super::other_browsers::OtherBrowsers;
-use super::rust::RustPart;
+use super::rust::ToolchainComponent;
 use super::system::{self, Package};
 use super::tool::{Source, Tool};
 use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, draft};
@@ -23,7 +23,7 @@ pub(crate) const WINDOWS_LINKER: &str = "x86_64-w64-mingw32-gcc";
 /// Something that a task needs before it can run.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Prerequisite {
-    Rust(RustPart),
+    Rust(ToolchainComponent),
     Tool(Tool),
     /// An executable that must be on the `PATH`, and the system package that provides it.
     System(&'static str, Package),
@@ -56,77 +56,77 @@ struct Status<'a> {
 }
 
 /// Installs what `cargo xtask serve` needs.
-pub(crate) fn to_serve(root: &Path) -> Result<Toolbox> {
-    meet(root, vec![target(WASM_TARGET)])
+pub(crate) fn install_for_serve(root: &Path) -> Result<Toolbox> {
+    install_for_task(root, vec![rust_target(WASM_TARGET)])
 }
 
 /// Installs what Trunk needs to make a development build or a release build of the app.
-pub(crate) fn to_run_trunk(root: &Path, is_release: bool) -> Result<Toolbox> {
+pub(crate) fn install_for_trunk(root: &Path, is_release: bool) -> Result<Toolbox> {
     if !bindgen::is_on_path(root)? {
         // Trunk runs wasm-bindgen after every change, so a draft build of it would be too slow.
-        draft::end(&Toolbox::without_tools(root))?;
+        draft::disable(&Toolbox::without_tools(root))?;
     }
 
-    let app_needs = if is_release { release_page() } else { vec![target(WASM_TARGET)] };
-    meet(root, [app_needs, trunk()].concat())
+    let app_needs = if is_release { for_release_build() } else { vec![rust_target(WASM_TARGET)] };
+    install_for_task(root, [app_needs, for_trunk()].concat())
 }
 
 /// Installs what a release build of the app needs.
-pub(crate) fn to_build(root: &Path) -> Result<Toolbox> {
-    meet(root, release_page())
+pub(crate) fn install_for_build(root: &Path) -> Result<Toolbox> {
+    install_for_task(root, for_release_build())
 }
 
 /// Installs what `cargo xtask release` needs. It may have to build the app, the `kvorum` binary for
 /// a target `triple`, or both.
-pub fn to_release(root: &Path, builds_app: bool, triple: Option<&str>) -> Result<Toolbox> {
+pub fn install_for_release(root: &Path, builds_app: bool, triple: Option<&str>) -> Result<Toolbox> {
     let mut needs = Vec::new();
     if builds_app {
-        needs.extend(release_page());
+        needs.extend(for_release_build());
     }
     if let Some(triple) = triple {
         needs.extend(for_binary(triple));
     }
-    meet(root, needs)
+    install_for_task(root, needs)
 }
 
 /// Installs what it takes to automate a release build of the app in a browser, and returns the
 /// browser along with the tools.
-pub(crate) fn to_drive(root: &Path) -> Result<(Toolbox, Browser)> {
-    let mut needs = release_page();
+pub(crate) fn install_for_browser_automation(root: &Path) -> Result<(Toolbox, Browser)> {
+    let mut needs = for_release_build();
     needs.extend(tools([catalog::axe(), catalog::etcd(), catalog::go()]));
     needs.extend([Prerequisite::Bindgen, Prerequisite::Browser]);
 
-    let toolbox = meet(root, needs)?;
+    let toolbox = install_for_task(root, needs)?;
     Ok((toolbox, Browser::for_many_pages()?))
 }
 
 /// Installs what `cargo xtask etcd` needs.
-pub(crate) fn to_watch_etcd(root: &Path) -> Result<Toolbox> {
-    meet(root, [release_page(), tools([catalog::etcd()])].concat())
+pub(crate) fn install_for_etcd(root: &Path) -> Result<Toolbox> {
+    install_for_task(root, [for_release_build(), tools([catalog::etcd()])].concat())
 }
 
-pub(crate) fn to_fuzz(root: &Path) -> Result<Toolbox> {
-    meet(root, tools([catalog::cargo_fuzz()]))
+pub(crate) fn install_for_fuzzing(root: &Path) -> Result<Toolbox> {
+    install_for_task(root, tools([catalog::cargo_fuzz()]))
 }
 
 /// Installs what it takes to lint and build Kvorum for Windows, and to run it under Wine.
-pub(crate) fn to_run_wine(root: &Path) -> Result<Toolbox> {
+pub(crate) fn install_for_wine(root: &Path) -> Result<Toolbox> {
     let mut needs = for_binary(WINDOWS_TARGET);
-    needs.push(Prerequisite::Rust(RustPart::Clippy));
+    needs.push(Prerequisite::Rust(ToolchainComponent::Clippy));
     needs.push(Prerequisite::System("wine", system::WINE));
-    meet(root, needs)
+    install_for_task(root, needs)
 }
 
 /// Lists what a release build of the app needs: the WebAssembly target and the tools that shrink
 /// the download.
-pub(crate) fn release_page() -> Vec<Prerequisite> {
-    [vec![target(WASM_TARGET)], tools([catalog::wasm_opt(), catalog::esbuild()])].concat()
+pub(crate) fn for_release_build() -> Vec<Prerequisite> {
+    [vec![rust_target(WASM_TARGET)], tools([catalog::wasm_opt(), catalog::esbuild()])].concat()
 }
 
 /// Lists what it takes to build the `kvorum` binary for `triple`. Some targets need their own C
 /// compiler, because Wasmtime includes some C code.
 fn for_binary(triple: &str) -> Vec<Prerequisite> {
-    let mut needs = vec![target(triple)];
+    let mut needs = vec![rust_target(triple)];
     if triple == WINDOWS_TARGET {
         needs.push(Prerequisite::System(WINDOWS_LINKER, system::MINGW));
     } else if triple.ends_with("linux-musl") {
@@ -136,12 +136,12 @@ fn for_binary(triple: &str) -> Vec<Prerequisite> {
 }
 
 /// Lists Trunk and wasm-bindgen, which Trunk runs.
-pub(crate) fn trunk() -> Vec<Prerequisite> {
+pub(crate) fn for_trunk() -> Vec<Prerequisite> {
     vec![Prerequisite::Tool(catalog::trunk()), Prerequisite::Bindgen]
 }
 
-pub(crate) fn target(triple: &str) -> Prerequisite {
-    Prerequisite::Rust(RustPart::Target(triple.to_owned()))
+pub(crate) fn rust_target(triple: &str) -> Prerequisite {
+    Prerequisite::Rust(ToolchainComponent::Target(triple.to_owned()))
 }
 
 pub(crate) fn tools<const N: usize>(tools: [Tool; N]) -> Vec<Prerequisite> {
@@ -149,8 +149,8 @@ pub(crate) fn tools<const N: usize>(tools: [Tool; N]) -> Vec<Prerequisite> {
 }
 
 /// Installs the prerequisites of one task. If that fails, the error tells the user what to do.
-pub(crate) fn meet(root: &Path, needs: Vec<Prerequisite>) -> Result<Toolbox> {
-    let (toolbox, mut obstacles) = meet_each(root, &[needs], |_, _| {})?;
+pub(crate) fn install_for_task(root: &Path, needs: Vec<Prerequisite>) -> Result<Toolbox> {
+    let (toolbox, mut obstacles) = install_for_tasks(root, &[needs], |_, _| {})?;
     match obstacles.pop().flatten() {
         Some(message) => bail!(message),
         None => Ok(toolbox),
@@ -162,7 +162,7 @@ pub(crate) fn meet(root: &Path, needs: Vec<Prerequisite>) -> Result<Toolbox> {
 ///
 /// As soon as a task turns out to be blocked, this calls `on_obstacle` with the task's index and
 /// the message, and stops installing anything for that task.
-pub(crate) fn meet_each(
+pub(crate) fn install_for_tasks(
     root: &Path,
     tasks: &[Vec<Prerequisite>],
     on_obstacle: impl Fn(usize, &str),
@@ -331,7 +331,7 @@ impl Prerequisite {
     /// Installs this prerequisite and returns its new availability. If the installation fails, this
     /// prints the error, and the result tells the user what to try next.
     fn install(&self, toolbox: &Toolbox) -> Availability {
-        let log = PrefixedOutput::of(self.name());
+        let log = PrefixedOutput::new(self.name());
         let result = match self {
             Self::Rust(part) => part.install(&log),
             Self::Tool(tool) => tool.install(&log),
@@ -343,7 +343,7 @@ impl Prerequisite {
         };
 
         let Err(error) = result else { return Availability::Present };
-        log.say(&format!("{error:#}"));
+        log.print(&format!("{error:#}"));
         Availability::Missing(self.install_failure_message())
     }
 
@@ -417,7 +417,7 @@ mod tests {
         let tasks = [vec![there.clone()], vec![unknown, there, absent], Vec::new()];
         let reported = RefCell::new(Vec::new());
         let (_, obstacles) =
-            meet_each(&root, &tasks, |index, _| reported.borrow_mut().push(index)).unwrap();
+            install_for_tasks(&root, &tasks, |index, _| reported.borrow_mut().push(index)).unwrap();
         assert_eq!(
             obstacles,
             [

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, ensure};
 
-use super::{output, output_words};
+use super::{capture_output, output_words};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 
 pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
@@ -14,14 +14,14 @@ pub(crate) const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";
 
 /// A part of the toolchain that rustup installs separately.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum RustPart {
+pub(crate) enum ToolchainComponent {
     /// The standard library for this target.
     Target(String),
     Clippy,
     Rustfmt,
 }
 
-impl RustPart {
+impl ToolchainComponent {
     pub(crate) fn name(&self) -> &str {
         match self {
             Self::Target(target) => target,
@@ -34,7 +34,7 @@ impl RustPart {
         Ok(match self {
             Self::Target(target) => {
                 let arguments = ["--print", "target-libdir", "--target", target];
-                let library_folder = output(Command::new("rustc").args(arguments))?;
+                let library_folder = capture_output(Command::new("rustc").args(arguments))?;
                 Path::new(library_folder.trim()).exists()
             }
             Self::Clippy => has_cargo_subcommand("clippy"),
@@ -47,7 +47,7 @@ impl RustPart {
         static RUSTUP: Mutex<()> = Mutex::new(());
         let _guard = RUSTUP.lock().unwrap_or_else(PoisonError::into_inner);
 
-        log.say("installing with rustup (first run only)");
+        log.print("installing with rustup (first run only)");
         log.run(Command::new("rustup").args(self.rustup_arguments()), Verbosity::Progress)?;
 
         // If the part is still missing, rustup added it to a toolchain that we aren't using.
@@ -77,7 +77,7 @@ fn has_cargo_subcommand(name: &str) -> bool {
 }
 
 /// Whether `rustc` is the workspace's `rust-version`, with any patch number.
-pub fn is_pinned() -> bool {
+pub fn has_pinned_rustc() -> bool {
     let pinned_prefix = concat!(env!("CARGO_PKG_RUST_VERSION"), ".");
     let words = output_words(Command::new("rustc").arg("--version"));
     words.get(1).is_some_and(|version| version.starts_with(pinned_prefix))
@@ -95,7 +95,7 @@ fn is_pinned_clippy(words: &[String]) -> bool {
 
 /// Returns the arguments to put after `cargo clippy --`. Lints are errors only with the pinned
 /// Clippy, because every release adds new ones that would make unchanged code fail the tests.
-pub(crate) fn lint_level() -> [&'static str; 2] {
+pub(crate) fn lint_level_arguments() -> [&'static str; 2] {
     if has_pinned_clippy() { ["--deny", "warnings"] } else { ["--cap-lints", "warn"] }
 }
 

@@ -86,12 +86,12 @@ impl Tool {
         if !self.is_second_version() && self.is_on_path() {
             return Ok(true);
         }
-        Ok(self.is_installed_in(&self.home()?))
+        Ok(self.is_installed_in(&self.cache_folder()?))
     }
 
     /// Installs the tool in Kvorum's cache, and checks that its program is where we expect it.
     pub(crate) fn install(&self, log: &PrefixedOutput) -> Result<()> {
-        let cache_folder = self.home()?;
+        let cache_folder = self.cache_folder()?;
         install::install_tool(self, &cache_folder, log)?;
         ensure!(
             self.is_installed_in(&cache_folder),
@@ -110,17 +110,17 @@ impl Tool {
         if self.is_second_version() || self.is_on_path() {
             return Ok(None);
         }
-        Ok(Some(self.home()?.join(self.source.program_folder())))
+        Ok(Some(self.cache_folder()?.join(self.source.program_folder())))
     }
 
     /// Returns the tool's own folder in Kvorum's cache.
-    pub(crate) fn home(&self) -> Result<PathBuf> {
+    pub(crate) fn cache_folder(&self) -> Result<PathBuf> {
         Ok(cache_root()?.join(format!("{}-{}", self.package, self.version)))
     }
 
     /// Returns the path of the tool's program in Kvorum's cache.
-    pub(crate) fn file(&self) -> Result<PathBuf> {
-        Ok(self.home()?.join(self.source.program_folder()).join(self.program))
+    pub(crate) fn cached_program(&self) -> Result<PathBuf> {
+        Ok(self.cache_folder()?.join(self.source.program_folder()).join(self.program))
     }
 
     /// Whether `cache_folder` contains the tool. It's enough to look for the program, because only

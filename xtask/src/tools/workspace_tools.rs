@@ -17,12 +17,12 @@ pub(crate) const PACKAGES: [&str; 4] = ["xtask", "xtask-wasm", "xtask-release", 
 pub(crate) fn cargo(toolbox: &Toolbox, subcommand: &str) -> Result<Command> {
     let mut command = toolbox.cargo(&[subcommand, "--locked", "--profile", "chores"])?;
     command.args(PACKAGES.map(|name| format!("--package={name}")));
-    command.args(draft::argument(toolbox)?);
+    command.args(draft::cargo_argument(toolbox)?);
     Ok(command)
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum OwnTool {
+pub(crate) enum WorkspaceTool {
     /// `xtask/wasm`, which generates the app's bindings and adds fuel metering to the JavaScript
     /// engine.
     Wasm,
@@ -30,7 +30,7 @@ pub(crate) enum OwnTool {
     Release,
 }
 
-impl OwnTool {
+impl WorkspaceTool {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Wasm => "xtask-wasm",
@@ -41,13 +41,13 @@ impl OwnTool {
     /// Builds the tool, unless it's up to date.
     pub(crate) fn build(self, toolbox: &Toolbox) -> Result<()> {
         let mut command = cargo(toolbox, "build")?;
-        PrefixedOutput::of("tools").run(command.args(["--bin", self.name()]), Verbosity::Progress)
+        PrefixedOutput::new("tools").run(command.args(["--bin", self.name()]), Verbosity::Progress)
     }
 
     /// Builds the tool and returns a command that runs it.
     pub(crate) fn command(self, toolbox: &Toolbox) -> Result<Command> {
         self.build(toolbox)?;
-        let file = toolbox.target()?.join(format!("chores/{}{EXE_SUFFIX}", self.name()));
+        let file = toolbox.target_folder()?.join(format!("chores/{}{EXE_SUFFIX}", self.name()));
         let mut command = toolbox.command(&file.to_string_lossy())?;
 
         // The tool uses this variable to find the repository (see `crate::repository`).

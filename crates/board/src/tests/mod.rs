@@ -138,7 +138,7 @@ fn the_answers_of_courses_and_of_the_paper_come_out() {
 fn figure_8_has_the_history_and_both_endings_of_the_paper() {
     let explanation = explain(FIGURES[2].text);
     let texts = |reigns: &[Reign]| -> Vec<String> {
-        reigns.iter().map(|it| Board::of(it.logs.clone()).to_string()).collect()
+        reigns.iter().map(|it| Board::from_logs(it.logs.clone()).to_string()).collect()
     };
     assert_eq!(
         texts(explanation.history().unwrap())[1..],
@@ -163,7 +163,7 @@ fn logs_that_the_model_reaches_are_never_impossible() {
     for _ in 0..3_000 {
         let nodes = 1 + pick(&mut rng, 9);
         let terms = 1 + pick(&mut rng, 20) as u8;
-        let explanation = Board::of(random_logs(&mut rng, nodes, terms, 8)).explain();
+        let explanation = Board::from_logs(random_logs(&mut rng, nodes, terms, 8)).explain();
         match explanation.is_possible() {
             Some(true) => check_witnesses(&explanation),
             Some(false) => panic!("{}: {}", explanation.board, explanation.reason()),

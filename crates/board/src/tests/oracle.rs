@@ -144,7 +144,7 @@ fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
     let reached = closure(reached, terms, longest);
     let states = all_states(nodes, terms, longest);
     for state in sweep::sample(states.len().div_ceil(400), &states) {
-        let explanation = Board::of(state.clone()).explain();
+        let explanation = Board::from_logs(state.clone()).explain();
         assert_eq!(explanation.is_possible(), Some(reached.contains(state)), "{state:?}");
         let ballots: Vec<bool> = explanation.ballots().iter().map(|ballot| ballot.wins).collect();
         assert_eq!(

@@ -399,7 +399,7 @@ impl HeadlessCommand {
     fn run(self, name: BinaryName, embedded_app: &[u8]) -> ExitCode {
         // This has to precede `isolate`, so that both the worker and its parent survive Ctrl-C.
         if matches!(self, Self::Run(_) | Self::Swarm { .. })
-            && let Err(error) = interrupt::catch()
+            && let Err(error) = interrupt::install_handler()
         {
             return exit_code(Err(error).context("Couldn't set up Ctrl-C"));
         }
@@ -413,7 +413,7 @@ impl HeadlessCommand {
     /// Runs the command in the current process.
     fn dispatch(self, name: BinaryName, embedded_app: &[u8]) -> CommandResult {
         if self.starts_processes() {
-            platform::check_processes()?;
+            platform::check_process_support()?;
         }
         match self {
             Self::Run(args) => run::run(args),

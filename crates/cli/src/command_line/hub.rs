@@ -81,7 +81,7 @@ impl Arguments {
 
     /// Runs the `--run` scripts on etcd. If there aren't any, starts a cluster and serves the app.
     async fn run_etcd(&self, program: &Path, embedded_app: &[u8]) -> Result<ExitCode> {
-        platform::check_processes()?;
+        platform::check_process_support()?;
 
         let args = &self.etcd_args;
         let config = etcd::EtcdConfig {

@@ -8,7 +8,8 @@ use clap::Args;
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_trace::format::MAX_TRACE_BYTES;
 use kvorum_trace::import::{
-    Import, ImportError, LogFile, ONE_OBJECT_A_LINE, Omissions, Options, Patterns, WHOLE_SECONDS,
+    Import, ImportError, JSON_LAYOUT_HINT, LogFile, Omissions, Options, Patterns,
+    WHOLE_SECONDS_NOTE,
 };
 use kvorum_trace::{Dialect, Observation, format, import};
 
@@ -103,7 +104,7 @@ fn import_logs(args: &ImportArgs) -> Result<(Import, String)> {
     let (mut import, omissions) = import::import_with_omissions(&logs, &options)
         .map_err(|error| anyhow!(explain_error(&error, args, &logs)))?;
     if omissions.lacks_fractions {
-        import.notes.push(WHOLE_SECONDS.to_string());
+        import.notes.push(WHOLE_SECONDS_NOTE.to_string());
     }
 
     let summary = summarize(&import, &omissions, &logs);
@@ -170,7 +171,7 @@ fn explain_error(error: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -
     if !matches!(error, ImportError::NoSuchRun(_))
         && let Some(log) = logs.iter().find(|log| is_json_document(log.text))
     {
-        return format!("{}: {ONE_OBJECT_A_LINE}.", log.name);
+        return format!("{}: {JSON_LAYOUT_HINT}.", log.name);
     }
 
     match error {
@@ -202,7 +203,7 @@ fn explain_unrecognized_logs(
     }
 
     if let Some(log) = logs.iter().find(|log| import::is_trace(log.text)) {
-        if format::is_own(log.text) {
+        if format::is_native_trace(log.text) {
             return format!("{} is already a trace. Use `kvorum replay` to check it.", log.name);
         }
         return format!(

@@ -8,7 +8,7 @@ use std::{panic, thread};
 
 use anyhow::{Context, Error, Result, bail, ensure};
 use clap::Args;
-use kvorum_course::{CourseFile, Rehearsal};
+use kvorum_course::{CourseFile, LessonTranscript};
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Archive, Bookmark, Playground};
 use kvorum_process::lock;
@@ -249,7 +249,7 @@ fn serialize_run(runner: &Runner, engine: Option<&Arc<ProcessEngine>>) -> String
 
     let cluster = runner.run().cluster();
     let end = Instant { events: cluster.events(), at: runner.now() };
-    simulated_time::trace(engine, &Recording::of(runner), cluster.behavior(), end)
+    simulated_time::record_trace(engine, &Recording::of(runner), cluster.behavior(), end)
 }
 
 fn print_text(file: &Path, runner: &mut Runner, result: &Result<()>, with_link: bool) {
@@ -313,7 +313,7 @@ fn run_file(
 
     // A lesson passes if it works in the app. The runner is only needed for the story.
     let mut playground = Playground::new(1, 1);
-    Rehearsal::on(&lesson, &mut playground).whole().map_err(Error::msg)?;
+    LessonTranscript::run_in(&lesson, &mut playground).into_all_steps().map_err(Error::msg)?;
 
     // In a lesson, `expect` waits instead of failing, so a valid lesson can still fail as a script.
     // In that case, take the story from what happened in the app.

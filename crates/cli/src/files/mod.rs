@@ -147,7 +147,9 @@ pub(super) fn beginning(file: &Path) -> io::Result<String> {
 /// quotes one doesn't match.
 pub(super) fn is_recording(text: &str) -> bool {
     let first_line = text.trim_start().lines().next().unwrap_or_default();
-    Archive::is_meant(first_line) || SavedRun::has_base(first_line) || format::is_own(first_line)
+    Archive::is_meant(first_line)
+        || SavedRun::has_base(first_line)
+        || format::is_native_trace(first_line)
 }
 
 /// Chooses a file in the current folder to save the recording `text` in. It tries `STEM.EXTENSION`,

@@ -54,6 +54,6 @@ fn rebuild_lab(folder: &Path, old: ModuleRef) -> Result<Source> {
     let keeps_numbering = old.digest == new.digest || old.numbering.has_no_log;
     let numbering = if keeps_numbering { old.numbering } else { new.numbering };
 
-    kvorum_lab::keep_module(&module, new);
+    kvorum_lab::cache_module(&module, new);
     Ok(ModuleRef { digest: new.digest, numbering, ..old }.source())
 }

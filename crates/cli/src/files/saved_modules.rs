@@ -17,7 +17,8 @@ pub(crate) fn load(run: &Archive) -> Result<()> {
 
         // A module only has a listing once it's loaded.
         if source.listing().is_none() {
-            let module = kvorum_lab::find_module(module_ref.digest).context(MISSING_MODULE)?;
+            let module =
+                kvorum_lab::find_cached_module(module_ref.digest).context(MISSING_MODULE)?;
             kvorum_lab::load(&module)?;
         }
     }
@@ -26,5 +27,5 @@ pub(crate) fn load(run: &Archive) -> Result<()> {
 
 /// Returns a cached module as a `.wasm` file, for the server to send to the app.
 pub(crate) fn module_bytes(digest: Digest) -> Option<Vec<u8>> {
-    kvorum_lab::find_module(digest).map(|module| module.to_file(module.program()))
+    kvorum_lab::find_cached_module(digest).map(|module| module.to_file(module.module_ref()))
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use clap::Args;
 use kvorum_process::etcd::{Cluster, Credentials, EtcdExecutable, Options, Pace};
-use kvorum_process::live::Live;
+use kvorum_process::live::LiveCluster;
 use kvorum_trace::format::System;
 use tokio::net::TcpListener;
 
@@ -98,13 +98,13 @@ impl EtcdConfig {
         let EtcdArgs { fast, latency, new: is_new } = self.settings;
         let pace = if fast { Pace::Fast } else { Pace::Slow };
         Ok(Options {
-            program: EtcdExecutable::at(&self.program).await?,
-            data: std::path::absolute(&self.data)?,
-            members: self.members,
+            executable: EtcdExecutable::from_path(&self.program).await?,
+            data_folder: std::path::absolute(&self.data)?,
+            member_count: self.members,
             pace,
-            is_direct: false,
+            bypasses_proxy: false,
             latency: latency.map_or(pace.latency(), Duration::from_millis),
-            is_new,
+            deletes_old_data: is_new,
         })
     }
 }
@@ -117,7 +117,7 @@ pub(crate) async fn start_for_app(
     let cluster = Cluster::start(config.options().await?).await?;
 
     inform!("a real etcd cluster, at http://{}", listener.local_addr()?);
-    if cluster.journal().look(kvorum_trace::Cluster::has_old_data) {
+    if cluster.journal().with_cluster(kvorum_trace::Cluster::has_old_data) {
         inform!(
             "Resuming the stored cluster with its existing members. To delete its data and start \
              a new cluster, add --new."
@@ -139,11 +139,12 @@ pub(crate) async fn run_scripts(
 ) -> Result<ExitCode> {
     let options = config.options().await?;
     let start = async |data, nodes: Option<u32>| {
-        let members = nodes.unwrap_or(options.members);
-        Cluster::start(Options { data, members, ..options.clone() }).await
+        let members = nodes.unwrap_or(options.member_count);
+        Cluster::start(Options { data_folder: data, member_count: members, ..options.clone() })
+            .await
     };
 
-    let folder = &options.data;
+    let folder = &options.data_folder;
     std::fs::create_dir_all(folder)
         .with_context(|| format!("Couldn't create the folder {}", folder.display()))?;
     super::run_scripts(files, save, System::Etcd, folder, start).await

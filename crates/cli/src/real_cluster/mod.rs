@@ -11,9 +11,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use kvorum_process::live::{Live, read_script, run_script};
+use kvorum_process::live::{LiveCluster, parse_script, run_script};
 use kvorum_process::system::interrupt;
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_script::Command;
 use kvorum_trace::format::System;
 
@@ -40,7 +40,7 @@ enum ScriptEnd {
 
 /// Runs each script on a new cluster, and prints the results. To start a cluster, it calls `start`
 /// with a fresh data folder inside `folder`, and the number of nodes if the script specifies one.
-pub(super) async fn run_scripts<L: Live>(
+pub(super) async fn run_scripts<L: LiveCluster>(
     files: &[PathBuf],
     save: SaveTarget<'_>,
     system: System,
@@ -78,7 +78,7 @@ pub(super) async fn run_scripts<L: Live>(
 
 /// Starts a cluster, runs the script `text` on it, stops it, and saves its trace. An error means
 /// that the cluster couldn't start or the trace couldn't be saved, not that the script failed.
-async fn run_on_new_cluster<L: Live>(
+async fn run_on_new_cluster<L: LiveCluster>(
     file: &Path,
     text: &str,
     save: SaveTarget<'_>,
@@ -86,7 +86,7 @@ async fn run_on_new_cluster<L: Live>(
     folder: &Path,
     start: &impl AsyncFn(PathBuf, Option<u32>) -> Result<Arc<L>>,
 ) -> Result<ScriptEnd> {
-    let script = match read_script(text, system) {
+    let script = match parse_script(text, system) {
         Ok(script) => script,
         Err(error) => return Ok(ScriptEnd::Failed(error)),
     };
@@ -95,7 +95,7 @@ async fn run_on_new_cluster<L: Live>(
         _ => None,
     };
 
-    let scratch = Scratch::below(folder)?;
+    let scratch = ScratchFolder::new_in(folder)?;
     let starting = start(scratch.path().join("data"), node_count);
     let Some(cluster) = unless_interrupted(starting).await.transpose()? else {
         return Ok(ScriptEnd::Interrupted);
@@ -103,7 +103,7 @@ async fn run_on_new_cluster<L: Live>(
 
     let running = run_script(Arc::clone(&cluster), text, |line| say!("  {line}"));
     let result = unless_interrupted(running).await;
-    cluster.end().await;
+    cluster.shut_down().await;
 
     if let Some(trace_file) = save.file_for(file) {
         OutputOption::Save.write(&trace_file, [cluster.journal().trace()])?;
@@ -119,7 +119,7 @@ async fn run_on_new_cluster<L: Live>(
 async fn unless_interrupted<T>(work: impl Future<Output = T>) -> Option<T> {
     let result = tokio::select! {
         result = work => result,
-        () = interrupt::requested() => return None,
+        () = interrupt::wait_until_requested() => return None,
     };
     // Ctrl-C also kills a node that's too new to have left the terminal's process group, and the
     // script isn't to blame for that.

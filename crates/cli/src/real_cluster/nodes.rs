@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::{Args, value_parser};
-use kvorum_process::live::{Journal, Live};
+use kvorum_process::live::{Journal, LiveCluster};
 use kvorum_process::maelstrom::{
     Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, MessageLog, NodeCommand, Options,
 };
@@ -103,13 +103,13 @@ impl ProcessArgs {
     pub(crate) fn options(&self, program: &NodeCommand, data: &Path) -> Result<Options> {
         let defaults = Options::new(program.clone(), std::path::absolute(data)?);
         Ok(Options {
-            nodes: self.count().unwrap_or(defaults.nodes),
+            node_count: self.count().unwrap_or(defaults.node_count),
             has_n0: self.node_count.is_some(),
-            distribution: self.distribution,
+            latency_distribution: self.distribution,
             conventions: self.conventions,
             message_log: self.message_log,
             latency: self.latency.map_or(defaults.latency, Duration::from_millis),
-            patience: self.patience.map_or(defaults.patience, Duration::from_millis),
+            client_timeout: self.patience.map_or(defaults.client_timeout, Duration::from_millis),
             dialect: dialect(self.mapping.as_deref())?,
             ..defaults
         })
@@ -132,7 +132,7 @@ pub(crate) async fn start_for_app(
     options.latency = setup.latency.map_or(APP_LATENCY, Duration::from_millis);
     let cluster = Cluster::start(options).await?;
 
-    if let Some(note) = cluster.options().names().note() {
+    if let Some(note) = cluster.options().names().n0_note() {
         note!("{note}");
     }
     tokio::spawn(print_problems(Arc::clone(cluster.journal())));

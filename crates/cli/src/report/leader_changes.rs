@@ -3,8 +3,8 @@
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_trace::format::System;
-use kvorum_trace::import::date;
-use kvorum_trace::{Clue, LeaderChange, LeaderHistory, Observation, Phase, Resolution};
+use kvorum_trace::import::format_date;
+use kvorum_trace::{Clue, LeaderChange, LeaderHistory, Observation, Phase, TimePrecision};
 use serde_json::{Value, json};
 
 /// The text shows only this many of each node's latest phases. The JSON includes all of them.
@@ -41,7 +41,7 @@ fn changes_to_text(history: &LeaderHistory) -> String {
     }
 
     let time_note = match (history.resolution, history.began_ms) {
-        (Resolution::NoTimes, _) => "no timestamps available",
+        (TimePrecision::NoTimes, _) => "no timestamps available",
         (_, 0) => "times are in seconds since the first imported line",
         _ => "times are in UTC if the logs include a time zone",
     };
@@ -49,7 +49,7 @@ fn changes_to_text(history: &LeaderHistory) -> String {
     for change in &history.changes {
         text += &format!("{}{change}\n", time_column(history, change.at));
         text += &clues_to_text(history, &change.causes);
-        if let Some(unknown) = change.unknown() {
+        if let Some(unknown) = change.open_question() {
             text += &format!("  Unknown: Kvorum can't tell {unknown}.\n");
         }
     }
@@ -68,13 +68,13 @@ fn time_column(history: &LeaderHistory, at: Time) -> String {
     let ms = at.as_millis();
     let (time, unit) = match history.began_ms {
         0 => (format!("{}.{:03}", ms / 1_000, ms % 1_000), " s"),
-        began_ms => (date(began_ms.saturating_add(ms)), ""),
+        began_ms => (format_date(began_ms.saturating_add(ms)), ""),
     };
 
     match history.resolution {
-        Resolution::Exact => format!("{time}{unit}  "),
-        Resolution::Seconds => format!("{}{unit}  ", &time[..time.len() - ".000".len()]),
-        Resolution::NoTimes => String::new(),
+        TimePrecision::Exact => format!("{time}{unit}  "),
+        TimePrecision::Seconds => format!("{}{unit}  ", &time[..time.len() - ".000".len()]),
+        TimePrecision::NoTimes => String::new(),
     }
 }
 
@@ -98,7 +98,7 @@ fn change_to_json(change: &LeaderChange) -> Value {
         "leaderless_us": change.leaderless.map(|outage| outage.span.as_micros()),
         "leaderless_node": change.leaderless.and_then(|outage| Some(outage.node?.to_string())),
         "causes": change.causes.iter().map(clue_to_json).collect::<Value>(),
-        "unknown": change.unknown(),
+        "unknown": change.open_question(),
     })
 }
 
@@ -115,7 +115,7 @@ fn clue_to_json(clue: &Clue) -> Value {
     json!({
         "at_us": clue.at.as_micros(),
         "node": clue.node.to_string(),
-        "kind": clue.kind(),
+        "kind": clue.kind_name(),
         "seen": clue.to_string(),
     })
 }

@@ -115,7 +115,7 @@ pub(crate) fn to_text(
     program: Option<&Source>,
 ) -> String {
     let mut text = format!("first wrong step, at {}: {step}\n", step.at);
-    text += &format_source_lines(explanation.shown_stack(step), explanation, program);
+    text += &format_source_lines(explanation.stack_lines_to_show(step), explanation, program);
     text += &format!("  it handled {}\n", step.handled);
 
     for (index, (field, value)) in step.knew.iter().enumerate() {

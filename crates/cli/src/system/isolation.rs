@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use kvorum_process::system::interrupt;
 use kvorum_process::system::supervisor::Process;
-use kvorum_process::worker::{self, Breach, Limits, watchdog};
+use kvorum_process::worker::{self, ExceededLimit, Limits, watchdog};
 
 use crate::output::exit::{CommandResult, EXIT_ERROR};
 use crate::output::{Progress, report_error};
@@ -29,7 +29,7 @@ pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> Com
 
     let mut worker = Process::start_worker(worker::command().args(env::args_os().skip(1)))
         .context(START_ERROR)?;
-    let status = interrupt::wait_for_worker(worker.child()).context(START_ERROR)?;
+    let status = interrupt::wait_for_worker(worker.child_mut()).context(START_ERROR)?;
 
     // A command that finishes has a status up to `EXIT_ERROR`. Anything else is an abnormal end.
     match status.code().and_then(|code| u8::try_from(code).ok()) {
@@ -42,7 +42,7 @@ pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> Com
     }
 }
 
-fn report_breach(breach: Breach) {
+fn report_breach(breach: ExceededLimit) {
     // Dropping a `Progress` erases any progress line that the command was showing.
     drop(Progress::begin());
     report_error(breach);

@@ -26,7 +26,7 @@ pub(crate) fn run_with_parent(
     run_blocking(async {
         tokio::select! {
             done = work => done,
-            () = platform::parent_ended(), if with_parent => Ok(ExitCode::SUCCESS),
+            () = platform::wait_for_parent_exit(), if with_parent => Ok(ExitCode::SUCCESS),
         }
     })
 }

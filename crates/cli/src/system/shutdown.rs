@@ -13,7 +13,7 @@ const EXIT_INTERRUPTED: i32 = 130;
 /// Catches SIGTERM, SIGHUP, and Ctrl-C from now on, and returns a future that completes when one of
 /// them arrives. If SIGHUP is being ignored, it stays that way.
 pub(crate) fn requested() -> io::Result<impl Future<Output = ()>> {
-    let termination = platform::termination()?;
+    let termination = platform::catch_termination()?;
     #[cfg(unix)]
     let mut ctrl_c = signal::unix::signal(signal::unix::SignalKind::interrupt())?;
     #[cfg(windows)]

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_process::etcd::{Credentials, Endpoints};
-use kvorum_process::live::{Live, run_script};
+use kvorum_process::live::{LiveCluster, run_script};
 use kvorum_trace::{TraceEventKind, format};
 use tempfile::TempDir;
 
@@ -35,7 +35,7 @@ async fn answers(endpoints: &Endpoints, node: u32, wanted: bool) {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    panic!("{:?}", endpoints.introduction());
+    panic!("{:?}", endpoints.describe_members());
 }
 
 #[tokio::test]
@@ -69,8 +69,8 @@ async fn a_cluster_is_watched_and_only_written_with_permission() {
     let partly = Endpoints::connect(&urls[..1], &none, false).await.unwrap();
     let unnamed =
         format!("n2 is n2 at http://{}: no endpoint that you named answers for it", urls[1]);
-    assert_eq!(partly.introduction(), [format!("n1 is n1 at http://{}", urls[0]), unnamed]);
-    cluster.end().await;
+    assert_eq!(partly.describe_members(), [format!("n1 is n1 at http://{}", urls[0]), unnamed]);
+    cluster.shut_down().await;
     let why = Endpoints::connect(&urls, &none, false).await.err().unwrap().to_string();
     assert!(why.contains(&format!("{}: Connection refused", urls[1])), "{why}");
 }
@@ -85,7 +85,7 @@ async fn a_read_at_a_dead_or_paused_member_goes_to_another_one() {
         on(&watching, "wait leader").await.unwrap();
         let leader = watching.journal().leader().unwrap();
         // Without polls, the member still counts as the leader, however slow this machine is.
-        watching.end().await;
+        watching.shut_down().await;
         run(&cluster, &format!("{fault} {leader}")).await.unwrap();
         on(&watching, "get city stale\nexpect answer value Oslo").await.unwrap();
         assert!(watching.journal().trace().matches("\"asked\"").count() > 1);
@@ -93,5 +93,5 @@ async fn a_read_at_a_dead_or_paused_member_goes_to_another_one() {
             run(&cluster, &format!("resume {leader}")).await.unwrap();
         }
     }
-    cluster.end().await;
+    cluster.shut_down().await;
 }

@@ -8,7 +8,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, EtcdExecutable, Options};
-use kvorum_process::live::Live;
+use kvorum_process::live::LiveCluster;
 use tempfile::TempDir;
 use test_server::Server;
 use tokio::time::{sleep, timeout};
@@ -85,12 +85,13 @@ async fn etcd_and_its_wrapper_end_when_kvorum_is_killed() {
 #[tokio::test]
 async fn a_kill_reaches_etcd_through_its_wrapper() {
     let (programs, folder) = (TempDir::new().unwrap(), TempDir::new().unwrap());
-    let program = EtcdExecutable::at(&wrapper(programs.path())).await.unwrap();
-    let cluster = Cluster::start(Options { program, ..options(&folder, 1).await }).await.unwrap();
+    let executable = EtcdExecutable::from_path(&wrapper(programs.path())).await.unwrap();
+    let cluster =
+        Cluster::start(Options { executable, ..options(&folder, 1).await }).await.unwrap();
     let peer = port(folder.path(), "1", "peer").unwrap();
     run(&cluster, "wait leader\nkill n1").await.unwrap();
     until("the end of n1", || !is_open(peer)).await;
-    cluster.end().await;
+    cluster.shut_down().await;
 }
 
 #[tokio::test]
@@ -116,5 +117,5 @@ async fn the_proxy_of_a_refused_or_removed_member_stops_listening() {
     assert!(is_open(removed));
     run(&cluster, "remove n2").await.unwrap();
     until("the end of n2's proxy", || !is_open(removed)).await;
-    cluster.end().await;
+    cluster.shut_down().await;
 }

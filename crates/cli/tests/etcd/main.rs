@@ -18,7 +18,7 @@ use std::time::Duration;
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::ViewSource;
 use kvorum_process::etcd::{Cluster, EtcdExecutable, Options, Pace};
-use kvorum_process::live::{Live, run_script};
+use kvorum_process::live::{LiveCluster, run_script};
 use kvorum_trace::{Observation, Source, format};
 use serde_json::Value;
 use suites::incidents;
@@ -30,15 +30,15 @@ async fn options(folder: &TempDir, members: u32) -> Options {
     let program =
         std::env::var_os("ETCD").expect("$ETCD names the program: `cargo xtask test etcd` does");
     Options {
-        program: EtcdExecutable::at(Path::new(&program))
+        executable: EtcdExecutable::from_path(Path::new(&program))
             .await
             .expect("an etcd that tells its version"),
-        data: folder.path().into(),
-        members,
+        data_folder: folder.path().into(),
+        member_count: members,
         pace: Pace::Fast,
         latency: Duration::ZERO,
-        is_direct: false,
-        is_new: true,
+        bypasses_proxy: false,
+        deletes_old_data: true,
     }
 }
 
@@ -71,7 +71,7 @@ async fn the_common_scripts_pass() {
         let text = fs::read_to_string(&file).unwrap();
         let done = run(&cluster, &text).await;
         assert!(done.is_ok(), "{}: {:#}", file.display(), done.unwrap_err());
-        cluster.end().await;
+        cluster.shut_down().await;
         // The saved trace also replays without a violation.
         let mut observation = Observation::new(Source::File);
         observation.hear(format::read(&cluster.journal().trace()).unwrap());
@@ -138,7 +138,7 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
         (0..10).map(|key| format!("get k{key}")).chain(["get shared".to_string()]).collect();
     run(&cluster, &reads.join("\n")).await.unwrap();
     run(&cluster, "expect linearizable\nwait agree").await.unwrap();
-    cluster.end().await;
+    cluster.shut_down().await;
     let text = cluster.journal().trace();
     let count = |word: &str| text.matches(word).count();
     assert_eq!(
@@ -158,7 +158,7 @@ async fn a_store_from_a_snapshot_is_shown_without_a_further_write() {
         pause n3\ncut n1 -> n3\nrepeat 60 { set color blue via n1; set color green via n1 }
         resume n3\nwait 600ms\nheal\nwait until value color green on n3\nwait agree";
     run(&cluster, script).await.unwrap();
-    cluster.end().await;
+    cluster.shut_down().await;
 }
 
 /// Restarted members keep their data, and a folder with unrelated files is not touched.
@@ -168,19 +168,19 @@ async fn data_outlives_the_program() {
     let first = options(&folder, 3).await;
     let cluster = Cluster::start(first.clone()).await.unwrap();
     run(&cluster, "wait leader\nset city Oslo\nexpect answer ok").await.unwrap();
-    cluster.end().await;
+    cluster.shut_down().await;
     drop(cluster);
-    let again = || Cluster::start(Options { is_new: false, ..first.clone() });
+    let again = || Cluster::start(Options { deletes_old_data: false, ..first.clone() });
     let cluster = again().await.unwrap();
     run(&cluster, "wait leader\nget city\nexpect answer value Oslo").await.unwrap();
     // A second cluster in the same folder is refused, and does no harm to the first.
-    for is_new in [false, true] {
-        let other = Cluster::start(Options { is_new, ..first.clone() }).await;
+    for deletes_old_data in [false, true] {
+        let other = Cluster::start(Options { deletes_old_data, ..first.clone() }).await;
         let error = format!("{:#}", other.err().expect("the cluster runs"));
         assert!(error.contains("is already running"), "{error}");
     }
     run(&cluster, "set city Rome\nexpect answer ok").await.unwrap();
-    cluster.end().await;
+    cluster.shut_down().await;
     fs::write(folder.path().join("cluster.json"), "{}").unwrap();
     let error = format!("{:#}", again().await.err().expect("the folder is not its own"));
     assert!(error.contains("--new"), "{error}");

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use kvorum_process::etcd::{Credentials, Endpoints};
-use kvorum_process::live::Live;
+use kvorum_process::live::LiveCluster;
 use kvorum_process::system::supervisor::Process;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use serde_json::{Value, json};
@@ -171,9 +171,9 @@ async fn a_full_database_and_a_port_without_the_gateway_are_named() {
     fails(&addresses[0], &none, "failed: etcd rejected the request: database space exceeded").await;
     // The cause is named even if another endpoint answers.
     let endpoints = Endpoints::connect(&addresses, &none, false).await.unwrap();
-    let line = endpoints.introduction().pop().unwrap();
+    let line = endpoints.describe_members().pop().unwrap();
     println!("{line}");
     let cause = if has_own_port { "--listen-client-http-urls" } else { "Connection refused" };
     assert!(line.starts_with(&format!("http://{grpc}: ")) && line.contains(cause), "{line}");
-    endpoints.end().await;
+    endpoints.shut_down().await;
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use kvorum_process::live::Live;
+use kvorum_process::live::LiveCluster;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -21,7 +21,7 @@ async fn a_member_that_missed_a_hundred_writes_gets_a_snapshot() {
         run(&cluster, &format!("{writes}wait idle")).await.unwrap();
     }
     run(&cluster, "restart n3\nwait until value k0 1 on n3\nwait agree").await.unwrap();
-    cluster.end().await;
+    cluster.shut_down().await;
     assert!(cluster.journal().trace().contains("\"kind\":\"Snap\""));
 }
 

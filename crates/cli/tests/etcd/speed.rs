@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, Options};
-use kvorum_process::live::Live;
+use kvorum_process::live::LiveCluster;
 use serde_json::json;
 use tempfile::TempDir;
 use test_server::Client;
@@ -27,7 +27,7 @@ struct MeasuredCluster {
 impl MeasuredCluster {
     async fn start(is_direct: bool) -> Self {
         let folder = TempDir::new().expect("a folder");
-        let options = Options { is_direct, ..options(&folder, 3).await };
+        let options = Options { bypasses_proxy: is_direct, ..options(&folder, 3).await };
         let cluster = Cluster::start(options).await.expect("a cluster that starts");
         // Without the proxy, the leader is still known from the members' status.
         run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset begun yes")
@@ -72,6 +72,6 @@ async fn the_way_through_the_hub_is_measured_beside_the_direct_one() {
     );
     assert_eq!(undecoded, 0);
     for measured in [through, direct] {
-        measured.cluster.end().await;
+        measured.cluster.shut_down().await;
     }
 }

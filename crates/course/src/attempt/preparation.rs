@@ -9,16 +9,16 @@ use kvorum_raft::Behavior;
 use crate::attempt::Attempt;
 use crate::challenge::grading::Grader;
 use crate::course_file::CourseError;
-use crate::course_file::challenge::{Challenge, ScriptPlayback, Start};
-use crate::playthrough::Playthrough;
+use crate::course_file::challenge::{Challenge, ChallengeScriptRunner, Start};
+use crate::playthrough::RecordingReplay;
 
 /// The maximum number of events that one call replays for the grader.
 const EVENTS_PER_BATCH: u32 = 500;
 
 /// A challenge that's being prepared for an [`Attempt`].
 ///
-/// It runs only the challenge's setup, and does so twice. A `ScriptPlayback` runs the script to
-/// find where the student starts, and then a `Playthrough` replays the resulting recording to give
+/// It runs only the challenge's setup, and does so twice. A `ChallengeScriptRunner` runs the script to
+/// find where the student starts, and then a `RecordingReplay` replays the resulting recording to give
 /// the [`Grader`] its own copy of the cluster.
 #[derive(Debug)]
 pub struct Preparation {
@@ -29,9 +29,9 @@ pub struct Preparation {
 
 #[derive(Debug)]
 enum Phase {
-    SetUp(ScriptPlayback),
+    SetUp(ChallengeScriptRunner),
     /// The setup has finished, and its recording is being replayed for the grader.
-    Replay(Start, Playthrough),
+    Replay(Start, RecordingReplay),
     Ready(Start, Grader),
 }
 
@@ -43,7 +43,7 @@ impl Preparation {
 
     fn with_behavior(challenge: Rc<Challenge>, behavior: Behavior) -> Result<Self, CourseError> {
         let mut playground = Playground::with_behavior(1, 1, behavior).in_small_pieces();
-        let phase = Phase::SetUp(challenge.begin_set_up(&mut playground)?);
+        let phase = Phase::SetUp(challenge.begin_setup(&mut playground)?);
         Ok(Self { challenge, playground, phase })
     }
 
@@ -59,16 +59,16 @@ impl Preparation {
     pub fn go_on(&mut self) -> Result<bool, CourseError> {
         match &mut self.phase {
             Phase::SetUp(set_up) => {
-                if set_up.go_on(&mut self.playground)? {
-                    let start = self.challenge.end_set_up(&mut self.playground);
-                    let replay = Playthrough::new(&start.recording, start.behavior);
+                if set_up.advance(&mut self.playground)? {
+                    let start = self.challenge.finish_setup(&mut self.playground);
+                    let replay = RecordingReplay::new(&start.recording, start.behavior);
                     self.phase = Phase::Replay(start, replay);
                 }
             }
             Phase::Replay(start, replay) => {
-                let has_more = (0..EVENTS_PER_BATCH).all(|_| replay.step_to(start.position));
+                let has_more = (0..EVENTS_PER_BATCH).all(|_| replay.step_toward(start.position));
                 if !has_more {
-                    let grader = Grader::at(Rc::clone(&self.challenge), replay.clone());
+                    let grader = Grader::from_replay(Rc::clone(&self.challenge), replay.clone());
                     self.phase = Phase::Ready(start.clone(), grader);
                 }
             }

@@ -18,7 +18,7 @@ use kvorum_search::Replay;
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
-use crate::course_file::{CourseError, heading};
+use crate::course_file::{CourseError, heading_line};
 
 /// A counterexample up to this long plays at the automatic speed. A longer one is sped up, because
 /// it only shows the cluster waiting for progress that never comes.
@@ -79,7 +79,7 @@ impl RuleCounterexample {
     }
 
     pub fn title(&self) -> &'static str {
-        heading(self.text, 0)
+        heading_line(self.text, 0)
     }
 
     /// Describes the failure in a sentence or two.

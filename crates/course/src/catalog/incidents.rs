@@ -6,7 +6,7 @@
 
 use kvorum_raft::Rule;
 
-use crate::course_file::heading;
+use crate::course_file::heading_line;
 
 /// A public failure of a system that uses Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,21 +64,21 @@ pub const INCIDENTS: &[Incident] = incidents![
 
 impl Incident {
     pub fn title(&self) -> &'static str {
-        heading(self.text, 0)
+        heading_line(self.text, 0)
     }
 
     /// Returns the affected system and the year of the report, such as `etcd, 2014`.
-    pub fn system(&self) -> String {
+    pub fn system_and_year(&self) -> String {
         self.field("System").unwrap_or_default()
     }
 
     /// A summary of the report.
-    pub fn report(&self) -> String {
+    pub fn report_summary(&self) -> String {
         self.field("Report").unwrap_or_default()
     }
 
     /// Returns the URL of the report.
-    pub fn source(&self) -> String {
+    pub fn report_url(&self) -> String {
         self.field("Source").unwrap_or_default()
     }
 

@@ -4,7 +4,7 @@
 pub(crate) mod counterexamples;
 pub(crate) mod incidents;
 
-use crate::course_file::heading;
+use crate::course_file::heading_line;
 use crate::course_file::lesson::Slug;
 
 /// A built-in lesson, challenge, story, or remedy, as the unparsed text of its file.
@@ -236,12 +236,12 @@ impl Entry {
     }
 
     pub fn title(&self) -> &'static str {
-        heading(self.text, 0)
+        heading_line(self.text, 0)
     }
 
     /// A one-sentence summary.
     pub fn about(&self) -> &'static str {
-        heading(self.text, 1)
+        heading_line(self.text, 1)
     }
 
     /// Returns the name in the `#chapter` directive, or an empty string if there's none.
@@ -253,7 +253,7 @@ impl Entry {
     pub fn minutes(&self) -> usize {
         match self.challenge_index() {
             Some(index) => CHALLENGE_RATINGS[index].minutes,
-            None => reading_minutes(self.text),
+            None => estimate_lesson_minutes(self.text),
         }
     }
 
@@ -295,7 +295,7 @@ pub fn remedy_of(story: &str) -> Option<&'static Entry> {
 
 /// Estimates how many minutes a lesson takes, given the text of its file. The estimate covers
 /// reading the captions, watching the animations, and thinking about the questions.
-pub(crate) fn reading_minutes(text: &str) -> usize {
+pub(crate) fn estimate_lesson_minutes(text: &str) -> usize {
     const CHARS_READ_PER_SECOND: usize = 15;
     const SECONDS_PER_ANIMATION: usize = 12;
     const SECONDS_PER_QUESTION: usize = 45;

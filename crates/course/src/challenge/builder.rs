@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::challenge::soundness::{SoundnessError, check_challenge};
 use crate::course_file::CourseError;
-use crate::course_file::challenge::{Challenge, GoalTiming, MAX_SET_UP_EVENTS, Start};
+use crate::course_file::challenge::{Challenge, GoalTiming, MAX_SETUP_EVENTS, Start};
 use crate::course_file::lesson::Slug;
 
 /// The IDs of teachers' own challenges start with this, so they can't collide with built-in ones.
@@ -119,7 +119,7 @@ impl DraftStart {
         let position = playground.spot().position;
         let mut recording = playground.recording().clone();
         recording.actions.truncate(position.done);
-        Self { start: Start::of(recording, playground), digest: playground.digest() }
+        Self { start: Start::from_playground(recording, playground), digest: playground.digest() }
     }
 
     /// Returns a script that leads from this starting point to the playground's current instant, or
@@ -347,5 +347,5 @@ fn id_from_title(title: &str) -> Slug {
 
 /// Whether a challenge can start at `instant` without exceeding the event limit for a setup.
 pub fn is_early_enough(instant: Instant) -> bool {
-    instant.events <= MAX_SET_UP_EVENTS
+    instant.events <= MAX_SETUP_EVENTS
 }

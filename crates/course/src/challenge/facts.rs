@@ -14,7 +14,7 @@ use kvorum_sim::check::{Metric, Property};
 
 use crate::challenge::builder::DraftStart;
 use crate::course_file::challenge::GoalTiming;
-use crate::playthrough::{MAX_EVENTS, Playthrough};
+use crate::playthrough::{MAX_REPLAY_EVENTS, RecordingReplay};
 
 /// A true statement about an instant of a run, which a teacher can turn into a goal.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,10 +40,10 @@ struct Candidate {
 /// `start`. Returns `None` if the run is too long to replay.
 pub fn facts(playground: &Playground, start: Option<&DraftStart>) -> Option<Vec<Fact>> {
     let now = playground.spot().position;
-    if now.instant.events > MAX_EVENTS {
+    if now.instant.events > MAX_REPLAY_EVENTS {
         return None;
     }
-    let mut replay_now = Playthrough::at(playground.recording(), playground.behavior(), now);
+    let mut replay_now = RecordingReplay::up_to(playground.recording(), playground.behavior(), now);
     let mut replay_at_start = start.map(|draft| draft.start.replay());
 
     let mut candidates = state_candidates(&playground.view());
@@ -59,7 +59,7 @@ pub fn facts(playground: &Playground, start: Option<&DraftStart>) -> Option<Vec<
 
         // A `never` statement is true as long as its claim doesn't hold.
         let must_hold = when != GoalTiming::Never;
-        let is_true = |replay: &mut Playthrough| replay.check(&claim).is_ok() == must_hold;
+        let is_true = |replay: &mut RecordingReplay| replay.check(&claim).is_ok() == must_hold;
         if is_true(&mut replay_now) {
             let is_new = replay_at_start.as_mut().is_some_and(|replay| !is_true(replay));
             facts.push(Fact { told: description, when, claim, is_new });

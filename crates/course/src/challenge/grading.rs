@@ -18,7 +18,7 @@ use kvorum_sim::cluster::Action;
 use crate::challenge::timing_fingerprint::TimingFingerprint;
 use crate::course_file::CourseError;
 use crate::course_file::challenge::{Challenge, GoalTiming, Start};
-use crate::playthrough::Playthrough;
+use crate::playthrough::RecordingReplay;
 
 /// The most events that a graded run may have. Replaying them takes a few seconds.
 const MAX_EVENTS: u64 = 5_000_000;
@@ -34,8 +34,8 @@ pub struct Grader {
     /// Where the setup ends and the student takes over.
     start: RunPosition,
     /// A copy of the replay at `start`, so that starting over doesn't repeat the setup.
-    replay_at_start: Rc<Playthrough>,
-    replay: Playthrough,
+    replay_at_start: Rc<RecordingReplay>,
+    replay: RecordingReplay,
     /// For each goal, whether its claim has held since the start. Unused for `now` goals.
     has_held: Vec<bool>,
     /// The first point at which all goals were met within the challenge's limits.
@@ -101,11 +101,11 @@ impl std::error::Error for GradingError {}
 impl Grader {
     /// Creates a grader by replaying the challenge's setup up to `start`.
     pub fn new(challenge: Rc<Challenge>, start: &Start) -> Self {
-        Self::at(challenge, start.replay())
+        Self::from_replay(challenge, start.replay())
     }
 
     /// Creates a grader from a replay that has already reached the challenge's starting point.
-    pub(crate) fn at(challenge: Rc<Challenge>, replay: Playthrough) -> Self {
+    pub(crate) fn from_replay(challenge: Rc<Challenge>, replay: RecordingReplay) -> Self {
         let has_held = vec![false; challenge.goals.len()];
         let replay_at_start = Rc::new(replay.clone());
         let start = replay.position();
@@ -123,14 +123,14 @@ impl Grader {
     pub fn follow(&mut self, recording: &Recording, to: RunPosition, max_events: u32) -> bool {
         let current = self.replay.position();
         let is_target_ahead = current.instant <= to.instant && current.done <= to.done;
-        if !is_target_ahead || !self.replay.can_go_on_with(recording) {
+        if !is_target_ahead || !self.replay.can_continue_with(recording) {
             self.restart();
         }
-        self.replay.go_on_with(recording);
+        self.replay.continue_with(recording);
 
         for _ in 0..max_events {
             let before = self.replay.position();
-            if !self.replay.step_to(to) {
+            if !self.replay.step_toward(to) {
                 return true;
             }
             self.record_timing(recording, before);
@@ -141,7 +141,7 @@ impl Grader {
 
     /// Goes back to the challenge's starting point, and forgets all progress toward the goals.
     fn restart(&mut self) {
-        self.replay = Playthrough::clone(&self.replay_at_start);
+        self.replay = RecordingReplay::clone(&self.replay_at_start);
         self.has_held.fill(false);
         self.solved = None;
         self.timing = TimingFingerprint::new(self.start.instant.at);
@@ -250,7 +250,10 @@ impl Grading {
 
     /// Like [`Grading::begin`], but uses the simulation version that a submitted run names. If the
     /// run doesn't name one, each version is tried until the digest matches.
-    pub(crate) fn of(challenge: &Rc<Challenge>, run: &Bookmark) -> Result<Self, GradingError> {
+    pub(crate) fn for_submitted_run(
+        challenge: &Rc<Challenge>,
+        run: &Bookmark,
+    ) -> Result<Self, GradingError> {
         let done = run.done.unwrap_or(run.recording.actions.len());
         let end = RunPosition { instant: run.shown, done };
         let untried_behaviors = Behavior::candidates(run.behavior);
@@ -347,7 +350,7 @@ impl Grading {
     }
 
     /// Whether the actions so far have such arbitrary timing that an identical run must be a copy.
-    pub(crate) fn is_distinctive(&self) -> bool {
+    pub(crate) fn has_distinctive_timing(&self) -> bool {
         self.grader.timing.is_distinctive()
     }
 

@@ -11,7 +11,7 @@ use kvorum_script::recording::{Instant, Recording, RunPosition};
 
 use crate::challenge::grading::{Grade, Grader, SolutionPoint};
 use crate::course_file::CourseError;
-use crate::course_file::challenge::{Challenge, Start, play};
+use crate::course_file::challenge::{Challenge, Start, run_script};
 
 /// How long the check waits without acting, in cluster time and in events.
 const IDLE_TIME: Duration = Duration::from_secs(60);
@@ -112,7 +112,7 @@ pub fn try_solution(
     let start = challenge.play_set_up(&mut playground)?;
 
     // `play` reports a failed line as a setup error, whichever script it came from.
-    play(&challenge.solution, &mut playground).map_err(|error| match error {
+    run_script(&challenge.solution, &mut playground).map_err(|error| match error {
         CourseError::SetUp(why) => CourseError::Solution(why),
         other => other,
     })?;

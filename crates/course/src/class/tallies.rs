@@ -5,7 +5,7 @@
 use kvorum_hub_protocol::{ClassQuestion, HostView};
 use serde::{Deserialize, Serialize};
 
-use crate::csv_table::{as_csv, cell};
+use crate::csv_table::{as_csv, optional_cell};
 
 /// The version of the storage format. Any other version is rejected.
 const VERSION: u32 = 1;
@@ -80,8 +80,8 @@ impl Tallies {
                     number.to_string(),
                     text.clone(),
                     choice.clone(),
-                    cell(right.map(|right| usize::from(right) == index)),
-                    cell(tally.as_ref().and_then(|votes| votes.get(index))),
+                    optional_cell(right.map(|right| usize::from(right) == index)),
+                    optional_cell(tally.as_ref().and_then(|votes| votes.get(index))),
                     answered.to_string(),
                 ]
             }));

@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 use crate::course_file::directives::Directive;
 use crate::course_file::lesson::{Heading, Slug};
 use crate::course_file::{CourseError, CourseFile, Header, Line, NumberedLines, parse_header};
-use crate::playthrough::Playthrough;
+use crate::playthrough::RecordingReplay;
 
 /// The most events that a setup script may simulate, which is less than a second of work.
-pub(crate) const MAX_SET_UP_EVENTS: u64 = 150_000;
+pub(crate) const MAX_SETUP_EVENTS: u64 = 150_000;
 
 /// A task in which the student has to reach some goals in a prepared cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,7 +105,7 @@ pub struct Start {
 
 impl Start {
     /// Uses the playground's current position as the start. `recording` must lead to that position.
-    pub(crate) fn of(recording: Recording, playground: &Playground) -> Self {
+    pub(crate) fn from_playground(recording: Recording, playground: &Playground) -> Self {
         Self { recording, behavior: playground.behavior(), position: playground.spot().position }
     }
 
@@ -116,8 +116,8 @@ impl Start {
     }
 
     /// Replays the setup outside of any playground, and stops where the student takes over.
-    pub(crate) fn replay(&self) -> Playthrough {
-        Playthrough::at(&self.recording, self.behavior, self.position)
+    pub(crate) fn replay(&self) -> RecordingReplay {
+        RecordingReplay::up_to(&self.recording, self.behavior, self.position)
     }
 }
 
@@ -191,28 +191,28 @@ impl Challenge {
     ///
     /// Fails if a line of the setup fails, or if the setup takes too long.
     pub fn play_set_up(&self, playground: &mut Playground) -> Result<Start, CourseError> {
-        let set_up = self.begin_set_up(playground)?;
-        while !set_up.go_on(playground)? {}
-        Ok(self.end_set_up(playground))
+        let set_up = self.begin_setup(playground)?;
+        while !set_up.advance(playground)? {}
+        Ok(self.finish_setup(playground))
     }
 
     /// Starts a new run and its setup script. Run the returned playback to its end, and then call
-    /// [`Self::end_set_up`].
-    pub(crate) fn begin_set_up(
+    /// [`Self::finish_setup`].
+    pub(crate) fn begin_setup(
         &self,
         playground: &mut Playground,
-    ) -> Result<ScriptPlayback, CourseError> {
+    ) -> Result<ChallengeScriptRunner, CourseError> {
         playground.start_new_cluster(self.cluster_config, Some(playground.behavior()));
         apply(playground, Input::Pause)?;
-        ScriptPlayback::begin(&self.set_up, playground)
+        ChallengeScriptRunner::begin(&self.set_up, playground)
     }
 
     /// Restricts the playground to the commands that the challenge allows, and returns the point
     /// where the student takes over.
-    pub(crate) fn end_set_up(&self, playground: &mut Playground) -> Start {
+    pub(crate) fn finish_setup(&self, playground: &mut Playground) -> Start {
         // This input can't be rejected.
         let _ = playground.apply(Input::Permit(self.permission.clone()));
-        Start::of(playground.recording().clone(), playground)
+        Start::from_playground(playground.recording().clone(), playground)
     }
 }
 
@@ -274,17 +274,17 @@ fn count_actions(command: &Command) -> usize {
 
 /// Runs a challenge's setup or solution at full speed, one batch of events per call, so that the
 /// app stays responsive. Unlike a lesson's `Player`, it has no steps and never waits for the user.
-/// Unlike a `Playthrough`, it executes a script in a playground instead of replaying a recording.
+/// Unlike a `RecordingReplay`, it executes a script in a playground instead of replaying a recording.
 #[derive(Debug)]
-pub(crate) struct ScriptPlayback {
+pub(crate) struct ChallengeScriptRunner {
     /// The event count at which the script is aborted.
     max_events: u64,
 }
 
-impl ScriptPlayback {
+impl ChallengeScriptRunner {
     /// Starts the script, and runs its first lines up to one that takes simulated time.
     fn begin(script: &Script, playground: &mut Playground) -> Result<Self, CourseError> {
-        let max_events = playground.instant().events + MAX_SET_UP_EVENTS;
+        let max_events = playground.instant().events + MAX_SETUP_EVENTS;
         if !script.is_empty() {
             let _ = playground.apply(Input::Speed(Speed::UNBOUNDED));
             apply(playground, Input::Console(script.text().to_string()))?;
@@ -296,7 +296,7 @@ impl ScriptPlayback {
     /// pauses when it does.
     ///
     /// Fails if a line fails, or if the script takes too long.
-    pub(crate) fn go_on(&self, playground: &mut Playground) -> Result<bool, CourseError> {
+    pub(crate) fn advance(&self, playground: &mut Playground) -> Result<bool, CourseError> {
         if playground.script_progress().is_none() {
             return Ok(true);
         }
@@ -320,8 +320,8 @@ fn apply(playground: &mut Playground, input: Input) -> Result<(), CourseError> {
 }
 
 /// Runs a whole script at full speed, and pauses at its end.
-pub(crate) fn play(script: &Script, playground: &mut Playground) -> Result<(), CourseError> {
-    let playback = ScriptPlayback::begin(script, playground)?;
-    while !playback.go_on(playground)? {}
+pub(crate) fn run_script(script: &Script, playground: &mut Playground) -> Result<(), CourseError> {
+    let playback = ChallengeScriptRunner::begin(script, playground)?;
+    while !playback.advance(playground)? {}
     Ok(())
 }

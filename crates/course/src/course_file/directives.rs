@@ -119,9 +119,9 @@ fn normalize_spaced_directive(line: &str) -> Option<(String, usize)> {
 }
 
 /// Parses a line as a directive. Returns `None` for a command, a plain comment, or an empty line.
-pub(crate) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
+pub(crate) fn parse_directive(line: &str) -> Result<Option<Directive>, Mistake> {
     if let Some((normalized, removed_chars)) = normalize_spaced_directive(line) {
-        return directive(&normalized)
+        return parse_directive(&normalized)
             .map_err(|mistake| Mistake { column: mistake.column + removed_chars, ..mistake });
     }
 
@@ -300,10 +300,10 @@ fn parse_within(text: &str) -> Result<Directive, Mistake> {
 
 #[cfg(test)]
 mod tests {
-    use super::directive;
+    use super::parse_directive;
 
     fn mistake(line: &str) -> String {
-        directive(line).unwrap_err().to_string()
+        parse_directive(line).unwrap_err().to_string()
     }
 
     #[test]
@@ -313,14 +313,14 @@ mod tests {
         let sentences =
             ["# note that n1 leads", "# because of that", "# Challenge", "# limits are good"];
         for line in comments.iter().chain(&sentences) {
-            assert_eq!(directive(line), Ok(None), "{line}");
+            assert_eq!(parse_directive(line), Ok(None), "{line}");
         }
     }
 
     #[test]
     fn a_space_before_or_behind_the_sign_changes_nothing() {
         for line in ["limit 1 action", "id own-down", "within 10s", "solution"] {
-            let plain = directive(&format!("#{line}"));
+            let plain = parse_directive(&format!("#{line}"));
             assert!(matches!(plain, Ok(Some(_))), "{line}");
             for form in [
                 format!(" #{line}"),
@@ -328,13 +328,13 @@ mod tests {
                 format!("# {line}"),
                 format!(" #  {line} "),
             ] {
-                assert_eq!(directive(&form), plain, "{form}");
+                assert_eq!(parse_directive(&form), plain, "{form}");
             }
         }
-        assert!(matches!(directive("  #: Kill n3."), Ok(Some(_))));
-        assert!(matches!(directive("# : Kill n3."), Ok(Some(_))));
-        assert_eq!(directive("# Limit: 1 action"), directive("#limit 1 action"));
-        assert_eq!(directive("#\u{a0}within 10s"), directive("#within 10s"));
+        assert!(matches!(parse_directive("  #: Kill n3."), Ok(Some(_))));
+        assert!(matches!(parse_directive("# : Kill n3."), Ok(Some(_))));
+        assert_eq!(parse_directive("# Limit: 1 action"), parse_directive("#limit 1 action"));
+        assert_eq!(parse_directive("#\u{a0}within 10s"), parse_directive("#within 10s"));
         for line in [
             "  #limt 1",
             "# limit three",
@@ -342,7 +342,7 @@ mod tests {
             "# allow kill, transfer",
             "# goal n1 leads",
         ] {
-            assert!(directive(line).is_err(), "{line}");
+            assert!(parse_directive(line).is_err(), "{line}");
         }
     }
 

@@ -21,7 +21,7 @@ use kvorum_script::{Command, Mistake, Statement, Wait, parse_command, parse_stat
 use kvorum_sim::cluster::ClusterConfig;
 
 use self::challenge::{Challenge, parse_challenge};
-use self::directives::{Directive, directive};
+use self::directives::{Directive, parse_directive};
 use self::lesson::{Choice, Heading, Lesson, LessonStep};
 use self::subject::Show;
 
@@ -30,7 +30,7 @@ const MAX_STEPS: usize = 200;
 
 /// The most simulated time that a lesson's `wait TIME` lines may add up to. To jump to a step, the
 /// app has to simulate all of the earlier waits at once.
-pub(crate) const MAX_WAITING: Duration = Duration::from_secs(600);
+pub(crate) const MAX_TOTAL_WAIT: Duration = Duration::from_secs(600);
 
 /// The maximum number of conditions in a file. Each may scan the whole cluster, and conditions that
 /// already hold are checked back to back, without yielding.
@@ -80,7 +80,7 @@ impl fmt::Display for CourseError {
                 "it is too long: the limits are {MAX_STEPS} steps, {} kB, and waits of {} minutes \
                  together",
                 MAX_FILE_BYTES / 1_024,
-                MAX_WAITING.as_micros() / 60_000_000
+                MAX_TOTAL_WAIT.as_micros() / 60_000_000
             ),
             Self::Solution(why) => write!(f, "its solution can't be played: {why}"),
             Self::SetUp(why) => write!(f, "its setup can't be played: {why}"),
@@ -128,7 +128,7 @@ impl CourseFile {
                 !is_saved_run && (comment.starts_with(':') || comment.starts_with("predict "));
             starts_step
                 || comment.trim_end() == "challenge"
-                || matches!(directive(line), Ok(Some(Directive::Id(_))))
+                || matches!(parse_directive(line), Ok(Some(Directive::Id(_))))
         })
     }
 
@@ -166,7 +166,7 @@ pub(crate) fn step_script_lines(text: &str) -> Result<Vec<Vec<&str>>, CourseErro
     let mut lines_by_step = vec![Vec::new(); sources.len()];
     for (number, line) in (1..).zip(text.lines().map(str::trim)) {
         let steps_started = sources.partition_point(|source| source.first_line < number);
-        if steps_started == 0 || line.is_empty() || directive(line) != Ok(None) {
+        if steps_started == 0 || line.is_empty() || parse_directive(line) != Ok(None) {
             continue;
         }
 
@@ -194,7 +194,7 @@ fn parse_lines(text: &str) -> Result<NumberedLines<'_>, CourseError> {
 
         // The first two lines are the title and the summary, even if they begin like a directive.
         let is_heading = number <= 2 && line.trim_start().starts_with("# ");
-        if !is_heading && let Some(directive) = directive(line).map_err(at_line)? {
+        if !is_heading && let Some(directive) = parse_directive(line).map_err(at_line)? {
             lines.push((number, Line::Directive(directive)));
             continue;
         }
@@ -218,7 +218,7 @@ fn parse_lines(text: &str) -> Result<NumberedLines<'_>, CourseError> {
 
 /// Returns a file's title (`line_index` 0) or summary (`line_index` 1). The result is empty if that
 /// line isn't a plain comment.
-pub(super) fn heading(text: &str, line_index: usize) -> &str {
+pub(super) fn heading_line(text: &str, line_index: usize) -> &str {
     let line = text.lines().nth(line_index).unwrap_or_default().trim_start();
     line.strip_prefix("# ").map(str::trim).unwrap_or_default()
 }
@@ -228,7 +228,7 @@ fn parse_header<'a>(
     text: &str,
     lines: NumberedLines<'a>,
 ) -> Result<(Header, NumberedLines<'a>), CourseError> {
-    let title = heading(text, 0);
+    let title = heading_line(text, 0);
     if title.is_empty() {
         return Err(CourseError::Lacks("title: a first line such as `# Stale read`"));
     }
@@ -272,7 +272,7 @@ fn parse_header<'a>(
 
     let heading = Heading {
         title: title.to_string(),
-        about: heading(text, 1).to_string(),
+        about: heading_line(text, 1).to_string(),
         id: id.ok_or(CourseError::Lacks(ID_PART))?,
         chapter: chapter.ok_or(CourseError::Lacks(CHAPTER_PART))?,
         any_seed,
@@ -316,7 +316,7 @@ fn check_steps(steps: &[(StepSource, LessonStep)]) -> Result<(), CourseError> {
 
     let waits = steps.iter().flat_map(|(_, step)| &step.inputs).filter_map(wait_duration);
     let total_wait_micros = waits.map(Duration::as_micros).fold(0, u64::saturating_add);
-    if steps.len() > MAX_STEPS || total_wait_micros > MAX_WAITING.as_micros() {
+    if steps.len() > MAX_STEPS || total_wait_micros > MAX_TOTAL_WAIT.as_micros() {
         return Err(CourseError::TooLong);
     }
 

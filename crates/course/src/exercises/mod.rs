@@ -124,7 +124,7 @@ impl Exercise {
 
     /// Whether a program is a copy of the app's example `raft.js`, which would pass any of the
     /// exercises about Raft.
-    pub(super) fn is_example(&self, program: &str) -> bool {
+    pub(super) fn is_example_program(&self, program: &str) -> bool {
         if self.number < FIRST_RAFT_EXERCISE {
             return false;
         }

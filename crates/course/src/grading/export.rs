@@ -4,7 +4,7 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::csv_table::{CsvStyle, CsvTable, cell};
+use crate::csv_table::{CsvStyle, CsvTable, optional_cell};
 use crate::grading::gradebook::{Gradebook, StudentRecord};
 use crate::grading::overview::{Overview, Student, Task};
 
@@ -16,19 +16,19 @@ impl Gradebook {
         let rows: Vec<Row<'_>> = self.students().collect();
         let mut table = results_table(&rows, &self.overview.tasks);
         if self.shows_points {
-            table.add("points", |(_, record)| style.number(record.points));
+            table.add_column("points", |(_, record)| style.format_number(record.points));
         }
 
-        table.add_notes("same_as", |(_, record)| &record.copies);
-        table.add_notes("unreadable", |(_, record)| &record.unreadable);
-        table.add_notes("flagged", |(_, record)| &record.flagged);
+        table.add_notes_column("same_as", |(_, record)| &record.copy_notes);
+        table.add_notes_column("unreadable", |(_, record)| &record.unreadable);
+        table.add_notes_column("flagged", |(_, record)| &record.flagged);
 
         if self.records.iter().any(|record| record.identity.is_unique()) {
-            table.add("email", |(_, record)| record.identity.email.clone());
-            table.add("id", |(_, record)| record.identity.id.clone());
+            table.add_column("email", |(_, record)| record.identity.email.clone());
+            table.add_column("id", |(_, record)| record.identity.id.clone());
         }
-        table.add_flag("late", |(_, record)| record.is_late);
-        table.add_notes("remarks", |(_, record)| &record.remarks);
+        table.add_flag_column("late", |(_, record)| record.is_late);
+        table.add_notes_column("remarks", |(_, record)| &record.remarks);
 
         table.finish(style.delimiter)
     }
@@ -52,7 +52,7 @@ impl Gradebook {
             "minutes": student.minutes,
             "hints": student.hints,
             "tasks": marks,
-            "same_as": record.copies,
+            "same_as": record.copy_notes,
         });
 
         if !record.unreadable.is_empty() {
@@ -99,13 +99,15 @@ pub(super) fn overview_as_csv(overview: &Overview, delimiter: Option<char>) -> S
 /// Starts a table with each student's name and totals, followed by a column for each task.
 fn results_table<'a>(rows: &'a [Row<'a>], tasks: &[Task]) -> CsvTable<'a, Row<'a>> {
     let mut table = CsvTable::new(rows);
-    table.add("name", |(student, _)| student.name.clone());
-    table.add("passed", |(student, _)| student.passed.to_string());
-    table.add("minutes", |(student, _)| cell(student.minutes));
-    table.add("hints", |(student, _)| student.hints.to_string());
+    table.add_column("name", |(student, _)| student.name.clone());
+    table.add_column("passed", |(student, _)| student.passed.to_string());
+    table.add_column("minutes", |(student, _)| optional_cell(student.minutes));
+    table.add_column("hints", |(student, _)| student.hints.to_string());
 
     for (index, task) in tasks.iter().enumerate() {
-        table.add(&task.exported_title(), |(student, record)| task_cell(student, record, index));
+        table.add_column(&task.exported_title(), |(student, record)| {
+            task_cell(student, record, index)
+        });
     }
     table
 }

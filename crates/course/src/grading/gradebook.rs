@@ -43,7 +43,7 @@ pub struct StudentRecord {
     pub is_late: bool,
 
     // These are notes for the teacher, each starting with the task or source that it's about.
-    pub copies: Vec<String>,
+    pub copy_notes: Vec<String>,
     pub unreadable: Vec<String>,
     pub flagged: Vec<String>,
     pub remarks: Vec<String>,
@@ -65,7 +65,7 @@ impl StudentRecord {
         graded: &[GradedSubmission],
         values: &PointValues,
     ) -> Self {
-        let work = || entry.work(graded);
+        let work = || entry.submissions_in(graded);
         let best_per_task =
             || student.best.iter().map(|best| best.map(|(index, _)| &graded[index]));
 
@@ -86,7 +86,7 @@ impl StudentRecord {
             scores: best_per_task().map(|submission| submission?.score()).collect(),
             is_late: work().any(GradedSubmission::is_late),
 
-            copies: work().filter_map(copy_note).collect(),
+            copy_notes: work().filter_map(copy_note).collect(),
             unreadable: work().filter(|work| work.is_unreadable()).map(reason_note).collect(),
             flagged: work().filter(|work| work.is_flagged()).map(reason_note).collect(),
             remarks: remarks.iter().map(Remark::to_string).collect(),

@@ -13,7 +13,7 @@ use crate::grading::submissions::roster::RosterEntry;
 pub struct CommonMisconception {
     pub misconception: Misconception,
     /// The number of students who showed it at least once, in any attempt.
-    pub students: usize,
+    pub student_count: usize,
     /// The index of a submission that shows it.
     pub example_submission: usize,
     /// The index of the wrong answer within that submission.
@@ -32,9 +32,9 @@ pub(super) fn common_misconceptions(
 
         // Keep the first student's example, and only count the other students.
         let Some(mut common) = examples.next() else { continue };
-        common.students += examples.count();
+        common.student_count += examples.count();
 
-        ranked.insert((Reverse(common.students), misconception.id()), common);
+        ranked.insert((Reverse(common.student_count), misconception.id()), common);
     }
     ranked.into_values().collect()
 }
@@ -54,7 +54,7 @@ fn find_example(
             answers.iter().position(|answer| answer.misconception == Some(misconception))?;
         Some(CommonMisconception {
             misconception,
-            students: 1,
+            student_count: 1,
             example_submission,
             example_problem,
         })

@@ -12,7 +12,7 @@ use crate::course_file::CourseFile;
 use crate::course_file::lesson::Slug;
 use crate::exercises::{EXERCISES, Exercise};
 use crate::grading::export::overview_as_csv;
-use crate::grading::submissions::compat::{GradeRow, from_rows};
+use crate::grading::submissions::compat::{GradeRow, graded_from_rows};
 use crate::grading::submissions::graded::GradedSubmission;
 use crate::grading::submissions::roster::{RosterEntry, roster};
 use crate::homework::practice::AssignedSet;
@@ -148,7 +148,7 @@ impl Overview {
     /// was handed in. This ignores the rows' cells, because they can't be interpreted without the
     /// headers that a [`Gradebook`](crate::grading::gradebook::Gradebook) is given.
     pub fn of(rows: &[GradeRow], assignment: Option<&Assignment>) -> Self {
-        let graded = from_rows(rows);
+        let graded = graded_from_rows(rows);
         Self::of_roster(&roster(&graded, &[]), &graded, assignment)
     }
 
@@ -194,7 +194,7 @@ fn task_for_part(part: &Part) -> Option<Task> {
         return Some(Task { id: challenge.id().to_string(), title });
     }
 
-    let set = AssignedSet::of(part)?;
+    let set = AssignedSet::from_part(part)?;
     Some(Task { id: set.id().to_string(), title: set.title() })
 }
 
@@ -252,7 +252,7 @@ fn summarize_student(entry: &RosterEntry, graded: &[GradedSubmission], tasks: &[
     let matches_no_task = |submission: &&GradedSubmission| {
         !submission.is_blank() && tasks.iter().all(|task| task.id != submission.task)
     };
-    let others = entry.work(graded).filter(matches_no_task).count();
+    let others = entry.submissions_in(graded).filter(matches_no_task).count();
 
     Student { name: entry.identity.name.clone(), best, passed, minutes, hints, others }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::catalog::{Entry, reading_minutes};
+use crate::catalog::{Entry, estimate_lesson_minutes};
 use crate::course_file::CourseFile;
 use crate::exercises::Exercise;
 use crate::homework::practice::AssignedSet;
@@ -41,7 +41,7 @@ impl Exercise {
 impl Part {
     /// Estimates the effort for this part. Returns `None` if it's unknown or can't be parsed.
     pub fn effort(&self) -> Option<Effort> {
-        if let Some(set) = AssignedSet::of(self) {
+        if let Some(set) = AssignedSet::from_part(self) {
             return Some(Effort { minutes: set.minutes(), difficulty: None });
         }
 
@@ -52,7 +52,7 @@ impl Part {
             },
             Self::Own(text) => match CourseFile::parse(text).ok()? {
                 CourseFile::Lesson(_) => {
-                    Some(Effort { minutes: reading_minutes(text), difficulty: None })
+                    Some(Effort { minutes: estimate_lesson_minutes(text), difficulty: None })
                 }
                 CourseFile::Challenge(challenge) => Some(own_challenge_effort(challenge.par)),
             },

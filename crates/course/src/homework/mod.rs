@@ -32,7 +32,7 @@ use crate::course_file::challenge::Challenge;
 use crate::course_file::lesson::Slug;
 use crate::course_file::{CourseError, CourseFile};
 use crate::homework::practice::AssignedSet;
-use crate::walkthrough::Talk;
+use crate::walkthrough::Walkthrough;
 
 /// The prefix of an assignment's URL fragment.
 pub const ASSIGNMENT_MARK: &str = "assignment=";
@@ -188,7 +188,7 @@ impl Part {
     #[must_use]
     pub fn without_notes(self) -> Self {
         let Self::Own(text) = &self else { return self };
-        match Talk::parse(text) {
+        match Walkthrough::parse(text) {
             Ok(talk) if talk.steps.iter().any(|step| !step.notes.is_empty()) => {
                 Self::Own(talk.without_notes().to_string())
             }
@@ -242,7 +242,8 @@ impl Assignment {
             return Err(BadHomework::TooLong);
         }
 
-        let has_file = |part: &&Part| part.stage().is_none() && AssignedSet::of(part).is_none();
+        let has_file =
+            |part: &&Part| part.stage().is_none() && AssignedSet::from_part(part).is_none();
         for part in assignment.parts.iter().filter(has_file) {
             part.file()?;
         }
@@ -384,7 +385,7 @@ impl Answer {
     /// Starts grading the run, so that the caller can replay it a little at a time. Pass the result
     /// to [`Self::confirm`].
     pub fn grading(&self, challenge: &Rc<Challenge>) -> Result<Grading, BadHomework> {
-        Grading::of(challenge, &self.run).map_err(BadHomework::Ungradable)
+        Grading::for_submitted_run(challenge, &self.run).map_err(BadHomework::Ungradable)
     }
 
     /// Rejects a grade if the replay solved the challenge, but with a different digest than the

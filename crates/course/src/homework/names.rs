@@ -28,7 +28,7 @@ pub(crate) enum NameMatch {
 
 impl NameMatch {
     /// Looks for the words of `name` in `listed_name`, ignoring initials.
-    pub(crate) fn of(name: &str, listed_name: &str) -> Self {
+    pub(crate) fn compare(name: &str, listed_name: &str) -> Self {
         let words = name_words(name);
         let listed_words = name_words(listed_name);
         if is_ascii_remainder(&listed_words, &words) {
@@ -51,11 +51,11 @@ impl NameMatch {
 }
 
 /// Whether two names could belong to the same person. An unknown name fits any other.
-pub(crate) fn names_fit(name: &str, listed_name: &str) -> bool {
+pub(crate) fn could_be_same_person(name: &str, listed_name: &str) -> bool {
     name.is_empty()
         || listed_name.is_empty()
         || fold(name) == fold(listed_name)
-        || NameMatch::of(name, listed_name) != NameMatch::None
+        || NameMatch::compare(name, listed_name) != NameMatch::None
         || is_login_of(name, listed_name)
 }
 

@@ -46,7 +46,7 @@ impl AssignedSet {
     }
 
     /// The set, if this part is one. A set has no [`file`](Part::file).
-    pub fn of(part: &Part) -> Option<Self> {
+    pub fn from_part(part: &Part) -> Option<Self> {
         match part {
             Part::Known(id) => Self::parse(id.as_str())?.ok(),
             Part::Own(_) => None,
@@ -104,13 +104,13 @@ impl PracticeSubmission {
         responses: Vec<Option<Response>>,
     ) -> Self {
         let name = name.trim().to_string();
-        let attempt = if set.problems.has_attempts() { attempt } else { 0 };
+        let attempt = if set.problems.allows_retakes() { attempt } else { 0 };
         let seed = set.problems.variant_for_attempt(&name, attempt).seed();
         Self { set, name, attempt, seed, responses }
     }
 
     /// Extracts the responses from an [`Answer`]. Returns `None` if it's for another kind of task.
-    pub fn of(answer: &Answer) -> Option<Result<Self, Error>> {
+    pub fn from_answer(answer: &Answer) -> Option<Result<Self, Error>> {
         if !is_practice(answer) {
             return None;
         }
@@ -134,7 +134,7 @@ impl PracticeSubmission {
             return Err(Error::DamagedResponse);
         }
 
-        let attempt = if set.problems.has_attempts() {
+        let attempt = if set.problems.allows_retakes() {
             u32::deserialize(&fields["attempt"]).map_err(|_| Error::DamagedResponse)?
         } else {
             0
@@ -153,7 +153,7 @@ impl PracticeSubmission {
     }
 
     /// The number of problems that have a response.
-    pub fn answered(&self) -> usize {
+    pub fn response_count(&self) -> usize {
         self.responses.iter().flatten().count()
     }
 
@@ -164,7 +164,7 @@ impl PracticeSubmission {
             "responses": self.responses,
             "seed": self.seed,
         });
-        if self.set.problems.has_attempts() {
+        if self.set.problems.allows_retakes() {
             fields["attempt"] = self.attempt.into();
         }
 

@@ -78,7 +78,7 @@ impl Solution {
     /// text of the challenge that's no longer accepted.
     fn answer(&self) -> Option<Answer> {
         let answer = Answer::parse(&self.link).ok()?;
-        let is_valid = match PracticeSubmission::of(&answer) {
+        let is_valid = match PracticeSubmission::from_answer(&answer) {
             Some(submission) => submission.is_ok(),
             None => answer.stage().is_some() || answer.challenge().is_ok(),
         };

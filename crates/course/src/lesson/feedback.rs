@@ -20,18 +20,18 @@ pub struct Feedback {
 
 impl Feedback {
     /// Reads the feedback from a lesson's text. Text that isn't a valid lesson has none.
-    pub fn of(source: &str) -> Self {
+    pub fn parse(source: &str) -> Self {
         let sources = step_sources(source).unwrap_or_default();
         Self { steps: sources.into_iter().map(|source| source.feedback).collect() }
     }
 
     /// The feedback for each choice of a step. Steps are counted from 1.
-    pub fn of_step(&self, number: usize) -> &[Option<String>] {
+    pub fn for_step(&self, number: usize) -> &[Option<String>] {
         number.checked_sub(1).and_then(|index| self.steps.get(index)).map_or(&[], Vec::as_slice)
     }
 
     /// The feedback for each choice of a question. Questions are counted from 1.
-    pub fn of_question(&self, number: usize) -> &[Option<String>] {
+    pub fn for_question(&self, number: usize) -> &[Option<String>] {
         let mut questions = self.steps.iter().filter(|choices| !choices.is_empty());
         number.checked_sub(1).and_then(|index| questions.nth(index)).map_or(&[], Vec::as_slice)
     }
@@ -46,7 +46,7 @@ impl Feedback {
         if chosen == right {
             return None;
         }
-        self.of_step(caption.number).get(chosen)?.as_deref()
+        self.for_step(caption.number).get(chosen)?.as_deref()
     }
 
     /// The feedback for a wrong answer in a live class. The host doesn't send any feedback, so this
@@ -68,7 +68,7 @@ impl Feedback {
         let built_in = LESSONS.iter().chain(STORIES);
         built_in.filter(|entry| entry.text.contains(label)).find_map(|entry| {
             let index = Lesson::parse(entry.text).ok()?.steps.iter().position(is_same_question)?;
-            Self::of(entry.text).of_step(index + 1).get(usize::from(chosen))?.clone()
+            Self::parse(entry.text).for_step(index + 1).get(usize::from(chosen))?.clone()
         })
     }
 }

@@ -11,7 +11,7 @@ use kvorum_script::recording::RunPosition;
 
 use crate::course_file::lesson::Choice;
 use crate::lesson::caption::Outcome;
-use crate::playthrough::Playthrough;
+use crate::playthrough::RecordingReplay;
 
 /// Finds the outcome of a question whose step ran from `start` to `end` in the playground's run.
 pub(super) fn find_outcome(
@@ -20,14 +20,14 @@ pub(super) fn find_outcome(
     start: RunPosition,
     end: RunPosition,
 ) -> Outcome {
-    let mut replay = Playthrough::at(playground.recording(), playground.behavior(), start);
-    let first_sentence = replay.next_sentence();
+    let mut replay = RecordingReplay::up_to(playground.recording(), playground.behavior(), start);
+    let first_sentence = replay.next_log_line_id();
 
     // For each choice that currently holds, the IDs of the sentences logged when it became true.
     let mut causes: Vec<Option<Range<u64>>> = vec![None; choices.len()];
     let mut next_sentence = first_sentence;
-    let mut check_choices = |replay: &mut Playthrough| {
-        let new_sentences = next_sentence..replay.next_sentence();
+    let mut check_choices = |replay: &mut RecordingReplay| {
+        let new_sentences = next_sentence..replay.next_log_line_id();
         next_sentence = new_sentences.end;
         for (choice, cause) in choices.iter().zip(&mut causes) {
             if replay.check(&choice.claim).is_err() {
@@ -39,14 +39,14 @@ pub(super) fn find_outcome(
     };
 
     check_choices(&mut replay);
-    while replay.step_to(end) {
+    while replay.step_toward(end) {
         check_choices(&mut replay);
     }
-    // The last call to `step_to` can still move the clock, even though it finds no event.
+    // The last call to `step_toward` can still move the clock, even though it finds no event.
     check_choices(&mut replay);
 
     let right = causes.iter().position(Option::is_some);
-    let events = replay.sentences(first_sentence);
+    let events = replay.sentences_since(first_sentence);
     let cause = right.and_then(|index| causes[index].as_ref());
     let because = cause.and_then(|ids| main_sentence(&events, ids)).cloned();
     Outcome { right, because, events }

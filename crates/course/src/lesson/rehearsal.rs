@@ -16,19 +16,19 @@ const MAX_PAUSES: usize = 20;
 /// The result of running a lesson at full speed, up to its end or its first problem. Unlike the
 /// [`Player`] that it drives, it needs no user and leaves every question unanswered.
 #[derive(Debug)]
-pub struct Rehearsal {
+pub struct LessonTranscript {
     pub steps: Vec<PlayedStep>,
     /// Why the next step failed, or `None` if all of the steps ran.
     pub problem: Option<String>,
 }
 
-/// What one step of a [`Rehearsal`] showed.
+/// What one step of a [`LessonTranscript`] showed.
 #[derive(Debug)]
 pub struct PlayedStep {
     /// The cluster at the moment when the question is asked, or `None` if the step has no question.
-    pub asked: Option<(View, StageFacts)>,
+    pub question_view: Option<(View, StageFacts)>,
     /// The index of the choice that came true.
-    pub right: Option<usize>,
+    pub right_choice: Option<usize>,
     /// The cluster at the step's end.
     pub view: View,
     pub facts: StageFacts,
@@ -40,19 +40,19 @@ pub struct PlayedStep {
 
 impl PlayedStep {
     /// Whether the step is a question for which no choice came true.
-    pub fn lacks_an_answer(&self) -> bool {
-        self.asked.is_some() && self.right.is_none()
+    pub fn has_no_right_choice(&self) -> bool {
+        self.question_view.is_some() && self.right_choice.is_none()
     }
 }
 
-impl Rehearsal {
+impl LessonTranscript {
     /// Runs the lesson in a temporary playground.
-    pub fn of(lesson: &Lesson) -> Self {
-        Self::on(lesson, &mut Playground::new(1, 1))
+    pub fn run(lesson: &Lesson) -> Self {
+        Self::run_in(lesson, &mut Playground::new(1, 1))
     }
 
     /// Runs the lesson in `playground`, replacing its current run.
-    pub fn on(lesson: &Lesson, playground: &mut Playground) -> Self {
+    pub fn run_in(lesson: &Lesson, playground: &mut Playground) -> Self {
         let mut player = Player::begin(lesson.clone(), playground);
         let mut steps = Vec::new();
         let mut first_line = 0;
@@ -72,8 +72,8 @@ impl Rehearsal {
 
     /// Returns all of the lesson's steps. Fails if a step didn't run, or if a question has no right
     /// answer.
-    pub fn whole(self) -> Result<Vec<PlayedStep>, String> {
-        if let Some(index) = self.steps.iter().position(PlayedStep::lacks_an_answer) {
+    pub fn into_all_steps(self) -> Result<Vec<PlayedStep>, String> {
+        if let Some(index) = self.steps.iter().position(PlayedStep::has_no_right_choice) {
             return Err(format!("no answer to step {} comes true", index + 1));
         }
         if let Some(problem) = self.problem {
@@ -106,7 +106,7 @@ fn run_step(
     let view = playground.view();
     let facts = slide_facts(playground);
     let span = (started_at, playground.now());
-    Ok(PlayedStep { asked, right, view, facts, span, summary })
+    Ok(PlayedStep { question_view: asked, right_choice: right, view, facts, span, summary })
 }
 
 /// Runs the current step's waits at full speed, continuing past violations, and returns the final

@@ -6,7 +6,7 @@ use kvorum_playground::view::{Motion, View};
 use kvorum_script::Command;
 
 use crate::course_file::lesson::{Heading, Lesson, LessonStep};
-use crate::lesson::rehearsal::Rehearsal;
+use crate::lesson::rehearsal::LessonTranscript;
 
 /// The questions of a lesson, with their answers.
 #[derive(Debug)]
@@ -39,7 +39,7 @@ impl Worksheet {
     ///
     /// Fails at the first step that can't be run, or whose question has no right answer.
     pub fn of(lesson: &Lesson) -> Result<Self, String> {
-        let played_steps = Rehearsal::of(lesson).whole()?;
+        let played_steps = LessonTranscript::run(lesson).into_all_steps()?;
 
         let mut questions: Vec<WorksheetQuestion> = Vec::new();
         let mut lead_in = Vec::new();
@@ -47,7 +47,7 @@ impl Worksheet {
         for (step, played) in lesson.steps.iter().zip(played_steps) {
             let LessonStep { sentence, choices, because, notes, .. } = step.clone();
             if let (Some(choices), Some((view, facts)), Some(right)) =
-                (choices, played.asked, played.right)
+                (choices, played.question_view, played.right_choice)
             {
                 questions.push(WorksheetQuestion {
                     before: std::mem::take(&mut lead_in),

@@ -3,7 +3,7 @@
 use kvorum_hub_protocol::ClassQuestion;
 
 use super::{HEAD, begin, counterexample_stories, finish, playable_lessons};
-use crate::{CourseSearch, Feedback, LESSONS, Lesson, Slug, Talk, question_of};
+use crate::{CourseSearch, Feedback, LESSONS, Lesson, Slug, Walkthrough, question_of};
 
 fn lesson() -> String {
     format!(
@@ -19,10 +19,10 @@ fn texts(feedback: &[Option<String>]) -> Vec<&str> {
 
 #[test]
 fn feedback_belongs_to_the_choice_above_it() {
-    let feedback = Feedback::of(&lesson());
-    assert_eq!(texts(feedback.of_step(2)), ["Too few.", "", "Too many.", ""]);
-    assert_eq!(feedback.of_question(1), feedback.of_step(2));
-    assert!([0, 1, 3].into_iter().all(|step| feedback.of_step(step).is_empty()));
+    let feedback = Feedback::parse(&lesson());
+    assert_eq!(texts(feedback.for_step(2)), ["Too few.", "", "Too many.", ""]);
+    assert_eq!(feedback.for_question(1), feedback.for_step(2));
+    assert!([0, 1, 3].into_iter().all(|step| feedback.for_step(step).is_empty()));
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn misplaced_feedback_is_reported_with_its_line() {
 fn a_student_sees_the_feedback_of_the_wrong_choice_only() {
     // A teacher can mark a choice as right after writing feedback for it.
     let text = lesson().replace("# feedback is", "#feedback Is");
-    let feedback = Feedback::of(&text);
+    let feedback = Feedback::parse(&text);
     for (chosen, expected) in [
         (Some(0), Some("Too few.")),
         (Some(1), None),
@@ -64,7 +64,7 @@ fn a_student_sees_the_feedback_of_the_wrong_choice_only() {
 
 #[test]
 fn feedback_stays_with_its_choice_in_the_editor() {
-    let mut talk = Talk::parse(&lesson()).unwrap();
+    let mut talk = Walkthrough::parse(&lesson()).unwrap();
     let question = talk.steps[1].question.as_mut().unwrap();
     question.choices.remove(0);
     question.choices.swap(0, 1);
@@ -73,26 +73,26 @@ fn feedback_stays_with_its_choice_in_the_editor() {
     talk.steps.swap(0, 1);
     let shared = talk.without_notes().to_string();
     let expected = ["Too many.", "", "", "Typed on two lines :: #id x"];
-    assert_eq!(texts(Feedback::of(&shared).of_step(1)), expected);
+    assert_eq!(texts(Feedback::parse(&shared).for_step(1)), expected);
 }
 
 #[test]
 fn a_copy_of_a_lesson_keeps_its_feedback() {
     for entry in LESSONS {
-        let copy = Talk::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
-        assert_eq!(Feedback::of(&copy.to_string()), Feedback::of(entry.text), "{}", entry.id);
+        let copy = Walkthrough::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
+        assert_eq!(Feedback::parse(&copy.to_string()), Feedback::parse(entry.text), "{}", entry.id);
     }
 }
 
 #[test]
 fn a_student_in_a_live_class_gets_the_feedback_of_a_built_in_lesson() {
     for entry in [playable_lessons(), counterexample_stories()].concat() {
-        let feedback = Feedback::of(entry.text);
+        let feedback = Feedback::parse(entry.text);
         let (mut player, mut playground) = begin(entry.text, 1_000);
         for number in 1..=player.lesson().steps.len() {
             finish(&mut player, &mut playground);
             let question = question_of(&player.caption(&playground));
-            for (chosen, expected) in (0..).zip(feedback.of_step(number)) {
+            for (chosen, expected) in (0..).zip(feedback.for_step(number)) {
                 let question = question.clone().unwrap();
                 assert_eq!(Feedback::for_class(&question, chosen), *expected, "{}", entry.id);
                 let undecided = ClassQuestion { right: None, ..question.clone() };

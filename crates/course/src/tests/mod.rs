@@ -333,14 +333,14 @@ fn the_texts_of_every_lesson_fit_into_the_guide() {
         let assert_fits = |text: &str, max: usize| {
             assert!(text.chars().count() <= max, "{}: over {max} characters: {text}", entry.id);
         };
-        let (lesson, feedback) = (Lesson::parse(entry.text).unwrap(), Feedback::of(entry.text));
+        let (lesson, feedback) = (Lesson::parse(entry.text).unwrap(), Feedback::parse(entry.text));
         assert_fits(&lesson.heading.after.concat(), 430);
         for (number, step) in (1..).zip(&lesson.steps) {
             assert_fits(&step.sentence, if step.choices.is_some() { 160 } else { 230 });
             for choice in step.choices.iter().flatten() {
                 assert_fits(&choice.label, 48);
             }
-            for explanation in feedback.of_step(number).iter().chain([&step.because]).flatten() {
+            for explanation in feedback.for_step(number).iter().chain([&step.because]).flatten() {
                 assert_fits(explanation, 190);
             }
         }

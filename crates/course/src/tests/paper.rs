@@ -5,7 +5,7 @@ use kvorum_playground::{Playground, ServedStore};
 use kvorum_raft::{Rule, Rules};
 
 use super::{begin, finish, playable_lessons};
-use crate::{Entry, LESSONS, Lesson, Rehearsal};
+use crate::{Entry, LESSONS, Lesson, LessonTranscript};
 
 const EXTENSIONS: [Rule; 3] = [Rule::PreVote, Rule::CheckQuorum, Rule::LeaderStickiness];
 
@@ -76,7 +76,7 @@ fn the_summary_of_each_raft_lesson_ends_with_its_source() {
 #[test]
 fn the_consistency_check_shows_the_indexes_that_its_sentences_name() {
     let lesson = Lesson::parse(Entry::named("log-matching").unwrap().text).unwrap();
-    let steps = Rehearsal::of(&lesson).whole().unwrap();
+    let steps = LessonTranscript::run(&lesson).into_all_steps().unwrap();
     let of_n1 = steps[2..].iter().map(|step| &step.view.nodes[2].followers[0]);
     let indexes: Vec<_> = of_n1.map(|n1| (n1.next_index, n1.match_index)).collect();
     assert_eq!(indexes, [(4, 0), (4, 0), (3, 0), (3, 0), (2, 0), (4, 3), (5, 4), (5, 4)]);

@@ -3,7 +3,7 @@
 use kvorum_playground::Playground;
 
 use super::{HEAD, begin, finish, playable_lessons, settle, type_line};
-use crate::{Lesson, Player, Quiz, Rehearsal};
+use crate::{Lesson, LessonTranscript, Player, Quiz};
 
 /// Steps 2, 4, and 5 ask a question, and the first choice is always right.
 fn lesson() -> String {
@@ -136,8 +136,9 @@ fn a_retry_leaves_out_what_the_student_did_after_the_lesson() {
 #[test]
 fn every_lesson_can_be_retried_and_ends_in_the_same_state() {
     for entry in playable_lessons() {
-        let played = Rehearsal::of(&Lesson::parse(entry.text).unwrap()).whole().unwrap();
-        let right: Vec<usize> = played.iter().filter_map(|step| step.right).collect();
+        let played =
+            LessonTranscript::run(&Lesson::parse(entry.text).unwrap()).into_all_steps().unwrap();
+        let right: Vec<usize> = played.iter().filter_map(|step| step.right_choice).collect();
         let mut student =
             Student::take(entry.text, right.iter().map(|it| Some(usize::from(*it == 0))));
         let end = student.playground.digest();

@@ -4,7 +4,7 @@ use kvorum_playground::director::TallyKind;
 use kvorum_playground::view::Shape;
 
 use super::{begin, finish, playable_lessons};
-use crate::{Entry, Lesson, Rehearsal};
+use crate::{Entry, Lesson, LessonTranscript};
 
 /// A candidate counts its own vote only once it's on disk. A step that ends before then would show
 /// "0 of 5 votes" on a node that has just voted for itself.
@@ -42,7 +42,7 @@ fn figure_8_shows_no_vote_count_while_it_discusses_copies() {
 #[test]
 fn figure_8_shows_the_denied_votes_that_explain_its_answers() {
     let lesson = Lesson::parse(Entry::named("safety").unwrap().text).unwrap();
-    let steps = Rehearsal::of(&lesson).whole().unwrap();
+    let steps = LessonTranscript::run(&lesson).into_all_steps().unwrap();
 
     let denials_after = |step: usize| {
         let messages = &steps[step - 1].facts.traffic.messages;

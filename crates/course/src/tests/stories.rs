@@ -8,7 +8,8 @@ use kvorum_script::Runner;
 
 use super::counterexample_stories;
 use crate::{
-    COUNTEREXAMPLES, Entry, INCIDENTS, Lesson, Player, REMEDIES, Rehearsal, STORIES, remedy_of,
+    COUNTEREXAMPLES, Entry, INCIDENTS, Lesson, LessonTranscript, Player, REMEDIES, STORIES,
+    remedy_of,
 };
 
 /// Each story with the title and the rules of what it tells.
@@ -32,8 +33,10 @@ fn step_sources(story: &Entry) -> impl Iterator<Item = &'static str> {
 #[test]
 fn a_counterexample_asks_for_a_prediction_before_its_failure() {
     for story in counterexample_stories() {
-        let steps = Rehearsal::of(&Lesson::parse(story.text).unwrap()).whole().expect(story.id);
-        let (view, _) = steps.iter().find_map(|step| step.asked.as_ref()).expect(story.id);
+        let steps = LessonTranscript::run(&Lesson::parse(story.text).unwrap())
+            .into_all_steps()
+            .expect(story.id);
+        let (view, _) = steps.iter().find_map(|step| step.question_view.as_ref()).expect(story.id);
         assert!(view.summary.violation.is_none(), "{} asks too late", story.id);
     }
 }
@@ -106,7 +109,9 @@ fn the_setup_is_skipped_and_no_violation_interrupts_a_step() {
 #[test]
 fn a_story_that_breaks_a_property_leaves_its_remedy_to_another_run() {
     for story in STORIES {
-        let steps = Rehearsal::of(&Lesson::parse(story.text).unwrap()).whole().expect(story.id);
+        let steps = LessonTranscript::run(&Lesson::parse(story.text).unwrap())
+            .into_all_steps()
+            .expect(story.id);
         let has_remedy = remedy_of(story.id).is_some();
         assert_eq!(has_remedy, story.text.contains("\n# Remedy: "), "{}", story.id);
         if steps.iter().any(|step| step.view.summary.violation.is_some()) {
@@ -125,7 +130,7 @@ fn a_remedy_plays_correct_raft_and_breaks_nothing() {
         Runner::default().run_script(text).expect(id);
         let lesson = Lesson::parse(text).unwrap();
         assert_eq!(lesson.heading.id.as_str(), *id);
-        for step in Rehearsal::of(&lesson).whole().expect(id) {
+        for step in LessonTranscript::run(&lesson).into_all_steps().expect(id) {
             assert!(step.view.summary.violation.is_none(), "{id}");
             assert!(!matches!(step.view.summary.modified, RaftDeviation::Rules(_)), "{id}");
         }

@@ -4,7 +4,7 @@ use kvorum_playground::view::{EntryRange, MessageFilter, Subject};
 use kvorum_raft::{MessageKind, NodeId};
 
 use super::HEAD;
-use crate::{CourseFile, LESSONS, Lesson, Slug, Talk, step_subjects};
+use crate::{CourseFile, LESSONS, Lesson, Slug, Walkthrough, step_subjects};
 
 /// A lesson whose first step begins in line 6.
 fn lesson(steps: &str) -> String {
@@ -78,7 +78,7 @@ fn the_directive_changes_nothing_else_in_a_lesson() {
 #[test]
 fn subjects_survive_editing_and_sharing() {
     for entry in LESSONS {
-        let mut talk = Talk::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
+        let mut talk = Walkthrough::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
         for step in &mut talk.steps {
             step.caption = "My own words.".to_string();
         }

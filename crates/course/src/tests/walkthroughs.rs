@@ -10,10 +10,10 @@ fn id() -> Slug {
     Slug::new("talk-1").unwrap()
 }
 
-fn begin_recording(seed: u64) -> (Recorder, Playground) {
+fn begin_recording(seed: u64) -> (WalkthroughRecorder, Playground) {
     let mut playground = Playground::new(3, 1);
-    let talk = Talk::new(id(), ClusterConfig { nodes: 5, seed });
-    (Recorder::after(talk, 0, &mut playground).unwrap(), playground)
+    let talk = Walkthrough::new(id(), ClusterConfig { nodes: 5, seed });
+    (WalkthroughRecorder::start_after_steps(talk, 0, &mut playground).unwrap(), playground)
 }
 
 /// Lets cluster time pass in frames, as while a teacher thinks.
@@ -27,7 +27,7 @@ fn idle(playground: &mut Playground, millis: u64) {
 }
 
 /// Records these lines, with three seconds before and after each.
-fn record(seed: u64, lines: &[&str]) -> (Talk, Playground) {
+fn record(seed: u64, lines: &[&str]) -> (Walkthrough, Playground) {
     let (recorder, mut playground) = begin_recording(seed);
     for line in lines {
         idle(&mut playground, 3_000);
@@ -38,7 +38,7 @@ fn record(seed: u64, lines: &[&str]) -> (Talk, Playground) {
 }
 
 /// An election, a write, the leader's death, a partition, its end, and a new node.
-fn lecture(seed: u64) -> (Talk, Playground) {
+fn lecture(seed: u64) -> (Walkthrough, Playground) {
     record(seed, &["set city Oslo", "kill leader", "partition leader", "heal", "add n6"])
 }
 
@@ -49,7 +49,7 @@ fn each_action_becomes_a_step_that_ends_with_its_last_effect() {
     let words = ["leader", "Oslo", "killed", "split", "links", "n6"];
     assert_eq!(captions.len(), words.len(), "{talk}");
     assert!(captions.iter().zip(words).all(|(caption, word)| caption.contains(word)), "{talk}");
-    let played = Rehearsal::of(&talk.to_lesson().unwrap()).whole().unwrap();
+    let played = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap();
     for step in &played {
         assert!(step.span.1.since(step.span.0) < Duration::from_millis(1_500), "{talk}");
     }
@@ -99,11 +99,12 @@ fn a_talk_repeats_the_recorded_run_forward_and_back() {
 fn a_recording_from_a_step_keeps_the_steps_before_it() {
     let (mut talk, mut playground) = lecture(2);
     talk.steps[1].caption = "We write.".into();
-    let recorder = Recorder::after(talk.clone(), 2, &mut playground).unwrap();
+    let recorder =
+        WalkthroughRecorder::start_after_steps(talk.clone(), 2, &mut playground).unwrap();
     idle(&mut playground, 500);
     type_line(&mut playground, "get city");
     idle(&mut playground, 500);
-    assert_eq!(recorder.status(&playground).last.as_deref(), Some("get city"));
+    assert_eq!(recorder.status(&playground).last_action.as_deref(), Some("get city"));
     let again = recorder.finish(&playground).unwrap();
     assert_eq!((&again.steps[..2], again.steps.len()), (&talk.steps[..2], 3));
     assert!(again.steps[2].caption.contains("Oslo"), "{again}");
@@ -118,10 +119,11 @@ fn a_step_that_ended_too_early_grows_with_the_next_recording() {
     idle(&mut playground, 1_000);
     type_line(&mut playground, "set city Oslo");
     let early = recorder.finish(&playground).unwrap();
-    let recorder = Recorder::after(early.clone(), 2, &mut playground).unwrap();
+    let recorder =
+        WalkthroughRecorder::start_after_steps(early.clone(), 2, &mut playground).unwrap();
     idle(&mut playground, 1_000);
-    let stores = |talk: Talk| -> Vec<_> {
-        let played = Rehearsal::of(&talk.to_lesson().unwrap()).whole().unwrap();
+    let stores = |talk: Walkthrough| -> Vec<_> {
+        let played = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap();
         played.iter().map(|step| step.view.nodes.iter().all(|node| node.store_len == 1)).collect()
     };
     assert_eq!(stores(early), [false, false]);
@@ -132,28 +134,29 @@ fn a_step_that_ended_too_early_grows_with_the_next_recording() {
 fn a_recording_goes_on_in_its_restored_run_and_in_no_other() {
     let (talk, mut playground) = lecture(2);
     for kept in [0, 2] {
-        let recorder = Recorder::after(talk.clone(), kept, &mut playground).unwrap();
+        let recorder =
+            WalkthroughRecorder::start_after_steps(talk.clone(), kept, &mut playground).unwrap();
         idle(&mut playground, 1_000);
         type_line(&mut playground, "kill n1");
-        let again = Recorder::again(talk.clone(), kept, &playground).unwrap();
+        let again = WalkthroughRecorder::resume(talk.clone(), kept, &playground).unwrap();
         assert!(again.is_on(&playground));
         assert_eq!(again.finish(&playground).unwrap(), recorder.finish(&playground).unwrap());
     }
-    assert!(Recorder::again(talk, 2, &lecture(3).1).unwrap_err().contains("gone"));
+    assert!(WalkthroughRecorder::resume(talk, 2, &lecture(3).1).unwrap_err().contains("gone"));
 }
 
 #[test]
 fn what_was_done_before_the_recording_becomes_a_talk() {
     let (talk, playground) = lecture(3);
-    assert_eq!(Recorder::of_run(id(), &playground).finish(&playground), Ok(talk));
+    assert_eq!(WalkthroughRecorder::from_run(id(), &playground).finish(&playground), Ok(talk));
 }
 
 #[test]
 fn a_step_that_is_out_of_place_is_named() {
     let text = format!("{HEAD}cluster 3\n#: a\nkill n1\n#: b\nrestart n1\n");
-    let mut talk = Talk::parse(&text).unwrap();
+    let mut talk = Walkthrough::parse(&text).unwrap();
     talk.steps.swap(0, 1);
-    let why = Rehearsal::of(&talk.to_lesson().unwrap()).whole().unwrap_err();
+    let why = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap_err();
     assert_eq!(why, "step 1 of the lesson can't be played: n1 is already running");
 }
 
@@ -161,7 +164,7 @@ fn a_step_that_is_out_of_place_is_named() {
 fn a_copy_of_each_lesson_has_the_same_steps() {
     for entry in LESSONS {
         let (original, talk) =
-            (Lesson::parse(entry.text).unwrap(), Talk::parse(entry.text).unwrap());
+            (Lesson::parse(entry.text).unwrap(), Walkthrough::parse(entry.text).unwrap());
         let copy = talk.copy(id()).to_lesson().unwrap();
         assert_eq!((copy.steps, copy.heading.after), (original.steps, original.heading.after));
         assert_eq!(copy.cluster_config, original.cluster_config);
@@ -183,21 +186,21 @@ fn whatever_is_typed_stays_text() {
     let (original, _) = lecture(1);
     for text in texts {
         let mut talk = original.clone();
-        talk.steps[0].ask();
+        talk.steps[0].add_question();
         talk.steps[0].question.as_mut().unwrap().choices[0].label = text.into();
         talk.steps[1].commands.clear();
-        (talk.title, talk.after) = (text.into(), text.into());
+        (talk.title, talk.takeaways) = (text.into(), text.into());
         for step in &mut talk.steps {
             (step.caption, step.notes) = (text.into(), text.into());
         }
-        let read = Talk::parse(&talk.to_string()).unwrap();
+        let read = Walkthrough::parse(&talk.to_string()).unwrap();
         let shown = kvorum_playground::tidy(text, 100).unwrap_or("…".into());
         assert!(
             read.steps.iter().all(|step| step.caption == shown) && read.title == shown,
             "{read}"
         );
         talk.steps[1].commands.push("wait 0s".into());
-        assert!(read.plays_like(&talk), "{read}");
+        assert!(read.has_same_run_as(&talk), "{read}");
         assert!(!read.without_notes().to_string().contains("#note"));
     }
 }
@@ -216,7 +219,9 @@ fn a_long_talk_is_refused_with_its_limits() {
     let talk = |steps: usize, wait| {
         format!("{HEAD}cluster 3\n{}", format!("#: a\nwait {wait}\n").repeat(steps))
     };
-    let played = Rehearsal::of(&Lesson::parse(&talk(200, "100ms")).unwrap()).whole().unwrap();
+    let played = LessonTranscript::run(&Lesson::parse(&talk(200, "100ms")).unwrap())
+        .into_all_steps()
+        .unwrap();
     assert_eq!(played[199].span.1, Time::from_micros(20_000_000));
     for text in [talk(201, "100ms"), talk(11, "1m")] {
         let why = Lesson::parse(&text).unwrap_err().to_string();
@@ -236,16 +241,18 @@ fn a_mistake_says_what_to_write() {
 #[test]
 fn stored_talks_and_links_of_version_1_open() {
     let stored = r##"{"version":1,"talks":[{"id":"t","text":"# T"}]}"##;
-    let mut talks = Talks::parse(stored).unwrap();
+    let mut talks = StoredWalkthroughs::parse(stored).unwrap();
     assert_eq!(talks.to_text(), stored);
-    talks.keep(&id(), "a".into());
-    talks.keep(&Slug::new("t").unwrap(), "b".into());
+    talks.save(&id(), "a".into());
+    talks.save(&Slug::new("t").unwrap(), "b".into());
     assert_eq!(talks.texts().collect::<Vec<_>>(), ["b", "a"]);
 
-    let link = format!("https://example.org/?projector#{}", talk_fragment(HEAD));
-    assert_eq!(talk_in(&link), Some(Ok(HEAD.to_string())));
-    assert!(talk_in(&link[..link.len() - 5]).unwrap().unwrap_err().contains("damaged"));
-    assert_eq!(talk_in("#run=1.AAAA"), None);
+    let link = format!("https://example.org/?projector#{}", walkthrough_fragment(HEAD));
+    assert_eq!(walkthrough_from_link(&link), Some(Ok(HEAD.to_string())));
+    assert!(
+        walkthrough_from_link(&link[..link.len() - 5]).unwrap().unwrap_err().contains("damaged")
+    );
+    assert_eq!(walkthrough_from_link("#run=1.AAAA"), None);
 }
 
 #[test]
@@ -253,7 +260,7 @@ fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
     let captions = |lines: &[&str]| {
         let (talk, _) = record(1, lines);
         let captions: Vec<_> = talk.steps.iter().map(|step| step.caption.clone()).collect();
-        let played = Rehearsal::of(&talk.to_lesson().unwrap()).whole().unwrap();
+        let played = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap();
         assert_eq!(played.into_iter().map(|step| step.summary).collect::<Vec<_>>(), captions);
         captions[1..].to_vec()
     };

@@ -3,19 +3,19 @@
 use kvorum_playground::formats::packed::{UnpackError, pack, unpack};
 
 /// The prefix that identifies a walkthrough in a link's fragment.
-pub const TALK_MARK: &str = "talk=";
+pub const WALKTHROUGH_MARK: &str = "talk=";
 
 const VERSION: &str = "1";
 
 /// Packs a walkthrough's file into a link fragment, without the leading `#`.
-pub fn talk_fragment(text: &str) -> String {
-    pack(TALK_MARK, VERSION, text)
+pub fn walkthrough_fragment(text: &str) -> String {
+    pack(WALKTHROUGH_MARK, VERSION, text)
 }
 
 /// Unpacks the file from the first walkthrough link in `text`. Returns `None` if there is no such
 /// link, or a message for the user if the link can't be read.
-pub fn talk_in(text: &str) -> Option<Result<String, &'static str>> {
-    Some(match unpack(TALK_MARK, VERSION, text) {
+pub fn walkthrough_from_link(text: &str) -> Option<Result<String, &'static str>> {
+    Some(match unpack(WALKTHROUGH_MARK, VERSION, text) {
         Ok(lesson) => Ok(lesson),
         Err(UnpackError::NoMark) => return None,
         Err(UnpackError::Version(_)) => {

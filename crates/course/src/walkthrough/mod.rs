@@ -1,6 +1,6 @@
 //! Walkthroughs, which are lessons that teachers record and edit themselves.
 //!
-//! A walkthrough is stored and shared as an ordinary lesson file, and [`Talk`] is the editable form
+//! A walkthrough is stored and shared as an ordinary lesson file, and [`Walkthrough`] is the editable form
 //! of that file. `recorder.rs` creates steps from a run, `storage.rs` keeps the files in the
 //! browser, and `link.rs` packs one into a link.
 
@@ -24,24 +24,24 @@ const BLANK: &str = "…";
 /// A walkthrough that's being edited. Its texts are kept exactly as typed, and are only cleaned up
 /// when `Display` writes the lesson file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Talk {
+pub struct Walkthrough {
     pub id: Slug,
     pub title: String,
     /// The takeaways, one per line.
-    pub after: String,
-    pub steps: Vec<TalkStep>,
+    pub takeaways: String,
+    pub steps: Vec<WalkthroughStep>,
     about: String,
     chapter: String,
     cluster_config: ClusterConfig,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TalkStep {
+pub struct WalkthroughStep {
     /// The sentence, or the question.
     pub caption: String,
     /// The teacher's notes, one per line.
     pub notes: String,
-    pub question: Option<TalkQuestion>,
+    pub question: Option<WalkthroughQuestion>,
     /// The text of its `#show` directive, which stays with the step when the caption is edited.
     pub show: Option<String>,
     /// The step's script lines, including plain comments.
@@ -49,20 +49,20 @@ pub struct TalkStep {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TalkQuestion {
-    pub choices: Vec<TalkChoice>,
-    pub because: String,
+pub struct WalkthroughQuestion {
+    pub choices: Vec<WalkthroughChoice>,
+    pub explanation: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TalkChoice {
+pub struct WalkthroughChoice {
     pub label: String,
     pub claim: Claim,
     /// The explanation for a student who picks this choice and is wrong. It may be empty.
     pub feedback: String,
 }
 
-impl TalkChoice {
+impl WalkthroughChoice {
     fn blank(is_right: bool) -> Self {
         Self { label: String::new(), claim: Claim::fixed(is_right), feedback: String::new() }
     }
@@ -74,13 +74,13 @@ impl TalkChoice {
     }
 }
 
-impl Talk {
+impl Walkthrough {
     /// Creates a walkthrough that has no steps yet.
     pub fn new(id: Slug, cluster_config: ClusterConfig) -> Self {
         Self {
             id,
             title: "My talk".to_string(),
-            after: String::new(),
+            takeaways: String::new(),
             steps: Vec::new(),
             about: String::new(),
             chapter: "talks".to_string(),
@@ -94,16 +94,16 @@ impl Talk {
 
         // A `Lesson` doesn't keep the original commands, `#show`, or `#feedback`.
         let sources = step_script_lines(text)?.into_iter().zip(step_sources(text)?);
-        let steps = steps.into_iter().zip(sources).map(|(step, (lines, source))| TalkStep {
+        let steps = steps.into_iter().zip(sources).map(|(step, (lines, source))| WalkthroughStep {
             caption: step.sentence,
             notes: step.notes.join("\n"),
-            question: step.choices.map(|choices| TalkQuestion {
+            question: step.choices.map(|choices| WalkthroughQuestion {
                 choices: choices
                     .into_iter()
                     .zip(source.feedback)
-                    .map(TalkChoice::from_parsed)
+                    .map(WalkthroughChoice::from_parsed)
                     .collect(),
-                because: step.because.unwrap_or_default(),
+                explanation: step.because.unwrap_or_default(),
             }),
             show: source.show.map(|show| show.text),
             commands: lines.into_iter().map(String::from).collect(),
@@ -112,7 +112,7 @@ impl Talk {
         Ok(Self {
             id: heading.id,
             title: heading.title,
-            after: heading.after.join("\n"),
+            takeaways: heading.after.join("\n"),
             steps: steps.collect(),
             about: heading.about,
             chapter: heading.chapter.to_string(),
@@ -141,12 +141,12 @@ impl Talk {
 
     /// Whether both walkthroughs have the same cluster, commands, and claims, and so produce the
     /// same run. Their wording may differ.
-    pub fn plays_like(&self, other: &Self) -> bool {
-        let claims = |step: &TalkStep| {
+    pub fn has_same_run_as(&self, other: &Self) -> bool {
+        let claims = |step: &WalkthroughStep| {
             let choices = step.question.iter().flat_map(|question| &question.choices);
             choices.map(|choice| choice.claim.clone()).collect::<Vec<_>>()
         };
-        let runs_alike = |(one, other): (&TalkStep, &TalkStep)| {
+        let runs_alike = |(one, other): (&WalkthroughStep, &WalkthroughStep)| {
             one.commands == other.commands && claims(one) == claims(other)
         };
         (self.cluster_config, self.steps.len()) == (other.cluster_config, other.steps.len())
@@ -154,18 +154,18 @@ impl Talk {
     }
 }
 
-impl TalkStep {
+impl WalkthroughStep {
     /// Turns the step into a question with two blank choices. The caption would give the answer
     /// away, so it becomes the explanation.
-    pub fn ask(&mut self) {
-        let choices = [true, false].map(TalkChoice::blank).into();
+    pub fn add_question(&mut self) {
+        let choices = [true, false].map(WalkthroughChoice::blank).into();
         let because = std::mem::replace(&mut self.caption, "What happens next?".to_string());
-        self.question = Some(TalkQuestion { choices, because });
+        self.question = Some(WalkthroughQuestion { choices, explanation: because });
     }
 
     /// Whether the step is a question whose right answer comes from the run instead of being
     /// marked.
-    pub fn lets_the_run_decide(&self) -> bool {
+    pub fn is_decided_by_run(&self) -> bool {
         let mut choices = self.question.iter().flat_map(|question| &question.choices);
         choices.any(|choice| choice.claim.fixed_truth().is_none())
     }
@@ -176,17 +176,17 @@ impl TalkStep {
         choices.any(|choice| choice.label.trim().is_empty())
     }
 
-    /// Undoes [`Self::ask`]. The explanation becomes the caption again, unless it's empty.
-    pub fn drop_question(&mut self) {
+    /// Undoes [`Self::add_question`]. The explanation becomes the caption again, unless it's empty.
+    pub fn remove_question(&mut self) {
         if let Some(question) = self.question.take()
-            && !question.because.is_empty()
+            && !question.explanation.is_empty()
         {
-            self.caption = question.because;
+            self.caption = question.explanation;
         }
     }
 }
 
-impl TalkQuestion {
+impl WalkthroughQuestion {
     /// Marks the choice at index `right` as right and the others as wrong, whatever the run does.
     pub fn mark_right(&mut self, right: usize) {
         for (index, choice) in self.choices.iter_mut().enumerate() {
@@ -195,7 +195,7 @@ impl TalkQuestion {
     }
 
     pub fn add_choice(&mut self) {
-        self.choices.push(TalkChoice::blank(false));
+        self.choices.push(WalkthroughChoice::blank(false));
     }
 }
 
@@ -218,10 +218,10 @@ fn write_directive(f: &mut fmt::Formatter<'_>, name: &str, text: &str) -> fmt::R
     }
 }
 
-impl fmt::Display for Talk {
+impl fmt::Display for Walkthrough {
     /// Writes the walkthrough as a lesson file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { id, title, after, steps, about, chapter, cluster_config } = self;
+        let Self { id, title, takeaways: after, steps, about, chapter, cluster_config } = self;
         let summary = single_line(about).map(|about| format!(" {about}")).unwrap_or_default();
         writeln!(f, "# {}\n#{summary}\n#id {id}\n#chapter {chapter}", required_line(title))?;
         writeln!(f, "cluster {} seed {}", cluster_config.nodes, cluster_config.seed)?;
@@ -236,14 +236,14 @@ impl fmt::Display for Talk {
     }
 }
 
-impl fmt::Display for TalkStep {
+impl fmt::Display for WalkthroughStep {
     /// Writes the step's directives and commands, as they appear in a lesson file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let directive = if self.question.is_some() { "predict" } else { ":" };
         writeln!(f, "#{directive} {}", required_line(&self.caption))?;
 
-        if let Some(TalkQuestion { choices, because }) = &self.question {
-            for TalkChoice { label, claim, feedback } in choices {
+        if let Some(WalkthroughQuestion { choices, explanation: because }) = &self.question {
+            for WalkthroughChoice { label, claim, feedback } in choices {
                 // Two colons after a space would end the label, so use a look-alike character.
                 let label = required_line(label).replace(" ::", " ∷");
                 writeln!(f, "#choice {label} :: {claim}")?;

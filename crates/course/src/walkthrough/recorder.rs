@@ -15,18 +15,18 @@ use kvorum_playground::{Input, LogLine, Playground, RunId};
 use kvorum_script::recording::{RunPosition, TimedAction};
 use kvorum_sim::cluster::{Action, ClusterConfig, Topic};
 
-use crate::course_file::MAX_WAITING;
+use crate::course_file::MAX_TOTAL_WAIT;
 use crate::course_file::lesson::Slug;
-use crate::lesson::rehearsal::Rehearsal;
+use crate::lesson::rehearsal::LessonTranscript;
 use crate::lesson::summary::{LoggedEvent, summarize};
-use crate::playthrough::{MAX_EVENTS, Playthrough};
-use crate::walkthrough::{Talk, TalkStep};
+use crate::playthrough::{MAX_REPLAY_EVENTS, RecordingReplay};
+use crate::walkthrough::{Walkthrough, WalkthroughStep};
 
 /// Records a walkthrough by remembering where in the run it began.
 #[derive(Debug)]
-pub struct Recorder {
+pub struct WalkthroughRecorder {
     /// The walkthrough, with only the steps that are kept from before this recording.
-    talk: Talk,
+    talk: Walkthrough,
     run: RunId,
     /// Where the kept steps end and the recording begins.
     start: RunPosition,
@@ -40,11 +40,11 @@ pub struct RecordingStatus {
     pub id: Slug,
     pub title: String,
     /// The number of steps that are kept from before this recording.
-    pub kept: usize,
+    pub kept_steps: usize,
     /// The number of actions recorded so far.
-    pub actions: usize,
+    pub action_count: usize,
     /// The label of the latest action.
-    pub last: Option<String>,
+    pub last_action: Option<String>,
 }
 
 /// The actions of one instant, and the events up to the next action.
@@ -58,10 +58,10 @@ struct Episode {
     seen_sentences: BTreeSet<String>,
 }
 
-impl Recorder {
+impl WalkthroughRecorder {
     /// Starts a new walkthrough that includes everything done so far in the playground's run.
-    pub fn of_run(id: Slug, playground: &Playground) -> Self {
-        let talk = Talk::new(id, playground.recording().cluster_config);
+    pub fn from_run(id: Slug, playground: &Playground) -> Self {
+        let talk = Walkthrough::new(id, playground.recording().cluster_config);
         Self {
             talk,
             run: playground.run_id(),
@@ -72,8 +72,8 @@ impl Recorder {
 
     /// Starts a new run, runs the walkthrough's first `kept_steps` steps in it, and records from
     /// there. The later steps are discarded. Fails if the kept steps can't be run.
-    pub fn after(
-        mut talk: Talk,
+    pub fn start_after_steps(
+        mut talk: Walkthrough,
         kept_steps: usize,
         playground: &mut Playground,
     ) -> Result<Self, String> {
@@ -83,7 +83,7 @@ impl Recorder {
             playground.apply(Input::Restart { nodes, seed }).map_err(|error| error.to_string())?;
         } else {
             let lesson = talk.to_lesson().map_err(|error| error.to_string())?;
-            Rehearsal::on(&lesson, playground).whole()?;
+            LessonTranscript::run_in(&lesson, playground).into_all_steps()?;
         }
 
         let start = playground.spot().position;
@@ -93,10 +93,10 @@ impl Recorder {
         Ok(Self { talk, run: playground.run_id(), start, earlier_actions })
     }
 
-    /// Resumes a recording that [`Self::after`] started, once its run has been restored in
+    /// Resumes a recording that [`Self::start_after_steps`] started, once its run has been restored in
     /// `playground`. Fails if the playground has a different run.
-    pub fn again(
-        mut talk: Talk,
+    pub fn resume(
+        mut talk: Walkthrough,
         kept_steps: usize,
         playground: &Playground,
     ) -> Result<Self, String> {
@@ -106,7 +106,7 @@ impl Recorder {
         }
 
         // Find where the kept steps end in a temporary playground, to leave the restored run alone.
-        let recorder = Self::after(talk, kept_steps, &mut Playground::new(1, 1))?;
+        let recorder = Self::start_after_steps(talk, kept_steps, &mut Playground::new(1, 1))?;
         let is_same_run = recorder.talk.cluster_config == restored.cluster_config
             && restored.actions.starts_with(&recorder.earlier_actions);
         if !is_same_run {
@@ -128,15 +128,15 @@ impl Recorder {
         RecordingStatus {
             id: self.talk.id.clone(),
             title: self.talk.title.clone(),
-            kept: self.talk.steps.len(),
-            actions: actions.len(),
-            last: actions.last().map(|timed| timed.action.label().to_string()),
+            kept_steps: self.talk.steps.len(),
+            action_count: actions.len(),
+            last_action: actions.last().map(|timed| timed.action.label().to_string()),
         }
     }
 
     /// Builds the walkthrough, up to the instant that the playground shows. An error is a message
     /// for the teacher.
-    pub fn finish(&self, playground: &Playground) -> Result<Talk, String> {
+    pub fn finish(&self, playground: &Playground) -> Result<Walkthrough, String> {
         let end = playground.spot().position;
         if end < self.start || !playground.recording().actions.starts_with(&self.earlier_actions) {
             return Err(
@@ -145,10 +145,10 @@ impl Recorder {
                     .into(),
             );
         }
-        if end.instant.events > MAX_EVENTS || end.instant.at > Time::ZERO + MAX_WAITING {
+        if end.instant.events > MAX_REPLAY_EVENTS || end.instant.at > Time::ZERO + MAX_TOTAL_WAIT {
             return Err(format!(
-                "This run is too long for a walkthrough. The limit is {MAX_WAITING} of cluster \
-                 time and {MAX_EVENTS} events. Rewind the run, or record on a new cluster."
+                "This run is too long for a walkthrough. The limit is {MAX_TOTAL_WAIT} of cluster \
+                 time and {MAX_REPLAY_EVENTS} events. Rewind the run, or record on a new cluster."
             ));
         }
 
@@ -172,13 +172,13 @@ impl Recorder {
     /// first episode has no actions, and holds whatever happened before the teacher first acted.
     fn episodes(&self, playground: &Playground, end: RunPosition) -> Vec<Episode> {
         let recording = playground.recording();
-        let mut replay = Playthrough::at(recording, playground.behavior(), self.start);
+        let mut replay = RecordingReplay::up_to(recording, playground.behavior(), self.start);
         let mut next_action = replay.position().done;
-        let mut next_sentence = replay.next_sentence();
+        let mut next_sentence = replay.next_log_line_id();
 
         let mut episodes = Vec::new();
         let mut current = Episode { at: self.start.instant.at, ..Episode::default() };
-        while replay.step_to(end) {
+        while replay.step_toward(end) {
             let new_actions = &recording.actions[next_action..replay.position().done];
             for TimedAction { when, action } in new_actions {
                 if current.actions.is_empty() || current.at != when.at {
@@ -187,12 +187,12 @@ impl Recorder {
                 }
                 current.actions.push(action.clone());
             }
-            for line in replay.lines(next_sentence) {
+            for line in replay.log_lines_since(next_sentence) {
                 current.add_event(line);
             }
 
             next_action = replay.position().done;
-            next_sentence = replay.next_sentence();
+            next_sentence = replay.next_log_line_id();
         }
         episodes.push(current);
         episodes
@@ -200,7 +200,7 @@ impl Recorder {
 }
 
 /// Turns episodes into steps at the end of `steps`. The existing steps end at `previous_end`.
-fn append_steps(steps: &mut Vec<TalkStep>, episodes: Vec<Episode>, mut previous_end: Time) {
+fn append_steps(steps: &mut Vec<WalkthroughStep>, episodes: Vec<Episode>, mut previous_end: Time) {
     for episode in episodes {
         if episode.actions.is_empty() && episode.events.is_empty() {
             continue;
@@ -211,13 +211,17 @@ fn append_steps(steps: &mut Vec<TalkStep>, episodes: Vec<Episode>, mut previous_
             || episode.events.iter().any(|event| event.sentence.headline);
         if !deserves_own_step && let Some(previous) = steps.last_mut() {
             // Extending a question could change which answer comes true.
-            if previous.lets_the_run_decide() {
+            if previous.is_decided_by_run() {
                 continue;
             }
             previous.commands.extend(episode.commands(previous_end));
         } else {
             let commands = episode.commands(previous_end);
-            steps.push(TalkStep { caption: episode.caption(), commands, ..TalkStep::default() });
+            steps.push(WalkthroughStep {
+                caption: episode.caption(),
+                commands,
+                ..WalkthroughStep::default()
+            });
         }
         previous_end = episode.end();
     }

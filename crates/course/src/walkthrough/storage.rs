@@ -8,7 +8,7 @@ const VERSION: u32 = 1;
 
 /// The files of a teacher's walkthroughs, starting with the most recently changed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Talks {
+pub struct StoredWalkthroughs {
     version: u32,
     talks: Vec<StoredFile>,
 }
@@ -19,13 +19,13 @@ struct StoredFile {
     text: String,
 }
 
-impl Default for Talks {
+impl Default for StoredWalkthroughs {
     fn default() -> Self {
         Self { version: VERSION, talks: Vec::new() }
     }
 }
 
-impl Talks {
+impl StoredWalkthroughs {
     /// Parses the output of [`Self::to_text`]. Returns `None` if it's damaged or has another
     /// version.
     pub fn parse(text: &str) -> Option<Self> {
@@ -41,7 +41,7 @@ impl Talks {
     }
 
     /// Saves a walkthrough's file at the front of the list, replacing any with the same ID.
-    pub fn keep(&mut self, id: &Slug, text: String) {
+    pub fn save(&mut self, id: &Slug, text: String) {
         self.delete(id);
         self.talks.insert(0, StoredFile { id: id.clone(), text });
     }

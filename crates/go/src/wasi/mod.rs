@@ -1,5 +1,5 @@
 //! The operating system that a Go program sees. It implements the WASI calls that Go's runtime
-//! needs, plus three calls for the harness. Start at [`System::import`].
+//! needs, plus three calls for the harness. Start at [`System::call_import`].
 //!
 //! There's no network, and there are no files to read. Anything that the program writes to a file
 //! is treated as if it went to stderr.
@@ -173,7 +173,12 @@ impl System {
 
     /// Handles a call to the module's import at `index`, and returns its result. `None` means that
     /// the engine must trap. `args` holds the low 32 bits of each argument, in WASI's order.
-    pub fn import(&mut self, index: usize, args: &[u32], memory: &mut dyn Memory) -> Option<i32> {
+    pub fn call_import(
+        &mut self,
+        index: usize,
+        args: &[u32],
+        memory: &mut dyn Memory,
+    ) -> Option<i32> {
         let arg = |position: usize| args.get(position).copied();
         let address = |position: usize| arg(position).map(|value| value as usize);
         let argv = || [String::from("node")];

@@ -69,19 +69,19 @@ impl From<WholeRun> for ToFollower {
 
 impl Feed {
     /// Prepares the current run for a tab that's starting to follow it.
-    pub fn whole(&self, saved: SavedRun, has_previous: bool) -> WholeRun {
+    pub fn whole_run(&self, saved: SavedRun, has_previous: bool) -> WholeRun {
         WholeRun { run: self.run, saved, has_previous }
     }
 
     /// Prepares a run that isn't the current one. Its number matches no real run, so the tab is
     /// told to start over when it requests its first update.
-    pub fn detached(saved: SavedRun) -> WholeRun {
+    pub fn detached_run(saved: SavedRun) -> WholeRun {
         WholeRun { run: u64::MAX, saved, has_previous: false }
     }
 
     /// Returns the message that brings a tab up to date, or `None` if there are no actions after
     /// `from` yet.
-    pub fn update(&self, from: Cursor, playground: &Playground) -> Option<ToFollower> {
+    pub fn update_since(&self, from: Cursor, playground: &Playground) -> Option<ToFollower> {
         let ended = self.ended.iter().find(|ended| ended.run == from.run);
         let actions = match ended {
             Some(ended) => ended.actions.get(from.actions..),
@@ -101,7 +101,7 @@ impl Feed {
     }
 
     /// Advances the store to the instant that a tab is showing, and notes how far the tab may get.
-    pub fn pace(&mut self, page: u64, seen: Seen, playground: &mut Playground) {
+    pub fn keep_pace_with_tab(&mut self, page: u64, seen: Seen, playground: &mut Playground) {
         if seen.run == self.run {
             play_to(playground, seen.instant());
             self.lead = self.lead.max(Some(Lead { until: Time::from_micros(seen.until), page }));
@@ -110,7 +110,7 @@ impl Feed {
 
     /// Advances the store past anything that the tabs may have shown. Call this before a client
     /// acts, or the tabs would have to rewind to include its action.
-    pub fn overtake_pages(&mut self, playground: &mut Playground) {
+    pub fn advance_past_tabs(&mut self, playground: &mut Playground) {
         if let Some(lead) = self.lead.take() {
             play_to(playground, Instant { events: u64::MAX, at: lead.until });
         }
@@ -118,7 +118,7 @@ impl Feed {
 
     /// Performs a tab's actions at the instant that it's showing, or as soon after that as
     /// possible. Returns where the first action was recorded, or why the actions were rejected.
-    pub fn act(
+    pub fn perform_actions(
         &mut self,
         page: u64,
         seen: Seen,
@@ -127,8 +127,8 @@ impl Feed {
     ) -> Result<Cursor, String> {
         // This tab holds still while it waits for our response, so we needn't overtake it.
         self.lead.take_if(|lead| lead.page == page);
-        self.overtake_pages(playground);
-        self.pace(page, seen, playground);
+        self.advance_past_tabs(playground);
+        self.keep_pace_with_tab(page, seen, playground);
 
         let actions = lines
             .iter()
@@ -155,7 +155,7 @@ impl Feed {
     /// Finishes the run, and keeps its actions for the tabs that haven't received them yet. The
     /// caller must begin the next run at this instant.
     pub fn finish_run(&mut self, playground: &mut Playground) {
-        self.overtake_pages(playground);
+        self.advance_past_tabs(playground);
         playground.finish_run();
 
         let actions = playground.recording().actions.clone();

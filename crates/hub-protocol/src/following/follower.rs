@@ -104,7 +104,7 @@ impl Follower {
     }
 
     /// Whether the playground is still on the store's branch, and has added no actions of its own.
-    pub fn is_on(&self, playground: &Playground) -> bool {
+    pub fn is_on_store_branch(&self, playground: &Playground) -> bool {
         self.branch == (playground.run_id(), playground.branch())
             && self.cursor.actions == playground.recording().actions.len()
     }
@@ -132,7 +132,7 @@ impl Follower {
     }
 
     /// Whether the tab has to request the whole run again.
-    pub fn is_lost(&self) -> bool {
+    pub fn needs_whole_run(&self) -> bool {
         self.updates == UpdateState::Lost
     }
 
@@ -154,20 +154,24 @@ impl Follower {
 
     /// Queues an input, and returns the message that asks the server to perform it. If this returns
     /// `None`, the input isn't for the store, so the caller should apply it to the playground.
-    pub fn send(&mut self, input: &Input, playground: &Playground) -> Option<FromFollower> {
+    pub fn forward_input(
+        &mut self,
+        input: &Input,
+        playground: &Playground,
+    ) -> Option<FromFollower> {
         let lines = self.lines_for_store(input, playground)?;
         self.pending.push_back(PendingInput { input: input.clone(), recorded_at: None });
         Some(FromFollower::Act(self.seen(playground), lines))
     }
 
-    /// Whether [`Self::send`] would return a message.
+    /// Whether [`Self::forward_input`] would return a message.
     pub fn is_for_store(&self, input: &Input, playground: &Playground) -> bool {
         self.lines_for_store(input, playground).is_some()
     }
 
     /// Whether an input would go to the store and leave it without a majority. The actions that the
     /// tab knows of but hasn't shown yet are taken into account.
-    pub fn costs_majority(&self, input: &Input, playground: &Playground) -> bool {
+    pub fn would_lose_majority(&self, input: &Input, playground: &Playground) -> bool {
         if !self.is_for_store(input, playground) {
             return false;
         }
@@ -234,7 +238,7 @@ impl Follower {
 
     /// Handles a message from the server. An update that doesn't start at our cursor was requested
     /// by an earlier follower, so it's ignored.
-    pub fn hear(&mut self, message: ToFollower, playground: &mut Playground) {
+    pub fn on_message(&mut self, message: ToFollower, playground: &mut Playground) {
         self.detect_rewind(playground);
 
         match message {

@@ -152,7 +152,7 @@ mod tests {
                 playground.finish_run();
             }
             let follower = Follower::new(0, &playground);
-            assert_eq!(follower.costs_majority(&line(next), &playground), expected, "{next}");
+            assert_eq!(follower.would_lose_majority(&line(next), &playground), expected, "{next}");
         }
     }
 
@@ -160,8 +160,8 @@ mod tests {
     fn actions_that_the_server_has_not_confirmed_yet_count() {
         let playground = Playground::new(3, 1);
         let mut follower = Follower::new(0, &playground);
-        assert!(!follower.costs_majority(&line("kill n2"), &playground));
-        follower.send(&line("kill n1"), &playground).unwrap();
-        assert!(follower.costs_majority(&line("kill n2"), &playground));
+        assert!(!follower.would_lose_majority(&line("kill n2"), &playground));
+        follower.forward_input(&line("kill n1"), &playground).unwrap();
+        assert!(follower.would_lose_majority(&line("kill n2"), &playground));
     }
 }

@@ -52,8 +52,8 @@ pub enum Completion {
 
 impl Gateway {
     /// Sends a request to the cluster. Returns the response if it's available immediately.
-    /// Otherwise, [`Self::take_answers`] returns it later.
-    pub fn ask(
+    /// Otherwise, [`Self::take_responses`] returns it later.
+    pub fn start_request(
         &mut self,
         ticket: u64,
         request: &LiveRequest,
@@ -90,7 +90,7 @@ impl Gateway {
 
     /// Collects the responses that are ready. A write whose session had expired is sent again, so
     /// it stays pending.
-    pub fn take_answers(&mut self, playground: &mut Playground) -> Vec<(u64, CurlAnswer)> {
+    pub fn take_responses(&mut self, playground: &mut Playground) -> Vec<(u64, CurlAnswer)> {
         let mut answers = Vec::new();
         for (Ticket(ticket), answer) in playground.take_outside_answers() {
             match self.pending.remove(&ticket) {
@@ -105,7 +105,7 @@ impl Gateway {
         answers
     }
 
-    /// Like [`Self::take_answers`], but leaves resending to a caller that has to prepare the
+    /// Like [`Self::take_responses`], but leaves resending to a caller that has to prepare the
     /// cluster for each request.
     pub fn take_completions(&mut self, playground: &mut Playground) -> Vec<(u64, Completion)> {
         let mut completions = Vec::new();
@@ -204,10 +204,10 @@ mod tests {
     fn ask(playground: &mut Playground, line: &str) -> CurlAnswer {
         let mut gateway = Gateway::default();
         let request = ClientRequest::parse(line).unwrap().into();
-        assert_eq!(gateway.ask(1, &request, playground), None);
+        assert_eq!(gateway.start_request(1, &request, playground), None);
         loop {
             playground.finish_outside_requests().unwrap();
-            if let Some((_, answer)) = gateway.take_answers(playground).pop() {
+            if let Some((_, answer)) = gateway.take_responses(playground).pop() {
                 return answer;
             }
         }

@@ -9,7 +9,7 @@ use kvorum_trace::format::Health;
 use serde_json::{Value, json};
 
 /// The response to `/health`, given the result of a health check.
-pub fn health_answer(check: Result<(), CurlAnswer>) -> CurlAnswer {
+pub fn health_response(check: Result<(), CurlAnswer>) -> CurlAnswer {
     match check {
         Ok(()) => success(&json!({ "status": "healthy" })),
         Err(answer) => answer,
@@ -35,7 +35,7 @@ fn state_name(node: &NodeView) -> String {
 
 /// The response to `/cluster` for a real cluster, based on its observed state.
 pub fn observed_state(observed: &kvorum_trace::Cluster) -> CurlAnswer {
-    let health = |id| members::one(observed, id)?.health;
+    let health = |id| members::member_state(observed, id)?.health;
     let nodes = observed.states().map(|(id, state, term)| node_json(id, &state, term, health(id)));
     cluster_response(members::leader(observed), nodes.collect(), observed.broken())
 }

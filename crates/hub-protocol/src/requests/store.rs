@@ -62,7 +62,7 @@ impl StoreRequest {
     ) -> Result<Submission, CurlAnswer> {
         let (operation, via) = match Route::parse(&self.path, &self.parameters)? {
             Route::Cluster => return Err(status::simulated_state(playground)),
-            Route::Health => return Err(status::health_answer(playground.check_health())),
+            Route::Health => return Err(status::health_response(playground.check_health())),
             Route::Repair => return Err(repair::repair(playground)),
             // A listing of a past state would silently omit the later writes.
             Route::List(_) if playground.is_past() => {

@@ -17,7 +17,7 @@ pub struct RunChange {
 impl RunChange {
     /// Like [`UpdateTracker::news`], but doesn't convert the run to text.
     pub fn since(tracker: &mut UpdateTracker, playground: &Playground) -> Option<Self> {
-        tracker.change(playground)
+        tracker.next_change(playground)
     }
 
     pub fn parse(update: &RunUpdate) -> Result<Self, RecordingError> {
@@ -53,7 +53,10 @@ impl RunChange {
 
 /// Like [`RunUpdate::for_mirror`], but also supports runs that have a base. An [`Input`] can't
 /// carry a base, so this loads it into the mirror directly.
-pub fn follow(update: &RunUpdate, mirror: &mut Playground) -> Result<Vec<Input>, RecordingError> {
+pub fn inputs_for_mirror(
+    update: &RunUpdate,
+    mirror: &mut Playground,
+) -> Result<Vec<Input>, RecordingError> {
     if !update.run.as_deref().is_some_and(SavedRun::has_base) {
         return update.for_mirror(mirror);
     }

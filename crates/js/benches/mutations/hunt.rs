@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use clap::ValueEnum;
 use kvorum_diagnosis::{Explanation, explain};
-use kvorum_search::{Background, Finding, Search, SteeredRun, SteeredSearch};
+use kvorum_search::{BackgroundFaults, Finding, Search, SteeredRun, SteeredSearch};
 use kvorum_sim::check::{Property, WrongStep};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
@@ -65,7 +65,8 @@ impl Outcome {
     /// Returns the source lines that the report shows: first the stack, and then the likely causes.
     pub(crate) fn reported_lines(&self) -> Vec<RangeInclusive<u32>> {
         let Some(step) = &self.wrong_step else { return Vec::new() };
-        let stack = self.explanation.shown_stack(step).into_iter().map(|(line, _)| *line..=*line);
+        let stack =
+            self.explanation.stack_lines_to_show(step).into_iter().map(|(line, _)| *line..=*line);
         let causes = self.explanation.causes.iter().map(|cause| cause.line..=cause.last_line);
         stack.chain(causes).collect()
     }
@@ -97,7 +98,8 @@ fn search_plain(source: Source, has_time: impl Fn() -> bool) -> (Option<SteeredR
 /// that Raft forbids. Also returns how many runs were tried.
 fn search_steered(source: Source, has_time: impl Fn() -> bool) -> (Option<SteeredRun>, u64) {
     let seed = 0;
-    let mut search = SteeredSearch::new(Search::for_programs(), Background::ALL, source, seed);
+    let mut search =
+        SteeredSearch::new(Search::for_programs(), BackgroundFaults::ALL, source, seed);
     search.run_while(|_| has_time());
 
     let suspect_run = search.finding().or(search.warning());

@@ -5,7 +5,7 @@
 //! Boa has no limit for `+`, so we insert ` $joined=` in front of each expression that may
 //! concatenate strings. An assignment has the value of its right side, and `$joined` is a setter
 //! that measures that value (`machine/sandbox/guards.rs`). Line numbers don't change, and
-//! [`restore`] corrects the column and the message of a failure.
+//! [`map_to_original_source`] corrects the column and the message of a failure.
 //!
 //! We also insert the assignment in `return node.send(…)`. Boa records no position for a call whose
 //! result is returned directly, so the effect would be attributed to the function's first line.
@@ -24,10 +24,10 @@ use boa_engine::interner::Interner;
 use kvorum_program::Failure;
 
 use super::probes::{insert_snippets, start_of};
-use super::{Place, index};
+use super::{Place, to_index};
 
 /// The name of the setter, and the text that calls it.
-pub(crate) const JOINED: &str = "$joined";
+pub(crate) const CONCATENATION_SETTER: &str = "$joined";
 const PREFIX: &str = " $joined=";
 
 /// The methods of `node` that have an effect.
@@ -43,10 +43,10 @@ pub(super) fn instrument(text: &str, script: &Script, interner: &Interner) -> St
 }
 
 /// Maps a failure in the instrumented source back to the original source.
-pub(crate) fn restore(failure: &Failure, instrumented: &str) -> Failure {
+pub(crate) fn map_to_original_source(failure: &Failure, instrumented: &str) -> Failure {
     let place = failure.place.map(|(line, column)| {
-        let line_text = instrumented.lines().nth(index(line)).unwrap_or_default();
-        let shift = inserted_chars_before(index(column), line_text);
+        let line_text = instrumented.lines().nth(to_index(line)).unwrap_or_default();
+        let shift = inserted_chars_before(to_index(column), line_text);
         (line, column - u32::try_from(shift).unwrap_or_default())
     });
     Failure { place, why: failure.why.replace(PREFIX, "").into() }

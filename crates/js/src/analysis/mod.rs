@@ -1,4 +1,4 @@
-//! Checks and instruments a program's source before any of it runs. Start at `read`.
+//! Checks and instruments a program's source before any of it runs. Start at `analyze`.
 //!
 //! A program is either one object in parentheses or one class (`class.rs`). It can also declare
 //! constants and functions, but nothing that could keep state between steps or run before a node
@@ -25,15 +25,17 @@ use kvorum_program::Failure;
 
 use self::forbidden::FeatureChecker;
 
-pub(crate) use self::concatenation::{JOINED, restore};
-pub(crate) use self::probes::{InstrumentedSource, NOTE, Probe, trace, trace_branches};
-pub(crate) use self::sites::{BEGIN, END, mark_sites};
+pub(crate) use self::concatenation::{CONCATENATION_SETTER, map_to_original_source};
+pub(crate) use self::probes::{
+    InstrumentedSource, PROBE_FUNCTION, Probe, add_probes, add_probes_with_branches,
+};
+pub(crate) use self::sites::{BEGIN_FUNCTION, END_SETTER, instrument_sites};
 
 const MAX_SOURCE_BYTES: usize = 200_000;
 
 /// The result of analyzing a program's source.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Outline {
+pub(crate) struct AnalyzedProgram {
     /// The instrumented source that actually runs (`concatenation.rs`).
     pub(crate) text: Rc<str>,
     /// Whether the text evaluates to a class instead of an object.
@@ -45,7 +47,7 @@ pub(crate) struct Outline {
     pub(crate) caches_lists: bool,
     /// A mistake that keeps a new program from starting, but doesn't stop a recorded run from
     /// being replayed.
-    pub(crate) flaw: Option<Failure>,
+    pub(crate) startup_failure: Option<Failure>,
     function_starts: Vec<Place>,
 }
 
@@ -54,20 +56,20 @@ pub(crate) type Place = (u32, u32);
 
 type CheckResult = ControlFlow<Failure>;
 
-impl Outline {
+impl AnalyzedProgram {
     /// Whether a position is missing or only points to the start of a function.
-    pub(crate) fn is_vague(&self, place: Option<Place>) -> bool {
+    pub(crate) fn is_imprecise_place(&self, place: Option<Place>) -> bool {
         place.is_none_or(|place| self.function_starts.contains(&place))
     }
 }
 
 /// Parses, checks, and instruments a program, or returns the first reason to reject it.
-pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
+pub(crate) fn analyze(text: &str) -> Result<AnalyzedProgram, Failure> {
     if text.len() > MAX_SOURCE_BYTES {
-        return Err(at(None, "the program is longer than 200 KB"));
+        return Err(failure_at(None, "the program is longer than 200 KB"));
     }
     if let Some(place) = syntax::find_excessive_nesting(text) {
-        return Err(at(Some(place), "brackets are nested more than 100 levels deep"));
+        return Err(failure_at(Some(place), "brackets are nested more than 100 levels deep"));
     }
 
     let mut interner = Interner::default();
@@ -98,11 +100,11 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
         None => runnable_text.into(),
     };
 
-    Ok(Outline {
+    Ok(AnalyzedProgram {
         is_class: class.is_some(),
         text,
         constants,
-        flaw: redeclarations::find_first(&script, &interner),
+        startup_failure: redeclarations::find_first(&script, &interner),
         caches_lists: !features.has_try,
         function_starts: features.function_starts,
     })
@@ -117,7 +119,8 @@ fn parse_if_equivalent(
 ) -> Option<Script> {
     let expected = original.to_interned_string(interner);
     let script = parse(instrumented, interner).ok()?;
-    let actual = script.to_interned_string(interner).replace(&format!("{JOINED} = "), "");
+    let actual =
+        script.to_interned_string(interner).replace(&format!("{CONCATENATION_SETTER} = "), "");
     if actual == expected { Some(script) } else { None }
 }
 
@@ -133,12 +136,12 @@ fn place_of(position: Position) -> Place {
 }
 
 /// Converts a line or column, which counts from 1, to an index.
-pub(crate) fn index(line_or_column: u32) -> usize {
+pub(crate) fn to_index(line_or_column: u32) -> usize {
     (line_or_column as usize).saturating_sub(1)
 }
 
 fn failure_at_span(span: Span, why: &str) -> Failure {
-    at(Some(place_of(span.start())), why)
+    failure_at(Some(place_of(span.start())), why)
 }
 
 fn into_result(result: CheckResult) -> Result<(), Failure> {
@@ -153,17 +156,17 @@ fn reject(span: Span, why: &str) -> CheckResult {
     ControlFlow::Break(failure_at_span(span, why))
 }
 
-pub(crate) fn at(place: Option<Place>, why: impl Into<std::sync::Arc<str>>) -> Failure {
+pub(crate) fn failure_at(place: Option<Place>, why: impl Into<std::sync::Arc<str>>) -> Failure {
     Failure { place, why: why.into() }
 }
 
 /// The failure for a source that doesn't evaluate to an object.
-pub(crate) fn no_object() -> Failure {
-    at(None, "the program must end with an object in parentheses: ({ start(node) { … } })")
+pub(crate) fn no_object_failure() -> Failure {
+    failure_at(None, "the program must end with an object in parentheses: ({ start(node) { … } })")
 }
 
 /// Converts a byte offset in `text` to a line and a column.
-pub(crate) fn position(text: &str, offset: usize) -> Place {
+pub(crate) fn place_at_offset(text: &str, offset: usize) -> Place {
     let before = &text[..offset];
     let line_index = before.matches('\n').count();
     let column_index = before.rsplit('\n').next().unwrap_or_default().chars().count();

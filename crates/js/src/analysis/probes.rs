@@ -19,10 +19,10 @@ use boa_engine::ast::statement::{
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::interner::Interner;
 
-use super::{Place, index, parse, place_of};
+use super::{Place, parse, place_of, to_index};
 
 /// The name of the probe function, chosen so that no program uses it by accident.
-pub(crate) const NOTE: &str = "$at";
+pub(crate) const PROBE_FUNCTION: &str = "$at";
 
 /// An instrumented source, and the position of each of its probes.
 pub(crate) struct InstrumentedSource {
@@ -38,14 +38,14 @@ pub(crate) struct Probe {
 }
 
 /// Adds probes to a program's source, or returns `None` if it doesn't parse.
-pub(crate) fn trace(text: &str) -> Option<InstrumentedSource> {
+pub(crate) fn add_probes(text: &str) -> Option<InstrumentedSource> {
     let probes_branches = false;
     instrument(text, probes_branches)
 }
 
-/// Like [`trace`], but also probes branches that would otherwise have no probe, as in
+/// Like [`add_probes`], but also probes branches that would otherwise have no probe, as in
 /// `if (isOld) return;`.
-pub(crate) fn trace_branches(text: &str) -> Option<InstrumentedSource> {
+pub(crate) fn add_probes_with_branches(text: &str) -> Option<InstrumentedSource> {
     let probes_branches = true;
     instrument(text, probes_branches)
 }
@@ -105,7 +105,7 @@ impl ProbeInserter {
 
         let end = self.end_of(expression);
         let probe = self.register_probe(start, object);
-        self.insertions.push((start, format!("({NOTE}({probe}), ")));
+        self.insertions.push((start, format!("({PROBE_FUNCTION}({probe}), ")));
         self.insertions.push((end, ")".to_owned()));
     }
 
@@ -133,8 +133,8 @@ impl ProbeInserter {
 
     /// Returns the position after the next `]` on the same line, or the given one if there's none.
     fn after_closing_bracket(&self, (line, column): Place) -> Place {
-        let Some(chars) = self.lines.get(index(line)) else { return (line, column) };
-        for (bracket_column, character) in (column..).zip(chars.iter().skip(index(column))) {
+        let Some(chars) = self.lines.get(to_index(line)) else { return (line, column) };
+        for (bracket_column, character) in (column..).zip(chars.iter().skip(to_index(column))) {
             if *character == ']' {
                 return (line, bracket_column + 1);
             }
@@ -150,8 +150,8 @@ impl ProbeInserter {
             return String::new();
         }
 
-        let line = self.lines.get(index(start_line));
-        let chars = line.and_then(|line| line.get(index(start_column)..index(end_column)));
+        let line = self.lines.get(to_index(start_line));
+        let chars = line.and_then(|line| line.get(to_index(start_column)..to_index(end_column)));
         chars.unwrap_or_default().iter().collect()
     }
 }
@@ -189,7 +189,7 @@ impl<'ast> Visitor<'ast> for ProbeInserter {
                 other => other,
             };
             let probe = self.register_probe(start, object);
-            self.insertions.push((start, format!("{NOTE}({probe}), ")));
+            self.insertions.push((start, format!("{PROBE_FUNCTION}({probe}), ")));
             self.statement_start = Some(start);
         }
         node.visit_with(self)
@@ -217,7 +217,7 @@ impl<'ast> Visitor<'ast> for ProbeInserter {
 
         // The call becomes the probe's second argument, so it runs first.
         let call_end = self.end_of(node.rhs());
-        self.insertions.push((start_of(node.rhs()), format!("{NOTE}({probe}, ")));
+        self.insertions.push((start_of(node.rhs()), format!("{PROBE_FUNCTION}({probe}, ")));
         let flow = node.visit_with(self);
         self.insertions.push((call_end, ")".to_owned()));
         flow
@@ -240,7 +240,7 @@ impl<'ast> Visitor<'ast> for ProbeInserter {
             let probe = self.register_probe(start, condition);
             // The parenthesis must also enclose any probes within the condition.
             self.insertions.insert(first_insertion, (start, "(".to_owned()));
-            self.insertions.push((end, format!(") && {NOTE}({probe}, true)")));
+            self.insertions.push((end, format!(") && {PROBE_FUNCTION}({probe}, true)")));
         }
 
         match node.else_node() {

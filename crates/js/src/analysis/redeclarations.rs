@@ -11,7 +11,7 @@ use boa_engine::ast::{Script, Spanned, StatementList, StatementListItem};
 use boa_engine::interner::Interner;
 use kvorum_program::Failure;
 
-use super::{CheckResult, at, place_of};
+use super::{CheckResult, failure_at, place_of};
 
 /// Reports the first `let` or `const` that repeats a name from the same block.
 pub(super) fn find_first(script: &Script, interner: &Interner) -> Option<Failure> {
@@ -41,7 +41,7 @@ impl<'ast> Visitor<'ast> for RedeclarationFinder<'_> {
                         "`{name}` is already declared on line {first_line}: remove or rename one \
                          of them"
                     );
-                    return ControlFlow::Break(at(Some((line, column)), why));
+                    return ControlFlow::Break(failure_at(Some((line, column)), why));
                 }
             }
         }

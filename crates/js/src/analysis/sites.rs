@@ -31,11 +31,11 @@ use boa_engine::interner::{Interner, Sym};
 use kvorum_program::{Site, SiteKind};
 
 use super::probes::{insert_snippets, start_of};
-use super::{JOINED, Place, parse};
+use super::{CONCATENATION_SETTER, Place, parse};
 
 /// The names of the function and the setter that report an evaluation.
-pub(crate) const BEGIN: &str = "$begin";
-pub(crate) const END: &str = "$end";
+pub(crate) const BEGIN_FUNCTION: &str = "$begin";
+pub(crate) const END_SETTER: &str = "$end";
 
 /// The built-in methods that change their collection.
 const MUTATING_METHODS: [&str; 11] =
@@ -45,7 +45,7 @@ const MUTATING_METHODS: [&str; 11] =
 const MAX_HELPER_SITES: usize = 5;
 
 /// Returns the instrumented source and its sites, or `None` if the source doesn't parse.
-pub(crate) fn mark_sites(text: &str) -> Option<(String, Vec<Site>)> {
+pub(crate) fn instrument_sites(text: &str) -> Option<(String, Vec<Site>)> {
     let mut interner = Interner::default();
     let script = parse(text, &mut interner).ok()?;
     let mut finder = SiteFinder {
@@ -132,7 +132,7 @@ impl SiteFinder<'_> {
             guards: self.scope.guards.clone(),
             ..Site::default()
         });
-        self.insertions.push(((line, column), format!(" {BEGIN}({id})?0:{END}=")));
+        self.insertions.push(((line, column), format!(" {BEGIN_FUNCTION}({id})?0:{END_SETTER}=")));
 
         self.with_current_site(Some(id), |finder| finder.visit_expression(expression));
         Some(id)
@@ -197,7 +197,7 @@ impl SiteFinder<'_> {
     fn record_name(&mut self, list: fn(&mut Site) -> &mut Vec<String>, identifier: Identifier) {
         let name = self.resolve(identifier.sym());
         // This name comes from our own instrumentation, not from the user.
-        if name == JOINED {
+        if name == CONCATENATION_SETTER {
             return;
         }
 

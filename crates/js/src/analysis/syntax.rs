@@ -8,7 +8,7 @@ use boa_engine::parser::Error;
 use boa_engine::parser::lexer::error::Error as LexError;
 use kvorum_program::Failure;
 
-use super::{Place, at, index, parse, place_of, position};
+use super::{Place, failure_at, parse, place_at_offset, place_of, to_index};
 
 /// The parser recurses for each level of brackets, so their depth must be limited.
 const MAX_BRACKET_DEPTH: usize = 100;
@@ -33,7 +33,7 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
         ),
         Error::AbruptEnd => match open_brackets(text).last() {
             Some((bracket, offset)) => {
-                (Some(position(text, *offset)), format!("this `{bracket}` is never closed"))
+                (Some(place_at_offset(text, *offset)), format!("this `{bracket}` is never closed"))
             }
             None => (None, "the program is incomplete".to_owned()),
         },
@@ -43,7 +43,7 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
         Error::General { message, position } => (Some(place_of(*position)), message.to_string()),
         other => (None, other.to_string()),
     };
-    at(place, why)
+    failure_at(place, why)
 }
 
 /// Describes the token that's missing before `found`. Where the parser expects a comma, the user
@@ -64,8 +64,8 @@ fn describe_missing(expected: &[String], found: &str, closer: Option<&str>) -> S
 /// Returns the quoted `)` or `]` that would close the innermost bracket that's open at a position.
 fn pending_closer(text: &str, (line, column): Place) -> Option<&'static str> {
     let mut lines = text.split_inclusive('\n');
-    let mut text_before: String = lines.by_ref().take(index(line)).collect();
-    text_before.extend(lines.next()?.chars().take(index(column)));
+    let mut text_before: String = lines.by_ref().take(to_index(line)).collect();
+    text_before.extend(lines.next()?.chars().take(to_index(column)));
 
     match open_brackets(&text_before).last()? {
         ('(', _) => Some("`)`"),
@@ -86,7 +86,7 @@ fn detect_module_syntax(text: &str) -> Option<Failure> {
     let line = u32::try_from(line_index + 1).ok()?;
     let why = "`import` and `export` aren't supported: write one file with an object in \
          parentheses, ({ … })";
-    Some(at(Some((line, 1)), why))
+    Some(failure_at(Some((line, 1)), why))
 }
 
 /// Detects a program that's written as `{ … }` instead of `({ … })`, if that's its only mistake.
@@ -97,12 +97,15 @@ fn detect_bare_object(text: &str) -> Option<Failure> {
 
     let with_parentheses = format!("{before}({object}\n)");
     parse(&with_parentheses, &mut Interner::default()).ok()?;
-    Some(at(Some(position(text, start)), "the object needs parentheses around it: ({ … })"))
+    Some(failure_at(
+        Some(place_at_offset(text, start)),
+        "the object needs parentheses around it: ({ … })",
+    ))
 }
 
 /// Returns the position of the first bracket that exceeds the depth limit.
 pub(super) fn find_excessive_nesting(text: &str) -> Option<Place> {
-    open_brackets(text).get(MAX_BRACKET_DEPTH).map(|(_, offset)| position(text, *offset))
+    open_brackets(text).get(MAX_BRACKET_DEPTH).map(|(_, offset)| place_at_offset(text, *offset))
 }
 
 /// Returns the brackets that are still open at the end of the text, outermost first, with their

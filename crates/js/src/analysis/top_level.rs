@@ -18,7 +18,10 @@ use boa_engine::interner::Interner;
 use kvorum_program::Failure;
 
 use super::forbidden::EXTRA_CLASS;
-use super::{CheckResult, at, class, failure_at_span, into_result, no_object, place_of, reject};
+use super::{
+    CheckResult, class, failure_at, failure_at_span, into_result, no_object_failure, place_of,
+    reject,
+};
 
 const NOT_ALLOWED_AT_TOP_LEVEL: &str =
     "only constants and functions are allowed outside the program's object, ({ … })";
@@ -50,7 +53,7 @@ pub(super) fn check(script: &Script, interner: &Interner) -> Result<Vec<String>,
                 Statement::Var(variables) => {
                     return Err(shared_variable_failure(&variables.0, interner));
                 }
-                _ => return Err(at(None, NOT_ALLOWED_AT_TOP_LEVEL)),
+                _ => return Err(failure_at(None, NOT_ALLOWED_AT_TOP_LEVEL)),
             },
         }
     }
@@ -58,10 +61,11 @@ pub(super) fn check(script: &Script, interner: &Interner) -> Result<Vec<String>,
     match (class, object_count) {
         (Some(_), 0) | (None, 1) => Ok(constants),
         (Some(class), _) => Err(failure_at_span(class.name().span(), EXTRA_CLASS)),
-        (None, 0) => Err(no_object()),
-        (None, _) => {
-            Err(at(None, "a program must have one object in parentheses, but this one has several"))
-        }
+        (None, 0) => Err(no_object_failure()),
+        (None, _) => Err(failure_at(
+            None,
+            "a program must have one object in parentheses, but this one has several",
+        )),
     }
 }
 
@@ -84,7 +88,7 @@ fn check_declaration(
         Declaration::FunctionDeclaration(_)
         | Declaration::GeneratorDeclaration(_)
         | Declaration::ClassDeclaration(_) => Ok(Vec::new()),
-        _ => Err(at(None, NOT_ALLOWED_AT_TOP_LEVEL)),
+        _ => Err(failure_at(None, NOT_ALLOWED_AT_TOP_LEVEL)),
     }
 }
 
@@ -110,7 +114,7 @@ fn shared_variable_failure(variables: &VariableList, interner: &Interner) -> Fai
         "`{name}` would be shared by all nodes: make it a `const`, or use a field such as \
          `this.{name}`"
     );
-    at(place, why)
+    failure_at(place, why)
 }
 
 /// Checks the code that runs when the program is loaded. It skips the bodies of functions, since

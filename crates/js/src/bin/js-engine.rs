@@ -5,11 +5,11 @@
 use std::{io, thread};
 
 use kvorum_js::JavaScript;
-use kvorum_program::STACK_BYTES;
+use kvorum_program::ENGINE_STACK_BYTES;
 use kvorum_program::remote::{Callee, read_frame, write_frame};
 
 fn main() -> io::Result<()> {
-    let engine = thread::Builder::new().stack_size(STACK_BYTES).spawn(serve_calls)?;
+    let engine = thread::Builder::new().stack_size(ENGINE_STACK_BYTES).spawn(serve_calls)?;
     engine.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 

@@ -4,7 +4,7 @@ use boa_engine::error::{EngineError, RuntimeLimitError};
 use boa_engine::{Context as Engine, JsError};
 use kvorum_program::Failure;
 
-use crate::analysis::{Place, Probe, at, index, position};
+use crate::analysis::{Place, Probe, failure_at, place_at_offset, to_index};
 use crate::machine::memory::ValueError;
 use crate::machine::node_api;
 use crate::machine::sandbox::{MAX_CALL_DEPTH, MAX_LOOP_ITERATIONS};
@@ -53,19 +53,19 @@ impl Limit {
             Self::StringSize => "a string keeps growing or is larger than 5 MB",
             Self::Instructions => "this step never ends or does too much work",
         };
-        at(place, message)
+        failure_at(place, message)
     }
 }
 
 /// Reports an error in setting up the sandbox.
 pub(crate) fn setup_failed(error: &JsError) -> Failure {
-    at(None, format!("the program can't be run: {error}"))
+    failure_at(None, format!("the program can't be run: {error}"))
 }
 
 /// Reports that a node's memory isn't plain data, pointing to where the bad field is assigned.
 pub(crate) fn invalid_memory(error: &ValueError, source: &str) -> Failure {
     let place = error.outermost_field().and_then(|field| find_assignment(source, field));
-    at(place, error.describe("this"))
+    failure_at(place, error.describe("this"))
 }
 
 /// Finds the first place that looks like an assignment to a field: `this.name =` or `name:`.
@@ -80,7 +80,7 @@ fn find_assignment(source: &str, field: &str) -> Option<Place> {
         let after = after.trim_start();
         after.starts_with(':') || (after.starts_with('=') && !after.starts_with("=="))
     })?;
-    Some(position(source, start))
+    Some(place_at_offset(source, start))
 }
 
 fn is_identifier_char(character: char) -> bool {
@@ -110,24 +110,24 @@ pub(crate) fn explain(
     }
 
     let Some(native) = error.as_native() else {
-        return at(place, describe_thrown_value(error, engine));
+        return failure_at(place, describe_thrown_value(error, engine));
     };
 
     let message = native.message();
     if let Some(name) = message.strip_suffix(" is not defined") {
         let place = place.map(|place| find_variable(source, place, name));
-        return at(place, describe_undefined_name(name));
+        return failure_at(place, describe_undefined_name(name));
     }
     if let Some(rest) = message.strip_prefix("Cannot destructure '") {
         let value = rest.trim_end_matches("' value");
-        return at(place, describe_failed_destructuring(source, place, value));
+        return failure_at(place, describe_failed_destructuring(source, place, value));
     }
 
     let surroundings = match last_probe {
         Some(probe) => Surroundings { before: probe.object.clone(), after: String::new() },
         None => find_surroundings(source, place),
     };
-    at(place, reword(message, &surroundings))
+    failure_at(place, reword(message, &surroundings))
 }
 
 /// Describes a value that the program has thrown itself.
@@ -161,7 +161,7 @@ fn error_position(error: &JsError) -> Option<Place> {
 /// none. A property with that name, as in `object.name`, doesn't count.
 fn find_variable(source: &str, from: Place, name: &str) -> Place {
     let (line, _) = from;
-    let line_start: usize = source.split_inclusive('\n').take(index(line)).map(str::len).sum();
+    let line_start: usize = source.split_inclusive('\n').take(to_index(line)).map(str::len).sum();
 
     for (offset, _) in source[line_start..].match_indices(name) {
         let start = line_start + offset;
@@ -173,7 +173,7 @@ fn find_variable(source: &str, from: Place, name: &str) -> Place {
             continue;
         }
 
-        let place = position(source, start);
+        let place = place_at_offset(source, start);
         if place >= from {
             return place;
         }
@@ -190,8 +190,8 @@ struct Surroundings {
 /// Extracts the expressions on either side of `place`, so that a message can quote them.
 fn find_surroundings(source: &str, place: Option<Place>) -> Surroundings {
     let (line, column) = place.unwrap_or((1, 1));
-    let chars: Vec<char> = source.lines().nth(index(line)).unwrap_or_default().chars().collect();
-    let (chars_before, chars_after) = chars.split_at(index(column).min(chars.len()));
+    let chars: Vec<char> = source.lines().nth(to_index(line)).unwrap_or_default().chars().collect();
+    let (chars_before, chars_after) = chars.split_at(to_index(column).min(chars.len()));
 
     let code_before: String = chars_before.iter().collect();
     let before = trailing_chain(code_before.trim_end_matches(['.', '?', '['])).to_owned();
@@ -231,7 +231,7 @@ fn trailing_chain(code: &str) -> &str {
 /// Explains an attempt to destructure `value`, which is `undefined` or `null`. If possible, the
 /// message names the expression that had this value.
 fn describe_failed_destructuring(source: &str, place: Option<Place>, value: &str) -> String {
-    let line = place.and_then(|(line, _)| source.lines().nth(index(line)));
+    let line = place.and_then(|(line, _)| source.lines().nth(to_index(line)));
     let declaration = ["const {", "const [", "let {", "let ["].iter().find_map(|opening| {
         let (_, rest) = line?.split_once(opening)?;
         let statement = rest.split(';').next()?;

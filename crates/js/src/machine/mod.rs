@@ -24,7 +24,7 @@ use self::node_api::StepState;
 use self::sandbox::freeze;
 use self::tracing::{evaluations, steps};
 use crate::analysis;
-use crate::analysis::{InstrumentedSource, Outline, Probe};
+use crate::analysis::{AnalyzedProgram, InstrumentedSource, Probe};
 
 /// How many memories a machine caches. This is more than the number of nodes in a cluster.
 const MAX_CACHED_MEMORIES: usize = 32;
@@ -76,7 +76,7 @@ impl Machine {
     /// Loads a program into a new sandbox. If `instrumented` is given, it runs in place of the
     /// analyzed source.
     pub(crate) fn new(
-        analyzed: &Outline,
+        analyzed: &AnalyzedProgram,
         instrumented: Option<InstrumentedSource>,
         budget: Budget,
     ) -> Result<Self, Failure> {
@@ -271,7 +271,7 @@ impl Machine {
 /// Runs a program's top-level `code` and freezes everything that it defines. Returns the prototypes
 /// and the object that holds a node's initial fields.
 fn load_program(
-    analyzed: &Outline,
+    analyzed: &AnalyzedProgram,
     code: &str,
     engine: &mut Engine,
 ) -> Result<(Rc<Prototypes>, JsObject), Failure> {
@@ -279,11 +279,11 @@ fn load_program(
     let value = engine
         .eval(Source::from_bytes(code))
         .map_err(|error| failure::explain(&error, &analyzed.text, None, engine))?;
-    let definition = value.as_object().ok_or_else(analysis::no_object)?;
+    let definition = value.as_object().ok_or_else(analysis::no_object_failure)?;
 
     let methods = if analyzed.is_class {
         let prototype = definition.get(js_string!("prototype"), engine).map_err(setup_failed)?;
-        prototype.as_object().ok_or_else(analysis::no_object)?
+        prototype.as_object().ok_or_else(analysis::no_object_failure)?
     } else {
         extract_methods(&definition, engine).map_err(setup_failed)?
     };
@@ -309,7 +309,7 @@ fn load_program(
 fn read_initial_memory(
     instance: JsObject,
     prototypes: &Prototypes,
-    analyzed: &Outline,
+    analyzed: &AnalyzedProgram,
     engine: &mut Engine,
 ) -> Result<ProgramValue, Failure> {
     let (result, _size) = read_value(&instance.into(), prototypes, SizeLimit::Memory, engine);
@@ -317,7 +317,7 @@ fn read_initial_memory(
 
     if let Some(name) = HANDLERS.iter().find(|name| memory.get(name).is_some()) {
         let message = format!("`{name}` must be a function: {name}(node) {{ … }}");
-        return Err(analysis::at(None, message));
+        return Err(analysis::failure_at(None, message));
     }
     Ok(memory)
 }

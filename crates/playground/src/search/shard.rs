@@ -9,7 +9,7 @@ use std::fmt;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Rule;
 use kvorum_script::recording::{Instant, Recording};
-use kvorum_search::{Background, Effort, Finding, ShrunkRun, record_trial, shrink};
+use kvorum_search::{BackgroundFaults, Effort, Finding, ShrunkRun, record_trial, shrink};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::layout::StateField;
@@ -82,7 +82,7 @@ pub(super) struct ShardOptions<'a> {
     /// The actions that every run starts with.
     pub(super) setup: &'a [Action],
     /// The background faults that a run can have in addition to those that the search selects.
-    pub(super) background: Background,
+    pub(super) background: BackgroundFaults,
     /// The minimum number of events between two routine progress reports.
     pub(super) events_per_report: u64,
     pub(super) shrink_effort: Effort,
@@ -103,7 +103,7 @@ impl Shard {
     pub fn run(self, send: &mut dyn FnMut(&WorkerReport)) {
         let options = ShardOptions {
             setup: &[],
-            background: Background::ALL,
+            background: BackgroundFaults::ALL,
             events_per_report: EVENTS_PER_REPORT,
             shrink_effort: SHRINK_EFFORT,
         };

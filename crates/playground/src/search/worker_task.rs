@@ -5,7 +5,7 @@ use std::fmt;
 
 use kvorum_raft::NodeId;
 use kvorum_search::faults::lab;
-use kvorum_search::{Background, Effort, Search};
+use kvorum_search::{BackgroundFaults, Effort, Search};
 use kvorum_sim::program::Source;
 use kvorum_sim::program::module::Part;
 
@@ -29,7 +29,7 @@ impl WorkerTask {
 
         let background = match program.source.module() {
             Some(module) => limit_to_lab(&mut self.shard.search, module.part),
-            None => Background::ALL,
+            None => BackgroundFaults::ALL,
         };
         let options = ShardOptions {
             setup: &[program.into_action()],
@@ -59,12 +59,12 @@ impl WorkerTask {
 
 /// Restricts a search to the cluster sizes and faults that `kvorum test` uses for this part of a
 /// lab. Returns the background faults that go with them.
-fn limit_to_lab(search: &mut Search, part: Part) -> Background {
+fn limit_to_lab(search: &mut Search, part: Part) -> BackgroundFaults {
     search.most_nodes = search.most_nodes.min(lab::MAX_NODES);
-    search.faults.retain(|kind| lab::faults(part).contains(kind));
+    search.faults.retain(|kind| lab::faults_for_part(part).contains(kind));
 
     // The lab's network never duplicates messages.
-    Background::ALL.only_with(&search.faults).without_duplicates()
+    BackgroundFaults::ALL.limit_kills_and_pauses_to(&search.faults).without_duplicates()
 }
 
 impl fmt::Display for WorkerTask {

@@ -3,7 +3,7 @@
 use kvorum_determinism::text::lists::and_list;
 
 use super::{Rule, Walkthrough};
-use crate::words::{self, are_down, capitalize, form};
+use crate::words::{self, are_down, capitalize, singular_or_plural};
 use crate::{EntryId, Index, LogRow, Logs, NodeId, Violation};
 
 const VOTING_RULE: &str = "A node votes for any candidate whose log is at least as up to date as \
@@ -73,7 +73,7 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
         Walkthrough { answer: "No entry is safe.".to_string(), ..Walkthrough::default() };
 
     if let Some(last) = key.last() {
-        let verb = form(key.len(), "is", "are");
+        let verb = singular_or_plural(key.len(), "is", "are");
         walk.answer =
             format!("Only {} {verb} safe.", and_list(key.iter().copied().map(words::entry)));
         walk.add_point_if(on_majority.is_empty(), safe_rule(logs, last.index, key, given));

@@ -47,7 +47,7 @@ impl Cluster {
                 self.network.change_links(action)?;
             }
             Action::Mail { which, handling } => {
-                self.network.handle(*which, *handling)?;
+                self.network.apply_message_action(*which, *handling)?;
             }
             Action::Add(node) | Action::Learn(node) => {
                 let as_learner = matches!(action, Action::Learn(_));
@@ -96,7 +96,8 @@ impl Cluster {
             return self.add_member(node, as_learner).await;
         }
 
-        let is_promotion = !as_learner && self.journal.look(|cluster| cluster.is_learner(node));
+        let is_promotion =
+            !as_learner && self.journal.with_cluster(|cluster| cluster.is_learner(node));
         ensure!(is_promotion, "{node} is already a member");
         let id = self.fetch_member_id(node.0).await?;
         self.call_leader("cluster/member/promote", &json!({ "ID": id.to_string() })).await?;
@@ -177,7 +178,7 @@ impl Cluster {
         self.processes.kill(number);
         self.processes.wipe(number)?;
         self.release_ports(number)?;
-        self.journal.record(self.journal.look(|cluster| cluster.members_without(node)));
+        self.journal.record(self.journal.with_cluster(|cluster| cluster.members_without(node)));
         Ok(())
     }
 

@@ -25,7 +25,7 @@ use super::ports::{Addresses, LOCK_FILE, Ports, local_url};
 use super::processes::{ClusterState, Processes};
 use super::proxy::{HttpClient, MemberProxy, http_client, serve};
 use crate::live::network::Network;
-use crate::live::{Journal, Live, LiveStore, span};
+use crate::live::{Journal, LiveCluster, LiveStore, to_trace_duration};
 use crate::lock;
 
 /// The timing of a cluster.
@@ -72,18 +72,18 @@ impl Pace {
 /// The settings for [`Cluster::start`].
 #[derive(Clone, Debug)]
 pub struct Options {
-    pub program: EtcdExecutable,
+    pub executable: EtcdExecutable,
     /// The data folder.
-    pub data: PathBuf,
+    pub data_folder: PathBuf,
     /// The number of members, unless the data folder already holds a cluster.
-    pub members: u32,
+    pub member_count: u32,
     pub pace: Pace,
     /// The delay added to each message.
     pub latency: Duration,
     /// Whether to bypass the proxy in order to measure its overhead. No messages are recorded then.
-    pub is_direct: bool,
+    pub bypasses_proxy: bool,
     /// Whether to delete any existing data first.
-    pub is_new: bool,
+    pub deletes_old_data: bool,
 }
 
 /// Locks the data folder for as long as the returned file is open. Fails if another process holds
@@ -116,9 +116,9 @@ pub struct Cluster {
 impl Cluster {
     /// Starts the members, reusing any existing data. They exit when this process does.
     pub async fn start(options: Options) -> Result<Arc<Self>> {
-        let folder = options.data.clone();
-        if !(1..=9).contains(&options.members) {
-            bail!("A real cluster can have 1 to 9 members, not {}.", options.members);
+        let folder = options.data_folder.clone();
+        if !(1..=9).contains(&options.member_count) {
+            bail!("A real cluster can have 1 to 9 members, not {}.", options.member_count);
         }
 
         fs::create_dir_all(&folder).with_context(|| {
@@ -128,19 +128,19 @@ impl Cluster {
             )
         })?;
         let folder_lock = lock_folder(&folder)?;
-        if options.is_new {
+        if options.deletes_old_data {
             Addresses::delete_data(&folder)?;
         }
-        let addresses = Arc::new(Addresses::load_or_create(&folder, options.members)?);
+        let addresses = Arc::new(Addresses::load_or_create(&folder, options.member_count)?);
 
-        let executable = options.program.clone();
+        let executable = options.executable.clone();
         let pace = options.pace;
         let has_data = |node: &u32| folder.join(format!("n{node}")).exists();
         let journal = Arc::new(Journal::new(SystemInfo {
             engine: format!("etcd {}", executable.version),
-            heartbeat: span(pace.heartbeat()),
-            election_timeout: span(pace.election_timeout()),
-            latency: span(options.latency),
+            heartbeat: to_trace_duration(pace.heartbeat()),
+            election_timeout: to_trace_duration(pace.election_timeout()),
+            latency: to_trace_duration(options.latency),
             system: System::Etcd,
             has_old_data: addresses.all().keys().any(has_data),
             ..SystemInfo::default()
@@ -232,7 +232,7 @@ impl Cluster {
 
     /// Starts a member's process, telling it where to reach each of its peers.
     pub(super) fn start_process(&self, node: u32, ports: Ports, state: ClusterState) -> Result<()> {
-        let bypasses_proxy = self.options.is_direct;
+        let bypasses_proxy = self.options.bypasses_proxy;
         let advertised_port = |ports: Ports| if bypasses_proxy { ports.peer } else { ports.proxy };
 
         let mut peer_urls = Vec::new();
@@ -264,12 +264,15 @@ impl LiveStore for Cluster {
     }
 }
 
-impl Live for Cluster {
+impl LiveCluster for Cluster {
     fn journal(&self) -> &Arc<Journal> {
         &self.journal
     }
 
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
+    fn perform_action<'a>(
+        &'a self,
+        action: &'a Action,
+    ) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
         Box::pin(self.perform(action))
     }
 
@@ -277,7 +280,7 @@ impl Live for Cluster {
         self.processes.ids()
     }
 
-    fn end(&self) -> BoxFuture<'_, ()> {
+    fn shut_down(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {
             let mut tasks = std::mem::take(&mut *lock(&self.tasks));
             tasks.shutdown().await;

@@ -26,7 +26,7 @@ use super::client::{Client, ClientError};
 use super::credentials::Credentials;
 use super::diagnosis;
 use super::urls::parse_endpoints;
-use crate::live::{Journal, Live, LiveStore};
+use crate::live::{Journal, LiveCluster, LiveStore};
 use crate::lock;
 
 /// How often each endpoint is polled. A failover takes this much longer than the election.
@@ -147,7 +147,7 @@ impl Endpoints {
 
     /// Returns a line for each member, such as `n1 is infra1 at http://10.0.0.1:2379`, followed by
     /// a line for each failed endpoint that doesn't belong to a member.
-    pub fn introduction(&self) -> Vec<String> {
+    pub fn describe_members(&self) -> Vec<String> {
         let known = lock(&self.known);
         let mut lines = Vec::new();
 
@@ -451,16 +451,19 @@ impl LiveStore for Endpoints {
     }
 }
 
-impl Live for Endpoints {
+impl LiveCluster for Endpoints {
     fn journal(&self) -> &Arc<Journal> {
         &self.journal
     }
 
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
+    fn perform_action<'a>(
+        &'a self,
+        action: &'a Action,
+    ) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
         Box::pin(self.perform(action))
     }
 
-    fn end(&self) -> BoxFuture<'_, ()> {
+    fn shut_down(&self) -> BoxFuture<'_, ()> {
         Box::pin(async { lock(&self.watchers).abort_all() })
     }
 }

@@ -17,7 +17,7 @@ pub struct EtcdExecutable {
 
 impl EtcdExecutable {
     /// Runs `file --version`. Fails unless it is etcd 3.4 or later.
-    pub async fn at(file: &Path) -> Result<Self> {
+    pub async fn from_path(file: &Path) -> Result<Self> {
         let output = Command::new(file).arg("--version").output().await.with_context(|| {
             format!(
                 "Can't run etcd at {}. Make sure it's installed (on Debian, run `sudo apt-get \

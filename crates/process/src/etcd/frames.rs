@@ -3,7 +3,7 @@
 //! A `message` stream carries whole, length-prefixed messages. A `msgapp` stream (`msgappv2` in
 //! etcd's source) carries only appends, and most of them omit the fields that follow from the
 //! previous one. Its reader therefore keeps state, and dropping one frame would corrupt the next.
-//! [`Frame::whole`] encodes an append with all its fields.
+//! [`Frame::encode_in_full`] encodes an append with all its fields.
 
 use axum::body::Bytes;
 use kvorum_trace::RaftMessage;
@@ -20,7 +20,7 @@ const ABBREVIATED_FRAME: u8 = 1;
 const FULL_FRAME: u8 = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stream {
+pub enum StreamKind {
     Message,
     Append,
 }
@@ -43,8 +43,8 @@ enum Content {
 /// Yields each frame of a stream as soon as it is complete. After a decoding error, all buffered
 /// bytes form one undecoded frame.
 #[derive(Debug)]
-pub struct Frames {
-    stream: Stream,
+pub struct FrameDecoder {
+    stream: StreamKind,
     buffer: Vec<u8>,
     /// The term of the previous message, which an abbreviated append omits.
     term: u64,
@@ -87,13 +87,13 @@ impl<'a> ByteCursor<'a> {
     }
 }
 
-impl Frames {
-    pub fn new(stream: Stream) -> Self {
+impl FrameDecoder {
+    pub fn new(stream: StreamKind) -> Self {
         Self { stream, buffer: Vec::new(), term: 0, index: 0, has_failed: false }
     }
 
     /// Buffers received bytes.
-    pub fn add(&mut self, bytes: &[u8]) {
+    pub fn push_bytes(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
     }
 
@@ -106,8 +106,8 @@ impl Frames {
     fn decode_frame(&mut self) -> Result<(Content, usize), FrameError> {
         let mut cursor = ByteCursor { bytes: &self.buffer, position: 0 };
         let message: Message = match self.stream {
-            Stream::Message => cursor.read_protobuf()?,
-            Stream::Append => match cursor.take(1)? {
+            StreamKind::Message => cursor.read_protobuf()?,
+            StreamKind::Append => match cursor.take(1)? {
                 [KEEPALIVE_FRAME] => return Ok((Content::Keepalive, cursor.position)),
                 [ABBREVIATED_FRAME] => self.read_abbreviated_append(&mut cursor)?,
                 [FULL_FRAME] => cursor.read_protobuf()?,
@@ -120,7 +120,7 @@ impl Frames {
         self.term = message.term;
         self.index = message.entries.last().map_or(message.index, |entry| entry.index);
 
-        let is_keepalive = self.stream == Stream::Message && message.from == 0;
+        let is_keepalive = self.stream == StreamKind::Message && message.from == 0;
         let content =
             if is_keepalive { Content::Keepalive } else { Content::Message(Box::new(message)) };
         Ok((content, length))
@@ -148,7 +148,7 @@ impl Frames {
     }
 }
 
-impl Iterator for Frames {
+impl Iterator for FrameDecoder {
     type Item = Frame;
 
     fn next(&mut self) -> Option<Frame> {
@@ -193,7 +193,7 @@ impl Frame {
 
     /// Encodes an abbreviated append in full, for a receiver that missed the previous frame. `from`
     /// and `to` are etcd's member IDs. Other frames are returned unchanged.
-    pub fn whole(&self, from: u64, to: u64) -> Bytes {
+    pub fn encode_in_full(&self, from: u64, to: u64) -> Bytes {
         match &self.content {
             Content::Message(message) if self.bytes.first() == Some(&ABBREVIATED_FRAME) => {
                 let message = Message { from, to, ..Message::clone(message) }.encode_to_vec();
@@ -222,13 +222,13 @@ mod tests {
     const MESSAGE: &[u8] = include_bytes!("samples/message.bin");
 
     /// Feeds the bytes to a decoder in chunks of random length.
-    fn frames(stream: Stream, bytes: &[u8], seed: u64) -> Vec<Frame> {
+    fn frames(stream: StreamKind, bytes: &[u8], seed: u64) -> Vec<Frame> {
         let (mut rng, mut rest) = (Rng::new(seed, 0), bytes);
-        let (mut decoder, mut frames) = (Frames::new(stream), Vec::new());
+        let (mut decoder, mut frames) = (FrameDecoder::new(stream), Vec::new());
         while !rest.is_empty() {
             let length = usize::try_from(rng.range(1..=40)).unwrap().min(rest.len());
             let (piece, after) = rest.split_at(length);
-            decoder.add(piece);
+            decoder.push_bytes(piece);
             frames.extend(decoder.by_ref());
             rest = after;
         }
@@ -238,7 +238,7 @@ mod tests {
     #[test]
     fn recorded_wires_are_decoded() {
         let appends: Vec<_> =
-            frames(Stream::Append, APPEND, 1).iter().filter_map(Frame::message).collect();
+            frames(StreamKind::Append, APPEND, 1).iter().filter_map(Frame::message).collect();
         assert!(appends.iter().all(|message| message.kind == Kind::App && message.term > 0));
         let entries = appends.iter().flat_map(|message| &message.entries);
         assert!(entries.clone().any(|entry| entry.what == "set color blue"));
@@ -247,16 +247,18 @@ mod tests {
             assert!(message.entries.first().is_none_or(|entry| entry.index == message.index + 1));
         }
         let messages: Vec<_> =
-            frames(Stream::Message, MESSAGE, 1).iter().filter_map(Frame::message).collect();
+            frames(StreamKind::Message, MESSAGE, 1).iter().filter_map(Frame::message).collect();
         assert!(messages.iter().any(|message| message.kind == Kind::VoteResp));
         assert!(messages.iter().all(|message| message.kind != Kind::Other));
     }
 
     #[test]
     fn the_pieces_make_up_the_same_bytes() {
-        for (stream, bytes) in
-            [(Stream::Append, APPEND), (Stream::Message, MESSAGE), (Stream::Message, APPEND)]
-        {
+        for (stream, bytes) in [
+            (StreamKind::Append, APPEND),
+            (StreamKind::Message, MESSAGE),
+            (StreamKind::Message, APPEND),
+        ] {
             let once = frames(stream, bytes, 1);
             let joined: Vec<u8> = once.iter().flat_map(|frame| frame.bytes.clone()).collect();
             assert!(
@@ -275,9 +277,9 @@ mod tests {
 
     #[test]
     fn a_whole_append_says_the_same_to_whoever_has_not_read_before() {
-        for frame in frames(Stream::Append, APPEND, 1) {
-            let mut alone = Frames::new(Stream::Append);
-            alone.add(&frame.whole(7, 8));
+        for frame in frames(StreamKind::Append, APPEND, 1) {
+            let mut alone = FrameDecoder::new(StreamKind::Append);
+            alone.push_bytes(&frame.encode_in_full(7, 8));
             assert_eq!(alone.next().unwrap().message(), frame.message());
         }
     }

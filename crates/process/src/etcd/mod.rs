@@ -33,4 +33,4 @@ pub use cluster::{Cluster, Options, Pace};
 pub use credentials::Credentials;
 pub use endpoints::Endpoints;
 pub use executable::EtcdExecutable;
-pub use frames::{Frame, Frames, Stream};
+pub use frames::{Frame, FrameDecoder, StreamKind};

@@ -143,7 +143,7 @@ impl Processes {
         if member.is_paused == is_paused {
             bail!("n{node} is already {}", if is_paused { "paused" } else { "running" });
         }
-        member.process.pause(is_paused)?;
+        member.process.set_paused(is_paused)?;
         member.is_paused = is_paused;
         Ok(())
     }
@@ -196,10 +196,11 @@ async fn record_exits(running: Weak<Mutex<Running>>, journal: Arc<Journal>) {
         sleep(EXIT_POLL_INTERVAL).await;
         let Some(running) = running.upgrade() else { return };
 
-        let exited: Vec<_> =
-            lock(&running).extract_if(.., |_, member| member.process.ended().is_some()).collect();
+        let exited: Vec<_> = lock(&running)
+            .extract_if(.., |_, member| member.process.exit_status().is_some())
+            .collect();
         for (node, mut member) in exited {
-            let reason = match member.process.ended().and_then(platform::ending_signal) {
+            let reason = match member.process.exit_status().and_then(platform::terminating_signal) {
                 Some(signal) => format!("killed by signal {signal}"),
                 None => last_fatal_error(&member.log),
             };

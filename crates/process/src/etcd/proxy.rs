@@ -26,7 +26,7 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::mpsc::{Sender, channel};
 use tokio::time::{Instant, sleep_until};
 
-use super::frames::{Frame, Frames, Stream, decode_single_message};
+use super::frames::{Frame, FrameDecoder, StreamKind, decode_single_message};
 use super::ports::Addresses;
 use crate::live::network::{DeliveryDecision, Link, Network};
 
@@ -79,7 +79,8 @@ async fn handle_request(State(proxy): State<MemberProxy>, request: Request) -> R
 
     let path = request.uri().path();
     if path.starts_with("/raft/stream/") {
-        let stream = if path.contains("/msgapp/") { Stream::Append } else { Stream::Message };
+        let stream =
+            if path.contains("/msgapp/") { StreamKind::Append } else { StreamKind::Message };
         return proxy.relay_stream(request, outgoing, stream).await;
     }
     match path {
@@ -128,7 +129,7 @@ impl MemberProxy {
         let (parts, body) = request.into_parts();
         let Ok(body) = to_bytes(body, MAX_MESSAGE_BYTES).await else { return cut_link_response() };
         let Some(message) = decode_single_message(&body) else {
-            self.network.undecoded(link);
+            self.network.record_undecoded(link);
             return self.forward(Request::from_parts(parts, body.into())).await;
         };
         if self.network.is_cut(link) {
@@ -150,10 +151,10 @@ impl MemberProxy {
     async fn relay_snapshot(&self, request: Request, link: Link) -> Response {
         let (parts, body) = request.into_parts();
         let mut body = body.into_data_stream();
-        let mut frames = Frames::new(Stream::Message);
+        let mut frames = FrameDecoder::new(StreamKind::Message);
         let first_frame = loop {
             match body.next().await {
-                Some(Ok(bytes)) => frames.add(&bytes),
+                Some(Ok(bytes)) => frames.push_bytes(&bytes),
                 Some(Err(_)) | None => return cut_link_response(),
             }
             if let Some(frame) = frames.next() {
@@ -183,9 +184,9 @@ impl MemberProxy {
 
     /// Waits until a message is due or dropped, or its link is cut, and returns which happened.
     async fn wait_for_delivery(&self, id: u64, link: Link) -> Fate {
-        let mut changes = self.network.changes();
+        let mut changes = self.network.subscribe();
         loop {
-            let due = match self.network.decision(id, Instant::now()) {
+            let due = match self.network.delivery_decision(id, Instant::now()) {
                 _ if self.network.is_cut(link) => return Fate::Cut,
                 DeliveryDecision::Deliver => return Fate::Arrived,
                 DeliveryDecision::Dropped => return Fate::Dropped,
@@ -199,7 +200,7 @@ impl MemberProxy {
     }
 
     /// Proxies a streaming response. Its messages flow from the called member to the caller.
-    async fn relay_stream(&self, request: Request, link: Link, stream: Stream) -> Response {
+    async fn relay_stream(&self, request: Request, link: Link, stream: StreamKind) -> Response {
         if self.network.is_cut(link) {
             return cut_link_response();
         }
@@ -217,7 +218,7 @@ impl MemberProxy {
             link,
             sender_id,
             receiver_id,
-            frames: Frames::new(stream),
+            frames: FrameDecoder::new(stream),
             in_flight: VecDeque::new(),
             output,
             has_gap: false,
@@ -243,7 +244,7 @@ struct StreamRelay {
     /// etcd's IDs for the two members, which are needed to encode an append in full.
     sender_id: u64,
     receiver_id: u64,
-    frames: Frames,
+    frames: FrameDecoder,
     in_flight: VecDeque<QueuedFrame>,
     output: Sender<Result<Bytes, Infallible>>,
     /// Whether a message has been dropped since we last forwarded one.
@@ -259,7 +260,7 @@ struct QueuedFrame {
 impl StreamRelay {
     /// Relays `body` until the link is cut, the receiver disconnects, or no frames are left.
     async fn run(mut self, mut body: BodyDataStream) {
-        let mut changes = self.network.changes();
+        let mut changes = self.network.subscribe();
         let mut is_body_open = true;
         while !self.network.is_cut(self.link) && !self.output.is_closed() {
             let due = self.forward_due_frames();
@@ -287,10 +288,10 @@ impl StreamRelay {
 
     /// Queues the frames that `bytes` completes, and records their messages as sent.
     fn receive(&mut self, bytes: &[u8]) {
-        self.frames.add(bytes);
+        self.frames.push_bytes(bytes);
         while let Some(frame) = self.frames.next() {
             if frame.is_undecoded() {
-                self.network.undecoded(self.link);
+                self.network.record_undecoded(self.link);
             }
 
             // Keepalives skip the queue if they can, so that delays don't time out the connection.
@@ -318,7 +319,7 @@ impl StreamRelay {
                 continue;
             };
 
-            match self.network.decision(id, Instant::now()) {
+            match self.network.delivery_decision(id, Instant::now()) {
                 DeliveryDecision::HoldUntil(due) => return Some(due),
                 DeliveryDecision::Dropped => {
                     self.network.finish(id, Fate::Dropped);
@@ -338,7 +339,7 @@ impl StreamRelay {
     fn try_forward(&self, queued: &QueuedFrame) -> Result<(), TrySendError<()>> {
         // After a dropped message, the receiver can't fill in the fields that an append omits.
         let bytes = if self.has_gap && queued.message_id.is_some() {
-            queued.frame.whole(self.sender_id, self.receiver_id)
+            queued.frame.encode_in_full(self.sender_id, self.receiver_id)
         } else {
             queued.frame.bytes.clone()
         };

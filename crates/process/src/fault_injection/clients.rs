@@ -165,7 +165,7 @@ impl<'a> Clients<'a> {
 
     /// Paused and isolated nodes are included, because they're the ones that may return stale data.
     fn nodes_not_down(&self) -> Vec<NodeId> {
-        self.run.journal().look(|cluster| {
+        self.run.journal().with_cluster(|cluster| {
             let up = cluster.servers().filter(|(_, status)| *status != Status::Down);
             up.map(|(node, _)| node).collect()
         })
@@ -205,7 +205,7 @@ impl<'a> Clients<'a> {
         let mut counts = self.run.counts.borrow_mut();
         match outcome {
             Outcome::Succeeded => counts.answered += 1,
-            Outcome::Rejected => counts.refused += 1,
+            Outcome::Rejected => counts.rejected += 1,
             Outcome::Unknown => counts.unanswered += 1,
         }
 
@@ -254,7 +254,7 @@ impl<'a> Clients<'a> {
             WorkloadState::Checked(checker) => checker.borrow().stable_latencies(),
         };
         Performance {
-            server_messages: cluster.map(|cluster| cluster.router.server_messages()),
+            server_messages: cluster.map(|cluster| cluster.router.server_message_count()),
             requests: self.run.counts.borrow().requests(),
             latency: Quantiles::of(self.latencies.borrow().clone()),
             stable_latency: Quantiles::of(stable_latencies),
@@ -284,7 +284,7 @@ impl<'a> Clients<'a> {
         work: impl Future<Output = T>,
     ) -> Result<T, Failure> {
         let beat = self.run.beat.max(self.mean_interval() * MIN_ATTEMPTS_PER_BEAT);
-        let limit = beat * self.run.plan.patience;
+        let limit = beat * self.run.plan.liveness_timeout_beats;
         timeout(limit, work).await.map_err(|_| {
             let sentence =
                 format!("{description}, even though clients kept trying for {} s", limit.as_secs());

@@ -42,19 +42,19 @@ use self::clients::Clients;
 use self::cpu_starvation::CpuMonitor;
 use self::nemesis::Nemesis;
 use self::traffic::Traffic;
-use crate::live::{Journal, Live};
+use crate::live::{Journal, LiveCluster};
 use crate::maelstrom::NodeNames;
 use crate::{etcd, maelstrom};
 
 pub use self::performance::{Performance, Quantiles};
-pub use self::plan::{Plan, read_duration};
-pub use self::report::{Counts, Failure, Report, faults_in_words};
-pub use self::watch::events;
+pub use self::plan::{Plan, parse_duration};
+pub use self::report::{Counts, Failure, Report, format_fault_counts};
+pub use self::watch::events_of_kind;
 pub use self::workloads::{Topology, Workload};
 
 /// The message latency to use for fault injection. Without some latency, messages would arrive
 /// before a fault could affect them.
-pub const LATENCY: Duration = Duration::from_millis(10);
+pub const MESSAGE_LATENCY: Duration = Duration::from_millis(10);
 
 /// How often to check whether the run is over.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -62,7 +62,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The cluster under test.
 #[derive(Clone)]
 pub struct Target {
-    live: Arc<dyn Live>,
+    live: Arc<dyn LiveCluster>,
     /// The same cluster, if it runs a Maelstrom program.
     maelstrom_cluster: Option<Arc<maelstrom::Cluster>>,
 }
@@ -80,7 +80,7 @@ impl From<Arc<maelstrom::Cluster>> for Target {
 }
 
 impl Target {
-    pub fn live(&self) -> &dyn Live {
+    pub fn live(&self) -> &dyn LiveCluster {
         self.live.as_ref()
     }
 
@@ -92,13 +92,13 @@ impl Target {
 
 /// Runs `plan` to its end or to the first violation. Fails if this kind of cluster doesn't support
 /// the plan, or if the program sends messages to a node `n0` that doesn't exist.
-pub async fn play(target: Target, plan: &Plan) -> Result<Report> {
-    play_observed(target, plan, |_| ControlFlow::Continue(())).await
+pub async fn run_plan(target: Target, plan: &Plan) -> Result<Report> {
+    run_plan_with_progress(target, plan, |_| ControlFlow::Continue(())).await
 }
 
-/// Like [`play`], but passes the counts to `observe` several times a second. If `observe` stops the
+/// Like [`run_plan`], but passes the counts to `observe` several times a second. If `observe` stops the
 /// run before a violation is found, the result is inconclusive.
-pub async fn play_observed(
+pub async fn run_plan_with_progress(
     target: Target,
     plan: &Plan,
     mut observe: impl FnMut(&Counts) -> ControlFlow<()>,
@@ -120,7 +120,7 @@ pub async fn play_observed(
         run.cpu.borrow_mut().record_poll(poll_time, || run.target.live.process_ids());
 
         if let Some(cluster) = run.maelstrom_cluster() {
-            cluster.check_names()?;
+            cluster.check_node_names()?;
         }
         let is_stopped = observe(&run.counts.borrow()).is_break();
 
@@ -131,7 +131,7 @@ pub async fn play_observed(
             _ => phases_result.take(),
         };
         let is_over =
-            result.is_some() || run.journal().look(|cluster| !cluster.broken().is_empty());
+            result.is_some() || run.journal().with_cluster(|cluster| !cluster.broken().is_empty());
         if is_over || is_stopped {
             nemesis.stop_holding();
             return Ok(Report::new(&clients, result));
@@ -184,7 +184,7 @@ struct Run {
 impl Run {
     fn new(target: Target, plan: Plan) -> Self {
         let journal = target.live.journal();
-        let info = events(&journal.trace(), "begun").find_map(|event| match event.what {
+        let info = events_of_kind(&journal.trace(), "begun").find_map(|event| match event.what {
             TraceEventKind::Begun(info) => Some(info),
             _ => None,
         });
@@ -192,8 +192,8 @@ impl Run {
         let beat = Duration::from_micros(election_timeout.max(latency * 10).as_micros());
 
         let mut nodes: Vec<_> =
-            journal.look(|cluster| cluster.servers().map(|(node, _)| node).collect());
-        nodes.sort_by_key(|node| target.names().number(node.0));
+            journal.with_cluster(|cluster| cluster.servers().map(|(node, _)| node).collect());
+        nodes.sort_by_key(|node| target.names().program_number(node.0));
 
         Self {
             nodes,
@@ -218,7 +218,7 @@ impl Run {
     }
 
     fn now(&self) -> Time {
-        self.journal().time_of(Instant::now())
+        self.journal().trace_time_at(Instant::now())
     }
 
     fn follows_maelstrom(&self) -> bool {
@@ -250,7 +250,7 @@ impl Run {
     /// Whether the cluster runs a Maelstrom program and every node's data folder is empty.
     fn has_saved_nothing(&self) -> bool {
         let Some(cluster) = self.maelstrom_cluster() else { return false };
-        let folders = self.nodes.iter().map(|node| cluster.options().folder(node.0));
+        let folders = self.nodes.iter().map(|node| cluster.options().node_folder(node.0));
         let mut files = folders.filter_map(|folder| fs::read_dir(folder).ok()).flatten();
         files.next().is_none()
     }
@@ -272,12 +272,14 @@ impl Run {
     /// Searches the journal from `offset` on for a process that exited on its own, and advances
     /// `offset`.
     fn find_crash(&self, offset: &mut usize) -> Option<Failure> {
-        events(&self.journal().read_from(offset), "ended").find_map(|event| match event.what {
-            TraceEventKind::Ended { node, said } => {
-                let sentence = format!("n{node} exited unexpectedly: {said}");
-                Some(Failure::new(Property::Program.name(), event.at, sentence))
+        events_of_kind(&self.journal().read_from(offset), "ended").find_map(|event| {
+            match event.what {
+                TraceEventKind::Ended { node, said } => {
+                    let sentence = format!("n{node} exited unexpectedly: {said}");
+                    Some(Failure::new(Property::Program.name(), event.at, sentence))
+                }
+                _ => None,
             }
-            _ => None,
         })
     }
 }

@@ -18,7 +18,7 @@ use super::Run;
 use super::clients::Clients;
 use super::traffic::carries_entries;
 use super::watch::MessageWatcher;
-use crate::live::span;
+use crate::live::to_trace_duration;
 use crate::maelstrom::HoldRule;
 
 /// How many beats a scenario waits for its trigger. Maelstrom's tutorial has election timeouts of
@@ -59,7 +59,7 @@ impl<'a> Nemesis<'a> {
         if Instant::now() >= self.deadline.get() {
             return false;
         }
-        let is_full = self.run.journal().end() > MAX_RECORDING_BYTES;
+        let is_full = self.run.journal().end_offset() > MAX_RECORDING_BYTES;
         self.run.is_recording_full.set(is_full);
         !is_full
     }
@@ -74,7 +74,7 @@ impl<'a> Nemesis<'a> {
     /// longer possible, for example because the message has already arrived or the user acted
     /// first.
     pub(super) async fn perform(&self, action: Action) -> Option<()> {
-        self.run.target.live.act(&action).await.ok()?;
+        self.run.target.live.perform_action(&action).await.ok()?;
         for fault in Fault::injected_by(&action) {
             self.count_fault(fault);
         }
@@ -92,7 +92,7 @@ impl<'a> Nemesis<'a> {
         actions: Vec<Action>,
     ) -> Option<()> {
         for action in &actions {
-            self.run.target.live.act(action).await.ok()?;
+            self.run.target.live.perform_action(action).await.ok()?;
         }
         self.count_fault(fault);
         Some(())
@@ -127,7 +127,7 @@ impl<'a> Nemesis<'a> {
     /// Restores all links, resumes or restarts all nodes, and stops focusing requests on one node.
     pub(super) async fn clear_faults(&self) {
         self.clients.focus_node.set(None);
-        let actions = self.run.journal().look(|cluster| {
+        let actions = self.run.journal().with_cluster(|cluster| {
             let mut actions = Vec::new();
             if cluster.cuts().next().is_some() {
                 actions.push(Action::Heal);
@@ -202,9 +202,12 @@ impl<'a> Nemesis<'a> {
     ) -> Option<()> {
         let applies =
             |message: &RaftMessage| !matches!(message.kind, Kind::PreVote | Kind::PreVoteResp);
-        let hold =
-            HoldRule { applies, span: span(self.run.beat) * MAX_HOLD_BEATS, held: Vec::new() };
-        self.run.maelstrom_cluster()?.router.replace_hold(Some(hold));
+        let hold = HoldRule {
+            applies_to: applies,
+            delay: to_trace_duration(self.run.beat) * MAX_HOLD_BEATS,
+            held_ids: Vec::new(),
+        };
+        self.run.maelstrom_cluster()?.router.replace_hold_rule(Some(hold));
 
         let result = scenario(&mut MessageWatcher::new(self.run.journal())).await;
 
@@ -217,8 +220,8 @@ impl<'a> Nemesis<'a> {
     /// Stops holding messages, counts each held one as a delay fault, and returns their IDs.
     pub(super) fn stop_holding(&self) -> Vec<u64> {
         let hold =
-            self.run.maelstrom_cluster().and_then(|cluster| cluster.router.replace_hold(None));
-        let held = hold.map(|hold| hold.held).unwrap_or_default();
+            self.run.maelstrom_cluster().and_then(|cluster| cluster.router.replace_hold_rule(None));
+        let held = hold.map(|hold| hold.held_ids).unwrap_or_default();
         for _ in &held {
             self.count_fault(Fault::Delay);
         }

@@ -23,11 +23,11 @@ pub struct Plan {
     /// Whether the default faults include kills even while the nodes' data folders are empty.
     pub kills_without_data: bool,
     /// How many beats a cluster without faults may take to serve a request.
-    pub patience: u32,
+    pub liveness_timeout_beats: u32,
     /// How many beats the nodes may take to converge at the end.
-    pub convergence: u32,
+    pub convergence_timeout_beats: u32,
     /// How long the clients wait before the final reads of an eventually consistent workload.
-    pub recovery: Duration,
+    pub recovery_time: Duration,
     /// The mean number of requests per second. The default depends on the length of a beat.
     pub rate: Option<f64>,
     /// The number of clients. Each sends one request at a time, always to the same node.
@@ -50,9 +50,9 @@ impl Plan {
             faults,
             has_old_data: false,
             kills_without_data: true,
-            patience: 30,
-            convergence: 15,
-            recovery: Duration::ZERO,
+            liveness_timeout_beats: 30,
+            convergence_timeout_beats: 15,
+            recovery_time: Duration::ZERO,
             rate: None,
             concurrency: ClientId::MOST_NAMED,
             topology: Topology::default(),
@@ -113,7 +113,7 @@ fn supports(system: System, fault: Fault) -> bool {
 }
 
 /// Parses a positive duration as a script's `wait` command would. A bare number means seconds.
-pub fn read_duration(text: &str) -> Result<Duration> {
+pub fn parse_duration(text: &str) -> Result<Duration> {
     let unit = if text.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
     match parse_command(&format!("wait {text}{unit}")) {
         Ok(Some(Command::Wait(Wait::For(span)))) if span.as_micros() > 0 => {

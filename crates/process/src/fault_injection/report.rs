@@ -11,10 +11,10 @@ use kvorum_trace::TraceEventKind;
 
 use super::clients::{AVAILABILITY, Clients};
 use super::cpu_starvation::{MIN_SHORTAGE, Sample};
-use super::watch::events;
+use super::watch::events_of_kind;
 use super::{Performance, Run, Workload};
 use crate::live::Journal;
-use crate::maelstrom::{NodeNames, exceptions};
+use crate::maelstrom::{NodeNames, summarize_exceptions};
 use crate::system::interrupt;
 
 /// A run is inconclusive if fewer than this many requests succeeded and they also make up less than
@@ -37,9 +37,9 @@ pub struct Report {
     /// the recording still has to be converted.
     pub names: NodeNames,
     /// The violated properties that the journal's checkers found.
-    pub broken: Vec<&'static str>,
+    pub violated_properties: Vec<&'static str>,
     /// The properties that passed the run's own checks in full.
-    pub holding: Vec<&'static str>,
+    pub passed_properties: Vec<&'static str>,
     nodes: u64,
     /// The violation that the run's own checks found, if any.
     pub failure: Option<Failure>,
@@ -53,7 +53,7 @@ pub struct Report {
 #[derive(Clone, Debug, Default)]
 pub struct Counts {
     pub answered: u64,
-    pub refused: u64,
+    pub rejected: u64,
     pub unanswered: u64,
     pub faults: BTreeMap<Fault, u64>,
 }
@@ -63,7 +63,7 @@ pub struct Counts {
 pub struct Failure {
     pub property: &'static str,
     pub at: Time,
-    pub sentence: String,
+    pub message: String,
     /// The operations that contradict each other, oldest first.
     pub facts: Vec<String>,
     /// Whether something failed to happen in time, which an overloaded machine could explain.
@@ -72,17 +72,17 @@ pub struct Failure {
 
 impl Failure {
     pub(super) fn new(property: &'static str, at: Time, sentence: String) -> Self {
-        Self { property, at, sentence, facts: Vec::new(), is_timeout: false }
+        Self { property, at, message: sentence, facts: Vec::new(), is_timeout: false }
     }
 
     fn with_node_names(self, names: NodeNames) -> Self {
-        let facts = self.facts.iter().map(|fact| names.rename(fact)).collect();
-        Self { sentence: names.rename(&self.sentence), facts, ..self }
+        let facts = self.facts.iter().map(|fact| names.translate_text(fact)).collect();
+        Self { message: names.translate_text(&self.message), facts, ..self }
     }
 
     /// Adds this failure to the journal, so that it appears in the recording.
     fn record_in(&self, journal: &Journal) {
-        let mut sentence = self.sentence.clone();
+        let mut sentence = self.message.clone();
         if !self.facts.is_empty() {
             sentence += &format!(" ({})", self.facts.join("; "));
         }
@@ -107,7 +107,7 @@ impl Report {
         let holding = holding_properties(run, result.as_ref());
         let is_cut_short = result.is_none();
         let failure = result.and_then(Result::err);
-        let broken = run.journal().look(|cluster| cluster.broken());
+        let broken = run.journal().with_cluster(|cluster| cluster.broken());
         if let Some(failure) = &failure {
             failure.record_in(run.journal());
         }
@@ -117,8 +117,8 @@ impl Report {
             counts: run.counts.borrow().clone(),
             performance: clients.performance(),
             names,
-            broken,
-            holding,
+            violated_properties: broken,
+            passed_properties: holding,
             nodes: run.nodes.len() as u64,
             failure: failure.map(|failure| failure.with_node_names(names)),
             inconclusive: None,
@@ -130,15 +130,16 @@ impl Report {
             None if is_cut_short => Some(interrupt::missing_evidence()),
             None => missing_evidence(clients),
         };
-        if !report.is_broken() {
+        if !report.has_violation() {
             report.inconclusive = missing;
         }
-        report.notes = report.collect_notes(run).iter().map(|note| names.rename(note)).collect();
+        report.notes =
+            report.collect_notes(run).iter().map(|note| names.translate_text(note)).collect();
         report
     }
 
-    pub fn is_broken(&self) -> bool {
-        !self.broken.is_empty() || self.failure.is_some()
+    pub fn has_violation(&self) -> bool {
+        !self.violated_properties.is_empty() || self.failure.is_some()
     }
 
     /// Returns the verdicts of the run's own checks. Properties that couldn't be checked in full
@@ -152,15 +153,16 @@ impl Report {
             };
             (*property, Judgment::Holds { count, unit })
         };
-        let broken = self.failure.iter().map(|Failure { property, at, sentence, .. }| {
-            (*property, Judgment::Broken { at: *at, how: sentence.clone() })
-        });
-        self.holding.iter().map(holds).chain(broken).collect()
+        let broken =
+            self.failure.iter().map(|Failure { property, at, message: sentence, .. }| {
+                (*property, Judgment::Broken { at: *at, how: sentence.clone() })
+            });
+        self.passed_properties.iter().map(holds).chain(broken).collect()
     }
 
     /// Gathers the nodes' problems and any hints that help the user interpret the result.
     fn collect_notes(&self, run: &Run) -> Vec<String> {
-        let mut notes = run.journal().problems();
+        let mut notes = run.journal().problem_summaries();
 
         // An exception may explain a bad result. A crash's message already quotes its exception.
         let is_program = run.maelstrom_cluster().is_some();
@@ -169,25 +171,25 @@ impl Report {
             .as_ref()
             .is_some_and(|failure| failure.property != Property::Program.name());
         if is_program && (failed_without_crash || self.inconclusive.is_some()) {
-            notes.extend(exceptions(events(&self.recording, "printed")));
+            notes.extend(summarize_exceptions(events_of_kind(&self.recording, "printed")));
         }
 
         notes.extend(self.fault_hints(run).into_iter().map(String::from));
-        if self.is_broken() {
+        if self.has_violation() {
             notes.extend(stale_responses_note(run));
         }
         if is_program && run.plan.workload == Workload::LinKv && run.nodes.len() > 1 {
             notes.extend(run.traffic().notes());
         }
-        if self.is_broken() {
-            notes.extend(self.names.note());
+        if self.has_violation() {
+            notes.extend(self.names.n0_note());
         }
         notes
     }
 
     /// Returns hints about faults that may explain a failure, and about faults that were skipped.
     fn fault_hints(&self, run: &Run) -> Vec<&'static str> {
-        let failed_after = |fault| self.is_broken() && self.counts.faults.contains_key(&fault);
+        let failed_after = |fault| self.has_violation() && self.counts.faults.contains_key(&fault);
         let mut hints = Vec::new();
         if failed_after(Fault::KILL) && run.has_saved_nothing() {
             hints.push(
@@ -275,7 +277,7 @@ fn explain_timeout_by_overload(run: &Run) -> Option<MissingEvidence> {
 
 /// Points out that `seq-kv` returned stale data, if it did, since trusting it may cause a failure.
 fn stale_responses_note(run: &Run) -> Option<String> {
-    let count = run.maelstrom_cluster()?.router.stale_answers();
+    let count = run.maelstrom_cluster()?.router.stale_response_count();
     if count == 0 {
         return None;
     }
@@ -327,7 +329,7 @@ fn missing_evidence(clients: &Clients<'_>) -> Option<MissingEvidence> {
         });
     }
 
-    run.journal().look(|cluster| cluster.undecided())
+    run.journal().with_cluster(|cluster| cluster.undecided())
 }
 
 impl fmt::Display for Report {
@@ -348,26 +350,26 @@ impl fmt::Display for Report {
 
 impl Counts {
     pub fn requests(&self) -> u64 {
-        self.answered + self.refused + self.unanswered
+        self.answered + self.rejected + self.unanswered
     }
 
     /// Summarizes the requests, as in `12 requests: 9 answered, 2 rejected, 1 unanswered`.
-    pub fn requests_in_words(&self) -> String {
+    pub fn format_requests(&self) -> String {
         let all = counted(self.requests(), "request", "requests");
         let [answered, refused, unanswered] =
-            [self.answered, self.refused, self.unanswered].map(grouped);
+            [self.answered, self.rejected, self.unanswered].map(grouped);
         format!("{all}: {answered} answered, {refused} rejected, {unanswered} unanswered")
     }
 }
 
 impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}\n{}", self.requests_in_words(), faults_in_words(&self.faults))
+        writeln!(f, "{}\n{}", self.format_requests(), format_fault_counts(&self.faults))
     }
 }
 
 /// Summarizes the injected faults, as in `faults: kill 3, pause 1` or `no faults`.
-pub fn faults_in_words(faults: &BTreeMap<Fault, u64>) -> String {
+pub fn format_fault_counts(faults: &BTreeMap<Fault, u64>) -> String {
     if faults.is_empty() {
         return "no faults".to_owned();
     }

@@ -10,7 +10,7 @@ use crate::live::Journal;
 
 /// Parses only the lines of a trace that may contain an event of the given kind, such as `sent`.
 /// This is a text search, so the caller still has to check each event's kind.
-pub fn events<'a>(text: &'a str, kind: &str) -> impl Iterator<Item = TraceEvent> + use<'a> {
+pub fn events_of_kind<'a>(text: &'a str, kind: &str) -> impl Iterator<Item = TraceEvent> + use<'a> {
     let json_key = format!("{{\"{kind}\":");
     let lines = text.lines().filter(move |line| line.contains(&json_key));
     lines.filter_map(|line| format::read(line).ok()).flatten()
@@ -22,7 +22,7 @@ pub(super) fn sent_since(journal: &Journal, offset: &mut usize) -> Vec<Mail> {
         TraceEventKind::Sent(mail) => Some(mail),
         _ => None,
     };
-    events(&journal.read_from(offset), "sent").filter_map(sent_message).collect()
+    events_of_kind(&journal.read_from(offset), "sent").filter_map(sent_message).collect()
 }
 
 /// A stream of the messages that nodes send after the watcher is created.
@@ -35,7 +35,12 @@ pub(super) struct MessageWatcher<'a> {
 
 impl<'a> MessageWatcher<'a> {
     pub(super) fn new(journal: &'a Journal) -> Self {
-        Self { journal, changes: journal.listen(), offset: journal.end(), unseen: VecDeque::new() }
+        Self {
+            journal,
+            changes: journal.subscribe(),
+            offset: journal.end_offset(),
+            unseen: VecDeque::new(),
+        }
     }
 
     /// Waits for the next message between nodes.

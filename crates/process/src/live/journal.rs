@@ -73,15 +73,15 @@ impl Journal {
     }
 
     /// Converts an instant to a time on the trace's clock.
-    pub fn time_of(&self, instant: Instant) -> Time {
-        Time::ZERO + span(instant.saturating_duration_since(self.started_at))
+    pub fn trace_time_at(&self, instant: Instant) -> Time {
+        Time::ZERO + to_trace_duration(instant.saturating_duration_since(self.started_at))
     }
 
     /// Records an event at the current time.
     pub fn record(&self, what: TraceEventKind) {
         let mut buffer = lock(&self.buffer);
         // Read the clock while holding the lock, so that events are always in time order.
-        buffer.push(&TraceEvent { at: self.time_of(Instant::now()), what });
+        buffer.push(&TraceEvent { at: self.trace_time_at(Instant::now()), what });
         drop(buffer);
         self.changes.send_replace(());
     }
@@ -94,7 +94,7 @@ impl Journal {
     /// Records the cluster's membership if it has changed.
     pub(crate) fn record_members(&self, voters: Vec<u32>, learners: Vec<u32>) {
         let members = TraceEventKind::Members { voters, learners };
-        if self.look(|cluster| cluster.members()) != members {
+        if self.with_cluster(|cluster| cluster.members()) != members {
             self.record(members);
         }
     }
@@ -105,17 +105,17 @@ impl Journal {
     }
 
     /// Describes each kind of problem, including which nodes had it and how often.
-    pub(crate) fn problems(&self) -> Vec<String> {
+    pub(crate) fn problem_summaries(&self) -> Vec<String> {
         lock(&self.buffer).problems.summaries()
     }
 
     /// Calls `query` with the cluster's observed state. The journal is locked during the call.
-    pub fn look<T>(&self, query: impl FnOnce(&kvorum_trace::Cluster) -> T) -> T {
+    pub fn with_cluster<T>(&self, query: impl FnOnce(&kvorum_trace::Cluster) -> T) -> T {
         query(&lock(&self.buffer).cluster)
     }
 
     pub fn leader(&self) -> Option<NodeId> {
-        self.look(|cluster| cluster.leader())
+        self.with_cluster(|cluster| cluster.leader())
     }
 
     /// Returns the trace from `offset` onward, and advances `offset` to the end. If that part has
@@ -130,18 +130,18 @@ impl Journal {
     }
 
     /// The offset from which [`Self::read_from`] will return only future events.
-    pub(crate) fn end(&self) -> usize {
+    pub(crate) fn end_offset(&self) -> usize {
         lock(&self.buffer).end_offset()
     }
 
     /// Subscribes to notifications of new events.
-    pub fn listen(&self) -> watch::Receiver<()> {
+    pub fn subscribe(&self) -> watch::Receiver<()> {
         self.changes.subscribe()
     }
 }
 
 /// Converts a real duration to the trace's type.
-pub fn span(real: std::time::Duration) -> Duration {
+pub fn to_trace_duration(real: std::time::Duration) -> Duration {
     Duration::from_micros(u64::try_from(real.as_micros()).unwrap_or(u64::MAX))
 }
 

@@ -1,7 +1,7 @@
 //! The code that's shared by real clusters, whether they run [etcd](crate::etcd) or [any other
 //! program](crate::maelstrom).
 //!
-//! A real cluster implements [`Live`], which means that it performs actions and records events in a
+//! A real cluster implements [`LiveCluster`], which means that it performs actions and records events in a
 //! [`Journal`]. That's all it takes to run scripts, and the server needs only [`LiveStore`] in
 //! addition. If the cluster's messages pass through Kvorum, a `Network` delays and drops them.
 //!
@@ -23,18 +23,21 @@ use kvorum_script::{CurlAnswer, Listing};
 use kvorum_sim::cluster::{Action, Operation};
 use kvorum_trace::format::TraceAnswer;
 
-pub use journal::{Journal, span};
+pub use journal::{Journal, to_trace_duration};
 pub(crate) use problems::{Problems, problem_kind};
-pub(crate) use requests::{Requests, unanswered};
-pub use script::{LiveScriptRunner, read_script, run_script};
+pub(crate) use requests::{RequestRecorder, outcome_without_response};
+pub use script::{LiveScriptRunner, parse_script, run_script};
 
 /// A cluster that runs in real time.
-pub trait Live: Send + Sync + 'static {
+pub trait LiveCluster: Send + Sync + 'static {
     /// The record of everything observed so far.
     fn journal(&self) -> &Arc<Journal>;
 
     /// Performs an action. For a client's request, this waits for the response and returns it.
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>>;
+    fn perform_action<'a>(
+        &'a self,
+        action: &'a Action,
+    ) -> BoxFuture<'a, Result<Option<TraceAnswer>>>;
 
     /// The IDs of the running processes that Kvorum started.
     fn process_ids(&self) -> Vec<u32> {
@@ -42,11 +45,11 @@ pub trait Live: Send + Sync + 'static {
     }
 
     /// Stops observing the cluster, and stops any processes that Kvorum started.
-    fn end(&self) -> BoxFuture<'_, ()>;
+    fn shut_down(&self) -> BoxFuture<'_, ()>;
 }
 
 /// A real cluster that can serve the store's HTTP API.
-pub trait LiveStore: Live {
+pub trait LiveStore: LiveCluster {
     /// Reads or writes a key, or changes the cluster's membership.
     fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer>;
 

@@ -61,7 +61,7 @@ impl Network {
     /// Puts a message in flight and records it. Returns the message's ID.
     pub(crate) fn send(&self, (from, to): Link, message: RaftMessage, latency: Duration) -> u64 {
         let (id, due) = self.add_flight(latency);
-        let arrives_at = self.journal.time_of(due);
+        let arrives_at = self.journal.trace_time_at(due);
         self.journal.record(TraceEventKind::Sent(Mail { id, from, to, arrives_at, message }));
         id
     }
@@ -69,7 +69,7 @@ impl Network {
     /// Puts a copy of the message `id` in flight and records it. Returns the copy's ID.
     pub(crate) fn duplicate(&self, id: u64) -> u64 {
         let (copy, due) = self.add_flight(self.latency);
-        let arrives_at = self.journal.time_of(due);
+        let arrives_at = self.journal.trace_time_at(due);
         self.journal.record(TraceEventKind::Duplicated { id, copy, arrives_at });
         copy
     }
@@ -86,7 +86,7 @@ impl Network {
     }
 
     /// Decides what to do with a message at `now`. The caller must check for a cut link itself.
-    pub(crate) fn decision(&self, id: u64, now: Instant) -> DeliveryDecision {
+    pub(crate) fn delivery_decision(&self, id: u64, now: Instant) -> DeliveryDecision {
         match lock(&self.state).flights.get(&id) {
             Some(flight) if flight.is_dropped => DeliveryDecision::Dropped,
             Some(flight) if flight.due > now => DeliveryDecision::HoldUntil(flight.due),
@@ -102,7 +102,7 @@ impl Network {
     }
 
     /// Records that Kvorum couldn't decode the traffic on a link.
-    pub(crate) fn undecoded(&self, (from, to): Link) {
+    pub(crate) fn record_undecoded(&self, (from, to): Link) {
         self.journal.record(TraceEventKind::Undecoded { from, to });
     }
 
@@ -116,8 +116,9 @@ impl Network {
 
         // Recording the action makes the journal work out which links are now cut.
         self.journal.record_action(action);
-        let cut_links =
-            self.journal.look(|cluster| cluster.cuts().map(|(from, to)| (from.0, to.0)).collect());
+        let cut_links = self
+            .journal
+            .with_cluster(|cluster| cluster.cuts().map(|(from, to)| (from.0, to.0)).collect());
         lock(&self.state).cut_links = cut_links;
 
         self.changes.send_replace(());
@@ -132,7 +133,7 @@ impl Network {
             _ => Vec::new(),
         };
         let all_nodes: Vec<_> =
-            self.journal.look(|cluster| cluster.servers().map(|(node, _)| node).collect());
+            self.journal.with_cluster(|cluster| cluster.servers().map(|(node, _)| node).collect());
         if let Some(node) = named_nodes.iter().find(|node| !all_nodes.contains(node)) {
             bail!("there is no node {node}");
         }
@@ -150,11 +151,15 @@ impl Network {
 
     /// Applies an action to a message in flight and records it. Returns the message's ID, or fails
     /// if there's no such message. For a duplicate, the caller must also call [`Self::duplicate`].
-    pub(crate) fn handle(&self, which: MessageRef, handling: MessageAction) -> Result<u64> {
+    pub(crate) fn apply_message_action(
+        &self,
+        which: MessageRef,
+        handling: MessageAction,
+    ) -> Result<u64> {
         let id = match which {
             MessageRef::Numbered(id) => Some(id.0),
             MessageRef::Oldest { kind, from, to } => {
-                self.journal.look(|cluster| cluster.oldest_message(kind, from, to))
+                self.journal.with_cluster(|cluster| cluster.oldest_message(kind, from, to))
             }
         };
         let id = match id {
@@ -188,7 +193,7 @@ impl Network {
     }
 
     /// Subscribes to changes in the links and in the messages' schedules.
-    pub(crate) fn changes(&self) -> watch::Receiver<()> {
+    pub(crate) fn subscribe(&self) -> watch::Receiver<()> {
         self.changes.subscribe()
     }
 }

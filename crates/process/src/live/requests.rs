@@ -19,7 +19,7 @@ use crate::lock;
 const MAX_SAMPLES_PER_SECOND: u64 = 20;
 
 /// Records and delays the client requests to one cluster.
-pub(crate) struct Requests {
+pub(crate) struct RequestRecorder {
     journal: Arc<Journal>,
     /// The delay in each direction.
     latency: Duration,
@@ -27,7 +27,7 @@ pub(crate) struct Requests {
     sample_window: Mutex<SampleWindow>,
 }
 
-/// How many requests [`Requests::take_sample`] has seen during one second.
+/// How many requests [`RequestRecorder::take_sample`] has seen during one second.
 struct SampleWindow {
     started_at: Instant,
     requests: u64,
@@ -39,7 +39,7 @@ impl SampleWindow {
     }
 }
 
-impl Requests {
+impl RequestRecorder {
     pub(crate) fn new(journal: Arc<Journal>, latency: Duration) -> Self {
         Self {
             journal,
@@ -59,22 +59,22 @@ impl Requests {
         to: u32,
         send_request: impl Future<Output = TraceAnswer>,
     ) -> TraceAnswer {
-        let request = self.begin(client, operation, via, to);
-        self.travel().await;
+        let request = self.record_request(client, operation, via, to);
+        self.wait_for_latency().await;
 
         let outcome = send_request.await;
         let has_response = !matches!(outcome, TraceAnswer::Unknown | TraceAnswer::Unread);
         if has_response {
-            self.reply(request).await;
+            self.record_and_delay_reply(request).await;
         }
 
-        self.end(request, &outcome);
+        self.record_outcome(request, &outcome);
         outcome
     }
 
     /// Records that a client has sent a request to the node `to`, and returns the request's ID.
     /// `via` is the node that the client asked for, if any.
-    pub(crate) fn begin(
+    pub(crate) fn record_request(
         &self,
         client: ClientId,
         operation: &Operation,
@@ -89,18 +89,18 @@ impl Requests {
     }
 
     /// Records that the node has replied, and waits for the reply to reach the client.
-    pub(crate) async fn reply(&self, request: u64) {
+    pub(crate) async fn record_and_delay_reply(&self, request: u64) {
         self.journal.record(TraceEventKind::Replied { request, arrives_at: self.arrival_time() });
-        self.travel().await;
+        self.wait_for_latency().await;
     }
 
     /// Records the outcome that the client saw.
-    pub(crate) fn end(&self, request: u64, answer: &TraceAnswer) {
+    pub(crate) fn record_outcome(&self, request: u64, answer: &TraceAnswer) {
         self.journal.record(TraceEventKind::Answered { request, answer: answer.clone() });
     }
 
     /// Waits for as long as a message takes to travel between a client and a node.
-    pub(crate) async fn travel(&self) {
+    pub(crate) async fn wait_for_latency(&self) {
         // Even a sleep of zero would last until the timer's next millisecond.
         if !self.latency.is_zero() {
             sleep(self.latency).await;
@@ -121,12 +121,12 @@ impl Requests {
 
     /// When a message that's sent now will arrive.
     fn arrival_time(&self) -> Time {
-        self.journal.time_of(Instant::now() + self.latency)
+        self.journal.trace_time_at(Instant::now() + self.latency)
     }
 }
 
 /// The outcome of an operation that got no response. Unlike a read, a write may still take effect.
-pub(crate) fn unanswered(operation: &Operation) -> TraceAnswer {
+pub(crate) fn outcome_without_response(operation: &Operation) -> TraceAnswer {
     if matches!(operation, Operation::Read { .. }) {
         TraceAnswer::Unread
     } else {

@@ -14,7 +14,7 @@ use kvorum_trace::format;
 use kvorum_trace::format::System;
 use tokio::time::{Instant, timeout_at};
 
-use super::{Journal, Live};
+use super::{Journal, LiveCluster};
 use crate::lock;
 
 /// How long `expect` waits for its condition, since observations lag behind the real cluster.
@@ -26,7 +26,7 @@ pub(super) type OutputSink = Arc<dyn Fn(String) + Send + Sync>;
 /// Executes script commands on a real cluster.
 #[derive(Clone)]
 pub struct LiveScriptRunner {
-    cluster: Arc<dyn Live>,
+    cluster: Arc<dyn LiveCluster>,
     answers: Arc<Mutex<Answers>>,
     /// The error from a background action that was rejected after its line had finished.
     background_error: Arc<Mutex<Option<String>>>,
@@ -34,7 +34,7 @@ pub struct LiveScriptRunner {
 }
 
 /// Parses a script. Fails at the first line that's invalid or that `system` doesn't support.
-pub fn read_script(text: &str, system: System) -> Result<Interpreter> {
+pub fn parse_script(text: &str, system: System) -> Result<Interpreter> {
     let script = Interpreter::parse(text).map_err(|error| anyhow!("{error}"))?;
     let is_multiline = text.trim().contains('\n');
 
@@ -61,14 +61,14 @@ fn mentions_seed(script: &str, line_number: usize) -> bool {
 }
 
 impl LiveScriptRunner {
-    pub fn new(cluster: Arc<dyn Live>, print: OutputSink) -> Self {
+    pub fn new(cluster: Arc<dyn LiveCluster>, print: OutputSink) -> Self {
         Self { cluster, answers: Arc::default(), background_error: Arc::default(), print }
     }
 
     /// Runs console input, stopping at the first line that fails. If there are several commands,
     /// the error includes the line number.
     pub async fn run(&self, text: &str) -> Result<()> {
-        let mut script = read_script(text, self.cluster.journal().system())?;
+        let mut script = parse_script(text, self.cluster.journal().system())?;
         let has_several_commands = script.commands().len() > 1;
 
         loop {
@@ -95,7 +95,7 @@ impl LiveScriptRunner {
         let journal = self.cluster.journal();
         script.next_step(|unresolved| {
             let (leader, servers) =
-                journal.look(|cluster| (cluster.leader(), cluster.servers().collect()));
+                journal.with_cluster(|cluster| (cluster.leader(), cluster.servers().collect()));
             let command =
                 unresolved.resolve_for(leader, servers).map_err(|error| anyhow!("{error}"))?;
             journal.system().check_command(&command)?;
@@ -110,11 +110,11 @@ impl LiveScriptRunner {
             Step::Act { action, .. } => self.act_and_print(&action).await?,
             Step::ActAll(actions) => {
                 for action in &actions {
-                    self.cluster.act(action).await?;
+                    self.cluster.perform_action(action).await?;
                 }
             }
             Step::Curl { action, operation } => {
-                if let Some(answer) = self.cluster.act(&action).await? {
+                if let Some(answer) = self.cluster.perform_action(&action).await? {
                     let lines = http_answer(&operation, &Answer::from(&answer)).lines();
                     for line in lines {
                         (self.print)(line);
@@ -133,7 +133,7 @@ impl LiveScriptRunner {
                 })?;
             }
             Step::Check(expect) => self.check_expectation(expect).await?,
-            // The caller prints lines and starts clusters, and `read_script` has already rejected
+            // The caller prints lines and starts clusters, and `parse_script` has already rejected
             // `at` and `why`.
             Step::Line(_)
             | Step::NewCluster(..)
@@ -182,7 +182,7 @@ impl LiveScriptRunner {
     async fn act_and_print(&self, action: &Action) -> Result<()> {
         lock(&self.answers).did(action);
 
-        match (self.cluster.act(action).await?, action) {
+        match (self.cluster.perform_action(action).await?, action) {
             (Some(answer), Action::Request { client, .. }) => {
                 let answer = Answer::from(&answer);
                 lock(&self.answers).ended(*client, &answer);
@@ -198,13 +198,14 @@ impl LiveScriptRunner {
     async fn wait_until(&self, condition: &Condition, limit: Duration) -> Result<()> {
         let deadline = Instant::now() + limit;
         let journal = self.cluster.journal();
-        let mut new_events = journal.listen();
+        let mut new_events = journal.subscribe();
 
         loop {
             // Mark events as seen before checking, so that any later event wakes us up.
             new_events.borrow_and_update();
             let last_response = lock(&self.answers).of_last_asker().cloned();
-            let result = journal.look(|cluster| cluster.check(condition, last_response.as_ref()));
+            let result =
+                journal.with_cluster(|cluster| cluster.check(condition, last_response.as_ref()));
             let Err(reason) = result else { return Ok(()) };
 
             if timeout_at(deadline, new_events.changed()).await.is_err() {
@@ -239,8 +240,8 @@ impl EventPrinter {
 ///
 /// Fails at the first line that is invalid, can't be performed, or has an unmet expectation. Also
 /// fails if a property is violated, unless the script expects a violation.
-pub async fn run_script(cluster: Arc<impl Live>, text: &str, print: fn(&str)) -> Result<()> {
-    let mut script = read_script(text, cluster.journal().system())?;
+pub async fn run_script(cluster: Arc<impl LiveCluster>, text: &str, print: fn(&str)) -> Result<()> {
+    let mut script = parse_script(text, cluster.journal().system())?;
     let mut printer =
         EventPrinter { cluster: kvorum_trace::Cluster::default(), journal_offset: 0, print };
     let runner = LiveScriptRunner::new(cluster, Arc::new(move |line| print(&line)));
@@ -288,12 +289,15 @@ mod tests {
     /// A cluster that refuses requests at once, and all other actions after a moment.
     struct RefusingCluster(Arc<Journal>);
 
-    impl Live for RefusingCluster {
+    impl LiveCluster for RefusingCluster {
         fn journal(&self) -> &Arc<Journal> {
             &self.0
         }
 
-        fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
+        fn perform_action<'a>(
+            &'a self,
+            action: &'a Action,
+        ) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
             Box::pin(async move {
                 if !matches!(action, Action::Request { .. }) {
                     tokio::task::yield_now().await;
@@ -302,7 +306,7 @@ mod tests {
             })
         }
 
-        fn end(&self) -> BoxFuture<'_, ()> {
+        fn shut_down(&self) -> BoxFuture<'_, ()> {
             Box::pin(async {})
         }
     }
@@ -355,8 +359,8 @@ mod tests {
 
     #[test]
     fn a_seed_is_refused_but_not_the_word_in_a_comment() {
-        assert!(read_script("cluster 3 # any seed", System::Program).is_ok());
-        let refused = read_script("cluster 3 seed 1 # the default", System::Program).unwrap_err();
+        assert!(parse_script("cluster 3 # any seed", System::Program).is_ok());
+        let refused = parse_script("cluster 3 seed 1 # the default", System::Program).unwrap_err();
         assert!(refused.to_string().contains("has no seed"), "{refused}");
     }
 }

@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::cluster::Cluster;
 use super::node::Node;
 use super::protocol::{self, UNAVAILABLE};
-use crate::live::unanswered;
+use crate::live::outcome_without_response;
 
 impl Cluster {
     /// Performs an action and records it in the journal. Only a client request returns a response.
@@ -50,7 +50,7 @@ impl Cluster {
     }
 
     fn check_node_exists(&self, node: NodeId) -> Result<()> {
-        ensure!((1..=self.options.nodes).contains(&node.0), "there is no node {node}");
+        ensure!((1..=self.options.node_count).contains(&node.0), "there is no node {node}");
         Ok(())
     }
 
@@ -65,7 +65,7 @@ impl Cluster {
         self.check_node_exists(node)?;
         self.nodes().remove(&node.0);
 
-        let folder = self.options.folder(node.0);
+        let folder = self.options.node_folder(node.0);
         fs::remove_dir_all(&folder)
             .and_then(|()| fs::create_dir(&folder))
             .with_context(|| format!("can't clear the folder {}", folder.display()))
@@ -91,9 +91,9 @@ impl Cluster {
         via: Option<NodeId>,
     ) -> Result<TraceAnswer> {
         let body =
-            protocol::request(operation).context("Maelstrom doesn't support this request")?;
+            protocol::request_body(operation).context("Maelstrom doesn't support this request")?;
 
-        let mut outcome = unanswered(operation);
+        let mut outcome = outcome_without_response(operation);
         for node in self.nodes_to_try(via)? {
             let mut is_unavailable = false;
             let attempt = async {
@@ -102,7 +102,7 @@ impl Cluster {
                         is_unavailable = protocol::error_code(&reply.body) == Some(UNAVAILABLE);
                         self.interpret_reply(node, operation, &reply.body)
                     }
-                    None => unanswered(operation),
+                    None => outcome_without_response(operation),
                 }
             };
 
@@ -117,9 +117,9 @@ impl Cluster {
     /// Converts a reply to the operation's outcome. An invalid reply is reported as a problem, and
     /// counts as no reply at all.
     fn interpret_reply(&self, node: u32, operation: &Operation, body: &Value) -> TraceAnswer {
-        protocol::parse_answer(operation, body).unwrap_or_else(|problem| {
+        protocol::parse_reply(operation, body).unwrap_or_else(|problem| {
             self.report_problem(node, problem);
-            unanswered(operation)
+            outcome_without_response(operation)
         })
     }
 

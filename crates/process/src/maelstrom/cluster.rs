@@ -19,7 +19,7 @@ use super::node::Node;
 use super::protocol::{self, Reply};
 use super::router::MessageRouter;
 use super::{MAX_PROCESS_NODES, Options};
-use crate::live::{Journal, Live, Requests, span};
+use crate::live::{Journal, LiveCluster, RequestRecorder, to_trace_duration};
 use crate::lock;
 
 /// Startup fails after this many `init` timeouts. It's more than one because the command may have
@@ -36,7 +36,7 @@ pub struct Cluster {
     pub(super) options: Options,
     pub(super) journal: Arc<Journal>,
     pub(crate) router: Arc<MessageRouter>,
-    pub(super) requests: Requests,
+    pub(super) requests: RequestRecorder,
     /// The nodes that have been started and not killed, including any that exited on their own.
     nodes: Mutex<BTreeMap<u32, Node>>,
     delivery_task: JoinHandle<()>,
@@ -46,7 +46,7 @@ impl Cluster {
     /// Starts the processes and waits for them to respond to `init`. Fails if the program can't be
     /// started or if no node responds.
     pub async fn start(options: Options) -> Result<Arc<Self>> {
-        let count = options.nodes;
+        let count = options.node_count;
         ensure!(
             (1..=MAX_PROCESS_NODES).contains(&count),
             "A cluster of processes can have 1 to {MAX_PROCESS_NODES} nodes, not {count}."
@@ -57,7 +57,7 @@ impl Cluster {
         let client_latency =
             if options.follows_maelstrom() { Duration::ZERO } else { options.latency };
         let cluster = Self {
-            requests: Requests::new(Arc::clone(&journal), client_latency),
+            requests: RequestRecorder::new(Arc::clone(&journal), client_latency),
             nodes: Mutex::default(),
             delivery_task: tokio::spawn(Arc::clone(&router).deliver_forever()),
             options,
@@ -105,7 +105,7 @@ impl Cluster {
                 bail!(
                     "None of the nodes running `{}` started successfully.{}",
                     self.options.program,
-                    self.options.names().rename(&self.first_node_output())
+                    self.options.names().translate_text(&self.first_node_output())
                 );
             }
             sleep(READY_POLL_INTERVAL).await;
@@ -139,7 +139,7 @@ impl Cluster {
     /// node is down or doesn't reply in time.
     pub async fn call(&self, client: u32, node: u32, body: Value) -> Option<Reply> {
         let pending_reply = self.router.send_client_request(client, node, body)?;
-        timeout(self.options.patience, pending_reply).await.ok()?.ok()
+        timeout(self.options.client_timeout, pending_reply).await.ok()?.ok()
     }
 
     /// Like [`Self::call`], but under Maelstrom's conventions, a reply with missing or extra fields
@@ -172,8 +172,8 @@ impl Cluster {
 
     /// Fails if a node has sent a message to `n0` in a cluster that has no `n0`. Testing further
     /// would be misleading, because the program may be correct with Maelstrom's node names.
-    pub(crate) fn check_names(&self) -> Result<()> {
-        match self.journal.problems().iter().find(|problem| is_about_missing_n0(problem)) {
+    pub(crate) fn check_node_names(&self) -> Result<()> {
+        match self.journal.problem_summaries().iter().find(|problem| is_about_missing_n0(problem)) {
             Some(problem) => bail!("{problem}"),
             None => Ok(()),
         }
@@ -188,17 +188,17 @@ impl Cluster {
 /// Starts a journal with the events that describe the cluster and its members.
 fn new_journal(options: &Options) -> Journal {
     let has_files = |node: u32| {
-        fs::read_dir(options.folder(node)).is_ok_and(|mut files| files.next().is_some())
+        fs::read_dir(options.node_folder(node)).is_ok_and(|mut files| files.next().is_some())
     };
     let journal = Journal::new(SystemInfo {
         engine: options.program.title(),
-        latency: span(options.latency),
+        latency: to_trace_duration(options.latency),
         system: System::Program,
-        has_old_data: (1..=options.nodes).any(has_files),
+        has_old_data: (1..=options.node_count).any(has_files),
         ..SystemInfo::default()
     });
 
-    let voters = (1..=options.nodes).collect();
+    let voters = (1..=options.node_count).collect();
     journal.record(TraceEventKind::Members { voters, learners: Vec::new() });
     journal
 }
@@ -209,12 +209,15 @@ impl Drop for Cluster {
     }
 }
 
-impl Live for Cluster {
+impl LiveCluster for Cluster {
     fn journal(&self) -> &Arc<Journal> {
         &self.journal
     }
 
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
+    fn perform_action<'a>(
+        &'a self,
+        action: &'a Action,
+    ) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
         Box::pin(self.perform(action))
     }
 
@@ -222,7 +225,7 @@ impl Live for Cluster {
         self.nodes().values().filter_map(Node::process_id).collect()
     }
 
-    fn end(&self) -> BoxFuture<'_, ()> {
+    fn shut_down(&self) -> BoxFuture<'_, ()> {
         Box::pin(async { self.stop() })
     }
 }

@@ -67,7 +67,7 @@ impl NodeCommand {
         let mut process =
             Process::start(&mut command).map_err(|error| self.explain_start_error(&error))?;
 
-        let child = process.child();
+        let child = process.child_mut();
         let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
             unreachable!("all three are piped")

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use kvorum_trace::{TraceEvent, TraceEventKind};
 
-use super::protocol::{mentions_error, printable};
+use super::protocol::{mentions_error, printable_excerpt};
 use crate::live::Problems;
 
 /// How many kinds of exceptions are quoted.
@@ -21,7 +21,7 @@ const MAX_QUOTED_CHARS: usize = 200;
 
 /// Summarizes the first few kinds of exceptions in `events`. Each summary says which nodes printed
 /// the exception and how often, and then quotes the innermost part of its stack trace.
-pub fn exceptions(events: impl IntoIterator<Item = TraceEvent>) -> Vec<String> {
+pub fn summarize_exceptions(events: impl IntoIterator<Item = TraceEvent>) -> Vec<String> {
     let mut stderr_by_node: BTreeMap<u32, Vec<String>> = BTreeMap::new();
     for event in events {
         if let TraceEventKind::Printed { node, line } = event.what {
@@ -32,7 +32,8 @@ pub fn exceptions(events: impl IntoIterator<Item = TraceEvent>) -> Vec<String> {
     let mut problems = Problems::default();
     for (node, lines) in &stderr_by_node {
         for (index, line) in lines.iter().enumerate().filter(|(_, line)| is_exception(line)) {
-            let sentence = format!("printed to stderr: {}", printable(line, MAX_QUOTED_CHARS));
+            let sentence =
+                format!("printed to stderr: {}", printable_excerpt(line, MAX_QUOTED_CHARS));
             problems.add_with_details(*node, &sentence, || innermost_stack_lines(lines, index));
         }
     }
@@ -66,5 +67,5 @@ fn innermost_stack_lines(lines: &[String], exception_index: usize) -> Vec<String
         stack.reverse();
     }
 
-    stack.into_iter().map(|line| printable(line.trim(), MAX_QUOTED_CHARS)).collect()
+    stack.into_iter().map(|line| printable_excerpt(line.trim(), MAX_QUOTED_CHARS)).collect()
 }

@@ -39,6 +39,6 @@ fn print(verb: &str, message: impl Display) {
 impl Display for Message {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let [src, dest] = [&self.src, &self.dest].map(|name| json!(name));
-        write!(f, "{{\"src\":{src},\"dest\":{dest},\"body\":{}}}", self.written)
+        write!(f, "{{\"src\":{src},\"dest\":{dest},\"body\":{}}}", self.raw_body)
     }
 }

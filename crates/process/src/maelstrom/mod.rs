@@ -26,7 +26,7 @@ mod store;
 pub use cluster::Cluster;
 pub use command::NodeCommand;
 pub(crate) use command::Pipes;
-pub use exceptions::exceptions;
+pub use exceptions::summarize_exceptions;
 pub use message_log::MessageLog;
 pub use names::NodeNames;
 pub use options::{

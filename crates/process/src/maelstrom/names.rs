@@ -22,18 +22,18 @@ pub struct NodeNames {
 
 impl NodeNames {
     /// Names the nodes `n1`, `n2`, and so on, just as Kvorum does.
-    pub const fn from_one(count: u32) -> Self {
+    pub const fn starting_at_n1(count: u32) -> Self {
         Self { count, has_n0: false }
     }
 
     /// Converts Kvorum's number for a node to the program's.
-    pub(crate) fn number(self, node: u32) -> u32 {
+    pub(crate) fn program_number(self, node: u32) -> u32 {
         if self.has_n0 && node == self.count { 0 } else { node }
     }
 
     /// The program's name for a node.
     pub fn name(self, node: u32) -> String {
-        format!("n{}", self.number(node))
+        format!("n{}", self.program_number(node))
     }
 
     fn first_number(self) -> u32 {
@@ -48,7 +48,7 @@ impl NodeNames {
 
     /// Converts the program's number for a node to Kvorum's, if there is such a node.
     pub(super) fn node_with_number(self, number: u32) -> Option<u32> {
-        (1..=self.count).find(|node| self.number(*node) == number)
+        (1..=self.count).find(|node| self.program_number(*node) == number)
     }
 
     /// Explains which nodes exist, for a program that has sent a message to the unknown `name`.
@@ -67,7 +67,7 @@ impl NodeNames {
 
     /// Rewrites `text` to use the program's node names, by replacing the last node's name with
     /// `n0`. A name that stands alone in backticks is quoted from the program, so it's left as is.
-    pub fn rename(self, text: &str) -> String {
+    pub fn translate_text(self, text: &str) -> String {
         if !self.has_n0 {
             return text.to_owned();
         }
@@ -91,7 +91,7 @@ impl NodeNames {
     }
 
     /// If the program has an `n0`, returns a note that tells the user what the app calls it.
-    pub fn note(self) -> Option<String> {
+    pub fn n0_note(self) -> Option<String> {
         self.has_n0
             .then(|| format!("In the app and the recording, n0 appears as `n{}`.", self.count))
     }
@@ -105,10 +105,13 @@ mod tests {
     fn only_the_last_node_is_renamed() {
         let names = NodeNames { count: 2, has_n0: true };
         assert_eq!(names.all(), ["n0", "n1"]);
-        assert_eq!([0, 1, 2].map(|number| names.node_with_number(number)), [Some(2), Some(1), None]);
+        assert_eq!(
+            [0, 1, 2].map(|number| names.node_with_number(number)),
+            [Some(2), Some(1), None]
+        );
         let text = "n2 votes for n1, n2's `get 1 from n2`; not n21, run2 or `n2`: n2";
         let renamed = "n0 votes for n1, n0's `get 1 from n0`; not n21, run2 or `n2`: n0";
-        assert_eq!(names.rename(text), renamed);
-        assert_eq!(NodeNames::from_one(2).rename(text), text);
+        assert_eq!(names.translate_text(text), renamed);
+        assert_eq!(NodeNames::starting_at_n1(2).translate_text(text), text);
     }
 }

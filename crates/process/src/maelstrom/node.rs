@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, sleep_until, timeout};
 
 use super::line_reader::{LineReader, MAX_BYTES_PER_SECOND, MAX_LINE_BYTES};
-use super::protocol::{self, Message, Reply, explains_better, printable};
+use super::protocol::{self, Message, Reply, is_better_exit_reason, printable_excerpt};
 use super::router::{Inbox, MessageRouter};
 use super::{NodeNames, Options};
 use crate::live::{Journal, problem_kind};
@@ -80,7 +80,7 @@ impl Node {
         journal: &Arc<Journal>,
         router: &Arc<MessageRouter>,
     ) -> Result<Self> {
-        let folder = options.folder(node);
+        let folder = options.node_folder(node);
         std::fs::create_dir_all(&folder)
             .with_context(|| format!("Can't write to {}.", folder.display()))?;
 
@@ -91,7 +91,7 @@ impl Node {
 
         let inbox = router.open_inbox(node);
         let init_reply = router
-            .send_client_request(0, node, protocol::init(node, options.names()))
+            .send_client_request(0, node, protocol::init_body(node, options.names()))
             .context("can't send `init` to the new node")?;
 
         let max_messages_per_second = if options.follows_maelstrom() {
@@ -138,7 +138,7 @@ impl Node {
 
     pub(super) fn set_paused(&mut self, is_paused: bool) -> Result<()> {
         if let Some(child) = &lock(&self.process.state).child {
-            child.pause(is_paused)?;
+            child.set_paused(is_paused)?;
         }
         self.is_paused = is_paused;
         Ok(())
@@ -199,7 +199,7 @@ impl NodeProcess {
 
     async fn wait_for_exit(&self) -> ExitStatus {
         loop {
-            let exit_status = lock(&self.state).child.as_mut().and_then(Process::ended);
+            let exit_status = lock(&self.state).child.as_mut().and_then(Process::exit_status);
             match exit_status {
                 Some(status) => return status,
                 None => sleep(EXIT_POLL_INTERVAL).await,
@@ -209,12 +209,12 @@ impl NodeProcess {
 
     /// Says how the process exited, and quotes the line on stderr that best explains why.
     fn describe_exit(&self, status: ExitStatus) -> String {
-        let cause = match (status.code(), platform::ending_signal(status)) {
+        let cause = match (status.code(), platform::terminating_signal(status)) {
             (None, Some(signal)) => format!("killed by signal {signal}"),
             (code, _) => format!("exit status {}", code.unwrap_or_default()),
         };
 
-        let reason = printable(&lock(&self.state).exit_reason, 200);
+        let reason = printable_excerpt(&lock(&self.state).exit_reason, 200);
         if reason.is_empty() { cause } else { format!("{cause}, after printing `{reason}`") }
     }
 
@@ -237,7 +237,7 @@ impl NodeProcess {
         if body["type"] == "init_ok" {
             lock(&self.state).is_initialized = true;
         } else {
-            let excerpt = printable(&body.to_string(), 120);
+            let excerpt = printable_excerpt(&body.to_string(), 120);
             self.report_problem(format!(
                 "it responded to `init` with `{excerpt}` instead of `init_ok`."
             ));
@@ -283,7 +283,7 @@ impl NodeProcess {
             return Ok(());
         }
 
-        let message = Message::read(line, self.node, self.names)?;
+        let message = Message::parse(line, self.node, self.names)?;
         self.router.route(self.node, message)
     }
 
@@ -312,7 +312,7 @@ impl NodeProcess {
         // This first cut leaves room for the color codes, which don't count toward the limit.
         let prefix = &raw_line[..raw_line.floor_char_boundary(8 * MAX_STDERR_CHARS)];
         let uncolored = anstream::adapter::strip_str(prefix).to_string();
-        let line = printable(&uncolored, MAX_STDERR_CHARS).trim_end().to_string();
+        let line = printable_excerpt(&uncolored, MAX_STDERR_CHARS).trim_end().to_string();
         if line.is_empty() {
             return;
         }
@@ -323,7 +323,7 @@ impl NodeProcess {
 
     fn update_exit_reason(&self, line: &str) {
         let mut state = lock(&self.state);
-        if explains_better(line, &state.exit_reason) {
+        if is_better_exit_reason(line, &state.exit_reason) {
             state.exit_reason = line.to_string();
         }
     }

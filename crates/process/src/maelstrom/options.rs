@@ -20,16 +20,16 @@ const MAELSTROM_INIT_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Clone, Debug)]
 pub struct Options {
     pub program: NodeCommand,
-    pub nodes: u32,
+    pub node_count: u32,
     /// Whether the program's [names](NodeNames) begin with `n0`.
     pub has_n0: bool,
     /// The folder that contains each node's data folder.
-    pub data: PathBuf,
+    pub data_folder: PathBuf,
     /// The mean delay added to each message.
     pub latency: Duration,
-    pub distribution: LatencyDistribution,
+    pub latency_distribution: LatencyDistribution,
     /// How long a client waits for a response.
-    pub patience: Duration,
+    pub client_timeout: Duration,
     /// The program's names for Raft's messages.
     pub dialect: Dialect,
     pub conventions: Conventions,
@@ -74,12 +74,12 @@ impl Options {
     pub fn new(program: NodeCommand, data: PathBuf) -> Self {
         Self {
             program,
-            nodes: DEFAULT_PROCESS_NODES,
+            node_count: DEFAULT_PROCESS_NODES,
             has_n0: false,
-            data,
+            data_folder: data,
             latency: Duration::ZERO,
-            distribution: LatencyDistribution::Constant,
-            patience: Duration::from_secs(5),
+            latency_distribution: LatencyDistribution::Constant,
+            client_timeout: Duration::from_secs(5),
             dialect: Dialect::default(),
             conventions: Conventions::Kvorum,
             message_log: MessageLog::default(),
@@ -87,12 +87,12 @@ impl Options {
     }
 
     pub fn names(&self) -> NodeNames {
-        NodeNames { count: self.nodes, has_n0: self.has_n0 }
+        NodeNames { count: self.node_count, has_n0: self.has_n0 }
     }
 
     /// The folder in which a node keeps its data.
-    pub fn folder(&self, node: u32) -> PathBuf {
-        self.data.join(self.names().name(node))
+    pub fn node_folder(&self, node: u32) -> PathBuf {
+        self.data_folder.join(self.names().name(node))
     }
 
     pub(crate) fn follows_maelstrom(&self) -> bool {
@@ -102,8 +102,8 @@ impl Options {
     /// How long a node can take to respond to `init` before it's reported as a problem.
     pub(super) fn init_timeout(&self) -> Duration {
         match self.conventions {
-            Conventions::Kvorum => self.patience,
-            Conventions::Maelstrom => self.patience.max(MAELSTROM_INIT_TIMEOUT),
+            Conventions::Kvorum => self.client_timeout,
+            Conventions::Maelstrom => self.client_timeout.max(MAELSTROM_INIT_TIMEOUT),
         }
     }
 }

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::NodeNames;
 use super::services::Service;
-use crate::live::unanswered;
+use crate::live::outcome_without_response;
 
 // Maelstrom's error codes.
 pub const NOT_SUPPORTED: u64 = 10;
@@ -57,7 +57,7 @@ pub struct Message {
     /// Always a JSON object.
     pub body: Value,
     /// The body as it was printed, so that the receiver gets the same field order and digits.
-    pub written: Box<RawValue>,
+    pub raw_body: Box<RawValue>,
 }
 
 /// The body of a node's reply to a client.
@@ -65,7 +65,7 @@ pub struct Message {
 pub struct Reply {
     pub body: Value,
     /// The body as it was printed. Unlike `body`, it keeps every digit of a very large integer.
-    pub written: Box<RawValue>,
+    pub raw_body: Box<RawValue>,
 }
 
 #[derive(Deserialize)]
@@ -78,8 +78,8 @@ struct Envelope {
 impl Message {
     /// Parses a line that the node `from` has printed. The error completes a sentence that starts
     /// with "line 3 of its output".
-    pub fn read(line: &str, from: u32, names: NodeNames) -> Result<Self> {
-        let excerpt = || printable(line, 80);
+    pub fn parse(line: &str, from: u32, names: NodeNames) -> Result<Self> {
+        let excerpt = || printable_excerpt(line, 80);
         ensure!(
             line.trim_start().starts_with('{'),
             "is not a message: `{}`. Print other text to stderr.",
@@ -98,12 +98,12 @@ impl Message {
         ensure!(body.is_object(), "has a body that is not a JSON object: `{}`.", excerpt());
 
         let to = Address::parse(&dest, names).with_context(|| {
-            let dest = printable(&dest, 40);
+            let dest = printable_excerpt(&dest, 40);
             let hint = names.hint_for_unknown_name(&dest);
             format!("is a message to `{dest}`, which does not exist. {hint}")
         })?;
         let src = src.unwrap_or_else(|| names.name(from));
-        Ok(Self { src, dest, to, body, written: raw_body })
+        Ok(Self { src, dest, to, body, raw_body })
     }
 }
 
@@ -129,13 +129,13 @@ pub fn format_line(id: u64, src: &str, dest: &str, body: impl fmt::Display) -> S
 }
 
 /// Builds the body of the first message that a node receives, without its `msg_id`.
-pub fn init(node: u32, names: NodeNames) -> Value {
+pub fn init_body(node: u32, names: NodeNames) -> Value {
     json!({ "type": "init", "node_id": names.name(node), "node_ids": names.all() })
 }
 
 /// Builds the body of a client's request, without its `msg_id`. Returns `None` if Maelstrom has no
 /// such operation.
-pub fn request(operation: &Operation) -> Option<Value> {
+pub fn request_body(operation: &Operation) -> Option<Value> {
     match operation {
         Operation::Read { key, .. } => {
             Some(json!({ "type": "read", "key": number_or_string(key.as_str()) }))
@@ -177,7 +177,7 @@ pub(crate) fn request_type(operation: &Operation) -> &'static str {
 
 /// Converts the body of a reply to the outcome of `operation`. If the reply is invalid, the error
 /// describes what the node did wrong.
-pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, String> {
+pub fn parse_reply(operation: &Operation, body: &Value) -> Result<TraceAnswer, String> {
     let kind = request_type(operation);
     let reply_type = body["type"].as_str().unwrap_or_default();
 
@@ -193,11 +193,11 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
     }
 
     if reply_type == "error" && body["code"].is_string() {
-        let code = printable(&body["code"].to_string(), 80);
+        let code = printable_excerpt(&body["code"].to_string(), 80);
         return Err(format!("it sent the error code `{code}` as a string instead of a number."));
     }
     let Some(code) = error_code(body) else {
-        let body = printable(&body.to_string(), 80);
+        let body = printable_excerpt(&body.to_string(), 80);
         return Err(format!(
             "it responded to `{kind}` with `{body}` instead of `{kind}_ok` or an `error` with a \
              code."
@@ -215,10 +215,10 @@ fn outcome_of_error(operation: &Operation, code: u64, body: &Value) -> TraceAnsw
         _ => match definite_error_name(code) {
             Some(name) => {
                 let text = body["text"].as_str().filter(|text| !text.is_empty()).unwrap_or(name);
-                TraceAnswer::Failed(format!("{} (error {code})", printable(text, 120)))
+                TraceAnswer::Failed(format!("{} (error {code})", printable_excerpt(text, 120)))
             }
             // The request may or may not have taken effect, just as if it had timed out.
-            None => unanswered(operation),
+            None => outcome_without_response(operation),
         },
     }
 }
@@ -242,7 +242,7 @@ pub(super) fn check_reply_fields(
     };
 
     let flaw = if let Some(name) = fields.keys().find(|name| !is_allowed(name.as_str())) {
-        format!("has an unexpected field, `{}`", printable(name, 40))
+        format!("has an unexpected field, `{}`", printable_excerpt(name, 40))
     } else if has_result && !fields.contains_key(result_field) {
         format!("is missing the `{result_field}` field")
     } else if fields.get("msg_id").is_some_and(|id| !id.is_u64() && !id.is_i64()) {
@@ -269,14 +269,14 @@ fn definite_error_name(code: u64) -> Option<&'static str> {
 
 /// Truncates a program's text to `max_chars` characters, and replaces control characters, which a
 /// terminal would interpret.
-pub fn printable(text: &str, max_chars: usize) -> String {
+pub fn printable_excerpt(text: &str, max_chars: usize) -> String {
     shortened(text.replace(char::is_control, " "), max_chars)
 }
 
 /// Whether `line` on stderr explains a process's exit better than an `earlier` line. The last
 /// unindented line usually wins, since that's where Python names its error. But Go, Rust, Java, and
 /// Node.js print more lines afterward, so only another error can replace an error.
-pub(crate) fn explains_better(line: &str, earlier: &str) -> bool {
+pub(crate) fn is_better_exit_reason(line: &str, earlier: &str) -> bool {
     !line.starts_with(' ') && (mentions_error(line) || !mentions_error(earlier))
 }
 

@@ -74,11 +74,11 @@ struct RouterState {
 /// A rule that delays matching messages as they're sent. A task that watches the journal might not
 /// see them until they've been delivered.
 pub(crate) struct HoldRule {
-    pub(crate) applies: fn(&RaftMessage) -> bool,
+    pub(crate) applies_to: fn(&RaftMessage) -> bool,
     /// How long to delay each message.
-    pub(crate) span: kvorum_determinism::time::Duration,
+    pub(crate) delay: kvorum_determinism::time::Duration,
     /// The IDs of the messages that have been delayed so far.
-    pub(crate) held: Vec<u64>,
+    pub(crate) held_ids: Vec<u64>,
 }
 
 #[derive(Clone)]
@@ -113,7 +113,7 @@ impl MessageRouter {
     }
 
     /// Sets or removes the rule that delays new messages, and returns the previous rule.
-    pub(crate) fn replace_hold(&self, rule: Option<HoldRule>) -> Option<HoldRule> {
+    pub(crate) fn replace_hold_rule(&self, rule: Option<HoldRule>) -> Option<HoldRule> {
         std::mem::replace(&mut lock(&self.state).hold_rule, rule)
     }
 
@@ -123,12 +123,12 @@ impl MessageRouter {
     }
 
     /// How many messages the nodes and services have sent each other.
-    pub(crate) fn server_messages(&self) -> u64 {
+    pub(crate) fn server_message_count(&self) -> u64 {
         lock(&self.state).server_messages
     }
 
     /// How many responses from `seq-kv` were based on an outdated value.
-    pub(crate) fn stale_answers(&self) -> u64 {
+    pub(crate) fn stale_response_count(&self) -> u64 {
         lock(&self.state).services.stale_responses()
     }
 
@@ -171,7 +171,7 @@ impl MessageRouter {
         Some(reply_receiver)
     }
 
-    /// Routes a message that the node `from` has printed. As with [`Message::read`], the error
+    /// Routes a message that the node `from` has printed. As with [`Message::parse`], the error
     /// completes a sentence that starts with "line 3 of its output".
     pub(super) fn route(&self, from: u32, message: Message) -> Result<()> {
         let mut state = lock(&self.state);
@@ -194,29 +194,33 @@ impl MessageRouter {
         // node numbers.
         let (from, to) = link;
         let names = self.options.names();
-        let raft_message =
-            state.interpreter.understand(names.number(from), names.number(to), &message.body);
+        let raft_message = state.interpreter.understand(
+            names.program_number(from),
+            names.program_number(to),
+            &message.body,
+        );
 
         let latency = self.draw_latency(state);
-        let matching_rule = state.hold_rule.as_mut().filter(|rule| (rule.applies)(&raft_message));
+        let matching_rule =
+            state.hold_rule.as_mut().filter(|rule| (rule.applies_to)(&raft_message));
         let id = self.network.send(link, raft_message, latency);
         if let Some(rule) = matching_rule {
             let which = MessageRef::Numbered(MessageId(id));
-            if self.network.handle(which, MessageAction::Delay(rule.span)).is_ok() {
-                rule.held.push(id);
+            if self.network.apply_message_action(which, MessageAction::Delay(rule.delay)).is_ok() {
+                rule.held_ids.push(id);
             }
         }
 
         let serial_number = state.next_serial_number();
         let line =
-            protocol::format_line(serial_number, &message.src, &message.dest, &message.written);
+            protocol::format_line(serial_number, &message.src, &message.dest, &message.raw_body);
         state.in_flight.insert(id, InFlightMessage { link, line });
         state.server_messages += 1;
         self.schedule_check(state, [id]);
     }
 
     fn draw_latency(&self, state: &mut RouterState) -> Duration {
-        self.options.distribution.draw(self.options.latency, &mut state.rng)
+        self.options.latency_distribution.draw(self.options.latency, &mut state.rng)
     }
 
     /// Sends a message to or from a service. It's delayed only under Maelstrom's conventions.
@@ -238,7 +242,7 @@ impl MessageRouter {
         match message {
             ServiceMessage::Request { from, service, message } => {
                 state.log.print_received(&message);
-                let Message { src, dest, written: request, .. } = message;
+                let Message { src, dest, raw_body: request, .. } = message;
                 let response = state.services.respond(service, &src, &request, &mut state.rng);
 
                 let line = protocol::format_line(state.next_serial_number(), &dest, &src, response);
@@ -281,7 +285,7 @@ impl MessageRouter {
         action: MessageAction,
     ) -> Result<()> {
         let mut state = lock(&self.state);
-        let id = self.network.handle(which, action)?;
+        let id = self.network.apply_message_action(which, action)?;
 
         if action == MessageAction::Duplicate
             && let Some(copy) = state.in_flight.get(&id).cloned()
@@ -353,7 +357,7 @@ impl MessageRouter {
             state.schedule.remove(&(check_at, id));
             let Some(message) = state.in_flight.get(&id) else { continue };
 
-            let fate = match self.network.decision(id, now) {
+            let fate = match self.network.delivery_decision(id, now) {
                 _ if self.network.is_cut(message.link) => Fate::Cut,
                 DeliveryDecision::Dropped => Fate::Dropped,
                 DeliveryDecision::Deliver => Fate::Arrived,
@@ -396,7 +400,7 @@ impl RouterState {
 
         // The client may have given up, or it may already have received a reply.
         if let Some(client) = self.waiting_clients.remove(&request_id) {
-            let _ = client.send(Reply { body: message.body, written: message.written });
+            let _ = client.send(Reply { body: message.body, raw_body: message.raw_body });
         }
         Ok(())
     }

@@ -11,13 +11,13 @@ use kvorum_trace::UnsupportedCommand;
 use kvorum_trace::cluster::members;
 
 use super::cluster::Cluster;
-use crate::live::{Live, LiveStore};
+use crate::live::{LiveCluster, LiveStore};
 
 impl LiveStore for Cluster {
     fn request(&self, operation: Operation, via: Option<NodeId>) -> BoxFuture<'_, CurlAnswer> {
         Box::pin(async move {
             let action = action_of(ClientId::YOU, operation.clone(), via);
-            match self.act(&action).await {
+            match self.perform_action(&action).await {
                 Ok(Some(answer)) => http_answer(&operation, &Answer::from(&answer)),
                 Ok(None) => CurlAnswer::unavailable("the cluster didn't respond".to_string()),
                 // A 503 would invite the client to retry, which wouldn't help.
@@ -38,7 +38,9 @@ impl LiveStore for Cluster {
     /// majority.
     fn check_health(&self) -> BoxFuture<'_, Result<(), CurlAnswer>> {
         Box::pin(async {
-            if self.journal().look(|cluster| members::all(cluster).any(|member| member.answers)) {
+            if self.journal().with_cluster(|cluster| {
+                members::member_states(cluster).any(|member| member.is_reachable)
+            }) {
                 return Ok(());
             }
             Err(CurlAnswer::unavailable("no node is running".to_string()))

@@ -15,7 +15,7 @@ use kvorum_sim::program::{ClientOp, EffectKind};
 use kvorum_trace::format::TraceAnswer;
 use serde_json::Value as Json;
 
-use crate::maelstrom::protocol::{self, parse_answer};
+use crate::maelstrom::protocol::{self, parse_reply};
 
 /// The client requests in one run.
 #[derive(Default)]
@@ -56,7 +56,7 @@ impl Clients {
             ClientOp::Read(key) => Operation::Read { key, consistency: Consistency::Linearizable },
             ClientOp::Write(command) => Operation::Write(command),
         };
-        let mut body = protocol::request(&operation).with_context(|| {
+        let mut body = protocol::request_body(&operation).with_context(|| {
             format!(
                 "can't send `{operation}` because Maelstrom's protocol has no delete operation."
             )
@@ -129,7 +129,7 @@ fn parse_outcome(operation: &Operation, body: &Json) -> Result<Outcome> {
         Ok(value) => Ok(Outcome::Executed(Some(value))),
         Err(error) => bail!("has a value that no client has written ({error})"),
     };
-    let response = parse_answer(operation, body)
+    let response = parse_reply(operation, body)
         .map_err(|_| anyhow!("is not a valid response to `{operation}`"))?;
 
     match (response, operation) {

@@ -7,7 +7,7 @@ use std::{fs, io};
 use base64ct::{Base64, Encoding};
 use kvorum_sim::program::ProgramValue;
 
-use crate::system::scratch::Scratch;
+use crate::system::scratch::ScratchFolder;
 
 const MAX_FOLDER_BYTES: usize = 5_000_000;
 /// Smaller files count as this size, so that the folder's size limit also limits their number.
@@ -26,13 +26,13 @@ pub(super) struct DataFolder {
     path: PathBuf,
     /// What the folder contained when we last read or restored it, in sorted order.
     entries: Vec<FolderEntry>,
-    _scratch: Scratch,
+    _scratch: ScratchFolder,
 }
 
 impl DataFolder {
     /// Creates an empty folder that's removed on drop.
     pub(super) fn new() -> anyhow::Result<Self> {
-        let scratch = Scratch::in_memory()?;
+        let scratch = ScratchFolder::in_memory()?;
         let path = scratch.path().join("data");
         fs::create_dir(&path)?;
         Ok(Self { path, entries: Vec::new(), _scratch: scratch })

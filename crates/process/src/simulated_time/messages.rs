@@ -23,7 +23,7 @@ pub(super) fn pack(
     if message.src != from.to_string() {
         fields.push(("src", ProgramValue::text(&message.src)));
     }
-    fields.push(("body", ProgramValue::text(message.written.get())));
+    fields.push(("body", ProgramValue::text(message.raw_body.get())));
     ProgramValue::record(fields)
 }
 
@@ -81,7 +81,7 @@ pub(super) fn unpack(from: NodeId, message: &ProgramValue) -> (String, &str) {
 pub(super) fn pack_response(message: &Message) -> ProgramValue {
     ProgramValue::record([
         ("client", ProgramValue::text(&message.dest)),
-        ("body", ProgramValue::text(message.written.get())),
+        ("body", ProgramValue::text(message.raw_body.get())),
     ])
 }
 

@@ -46,9 +46,9 @@ use self::determinism::DeterminismCheck;
 use self::node::{Node, SharedState, Step};
 use crate::lock;
 use crate::maelstrom::NodeCommand;
-use crate::maelstrom::protocol::{explains_better, printable};
+use crate::maelstrom::protocol::{is_better_exit_reason, printable_excerpt};
 
-pub use self::probe::{TickSupport, probe};
+pub use self::probe::{TickSupport, probe_tick_support};
 
 /// A protocol error quotes this many lines from the end of stderr.
 const MAX_QUOTED_LINES: usize = 20;
@@ -104,13 +104,13 @@ impl ProcessEngine {
     }
 
     /// Kills the processes. The next run starts new ones.
-    pub fn end_processes(&self) {
+    pub fn kill_processes(&self) {
         lock(&self.cluster).nodes.clear();
     }
 }
 
 /// Replays a recorded run of the engine's program up to `end`, and returns its trace.
-pub fn trace(
+pub fn record_trace(
     engine: &ProcessEngine,
     recording: &Recording,
     behavior: Behavior,
@@ -119,7 +119,7 @@ pub fn trace(
     let program = TracedProgram {
         title: engine.program.title().to_string(),
         dialect: engine.dialect.clone(),
-        body: messages::parse_body,
+        message_to_json: messages::parse_body,
         max_bytes: usize::MAX,
     };
     simulated::trace(program, recording, behavior, end)
@@ -192,8 +192,9 @@ fn stderr_excerpts(effects: &[Effect]) -> Vec<String> {
 
 /// Extends `reason` with the line of stderr that best explains why the process exited.
 fn describe_exit(reason: String, stderr: &[String]) -> String {
-    let best_line =
-        stderr.iter().reduce(|best, line| if explains_better(line, best) { line } else { best });
+    let best_line = stderr
+        .iter()
+        .reduce(|best, line| if is_better_exit_reason(line, best) { line } else { best });
     match best_line {
         Some(line) => format!("{reason} after printing `{line}`"),
         None => reason,
@@ -218,5 +219,5 @@ fn quote_input_and_stderr(input_line: &str, stderr: &[String]) -> String {
 
 /// Shortens a line for an error message.
 fn excerpt(line: &str) -> String {
-    printable(line, MAX_QUOTED_CHARS_PER_LINE)
+    printable_excerpt(line, MAX_QUOTED_CHARS_PER_LINE)
 }

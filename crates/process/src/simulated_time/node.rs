@@ -78,7 +78,7 @@ pub(super) struct Step<'a> {
 impl Step<'_> {
     fn node_names(&self) -> NodeNames {
         let node_count = self.context.peers.len() + 1;
-        NodeNames::from_one(u32::try_from(node_count).unwrap_or(u32::MAX))
+        NodeNames::starting_at_n1(u32::try_from(node_count).unwrap_or(u32::MAX))
     }
 }
 
@@ -136,7 +136,7 @@ impl Node {
             ..Incarnation::default()
         };
 
-        let mut init = protocol::init(step.context.id.0, step.node_names());
+        let mut init = protocol::init_body(step.context.id.0, step.node_names());
         init["msg_id"] = 1.into();
         init["seed"] = (step.context.seed >> (u64::BITS - SEED_BITS)).into();
 
@@ -247,7 +247,7 @@ impl Node {
         for (index, line) in lines.iter().enumerate() {
             self.incarnation.stderr_lines += 1;
             if index >= first_logged {
-                let text = protocol::printable(line, MAX_STDERR_CHARS_PER_LINE);
+                let text = protocol::printable_excerpt(line, MAX_STDERR_CHARS_PER_LINE);
                 let log = EffectKind::Log(text.into());
                 step.effects.push(Effect { line: self.incarnation.stderr_lines, does: log });
             }
@@ -270,7 +270,7 @@ impl Node {
                 continue;
             }
 
-            let message = Message::read(&line, step.context.id.0, step.node_names())
+            let message = Message::parse(&line, step.context.id.0, step.node_names())
                 .map_err(|error| error_in_line(number, &error))?;
             let is_done = self.handle_output(&message, step).map_err(|error| {
                 error_in_line(number, &anyhow!("{error:#}.\n  output: {}", excerpt(&line)))

@@ -11,7 +11,7 @@ use crate::maelstrom::protocol::{self, Message};
 use crate::maelstrom::{NodeCommand, NodeNames};
 
 /// The cluster members that the `init` message lists.
-const NODES: NodeNames = NodeNames::from_one(3);
+const NODES: NodeNames = NodeNames::starting_at_n1(3);
 
 /// How a program reacted to being started in simulated time.
 pub enum TickSupport {
@@ -24,12 +24,12 @@ pub enum TickSupport {
 
 /// Starts one node and sends it `init` to see whether it asks for ticks, which it must do to run in
 /// simulated time. Fails if the program can't be started or doesn't respond.
-pub fn probe(program: &NodeCommand) -> Result<TickSupport> {
+pub fn probe_tick_support(program: &NodeCommand) -> Result<TickSupport> {
     let folder = DataFolder::new()?;
     let mut process = ProcessIo::start(program, folder.path())?;
 
     let node = 1;
-    let mut init = protocol::init(node, NODES);
+    let mut init = protocol::init_body(node, NODES);
     init["msg_id"] = 1.into();
     init["seed"] = 0.into();
     let input = json!({ "id": 1, "src": KVORUM_CLIENT, "dest": "n1", "now": 0, "body": init });
@@ -45,7 +45,7 @@ pub fn probe(program: &NodeCommand) -> Result<TickSupport> {
             ),
         };
 
-        if let Ok(message) = Message::read(&line, node, NODES)
+        if let Ok(message) = Message::parse(&line, node, NODES)
             && message.dest == KVORUM_CLIENT
         {
             let wants_ticks = message.body["ticks"] == true;

@@ -155,7 +155,7 @@ impl ProcessIo {
         }
 
         // The process may have exited while one of its children keeps the pipes open.
-        if self.process.ended().is_some() {
+        if self.process.exit_status().is_some() {
             return Err(self.wait_for_exit());
         }
         Err(StepError::Fatal(format!(
@@ -184,7 +184,7 @@ impl ProcessIo {
     fn wait_for_exit(&mut self) -> StepError {
         let status = (0..MAX_EXIT_POLLS).find_map(|_| {
             sleep(Duration::from_millis(1));
-            self.process.ended()
+            self.process.exit_status()
         });
 
         // Complete the last line of stderr, or `take_stderr_lines` would leave it out.

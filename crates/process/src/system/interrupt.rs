@@ -17,12 +17,12 @@ use crate::system::supervisor::EXIT_POLL_INTERVAL;
 /// terminal sends it to every process and the parent also forwards it.
 const DUPLICATE_SIGNAL_PERIOD: Duration = Duration::from_secs(1);
 
-/// Whether Ctrl-C was pressed. This is uninitialized until [`catch`] is called.
+/// Whether Ctrl-C was pressed. This is uninitialized until [`install_handler`] is called.
 static IS_REQUESTED: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
 /// Installs a handler so that the first Ctrl-C only sets [`is_requested`]. A later one kills the
 /// process as usual.
-pub fn catch() -> io::Result<()> {
+pub fn install_handler() -> io::Result<()> {
     let is_next_signal_fatal = Arc::new(AtomicBool::new(false));
     flag::register_conditional_default(SIGINT, Arc::clone(&is_next_signal_fatal))?;
     flag::register(SIGINT, Arc::clone(IS_REQUESTED.get_or_init(Arc::default)))?;
@@ -37,13 +37,13 @@ pub fn catch() -> io::Result<()> {
     Ok(())
 }
 
-/// Whether Ctrl-C has been pressed since [`catch`] was called.
+/// Whether Ctrl-C has been pressed since [`install_handler`] was called.
 pub fn is_requested() -> bool {
     IS_REQUESTED.get().is_some_and(|flag| flag.load(Ordering::SeqCst))
 }
 
 /// Waits until [`is_requested`] is true.
-pub async fn requested() {
+pub async fn wait_until_requested() {
     while !is_requested() {
         tokio::time::sleep(EXIT_POLL_INTERVAL).await;
     }
@@ -60,7 +60,7 @@ pub fn missing_evidence() -> MissingEvidence {
 pub fn wait_for_worker(worker: &mut Child) -> io::Result<ExitStatus> {
     while is_handler_installed() && worker.try_wait()?.is_none() {
         if is_requested() {
-            platform::interrupt(worker.id())?;
+            platform::send_interrupt(worker.id())?;
             break;
         }
         thread::sleep(EXIT_POLL_INTERVAL);

@@ -17,30 +17,30 @@ const LOCK_FILE: &str = "lock";
 /// A temporary folder that's removed on drop. If this process is killed first, the folder is
 /// removed when another one is created next to it.
 #[derive(Debug)]
-pub struct Scratch {
+pub struct ScratchFolder {
     folder: TempDir,
     _lock: File,
 }
 
-impl Scratch {
+impl ScratchFolder {
     /// Creates a folder in the system's temporary folder.
     pub fn new() -> Result<Self> {
-        Self::below(&env::temp_dir())
+        Self::new_in(&env::temp_dir())
     }
 
     /// Creates a folder in `/dev/shm` if possible, where `fsync` takes no time.
     pub(crate) fn in_memory() -> Result<Self> {
-        Self::below(Path::new("/dev/shm")).or_else(|_| Self::new())
+        Self::new_in(Path::new("/dev/shm")).or_else(|_| Self::new())
     }
 
     /// Creates a folder in `parent`, after removing any abandoned ones there.
-    pub fn below(parent: &Path) -> Result<Self> {
+    pub fn new_in(parent: &Path) -> Result<Self> {
         remove_abandoned_folders(parent);
         Self::create_locked(parent).with_context(|| format!("Can't write to {}.", parent.display()))
     }
 
     fn create_locked(parent: &Path) -> io::Result<Self> {
-        let folder = platform::private_folder().prefix(FOLDER_PREFIX).tempdir_in(parent)?;
+        let folder = platform::private_folder_builder().prefix(FOLDER_PREFIX).tempdir_in(parent)?;
 
         // Lock the file before giving it its real name. If another process found it unlocked, that
         // process would remove the folder.

@@ -24,7 +24,7 @@ use std::time::Duration;
 use crate::lock;
 use crate::system::platform::{self, Signal};
 
-/// How often to call [`Process::ended`]. Waiting for a process's pipes to close isn't reliable,
+/// How often to call [`Process::exit_status`]. Waiting for a process's pipes to close isn't reliable,
 /// because a descendant may keep them open.
 pub(crate) const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
@@ -118,18 +118,18 @@ impl Process {
     }
 
     /// Gives access to the underlying child process and its pipes.
-    pub fn child(&mut self) -> &mut Child {
+    pub fn child_mut(&mut self) -> &mut Child {
         &mut self.child
     }
 
     /// Pauses or resumes the whole group.
-    pub fn pause(&self, is_paused: bool) -> io::Result<()> {
+    pub fn set_paused(&self, is_paused: bool) -> io::Result<()> {
         let signal = if is_paused { Signal::Pause } else { Signal::Resume };
         platform::signal_group(self.child.id(), signal)
     }
 
     /// Returns the exit status without waiting, or `None` if the process is still running.
-    pub fn ended(&mut self) -> Option<ExitStatus> {
+    pub fn exit_status(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
 }

@@ -44,7 +44,7 @@ fn limit_from_env(name: &str, default: u32) -> Result<u32> {
 
 /// A limit that a worker has exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Breach {
+pub enum ExceededLimit {
     /// A step took too long. `handler` names the program's function that was running, or is `None`
     /// if the program was being loaded.
     Time {
@@ -56,7 +56,7 @@ pub enum Breach {
     },
 }
 
-impl fmt::Display for Breach {
+impl fmt::Display for ExceededLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("The program was stopped because ")?;
         let variable = match self {

@@ -26,7 +26,7 @@ use std::time::Duration;
 use crate::system::platform;
 use crate::system::supervisor::Process;
 
-pub use self::limits::{Breach, Limits};
+pub use self::limits::{ExceededLimit, Limits};
 
 /// The environment variable that marks a process as a worker. It holds the parent's process ID.
 const PARENT_VARIABLE: &str = "KVORUM_WORKER_OF";
@@ -47,21 +47,21 @@ pub fn command() -> Command {
     let name = env::args_os().next().unwrap_or_default();
     // On Linux, `current_exe` fails without `/proc`, so fall back on the name.
     let mut command = Command::new(env::current_exe().unwrap_or_else(|_| name.clone().into()));
-    platform::set_name(&mut command, &name);
+    platform::set_program_name(&mut command, &name);
     command.env(PARENT_VARIABLE, process::id().to_string());
     command
 }
 
 /// Sends `job` to a new worker, and returns all that it writes to stdout and stderr. Returns `None`
 /// if the worker had to be killed after `timeout`.
-pub fn ask(mut command: Command, job: String, timeout: Duration) -> io::Result<Option<String>> {
+pub fn run_job(mut command: Command, job: String, timeout: Duration) -> io::Result<Option<String>> {
     let (mut reader, writer) = io::pipe()?;
     command.stdin(Stdio::piped()).stdout(writer.try_clone()?).stderr(writer);
     let mut worker = Process::start_worker(&mut command)?;
     // The command holds the pipe's write end, which would keep the reader from ever reaching EOF.
     drop(command);
 
-    let mut stdin = worker.child().stdin.take().expect("stdin is piped");
+    let mut stdin = worker.child_mut().stdin.take().expect("stdin is piped");
     let (sender, receiver) = mpsc::channel();
     thread::Builder::new().spawn(move || {
         // Writing and reading fail only if the worker has exited, and then its output says why.

@@ -11,7 +11,7 @@ use kvorum_sim::program::{
     StepTrace,
 };
 
-use super::{Breach, Limits, is_orphan};
+use super::{ExceededLimit, Limits, is_orphan};
 use crate::lock;
 
 /// The watchdog measures time by counting its checks instead of reading a clock, so time that the
@@ -43,7 +43,7 @@ thread_local! {
 }
 
 /// Starts the watchdog. If a limit is exceeded, it calls `report` and exits the process.
-pub fn start(limits: Limits, report: fn(Breach)) -> io::Result<()> {
+pub fn start(limits: Limits, report: fn(ExceededLimit)) -> io::Result<()> {
     let watch = move || {
         while !is_orphan() {
             if let Some(breach) = check_limits(limits) {
@@ -58,13 +58,13 @@ pub fn start(limits: Limits, report: fn(Breach)) -> io::Result<()> {
 }
 
 /// Charges one check to every running step, and returns the limit that was exceeded, if any.
-fn check_limits(Limits { step_seconds, memory_mb }: Limits) -> Option<Breach> {
+fn check_limits(Limits { step_seconds, memory_mb }: Limits) -> Option<ExceededLimit> {
     let slots = lock(&SLOTS);
     for slot in slots.iter() {
         if let Some(step) = &mut *lock(slot) {
             step.checks += 1;
             if step.checks / CHECKS_PER_SECOND >= step_seconds {
-                return Some(Breach::Time { handler: step.handler, seconds: step_seconds });
+                return Some(ExceededLimit::Time { handler: step.handler, seconds: step_seconds });
             }
         }
     }
@@ -75,7 +75,7 @@ fn check_limits(Limits { step_seconds, memory_mb }: Limits) -> Option<Breach> {
     }
     let used_bytes = memory_stats::memory_stats()?.physical_mem as u64;
     let is_exceeded = used_bytes > u64::from(memory_mb) * 1_000_000;
-    is_exceeded.then_some(Breach::Memory { megabytes: memory_mb })
+    is_exceeded.then_some(ExceededLimit::Memory { megabytes: memory_mb })
 }
 
 /// Wraps an engine so that the watchdog can time its calls.

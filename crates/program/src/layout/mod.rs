@@ -22,7 +22,7 @@ pub use self::state::{RoleKind, StateField, StateLayout};
 use super::module::{ModuleRef, Part};
 
 /// The memory field in which a program can declare its own layout.
-pub const STATEMENT: &str = "raftFields";
+pub const DECLARATION_FIELD: &str = "raftFields";
 
 /// The maximum number of entries between two snapshots of a lab's service.
 const LAB_SNAPSHOT_INTERVAL: u64 = 10;
@@ -89,7 +89,7 @@ impl fmt::Display for Layout {
         if found.is_empty() {
             return write!(
                 f,
-                "Kvorum found none of Raft's fields. You can identify them with `{STATEMENT}`."
+                "Kvorum found none of Raft's fields. You can identify them with `{DECLARATION_FIELD}`."
             );
         }
 
@@ -104,7 +104,7 @@ impl fmt::Display for Layout {
         } else {
             write!(
                 f,
-                " It found no {}. You can identify missing fields with `{STATEMENT}`.",
+                " It found no {}. You can identify missing fields with `{DECLARATION_FIELD}`.",
                 or_list(&missing)
             )
         }

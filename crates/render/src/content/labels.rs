@@ -5,7 +5,7 @@ use kvorum_raft::Payload;
 use kvorum_sim::cluster::Operation;
 
 use super::write::Write;
-use crate::format::columns::{columns, fitted};
+use crate::format::columns::{columns, truncate_to_columns};
 use crate::geometry::layout::{Layout, is_crowded};
 use crate::geometry::signs::MAX_LABEL_CHARS;
 
@@ -44,11 +44,13 @@ fn label(message: &MessageFacts) -> String {
         MessageContent::Snapshot { last } => format!("snapshot up to {}", last.index),
         MessageContent::Stored => "stored".to_string(),
         MessageContent::Outdated => format!("old reply, term {}", message.view.term),
-        MessageContent::Rejection(reason) => fitted(&reason.to_string(), MAX_LABEL_CHARS),
+        MessageContent::Rejection(reason) => {
+            truncate_to_columns(&reason.to_string(), MAX_LABEL_CHARS)
+        }
         MessageContent::Request(operation) => of_request(operation),
-        MessageContent::Reply(reply) => fitted(&reply_label(reply), MAX_DATA_CHARS),
+        MessageContent::Reply(reply) => truncate_to_columns(&reply_label(reply), MAX_DATA_CHARS),
         MessageContent::Text(text) if text.is_empty() => String::new(),
-        MessageContent::Text(text) => fitted(text, MAX_LABEL_CHARS),
+        MessageContent::Text(text) => truncate_to_columns(text, MAX_LABEL_CHARS),
         MessageContent::Empty if message.view.shape == Shape::AppendRefused => {
             "rejected".to_string()
         }
@@ -122,19 +124,19 @@ fn of_request(operation: &Operation) -> String {
     match operation {
         Operation::Write(command) => describe_write(&Write::of(command)),
         Operation::Read { key, .. } => describe_read(key.as_str()),
-        Operation::Change(change) => fitted(&change.to_string(), MAX_DATA_CHARS),
+        Operation::Change(change) => truncate_to_columns(&change.to_string(), MAX_DATA_CHARS),
     }
 }
 
 pub(super) fn describe_read(key: &str) -> String {
-    format!("get {}", fitted(key, MAX_DATA_CHARS - "get ".len()))
+    format!("get {}", truncate_to_columns(key, MAX_DATA_CHARS - "get ".len()))
 }
 
 pub(super) fn describe_write(write: &Write) -> String {
-    let key = fitted(&write.key, MAX_KEY_CHARS);
+    let key = truncate_to_columns(&write.key, MAX_KEY_CHARS);
     let room = MAX_DATA_CHARS.saturating_sub(columns(&key) + " = ".len());
     match &write.value {
-        Some(value) => format!("{key} = {}", fitted(value, room)),
+        Some(value) => format!("{key} = {}", truncate_to_columns(value, room)),
         None => format!("delete {key}"),
     }
 }

@@ -39,7 +39,7 @@ pub enum Absence {
 }
 
 impl Absence {
-    pub fn words(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
             Self::NoValue => "no value",
             Self::Deleted => "deleted",
@@ -76,11 +76,11 @@ pub struct StoreRows {
 /// The number of rows on the cards of a layout. The app's styles leave room for the same number.
 pub fn row_count(layout: &Layout) -> usize {
     let height = layout.nodes.values().next().map_or(0.0, |card| card.height);
-    rows_in(height)
+    rows_for_height(height)
 }
 
 /// The number of rows on a card of this height.
-pub fn rows_in(height: f64) -> usize {
+pub fn rows_for_height(height: f64) -> usize {
     const ROW_HEIGHT: f64 = 25.0;
 
     // The cast turns a negative number into 0, so even the lowest card gets one row.

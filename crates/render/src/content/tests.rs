@@ -66,7 +66,7 @@ impl Stage {
             let mark = if row.staleness == Staleness::Current { "" } else { "!" };
             let waiting =
                 row.waiting.iter().map(|(_, it)| format!("[{}]", it.as_deref().unwrap_or("-")));
-            let absent = if row.absence == Absence::NoValue { "" } else { row.absence.words() };
+            let absent = if row.absence == Absence::NoValue { "" } else { row.absence.label() };
             let applied = row.applied.as_deref().unwrap_or(absent);
             format!("{}={applied}{mark}{}", row.key, waiting.collect::<String>())
         };

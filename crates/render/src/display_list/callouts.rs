@@ -149,7 +149,7 @@ pub struct TimerCallout {
 
 impl TimerCallout {
     /// Returns `None` if there's no room next to the ring, or if the card is too small to have one.
-    pub fn of(node: NodeId, layout: &Layout) -> Option<Self> {
+    pub fn place_beside(node: NodeId, layout: &Layout) -> Option<Self> {
         // Lengths are in pixels.
         const SIZE: (f64, f64) = (124.0, 24.0);
         const GAP: f64 = 8.0;

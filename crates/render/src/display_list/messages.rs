@@ -14,7 +14,9 @@ use super::labels::{longest_stretch, place_labels, sign_size};
 use super::obstacles::Obstacles;
 use crate::geometry::Point;
 use crate::geometry::layout::{Layout, Rect, is_crowded};
-use crate::geometry::message_path::{self, MessagePath, distance_between, inside_of, sign_scale};
+use crate::geometry::message_path::{
+    self, MessagePath, card_text_area, distance_between, sign_scale,
+};
 use crate::geometry::signs::{self, Color, Sign};
 
 /// The width of a message's tail, in pixels.
@@ -64,9 +66,9 @@ pub enum Layer {
 
 /// The circumstances that affect how messages are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Viewing<'a> {
+pub struct MessageDisplayOptions<'a> {
     /// Whether the user prefers reduced motion.
-    pub is_still: bool,
+    pub prefers_reduced_motion: bool,
     /// During a pause, messages move along their links so that no card hides them.
     pub is_paused: bool,
     /// Whether a manual request is waiting for its response.
@@ -82,7 +84,7 @@ pub struct Viewing<'a> {
 pub fn messages<'a>(
     messages: &'a [MessageFacts],
     layout: &Layout,
-    viewing: Viewing,
+    viewing: MessageDisplayOptions,
 ) -> Vec<FlyingMessage<'a>> {
     let has_story = viewing.has_request || !messages.iter().all(|message| message.is_routine);
 
@@ -135,21 +137,22 @@ impl<'a> FlyingMessage<'a> {
         facts: &'a MessageFacts,
         all: &[MessageFacts],
         layout: &Layout,
-        viewing: Viewing,
+        viewing: MessageDisplayOptions,
     ) -> Option<Self> {
         let message = &facts.view;
 
         // Moving messages pass each other quickly, but in a still picture one could hide another.
         let is_oncoming =
             |other: &MessageFacts| other.view.from == message.to && other.view.to == message.from;
-        let needs_lane = (viewing.is_paused || viewing.is_still) && all.iter().any(is_oncoming);
+        let needs_lane =
+            (viewing.is_paused || viewing.prefers_reduced_motion) && all.iter().any(is_oncoming);
         let path = if needs_lane {
             MessagePath::of(message, layout)?
         } else {
             MessagePath::centered(message, layout)?
         };
 
-        let mut progress = message_path::shown_progress(message, viewing.is_still);
+        let mut progress = message_path::shown_progress(message, viewing.prefers_reduced_motion);
         let opacity = message_path::opacity(message, progress);
         if viewing.is_paused && !is_crowded(layout) {
             progress = off_the_cards(progress, &path, layout);
@@ -218,7 +221,7 @@ fn off_the_cards(progress: f64, path: &MessagePath, layout: &Layout) -> f64 {
     let has_room = |(x, y): Point| {
         let symbol = Rect::around(x, y, size);
         let mut boxes = layout.nodes.values().chain([&layout.you]);
-        !boxes.any(|other| inside_of(other).crowds(&symbol, 0.0))
+        !boxes.any(|other| card_text_area(other).crowds(&symbol, 0.0))
     };
     longest_stretch(path, &has_room).map_or(progress, |(first, last)| progress.max(first).min(last))
 }

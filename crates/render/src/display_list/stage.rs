@@ -27,7 +27,7 @@ const MAX_ACTIVE_NODES_IN_LARGE_CLUSTER: usize = 2;
 pub struct Network {
     pub leader: Option<NodeId>,
     /// The term of each link that is in use, with the lower node ID first.
-    pub active: SortedMap<(NodeId, NodeId), u64>,
+    pub active_links: SortedMap<(NodeId, NodeId), u64>,
     pub cuts: Vec<(NodeId, NodeId)>,
     /// The directions whose settings differ from the network's defaults.
     pub links: Vec<LinkView>,
@@ -38,7 +38,7 @@ pub struct Network {
     pub is_apart: bool,
     pub down: Vec<NodeId>,
     /// The link whose card is open.
-    pub opened: Option<(NodeId, NodeId)>,
+    pub open_link: Option<(NodeId, NodeId)>,
 }
 
 impl Network {
@@ -47,14 +47,14 @@ impl Network {
         let down = nodes.iter().filter(|node| node.status == Status::Down);
         Self {
             leader: view.summary.leader,
-            active: active_links(nodes),
+            active_links: active_links(nodes),
             cuts: view.cuts.clone(),
             links: view.links.clone(),
             latency: view.network.latency.1,
             sides: view.sides.clone(),
             down: down.map(|node| node.id).collect(),
             is_apart: false,
-            opened: None,
+            open_link: None,
         }
     }
 
@@ -64,8 +64,12 @@ impl Network {
         let links = self.links.iter().map(|link| (link.from, link.to));
         let cuts = if self.sides.is_empty() { &self.cuts[..] } else { &[] };
         let cuts = cuts.iter().copied();
-        let active = self.active.keys().copied();
-        message_path::lines(layout, self.leader, active.chain(links).chain(cuts).chain(self.opened))
+        let active = self.active_links.keys().copied();
+        message_path::lines(
+            layout,
+            self.leader,
+            active.chain(links).chain(cuts).chain(self.open_link),
+        )
     }
 }
 
@@ -126,12 +130,12 @@ fn draw_link(
     (from, to): (Point, Point),
     is_cut: [bool; 2],
 ) {
-    let is_opened = [Some((a, b)), Some((b, a))].contains(&network.opened);
+    let is_opened = [Some((a, b)), Some((b, a))].contains(&network.open_link);
     let has_down_node = network.down.contains(&a) || network.down.contains(&b);
     let crosses_crack =
         network.is_apart && network.sides.iter().any(|side| side.contains(&a) != side.contains(&b));
 
-    let (intact, intact_opacity) = intact_stroke(network.active.get(&(a, b)).copied());
+    let (intact, intact_opacity) = intact_stroke(network.active_links.get(&(a, b)).copied());
     let (stroke, opacity) = match is_cut {
         _ if is_opened => (Stroke::new(Color::Accent, 4.0), 1.0),
         [true, true] => {

@@ -11,7 +11,7 @@ use kvorum_playground::{Exportable, Input, Playground, ViewSource};
 use kvorum_raft::{MessageKind, NodeId};
 
 use super::callouts::Callout;
-use super::messages::{Viewing, message_at, messages};
+use super::messages::{MessageDisplayOptions, message_at, messages};
 use crate::content::{LastRequest, facts_of_released, label_messages, last_requests};
 use crate::drawing::picture::{Picture, PictureOptions};
 use crate::geometry::layout::{Layout, Rect};
@@ -20,9 +20,9 @@ use crate::geometry::signs::{Color, Part};
 
 const LAPTOP: (f64, f64) = (1280.0, 514.0);
 const PHONE: (f64, f64) = (390.0, 443.0);
-const PAUSED: Viewing = Viewing {
+const PAUSED: MessageDisplayOptions = MessageDisplayOptions {
     is_paused: true,
-    is_still: false,
+    prefers_reduced_motion: false,
     has_request: false,
     spelled_out: None,
     reserved: &[],
@@ -83,7 +83,7 @@ impl Run {
     fn callouts(&self, size: (f64, f64), kind: MessageKind, to: Option<u32>) -> Vec<Callout> {
         let (all, layout) = self.labeled(size);
         let spelled_out = Some(MessageFilter { kind, from: None, to: to.map(NodeId) });
-        let drawn = messages(&all, &layout, Viewing { spelled_out, ..PAUSED });
+        let drawn = messages(&all, &layout, MessageDisplayOptions { spelled_out, ..PAUSED });
         let callouts: Vec<_> = drawn.iter().filter_map(|it| it.callout.clone()).collect();
         for place in callouts.iter().filter_map(|callout| callout.place) {
             assert!(place.left() >= 0.0 && place.left() + place.width <= size.0, "{place:?}");

@@ -8,7 +8,7 @@ use kvorum_playground::view::{Part, RoleView, Status};
 use super::card::Card;
 use super::svg::{Svg, TextStyle, truncate};
 use crate::content::{CardTally, TallyDot, candidate_tally};
-use crate::format::words::{outsider_words, role_words, shown_vote};
+use crate::format::words::{non_member_label, role_words, shown_vote};
 use crate::geometry::layout::Density;
 use crate::geometry::{Point, signs};
 
@@ -138,7 +138,7 @@ fn write_name(svg: &mut Svg, card: &Card, line: &mut Line, size: f64) {
 
 /// Writes the node's role, or its status if it's paused, down, or not a member.
 fn write_role(svg: &mut Svg, card: &Card, line: &mut Line, size: f64) {
-    let text = match (outsider_words(card.node, card.membership), card.active_role()) {
+    let text = match (non_member_label(card.node, card.membership), card.active_role()) {
         (Some(words), _) => words.to_string(),
         // `role_words` would repeat the tally.
         (None, Some(role)) if card.is_candidate() => role.to_string(),

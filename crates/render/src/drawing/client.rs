@@ -4,7 +4,7 @@ use kvorum_playground::view::{AnswerKind, MessageEnd};
 
 use super::svg::{Svg, TextStyle};
 use crate::content::LastRequest;
-use crate::format::columns::{columns, fitted};
+use crate::format::columns::{columns, truncate_to_columns};
 use crate::geometry::clients::{Lines, MIN_WIDTH_FOR_TEXT, MIN_WIDTH_FOR_TWO};
 use crate::geometry::layout::Rect;
 
@@ -88,7 +88,7 @@ fn request_lines(
     let source = Span::plain(&latest.source);
     let missed_write =
         latest.missed.iter().map(|write| Span::bold(format!("stale: {write}"), "fault"));
-    match Lines::of(place, is_stale) {
+    match Lines::fitting(place, is_stale) {
         Lines::One => vec![[request, answer, source].into_iter().chain(missed_write).collect()],
         Lines::MissedWriteBelow => vec![vec![request, answer, source], missed_write.collect()],
         Lines::ResponseBelow => {
@@ -135,7 +135,7 @@ fn draw_line(svg: &mut Svg, mut spans: Vec<Span>, place: &Rect, baseline: f64) {
 
     let mut x = place.x - line_columns(max_per_span) as f64 * STYLE.char_width() / 2.0;
     for span in &spans {
-        let text = fitted(&span.text, max_per_span);
+        let text = truncate_to_columns(&span.text, max_per_span);
         let style = if span.is_bold { STYLE.bold() } else { STYLE };
         svg.text((x, baseline), style, svg.colors.get(span.color), &text);
         x += (columns(&text) + 1) as f64 * STYLE.char_width();

@@ -12,7 +12,7 @@ use crate::content::{
     row_count, store_rows,
 };
 use crate::display_list::callouts::{TIMER_LABEL, TimerCallout};
-use crate::display_list::messages::{Layer, Viewing, messages};
+use crate::display_list::messages::{Layer, MessageDisplayOptions, messages};
 use crate::display_list::pulse;
 use crate::display_list::stage::{Network, network};
 use crate::geometry::clients::{ClientNeeds, with_large_clients};
@@ -38,7 +38,8 @@ pub fn stage_of_facts(view: &View, facts: &StageFacts, size: (f64, f64), title: 
     label_messages(&mut traffic.messages, &layout);
 
     // Message labels must not cover the timer's label or the names of a partition's sides.
-    let timer_callout = traffic.first_timer.and_then(|node| TimerCallout::of(node, &layout));
+    let timer_callout =
+        traffic.first_timer.and_then(|node| TimerCallout::place_beside(node, &layout));
     let mut reserved = Vec::from_iter(timer_callout.map(|callout| callout.place));
     if is_apart && let Some(grounds) = sides::grounds(&layout, &view.sides) {
         let views = traffic.messages.iter_mut().map(|message| &mut message.view);
@@ -47,8 +48,12 @@ pub fn stage_of_facts(view: &View, facts: &StageFacts, size: (f64, f64), title: 
     }
 
     let has_request = view.request_traces.iter().any(|request| request.answer.is_none());
-    let viewing =
-        Viewing { has_request, is_paused: true, reserved: &reserved, ..Viewing::default() };
+    let viewing = MessageDisplayOptions {
+        has_request,
+        is_paused: true,
+        reserved: &reserved,
+        ..MessageDisplayOptions::default()
+    };
     let flying = messages(&traffic.messages, &layout, viewing);
     let first_label = flying.partition_point(|message| message.layer != Layer::Label);
     let (behind_cards, labels) = flying.split_at(first_label);

@@ -3,7 +3,7 @@
 
 use super::svg::{Svg, TextStyle};
 use crate::content::{KeyRow, Staleness};
-use crate::format::columns::{columns, fitted};
+use crate::format::columns::{columns, truncate_to_columns};
 use crate::geometry::Point;
 use crate::geometry::layout::Rect;
 
@@ -33,7 +33,8 @@ pub(super) fn draw_row(
 ) {
     let style = TextStyle::sans(font_size);
     let right = left + width;
-    let shorten = |text, room: f64| fitted(text, (room / style.char_width()).max(2.0) as usize);
+    let shorten =
+        |text, room: f64| truncate_to_columns(text, (room / style.char_width()).max(2.0) as usize);
     let width_of = |text: &str| columns(text) as f64 * style.char_width();
 
     if has_key {
@@ -66,7 +67,7 @@ fn values(row: &KeyRow) -> Vec<(&str, ValueState)> {
             Staleness::Current => ValueState::Applied,
             Staleness::OutOfDate | Staleness::Differs => ValueState::Stale,
         };
-        values.push((row.applied.as_deref().unwrap_or(row.absence.words()), state));
+        values.push((row.applied.as_deref().unwrap_or(row.absence.label()), state));
     }
 
     if let Some((_position, value)) = &row.waiting {

@@ -24,13 +24,13 @@ pub struct BoardLink {
 
 impl BoardLink {
     /// Returns `None` if the query has no `logs` parameter.
-    pub fn of_query(query: &str) -> Option<Self> {
+    pub fn from_query(query: &str) -> Option<Self> {
         let hides_answers = parameter(query, "guess").is_some();
         Some(Self { logs: parameter(query, "logs")?, hides_answers })
     }
 
     /// Parses `text` if it consists of a single blackboard URL and nothing else.
-    pub fn find(text: &str) -> Option<Self> {
+    pub fn from_url(text: &str) -> Option<Self> {
         let link = text.trim();
         if link.contains(char::is_whitespace) {
             return None;
@@ -38,7 +38,7 @@ impl BoardLink {
 
         let without_fragment = link.split('#').next()?;
         let (_, query) = without_fragment.split_once('?')?;
-        Self::of_query(query)
+        Self::from_query(query)
     }
 
     /// Encodes the link as a query. Slashes aren't escaped, so that people can still read the logs.

@@ -17,7 +17,7 @@ pub fn columns(text: &str) -> usize {
 
 /// Shortens `text` to at most `max` columns, and ends it with an ellipsis if it was too long. Empty
 /// text becomes a pair of quotes, so that it's visible.
-pub fn fitted(text: &str, max: usize) -> String {
+pub fn truncate_to_columns(text: &str, max: usize) -> String {
     if text.is_empty() {
         return "\"\"".to_string();
     }

@@ -41,7 +41,7 @@ pub fn role_words(node: &NodeView) -> String {
 }
 
 /// The label to show instead of the role if a node is running but isn't a member of the cluster.
-pub fn outsider_words(node: &NodeView, membership: Membership) -> Option<&'static str> {
+pub fn non_member_label(node: &NodeView, membership: Membership) -> Option<&'static str> {
     match (node.status, membership) {
         (Status::Running, Membership::NotJoined) => Some("Not joined"),
         (Status::Running, Membership::Removed) => Some("Removed"),

@@ -47,7 +47,7 @@ pub enum Lines {
 
 impl Lines {
     /// Chooses the fewest lines that fit in `place`.
-    pub fn of(place: &Rect, is_stale: bool) -> Self {
+    pub fn fitting(place: &Rect, is_stale: bool) -> Self {
         if is_stale && place.width >= MIN_WIDTH_FOR_STALE_LINE {
             Self::One
         } else if place.width >= MIN_WIDTH_FOR_ONE_LINE {

@@ -123,7 +123,7 @@ pub fn stop_at_cracks<'a>(
 }
 
 /// The part of a card that has text.
-pub fn inside_of(card: &Rect) -> Rect {
+pub fn card_text_area(card: &Rect) -> Rect {
     const PADDING: f64 = 6.0;
     Rect::around(card.x, card.y, (card.width - 2.0 * PADDING, card.height - 2.0 * PADDING))
 }

@@ -164,7 +164,11 @@ fn a_request_takes_one_line_on_a_laptop_and_a_projector() {
 
             let layout = with_large_clients(&whole, needs);
 
-            assert_eq!(Lines::of(&layout.you, has_stale_read), Lines::One, "{width} × {height}");
+            assert_eq!(
+                Lines::fitting(&layout.you, has_stale_read),
+                Lines::One,
+                "{width} × {height}"
+            );
             assert_keeps_margin(&layout, &layout.you);
             assert_apart(&layout, &[layout.buttons()[1], layout.you], 8.0);
         }

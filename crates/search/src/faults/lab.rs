@@ -3,7 +3,7 @@
 use kvorum_sim::cluster::FaultKind;
 use kvorum_sim::program::module::Part;
 
-use crate::faults::Background;
+use crate::faults::BackgroundFaults;
 
 /// The faults that the lab's tester causes, either on purpose or through its random timing.
 pub const FAULTS: [FaultKind; 5] =
@@ -13,7 +13,7 @@ pub const FAULTS: [FaultKind; 5] =
 pub const MAX_NODES: u32 = 5;
 
 /// Returns the faults that a solution to this part of the lab has to tolerate.
-pub fn faults(part: Part) -> Vec<FaultKind> {
+pub fn faults_for_part(part: Part) -> Vec<FaultKind> {
     let applies_to_part = |kind: &FaultKind| match kind {
         FaultKind::Kill => part.needs_disk(),
         FaultKind::Ask => part.serves_clients(),
@@ -22,11 +22,11 @@ pub fn faults(part: Part) -> Vec<FaultKind> {
     FAULTS.into_iter().filter(applies_to_part).collect()
 }
 
-impl Background {
+impl BackgroundFaults {
     /// Allows other faults, such as attacks on the leader, to kill or pause a node only if that
     /// kind of fault is in `kinds`.
     #[must_use]
-    pub fn only_with(self, kinds: &[FaultKind]) -> Self {
+    pub fn limit_kills_and_pauses_to(self, kinds: &[FaultKind]) -> Self {
         let kills = kinds.contains(&FaultKind::Kill);
         let pauses = kinds.contains(&FaultKind::Pause);
         Self { kills, pauses, ..self }

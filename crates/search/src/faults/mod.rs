@@ -34,11 +34,11 @@ impl Fault {
     pub const CUT: Self = Self::Kind(FaultKind::Cut);
 
     /// The faults that affect individual messages.
-    pub const OF_MESSAGES: [Self; 3] = [Self::Drop, Self::Delay, Self::Duplicate];
+    pub const MESSAGE_FAULTS: [Self; 3] = [Self::Drop, Self::Delay, Self::Duplicate];
 
     /// Iterates over every fault, in the order in which error messages list them.
     pub fn all() -> impl Iterator<Item = Self> {
-        FaultKind::ALL.map(Self::Kind).into_iter().chain(Self::OF_MESSAGES).chain([Self::Wipe])
+        FaultKind::ALL.map(Self::Kind).into_iter().chain(Self::MESSAGE_FAULTS).chain([Self::Wipe])
     }
 
     /// Returns the faults that `action` injects, which is none if it restores something. An action
@@ -122,7 +122,7 @@ pub struct FaultChoice {
     only: Option<Vec<Fault>>,
     /// The faults that were prefixed with `no-`.
     excluded: Vec<Fault>,
-    /// Whether `only` also limits the [`Background`] faults. It does if the list contains `none` or
+    /// Whether `only` also limits the [`BackgroundFaults`] faults. It does if the list contains `none` or
     /// a message fault, so `kill` keeps the unreliable network but `none,kill` doesn't.
     limits_background: bool,
 }
@@ -179,14 +179,14 @@ impl FaultChoice {
     pub fn for_trials(
         &self,
         defaults: &[FaultKind],
-    ) -> Result<(Vec<FaultKind>, Background), String> {
+    ) -> Result<(Vec<FaultKind>, BackgroundFaults), String> {
         // Raft guarantees nothing after a wipe, so a search would report correct programs.
         self.check("A search in simulated time", |fault| fault != Fault::Wipe)?;
 
         let mut kinds = FaultKind::ALL.to_vec();
         kinds.retain(|kind| self.allows(Fault::Kind(*kind), defaults.contains(kind)));
 
-        let background = Background {
+        let background = BackgroundFaults {
             drop: self.allows_in_background(Fault::Drop),
             delay: self.allows_in_background(Fault::Delay),
             duplicate: self.allows_in_background(Fault::Duplicate),
@@ -233,7 +233,7 @@ impl FromStr for FaultChoice {
             } else {
                 let fault = parse_fault(word)?;
                 choice.only.get_or_insert_default().push(fault);
-                if Fault::OF_MESSAGES.contains(&fault) {
+                if Fault::MESSAGE_FAULTS.contains(&fault) {
                     choice.limits_background = true;
                 }
             }
@@ -256,7 +256,7 @@ fn parse_fault(name: &str) -> Result<Fault, String> {
 /// The faults that a trial may inject regardless of which kinds its
 /// [`Search`](crate::trial::Search) lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Background {
+pub struct BackgroundFaults {
     pub(crate) drop: bool,
     /// Whether each trial draws its own latency.
     pub(crate) delay: bool,
@@ -271,7 +271,7 @@ pub struct Background {
     pub(crate) cuts: bool,
 }
 
-impl Background {
+impl BackgroundFaults {
     pub const ALL: Self = Self {
         drop: true,
         delay: true,

@@ -11,7 +11,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, LinkChange, Operation, Timing, Workload};
 
-use crate::trial::others;
+use crate::trial::nodes_except;
 
 // The units that durations are rounded to.
 const ONE_MS: Duration = Duration::from_millis(1);
@@ -49,7 +49,7 @@ pub(super) fn simpler_actions(action: &Action) -> Vec<Action> {
             nodes.filter_map(|node| groups_without(groups, node)).map(Action::Partition).collect()
         }
         Action::Members(nodes) => {
-            let smaller_sets = nodes.iter().map(|node| others(nodes, *node));
+            let smaller_sets = nodes.iter().map(|node| nodes_except(nodes, *node));
             smaller_sets.filter(|nodes| !nodes.is_empty()).map(Action::Members).collect()
         }
         &Action::Disk { node, fsync } => {
@@ -201,7 +201,7 @@ fn round_down(duration: Duration, unit: Duration) -> Option<Duration> {
 /// Removes a node from a partition's groups, along with any group that becomes empty. Returns
 /// `None` if no groups are left.
 fn groups_without(groups: &[Vec<NodeId>], removed: NodeId) -> Option<Vec<Vec<NodeId>>> {
-    let groups = groups.iter().map(|group| others(group, removed));
+    let groups = groups.iter().map(|group| nodes_except(group, removed));
     let groups: Vec<Vec<NodeId>> = groups.filter(|group| !group.is_empty()).collect();
     (!groups.is_empty()).then_some(groups)
 }

@@ -18,12 +18,12 @@ pub struct Activity {
     /// The writes that were rejected or that their clients gave up on.
     pub failed_writes: u64,
     /// The duration in simulated time.
-    pub lasted: Duration,
+    pub duration: Duration,
 }
 
 impl Activity {
     /// Measures a single run, given the recording of its actions.
-    pub(crate) fn of(recording: &Recording, run: &Run) -> Self {
+    pub(crate) fn from_run(recording: &Recording, run: &Run) -> Self {
         let mut faults = BTreeMap::new();
         for fault in recording.actions.iter().flat_map(|timed| Fault::injected_by(&timed.action)) {
             *faults.entry(fault).or_default() += 1;
@@ -33,7 +33,7 @@ impl Activity {
             faults,
             acknowledged_writes: run.count(Metric::AcknowledgedWrites),
             failed_writes: run.count(Metric::FailedWrites),
-            lasted: run.cluster().now().since(Time::ZERO),
+            duration: run.cluster().now().since(Time::ZERO),
         }
     }
 
@@ -53,7 +53,7 @@ impl Activity {
             run.acknowledged_writes.saturating_sub(prefix.acknowledged_writes);
         self.failed_writes += run.failed_writes.saturating_sub(prefix.failed_writes);
 
-        let added_micros = run.lasted.as_micros().saturating_sub(prefix.lasted.as_micros());
-        self.lasted = self.lasted + Duration::from_micros(added_micros);
+        let added_micros = run.duration.as_micros().saturating_sub(prefix.duration.as_micros());
+        self.duration = self.duration + Duration::from_micros(added_micros);
     }
 }

@@ -73,7 +73,7 @@ impl SearchJudgments {
 
     /// Returns the missing evidence if no run could check the property that the search depends on.
     /// In that case, finding no violations doesn't mean that the program passed.
-    pub fn inconclusive(&self) -> Option<MissingEvidence> {
+    pub fn missing_evidence(&self) -> Option<MissingEvidence> {
         let property = self.required_property?;
         let missing = judgment_of(&self.judgments, property)?.missing_evidence()?;
         Some(MissingEvidence {

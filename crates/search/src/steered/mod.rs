@@ -80,11 +80,11 @@ use self::moves::Move;
 use self::shorten::shorten;
 use self::subject::Subject;
 use self::tactics::Tactic;
-use crate::faults::Background;
+use crate::faults::BackgroundFaults;
 use crate::statistics::activity::Activity;
 use crate::statistics::check_results::SearchJudgments;
-use crate::trial::stalls::split_votes;
-use crate::trial::{Finding, Report, Search, Trial, one_in, play_trial};
+use crate::trial::stalls::count_split_votes;
+use crate::trial::{Finding, Report, Search, Trial, one_in, run_trial};
 
 const RNG_STREAM: u64 = 10;
 
@@ -168,7 +168,7 @@ pub struct SteeredSearch {
 impl SteeredSearch {
     /// Creates a search in which all nodes run `source`. It uses only the faults that `search` and
     /// `background` allow.
-    pub fn new(search: Search, background: Background, source: Source, seed: u64) -> Self {
+    pub fn new(search: Search, background: BackgroundFaults, source: Source, seed: u64) -> Self {
         Self {
             subject: Subject::new(search, background, source),
             rng: Rng::new(seed, RNG_STREAM),
@@ -260,13 +260,13 @@ impl SteeredSearch {
         let Subject { search, background, source, .. } = &self.subject;
         let setup = [self.subject.load_program_action()];
         let ((report, recording, run), line_counts) =
-            source.count_lines(|| play_trial(search, *background, self.next_trial_seed, &setup));
+            source.count_lines(|| run_trial(search, *background, self.next_trial_seed, &setup));
         let mut trial = Trial { run, recording, wanted: search.wanted, background: *background };
         let finding = report.finding.or_else(|| trial.await_followers().err());
 
-        let is_chance_stall = trial.has_bad_luck();
+        let is_chance_stall = trial.stalled_by_chance();
         self.add_judgments(&Judgments::new(), &trial, is_chance_stall);
-        self.activity.add(&Activity::of(&trial.recording, &trial.run));
+        self.activity.add(&Activity::from_run(&trial.recording, &trial.run));
         self.add_line_counts(&line_counts);
         self.next_trial_seed = self.next_trial_seed.wrapping_add(1);
         self.trial_events += report.events.max(1);
@@ -289,7 +289,7 @@ impl SteeredSearch {
         if is_chance_stall {
             let end = Instant { events: trial.cluster().events(), at: trial.cluster().now() };
             self.progress.chance_stalls += 1;
-            self.progress.split_votes += split_votes(&trial.recording, end);
+            self.progress.split_votes += count_split_votes(&trial.recording, end);
         }
     }
 
@@ -369,7 +369,7 @@ impl SteeredSearch {
 
         self.make_moves(&mut episode, planned, random_count);
 
-        let is_chance_stall = episode.trial().has_bad_luck();
+        let is_chance_stall = episode.trial().stalled_by_chance();
         self.add_judgments(&old_judgments, episode.trial(), is_chance_stall);
         self.activity.add_since(&old_activity, &episode.activity());
         let events_spent = (episode.events() - copied_events).max(1);

@@ -16,7 +16,7 @@ use super::features::{
     held_message_bits, is_electable, misleading_response_bit, running_nodes, usurpers, would_vote,
 };
 use super::moves::{Hold, KEY_COUNT, Move, Senders};
-use crate::faults::{Background, requests};
+use crate::faults::{BackgroundFaults, requests};
 use crate::trial::node_ids;
 
 /// Draws the next move. If no node fits the move that was drawn, the episode ends with its reads.
@@ -201,7 +201,8 @@ impl MoveDrawer<'_> {
     /// Decides which messages to hold back while `node` talks to its `peers`, if any. Most moves
     /// hold duplicates of the peers' responses, because that doesn't disturb the move itself.
     fn draw_hold(&mut self, node: NodeId, peers: &[NodeId]) -> Option<Hold> {
-        let Background { delay: may_delay, duplicate: may_duplicate, .. } = self.subject.background;
+        let BackgroundFaults { delay: may_delay, duplicate: may_duplicate, .. } =
+            self.subject.background;
         let one_peer = *self.rng.pick(peers)?;
         if !may_delay {
             return None;

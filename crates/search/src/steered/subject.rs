@@ -8,13 +8,13 @@ use kvorum_sim::program::Source;
 
 use super::episode::Episode;
 use super::moves::Move;
-use crate::faults::Background;
+use crate::faults::BackgroundFaults;
 use crate::trial::Search;
 
 /// The program under test, with the settings that all runs of a search share.
 pub(super) struct Subject {
     pub(super) search: Search,
-    pub(super) background: Background,
+    pub(super) background: BackgroundFaults,
     pub(super) source: Source,
     /// How many writes make the leader of a new cluster take its first snapshot. This is measured
     /// when a tactic first needs it.
@@ -24,7 +24,7 @@ pub(super) struct Subject {
 
 impl Subject {
     /// Briefly runs the program to find out whether it uses PreVote.
-    pub(super) fn new(search: Search, background: Background, source: Source) -> Self {
+    pub(super) fn new(search: Search, background: BackgroundFaults, source: Source) -> Self {
         let writes_to_snapshot = OnceLock::new();
         let mut subject =
             Self { search, background, source, writes_to_snapshot, has_pre_vote: false };

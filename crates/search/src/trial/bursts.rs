@@ -13,7 +13,7 @@ use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Cluster, FaultKind, FaultMix, Server, Status};
 
 use crate::faults::{requests, scenarios};
-use crate::trial::{Outcome, Search, Trial, node_ids, one_in, others};
+use crate::trial::{Outcome, Search, Trial, node_ids, nodes_except, one_in};
 
 /// The random stream for bursts.
 const BURST_STREAM: u64 = 9;
@@ -66,7 +66,7 @@ impl Search {
         }
 
         let key_count = 1;
-        trial.read_back(key_count)
+        trial.read_back_keys(key_count)
     }
 
     /// Takes up to `max_steps` steps, each of which is a fault or a request to a random node. Then
@@ -100,7 +100,7 @@ impl Search {
         }
 
         if has_faults {
-            trial.attempt(Action::Heal);
+            trial.try_action(Action::Heal);
         }
         trial.revive(Status::Paused);
         trial.revive(Status::Down);
@@ -125,7 +125,7 @@ fn partially_mute_a_node(nodes: &[NodeId], rng: &mut Rng) -> Vec<Action> {
     let last_node = nodes[nodes.len() - 1];
     let sender = pick(&[FIRST_NODE, last_node], rng);
     let still_reachable = pick(nodes, rng);
-    scenarios::mute(sender, &others(nodes, still_reachable))
+    scenarios::mute(sender, &nodes_except(nodes, still_reachable))
 }
 
 /// Kills a node for good shortly after sending it a write. The other nodes form a majority, so they
@@ -135,7 +135,7 @@ fn kill_during_write(trial: &mut Trial, rng: &mut Rng) -> Outcome {
     trial.attempt_all(Vec::from_iter(request(1, FIRST_NODE, is_write)));
 
     let outcome = trial.run_for(Duration::from_millis(rng.range(10..=100)));
-    trial.attempt(Action::Kill(FIRST_NODE));
+    trial.try_action(Action::Kill(FIRST_NODE));
     outcome
 }
 

@@ -66,7 +66,7 @@ impl Search {
         trial.revive(Status::Down);
 
         if trial.cluster().has_programs() {
-            trial.read_back(key_count)
+            trial.read_back_keys(key_count)
         } else {
             trial.await_agreement(deaf_node)
         }
@@ -92,7 +92,7 @@ impl Trial {
 
             self.attempt_all(setup.mix.draw(self.cluster(), rng).unwrap_or_default());
             if let Some(action) = newer_faults.draw(self.cluster()) {
-                self.attempt(action);
+                self.try_action(action);
             }
         }
         Ok(())

@@ -26,7 +26,7 @@ use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Sta
 
 use self::setup::Setup;
 use self::targeted_faults::Aim;
-use crate::faults::{Background, scenarios};
+use crate::faults::{BackgroundFaults, scenarios};
 
 /// The random stream for a trial's setup and faults. The cluster uses other streams of the seed.
 const TRIAL_STREAM: u64 = 3;
@@ -137,7 +137,7 @@ impl Search {
 
     /// Like [`Search::record`], but first performs `initial_actions`, such as [`Action::Program`].
     pub fn record_after(&self, seed: u64, initial_actions: &[Action]) -> (Report, Recording) {
-        record_trial(self, Background::ALL, seed, initial_actions)
+        record_trial(self, BackgroundFaults::ALL, seed, initial_actions)
     }
 
     fn allows_fault(&self, kind: FaultKind) -> bool {
@@ -148,18 +148,18 @@ impl Search {
 /// Like [`Search::record_after`], but injects only the given background faults.
 pub fn record_trial(
     search: &Search,
-    background: Background,
+    background: BackgroundFaults,
     seed: u64,
     initial_actions: &[Action],
 ) -> (Report, Recording) {
-    let (report, recording, _) = play_trial(search, background, seed, initial_actions);
+    let (report, recording, _) = run_trial(search, background, seed, initial_actions);
     (report, recording)
 }
 
 /// Like [`record_trial`], but also returns the finished run, including its checkers.
-pub fn play_trial(
+pub fn run_trial(
     search: &Search,
-    background: Background,
+    background: BackgroundFaults,
     seed: u64,
     initial_actions: &[Action],
 ) -> (Report, Recording, Run) {
@@ -175,7 +175,7 @@ pub fn run_with_behavior(search: &Search, seed: u64, behavior: Behavior) -> Repo
         run.cluster_mut().be_quiet();
         run
     };
-    let (report, _, _) = generate_and_run(new_run, search, Background::ALL, seed, &[]);
+    let (report, _, _) = generate_and_run(new_run, search, BackgroundFaults::ALL, seed, &[]);
     report
 }
 
@@ -183,7 +183,7 @@ pub fn run_with_behavior(search: &Search, seed: u64, behavior: Behavior) -> Repo
 fn generate_and_run(
     new_run: impl FnOnce(ClusterConfig) -> Run,
     search: &Search,
-    background: Background,
+    background: BackgroundFaults,
     seed: u64,
     initial_actions: &[Action],
 ) -> (Report, Recording, Run) {
@@ -198,7 +198,7 @@ fn generate_and_run(
     let mut trial = Trial::from_run(run, search.wanted, background);
     trial.attempt_all(initial_actions.to_vec());
     for rule in &search.switched {
-        trial.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
+        trial.try_action(Action::Rule { rule: *rule, on: !rule.on_by_default() });
     }
 
     let mut outcome = if bursts::is_burst(trial.cluster(), seed) {
@@ -225,20 +225,20 @@ pub(crate) struct Trial {
     pub(crate) recording: Recording,
     /// The property whose violation ends the trial, or `None` for any property.
     pub(crate) wanted: Option<Property>,
-    pub(crate) background: Background,
+    pub(crate) background: BackgroundFaults,
 }
 
 impl Trial {
     pub(crate) fn new(
         cluster_config: ClusterConfig,
         wanted: Option<Property>,
-        background: Background,
+        background: BackgroundFaults,
     ) -> Self {
         Self::from_run(Run::about(cluster_config, wanted), wanted, background)
     }
 
     /// Starts a trial on a run in which nothing has happened yet.
-    fn from_run(run: Run, wanted: Option<Property>, background: Background) -> Self {
+    fn from_run(run: Run, wanted: Option<Property>, background: BackgroundFaults) -> Self {
         let cluster_config = run.cluster().cluster_config();
         let recording = Recording { cluster_config, actions: Vec::new() };
         Self { run, recording, wanted, background }
@@ -306,7 +306,7 @@ impl Trial {
 
     /// Performs and records `action` if possible. Random actions don't always make sense, so one
     /// that's not allowed, doesn't apply to programs, or is rejected by the cluster is skipped.
-    pub(crate) fn attempt(&mut self, action: Action) {
+    pub(crate) fn try_action(&mut self, action: Action) {
         if !self.background.allows(&action) {
             return;
         }
@@ -321,7 +321,7 @@ impl Trial {
 
     fn attempt_all(&mut self, actions: Vec<Action>) {
         for action in actions {
-            self.attempt(action);
+            self.try_action(action);
         }
     }
 
@@ -337,7 +337,7 @@ pub(crate) fn node_ids(cluster: &Cluster) -> Vec<NodeId> {
     cluster.servers().map(Server::id).collect()
 }
 
-pub(crate) fn others(nodes: &[NodeId], except: NodeId) -> Vec<NodeId> {
+pub(crate) fn nodes_except(nodes: &[NodeId], except: NodeId) -> Vec<NodeId> {
     nodes.iter().copied().filter(|node| *node != except).collect()
 }
 

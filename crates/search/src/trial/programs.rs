@@ -89,10 +89,10 @@ impl Search {
         let reboots_voters = one_in(2, &mut rng) && self.allows_fault(FaultKind::Kill);
         if !reboots_voters && trial.background.duplicate {
             let duplicate = Chance::from_ppm(800_000);
-            trial.attempt(Action::Network(LinkChange { duplicate, ..LinkChange::default() }));
+            trial.try_action(Action::Network(LinkChange { duplicate, ..LinkChange::default() }));
         }
-        trial.attempt(Action::Timeout(NodeId(1)));
-        trial.attempt(Action::Timeout(NodeId(2)));
+        trial.try_action(Action::Timeout(NodeId(1)));
+        trial.try_action(Action::Timeout(NodeId(2)));
 
         let deadline = trial.cluster().now() + CONTESTED_ELECTION_DURATION;
         while has_event_by(&mut trial.run, deadline) {
@@ -136,13 +136,13 @@ impl Trial {
 
     /// Reads the first `key_count` keys from the repaired cluster, so that the checkers notice a
     /// lost write or a cluster that doesn't respond. A lab without clients only needs a leader.
-    pub(crate) fn read_back(&mut self, key_count: u32) -> Outcome {
+    pub(crate) fn read_back_keys(&mut self, key_count: u32) -> Outcome {
         if tests_only_elections(self.cluster()) {
             return self.await_leader();
         }
 
         for read in (1..=u64::from(key_count)).filter_map(requests::read) {
-            self.insist(read)?;
+            self.request_with_retries(read)?;
         }
 
         // The lab's own tests also require the followers to catch up.
@@ -170,11 +170,11 @@ impl Trial {
 
     /// Sends a request and waits for its response, retrying whenever the client times out. If no
     /// attempt succeeds, the liveness checker reports that.
-    pub(crate) fn insist(&mut self, operation: Operation) -> Outcome {
+    pub(crate) fn request_with_retries(&mut self, operation: Operation) -> Outcome {
         let request = Action::Request { client: YOU, operation, via: None };
         for _ in 0..MAX_ATTEMPTS {
             let client_deadline = self.cluster().now() + CLIENT_TIMEOUT;
-            self.attempt(request.clone());
+            self.try_action(request.clone());
 
             while self.cluster().request_traces().any(|pending| pending.client == YOU) {
                 if self.run.step().is_none() {

@@ -17,7 +17,7 @@ use kvorum_sim::cluster::{
 };
 
 use super::targeted_faults::Aim;
-use crate::faults::{Background, scenarios};
+use crate::faults::{BackgroundFaults, scenarios};
 use crate::trial::{MAX_SWARM_NODES, Search, Trial, node_ids, one_in};
 
 /// The random stream for [`NewerFaults`].
@@ -98,7 +98,7 @@ impl Setup {
     pub(super) fn initial_actions(
         &self,
         cluster: &Cluster,
-        background: Background,
+        background: BackgroundFaults,
         rng: &mut Rng,
     ) -> Vec<Action> {
         let mut actions = vec![
@@ -117,7 +117,7 @@ impl Setup {
     }
 
     /// Draws the network's latency, loss, and duplication, as far as `background` allows them.
-    fn draw_network(&self, background: Background, rng: &mut Rng) -> LinkChange {
+    fn draw_network(&self, background: BackgroundFaults, rng: &mut Rng) -> LinkChange {
         // Some trials get a very fast network, in which the nodes act closer together in time.
         let scale_micros = if one_in(3, rng) { 400 } else { 40_000 };
         let min_latency = Duration::from_micros(rng.range(100..=scale_micros / 4));

@@ -30,7 +30,7 @@ const GRACE_PERIOD: Duration = Duration::from_secs(1);
 impl Trial {
     /// Whether this trial ended in a stall that happened by chance, meaning that it neither
     /// persists with more time nor recurs with other seeds.
-    pub(crate) fn has_bad_luck(&self) -> bool {
+    pub(crate) fn stalled_by_chance(&self) -> bool {
         let Err(Finding::Broken(_, violation)) = self.check() else { return false };
 
         let persists = match violation.evidence {
@@ -123,7 +123,7 @@ impl Election {
 
 /// Replays `recording` up to `end`, and counts the terms with a split vote during the stall that it
 /// ends in. Returns zero if the run doesn't stall.
-pub fn split_votes(recording: &Recording, end: Instant) -> u64 {
+pub fn count_split_votes(recording: &Recording, end: Instant) -> u64 {
     let mut run = Run::about(recording.cluster_config, Some(Property::Liveness));
     let mut elections = BTreeMap::new();
     for TimedAction { when, action } in &recording.actions {

@@ -18,7 +18,7 @@ use kvorum_sim::cluster::{
 };
 
 use crate::faults::scenarios;
-use crate::trial::{Search, node_ids, one_in, others};
+use crate::trial::{Search, node_ids, nodes_except, one_in};
 
 /// The random stream for targeted faults.
 const TARGETED_STREAM: u64 = 7;
@@ -186,7 +186,7 @@ impl Aim {
             return reboot_with_deaf_node(cluster, rng);
         }
 
-        let followers = others(&node_ids(cluster), leader);
+        let followers = nodes_except(&node_ids(cluster), leader);
         let mut leader_side = vec![leader];
         if self.attack == Attack::RemoveMember && one_in(2, rng) {
             leader_side.extend(rng.pick(&followers));

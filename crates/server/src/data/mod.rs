@@ -35,7 +35,7 @@ use journal::{Journal, JournalError};
 use journal_file::JournalFile;
 use kvorum_hub_protocol::RunChange;
 use kvorum_playground::SavedRun;
-use kvorum_sim::program::STACK_BYTES;
+use kvorum_sim::program::ENGINE_STACK_BYTES;
 use lock::FolderLock;
 use serde::{Deserialize, Serialize};
 use writer::JournalWriter;
@@ -298,7 +298,7 @@ fn read_journal(path: &Path) -> Result<Option<Journal>, DataError> {
     let Some(bytes) = files::read(path)? else { return Ok(None) };
 
     // Replaying a user's program can take more stack than the main thread has.
-    let reader = thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
+    let reader = thread::Builder::new().stack_size(ENGINE_STACK_BYTES).spawn(move || {
         let journal = journal::parse(&bytes)?;
         // Free the file's contents before the replay allocates a whole cluster.
         drop(bytes);

@@ -27,7 +27,7 @@ use demo::DemoRun;
 use handle::{JoinOnDrop, Message};
 use kvorum_hub_protocol::{LiveRequest, PageMessage, StoreLocation};
 use kvorum_script::CurlAnswer;
-use kvorum_sim::program::STACK_BYTES;
+use kvorum_sim::program::ENGINE_STACK_BYTES;
 use store::StoreRun;
 use tokio::sync::{oneshot, watch};
 
@@ -117,7 +117,7 @@ impl Handle {
 
         let (sender, receiver) = channel();
         let thread = thread::Builder::new()
-            .stack_size(STACK_BYTES)
+            .stack_size(ENGINE_STACK_BYTES)
             .name("live run".to_string())
             .spawn(move || run_event_loop(&mut create_run(classroom), &receiver))
             .context("Couldn't start the thread that runs the cluster.")?;

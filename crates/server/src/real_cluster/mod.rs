@@ -12,7 +12,7 @@ use axum::extract::ws::WebSocketUpgrade;
 use axum::response::Response;
 use axum::routing::get;
 use kvorum_hub_protocol::LIMITS;
-use kvorum_process::live::{Live, LiveScriptRunner, LiveStore};
+use kvorum_process::live::{LiveCluster, LiveScriptRunner, LiveStore};
 use kvorum_trace::{FromObserver, FromPage};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::sleep;
@@ -43,16 +43,16 @@ pub fn serve_live(listeners: Listeners, site: Site, cluster: Arc<dyn LiveStore>)
 
 /// Accepts a WebSocket connection from a tab that shows a real cluster.
 async fn accept_websocket(
-    State(cluster): State<Arc<dyn Live>>,
+    State(cluster): State<Arc<dyn LiveCluster>>,
     upgrade: WebSocketUpgrade,
 ) -> Response {
     upgrade.on_upgrade(|socket| serve_connection(cluster, Connection::from_websocket(socket)))
 }
 
 /// Streams the cluster's trace to a tab and runs the tab's commands, until either side disconnects.
-async fn serve_connection(cluster: Arc<dyn Live>, mut connection: Connection) {
+async fn serve_connection(cluster: Arc<dyn LiveCluster>, mut connection: Connection) {
     let (to_page, mut outbox) = unbounded_channel();
-    let mut trace_updates = cluster.journal().listen();
+    let mut trace_updates = cluster.journal().subscribe();
     let mut trace_offset = 0;
     // Send the existing trace right away, without waiting for a new event.
     trace_updates.mark_changed();
@@ -107,7 +107,7 @@ fn split_into_chunks(text: &str) -> impl Iterator<Item = &str> {
 /// Runs a script that a tab sent. The kind of command determines what's reported back. Send errors
 /// are ignored because the tab may have disconnected by then.
 async fn run_command(
-    cluster: Arc<dyn Live>,
+    cluster: Arc<dyn LiveCluster>,
     command: FromPage,
     to_page: UnboundedSender<FromObserver>,
 ) {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kvorum_hub_protocol::{LIMITS, StoreRequest, health_answer, observed_state};
+use kvorum_hub_protocol::{LIMITS, StoreRequest, health_response, observed_state};
 use kvorum_process::live::LiveStore;
 use kvorum_raft::Change;
 use kvorum_script::{CurlAnswer, Route};
@@ -36,7 +36,8 @@ impl RealStore {
 
         // The journal records everything that we've observed about the cluster.
         let journal = self.cluster.journal();
-        let is_unknown = |node| journal.look(|cluster| members::one(cluster, node).is_none());
+        let is_unknown =
+            |node| journal.with_cluster(|cluster| members::member_state(cluster, node).is_none());
         match route {
             Route::Request(_, Some(via)) if is_unknown(via) => {
                 CurlAnswer::bad_request(ActionError::Unknown(via).to_string())
@@ -48,16 +49,16 @@ impl RealStore {
             }
             Route::Request(operation, via) => self.cluster.request(operation, via).await,
             Route::AddNode => {
-                let node = journal.look(|cluster| cluster.next_node());
+                let node = journal.with_cluster(|cluster| cluster.next_node());
                 self.cluster.request(Operation::Change(Change::Add(node)), None).await
             }
             Route::List(listing) => self.cluster.list(listing).await,
-            Route::Cluster => journal.look(observed_state),
+            Route::Cluster => journal.with_cluster(observed_state),
             Route::Repair => {
                 let body = "/repair only works with the built-in cluster".to_string();
                 CurlAnswer { status: 501, body }
             }
-            Route::Health => health_answer(self.cluster.check_health().await),
+            Route::Health => health_response(self.cluster.check_health().await),
         }
     }
 }

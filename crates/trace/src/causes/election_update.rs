@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{FactKind, RaftChange, Status};
 
 use super::election::{ElectionState, Elections, ReceivedTerm, Vote};
 use super::faults::Faults;
-use super::{Event, logged, note_detail, unseen};
+use super::{Event, logged, note_detail, unseen_cause};
 use crate::cluster::member::Member;
 use crate::format::Role;
 use crate::leadership::Leadership;
@@ -99,7 +99,7 @@ impl NodeUpdate<'_> {
 
         // With several candidates, we can't tell which one the term came from.
         let mut causes = if candidacies.len() > 1 { Vec::new() } else { candidacies };
-        causes.push(unseen(format!("how {} learned of term {term}", self.id)));
+        causes.push(unseen_cause(format!("how {} learned of term {term}", self.id)));
         causes
     }
 
@@ -122,7 +122,7 @@ impl NodeUpdate<'_> {
                 let faults = [self.faults.last_stop(node), self.faults.last_restart(node)];
                 let last_fault = faults.into_iter().flatten().max_by_key(|fault| fault.number);
                 let cause = last_fault
-                    .unwrap_or_else(|| unseen(format!("why the term of {node} went back")));
+                    .unwrap_or_else(|| unseen_cause(format!("why the term of {node} went back")));
                 event.add_state(node, &format!("is in term {term}"), [cause])
             }
             (_, Some(ReceivedTerm { sender, cause, .. })) => {
@@ -165,7 +165,7 @@ impl NodeUpdate<'_> {
         let id = self.id;
         let (kind, mut causes) = match note {
             Note::StoodForElection { transfer: true, .. } => {
-                let not_seen = || unseen(format!("who asked {id} to start an election"));
+                let not_seen = || unseen_cause(format!("who asked {id} to start an election"));
                 let request = self.state.transfer_request.take().unwrap_or_else(not_seen);
                 (CauseKind::Server, vec![request])
             }
@@ -199,7 +199,7 @@ impl NodeUpdate<'_> {
 
         // A cluster's first election needs no explanation.
         if causes.is_empty() && self.member.term > 1 {
-            causes.push(unseen(format!("what made {} start an election", self.id)));
+            causes.push(unseen_cause(format!("what made {} start an election", self.id)));
         }
         causes.extend(self.double_vote_causes(self.id));
         self.become_candidate(self.add_role_event("is a candidate", causes));
@@ -242,7 +242,8 @@ impl NodeUpdate<'_> {
         let Some((leader, last_contact)) = self.state.last_leader_contact else { return causes };
         let faults = self.faults.causes_of_lost_contact(self.id, leader, last_contact);
         if faults.is_empty() && leader != self.id && !clues.iter().copied().any(explains_loss) {
-            causes.push(unseen(format!("a fault that kept {} from hearing {leader}", self.id)));
+            causes
+                .push(unseen_cause(format!("a fault that kept {} from hearing {leader}", self.id)));
         }
         causes.extend(faults);
         causes
@@ -268,7 +269,7 @@ impl NodeUpdate<'_> {
         let votes = self.state.votes_received.values().cloned();
         let mut causes: Vec<CauseRef> = round_start.into_iter().chain(votes).collect();
         if !self.has_majority() {
-            causes.push(unseen(format!("a majority of {vote_noun} for {}", self.id)));
+            causes.push(unseen_cause(format!("a majority of {vote_noun} for {}", self.id)));
         }
         causes
     }
@@ -291,14 +292,14 @@ impl NodeUpdate<'_> {
 
         let last_restart = self.faults.last_restart(self.id);
         let restart = last_restart.filter(|restart| restart.number > previous.cause.number);
-        let not_seen = || unseen(format!("why {} voted a second time", self.id));
+        let not_seen = || unseen_cause(format!("why {} voted a second time", self.id));
         vec![previous.cause.clone(), restart.unwrap_or_else(not_seen)]
     }
 
     /// Records the node's vote for `candidate`, which is caused by that node's candidacy.
     fn record_vote(&mut self, candidate: NodeId) {
         let term = self.member.term;
-        let not_seen = || unseen(format!("that {candidate} asked for votes in term {term}"));
+        let not_seen = || unseen_cause(format!("that {candidate} asked for votes in term {term}"));
         let candidacy = self.others.vote_for(candidate, candidate, term).unwrap_or_else(not_seen);
         let causes = [candidacy].into_iter().chain(self.double_vote_causes(candidate));
 

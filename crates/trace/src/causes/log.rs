@@ -17,8 +17,8 @@ use kvorum_sim::cluster::{Action, FactKind, Operation, RaftChange};
 
 use super::election::Elections;
 use super::requests::Requests;
-use super::{Arrival, Event, note_detail, unseen};
-use crate::cluster::events::action_of;
+use super::{Arrival, Event, note_detail, unseen_cause};
+use crate::cluster::events::parse_action;
 use crate::cluster::member::Member;
 use crate::format::message::{Entry, Kind};
 
@@ -114,7 +114,7 @@ impl Entries {
 
         let copies_including_leader = causes.len() + 1;
         if !event.is_majority(copies_including_leader) {
-            causes.push(unseen(format!("that a majority has entry {index}")));
+            causes.push(unseen_cause(format!("that a majority has entry {index}")));
         }
         causes.extend(self.entry_cause(leader, index));
         causes
@@ -144,7 +144,8 @@ impl Entries {
         let (&index, entry) =
             newest_first.find(|(_, entry)| entry.command.as_ref().is_some_and(writes_value))?;
 
-        let not_seen = || unseen(format!("how {node} learned that entry {index} is committed"));
+        let not_seen =
+            || unseen_cause(format!("how {node} learned that entry {index} is committed"));
         let commit = self.commit_cause(node, index).unwrap_or_else(not_seen);
         let causes = vec![entry.cause.clone(), commit];
 
@@ -224,7 +225,8 @@ impl Entries {
                 .filter(|arrival| arrival.to == node)
                 .and_then(|arrival| arrival.causes.content.clone());
             let leader_commit = || self.commit_cause(member.leader?, index.get());
-            let not_seen = || unseen(format!("how {node} learned that entry {index} is committed"));
+            let not_seen =
+                || unseen_cause(format!("how {node} learned that entry {index} is committed"));
             vec![from_message.or_else(leader_commit).unwrap_or_else(not_seen)]
         };
 
@@ -284,21 +286,22 @@ fn explain_proposal(
         None if is_noop => (elections.role_cause(leader), None),
         None => (None, parse_command(entry)),
     };
-    let origin = origin.unwrap_or_else(|| unseen(format!("the request that led to entry {index}")));
+    let origin =
+        origin.unwrap_or_else(|| unseen_cause(format!("the request that led to entry {index}")));
     KnownEntry { term, command, cause: event.add(note_detail(leader, note), [origin]) }
 }
 
 /// Adds an event saying that `node` has `entry`, although the trace doesn't show how it got there.
 fn entry_of_unknown_origin(event: &Event<'_>, node: NodeId, entry: &Entry) -> KnownEntry {
     let Entry { index, term, .. } = *entry;
-    let origin = unseen(format!("how {node} got entry {index}"));
+    let origin = unseen_cause(format!("how {node} got entry {index}"));
     let cause = event.add_state(node, &format!("has entry {index} of term {term}"), [origin]);
     KnownEntry { term, command: parse_command(entry), cause }
 }
 
 /// Parses an entry's text, and returns its command if it's a write.
 fn parse_command(entry: &Entry) -> Option<Rc<Command>> {
-    match action_of(&entry.what)? {
+    match parse_action(&entry.what)? {
         Action::Request { operation: Operation::Write(command), .. } => Some(Rc::new(command)),
         _ => None,
     }

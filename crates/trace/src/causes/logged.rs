@@ -6,7 +6,7 @@ use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, Cause
 use kvorum_playground::view::CauseKind;
 use kvorum_script::recording::{Instant, RunPosition};
 
-use super::unseen;
+use super::unseen_cause;
 use crate::format::symptom::SymptomKind;
 use crate::leadership::LeaderChange;
 use crate::leadership::clue::Clue;
@@ -28,7 +28,8 @@ pub(super) fn clue_event(clue: &Clue) -> CauseRef {
 
 /// Creates an event for a leader change, caused by the winner's `election` and the relevant lines.
 pub(super) fn leader_change_event(change: &LeaderChange, election: CauseRef) -> CauseRef {
-    let clues = change.causes.iter().map(clue_event).chain(change.unknown().map(unseen));
+    let clues =
+        change.causes.iter().map(clue_event).chain(change.open_question().map(unseen_cause));
     let causes: Vec<CauseRef> = clues.chain([Rc::clone(&election)]).collect();
 
     // Some lines are logged after the election, and an event must not precede its causes.

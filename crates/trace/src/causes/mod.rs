@@ -7,7 +7,7 @@
 //!
 //! Messages link the nodes' histories. For example, when n2 sends n1 its vote, the message carries
 //! the event in which n2 voted. That becomes a cause of n1 counting the vote, and then of its win.
-//! Where the trace lacks a cause, we add an [`unseen`] placeholder, which the explanation mentions
+//! Where the trace lacks a cause, we add an [`unseen_cause`] placeholder, which the explanation mentions
 //! in its last line.
 //!
 //! `election.rs` covers terms, votes, and roles, `log.rs` covers entries and commits, and
@@ -86,13 +86,18 @@ struct Event<'a> {
 
 impl Causes {
     /// Processes the event that was just applied to `cluster`.
-    pub(super) fn take(&mut self, event: &TraceEvent, cluster: &Cluster, position: RunPosition) {
+    pub(super) fn record_event(
+        &mut self,
+        event: &TraceEvent,
+        cluster: &Cluster,
+        position: RunPosition,
+    ) {
         if cluster.system() == System::Logs {
             self.leadership.record_event(event, position.instant.events);
         }
 
         let event = &Event { kind: &event.what, cluster, position, added_count: Cell::new(0) };
-        let arrival = match &cluster.ended {
+        let arrival = match &cluster.ended_flight {
             Some((flight, fate)) => self.record_delivery(event, flight, *fate),
             None => None,
         };
@@ -159,7 +164,7 @@ impl Causes {
     }
 
     /// Returns the causal event that answers `question`, or a sentence that says why there's none.
-    pub(super) fn answer(
+    pub(super) fn explain(
         &self,
         question: &Question,
         cluster: &Cluster,
@@ -221,7 +226,11 @@ impl Causes {
 
     /// Returns the events behind `node`'s part in a violation that a checker found. If no node is
     /// involved, the cause is the last response to a client.
-    pub(super) fn behind(&self, evidence: Evidence, node: Option<NodeId>) -> Vec<CauseRef> {
+    pub(super) fn violation_causes(
+        &self,
+        evidence: Evidence,
+        node: Option<NodeId>,
+    ) -> Vec<CauseRef> {
         let Some(node) = node else { return self.requests.last_response().into_iter().collect() };
         let causes = match evidence {
             Evidence::TwoLeaders { term, .. } => {
@@ -327,7 +336,7 @@ fn note_detail(node: NodeId, note: &Note) -> CausalDetail {
 
 /// Creates a placeholder for a cause that's missing from the trace. `words` completes the sentence
 /// "The trace does not show".
-pub(super) fn unseen(words: String) -> CauseRef {
+pub(super) fn unseen_cause(words: String) -> CauseRef {
     Rc::new(CausalEvent {
         number: 0,
         position: RunPosition::default(),

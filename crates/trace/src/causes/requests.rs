@@ -20,7 +20,7 @@ use kvorum_sim::cluster::{FactKind, Hop, Operation, RequestId};
 use super::election::Elections;
 use super::faults::Faults;
 use super::log::Entries;
-use super::{Arrival, Event, unseen};
+use super::{Arrival, Event, unseen_cause};
 use crate::cluster::in_flight::Flight;
 use crate::format::message::Kind;
 
@@ -229,6 +229,6 @@ impl Request {
         {
             return Vec::from(write_and_commit);
         }
-        vec![unseen(format!("how {node} came to its answer to `{}`", self.operation))]
+        vec![unseen_cause(format!("how {node} came to its answer to `{}`", self.operation))]
     }
 }

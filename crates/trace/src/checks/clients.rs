@@ -12,12 +12,12 @@ use kvorum_raft::store::Key;
 use kvorum_sim::check::{Evidence, Linearizability, Property, Violation};
 use kvorum_sim::cluster::{Answer, RequestId};
 
-use super::{ConflictingFact, EventStamp, Judges, MAX_REMEMBERED};
+use super::{Checkers, ConflictingFact, EventStamp, MAX_REMEMBERED};
 
-impl Judges {
+impl Checkers {
     /// Stops checking linearizability for the rest of the trace, and frees the memory that it used.
-    pub(crate) fn leave_clients(&mut self) {
-        self.has_left_clients = true;
+    pub(crate) fn stop_checking_clients(&mut self) {
+        self.has_stopped_checking_clients = true;
         self.linearizability = Linearizability::default();
         self.last_writes.clear();
         self.requests_before_first_write.clear();
@@ -26,7 +26,7 @@ impl Judges {
 
     /// Records that a request has begun in a cluster that has data from an earlier run. Until a
     /// write to the key completes, the request could find any value there.
-    pub(crate) fn may_find_old_data(&mut self, request: RequestId, key: Option<&Key>) {
+    pub(crate) fn record_request_with_old_data(&mut self, request: RequestId, key: Option<&Key>) {
         if key.is_some_and(|key| !self.last_writes.contains_key(key)) {
             self.requests_before_first_write.insert(request);
         }
@@ -34,7 +34,7 @@ impl Judges {
 
     /// Records the response to `operation`, which is written in script syntax. A response that
     /// isn't linearizable is a violation, unless data from before the trace could explain it.
-    pub(crate) fn record_answer(
+    pub(crate) fn record_response(
         &mut self,
         when: EventStamp,
         request: RequestId,

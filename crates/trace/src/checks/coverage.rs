@@ -6,7 +6,7 @@
 
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Unit};
 
-use super::{CHECKED_PROPERTIES, Judges};
+use super::{CHECKED_PROPERTIES, Checkers};
 use crate::format::System;
 use crate::format::message::RaftMessage;
 
@@ -43,7 +43,7 @@ impl Coverage {
     }
 }
 
-impl Judges {
+impl Checkers {
     /// Reports whether each property holds, was violated, or couldn't be checked.
     pub(crate) fn judgments(&self, system: System) -> Judgments {
         // A program's processes don't report their state, and its author can't change that, so
@@ -57,7 +57,7 @@ impl Judges {
             .collect();
 
         for violation in &self.violations {
-            let broken = Judgment::Broken { at: violation.when.at, how: violation.words() };
+            let broken = Judgment::Broken { at: violation.when.at, how: violation.describe() };
             match judgments.iter_mut().find(|(property, _)| *property == violation.property) {
                 Some((_, judgment)) => *judgment = broken,
                 None => judgments.push((violation.property, broken)),
@@ -67,8 +67,8 @@ impl Judges {
     }
 
     /// Explains why the linearizability checker gave up, or returns `None` if it's still running.
-    pub(crate) fn gave_up(&self) -> Option<MissingEvidence> {
-        if !self.has_left_clients {
+    pub(crate) fn why_linearizability_gave_up(&self) -> Option<MissingEvidence> {
+        if !self.has_stopped_checking_clients {
             return self.linearizability.gave_up();
         }
         Some(MissingEvidence {
@@ -80,7 +80,7 @@ impl Judges {
     /// Explains why some responses weren't checked for linearizability, or returns `None` if all of
     /// them were.
     pub(super) fn why_responses_are_unchecked(&self) -> Option<MissingEvidence> {
-        if let Some(reason) = self.gave_up() {
+        if let Some(reason) = self.why_linearizability_gave_up() {
             return Some(reason);
         }
         if self.keys_with_old_data.is_empty() {
@@ -135,7 +135,7 @@ impl Judges {
                 "Kvorum can't see this cluster's messages or its other clients",
                 "Import its logs, or let Kvorum start the cluster.",
             ),
-            System::Logs if self.knows_all_lines => (
+            System::Logs if self.is_known_log_format => (
                 match property {
                     _ if self.has_unclear_writer => "it is unclear which node wrote some lines",
                     Property::ElectionSafety => {

@@ -8,9 +8,9 @@ use kvorum_determinism::bounded::keep_last;
 use kvorum_raft::{NodeId, Term};
 use kvorum_sim::check::{Evidence, Property, Violation};
 
-use super::{ConflictingFact, EventStamp, Judges, MAX_REMEMBERED};
+use super::{Checkers, ConflictingFact, EventStamp, MAX_REMEMBERED};
 
-impl Judges {
+impl Checkers {
     /// Counts a vote request as the candidate's vote for itself, unless candidates in this cluster
     /// request their own vote like any other.
     pub(super) fn record_vote_request(
@@ -71,7 +71,7 @@ impl Judges {
 
     /// Records that `node` is the leader of `term`, and reports a violation if the term already has
     /// a different leader.
-    pub(crate) fn leads(&mut self, when: EventStamp, node: NodeId, term: u64) {
+    pub(crate) fn record_leader(&mut self, when: EventStamp, node: NodeId, term: u64) {
         if !self.leaders.contains_key(&term) {
             self.coverage.elections += 1;
         }

@@ -5,7 +5,7 @@
 use kvorum_playground::view::Verdict;
 use kvorum_sim::check::Property;
 
-use super::{EventStamp, Judges, TraceViolation};
+use super::{Checkers, EventStamp, TraceViolation};
 
 /// The properties that aren't a [`Property`], each with its meaning. The last entry is the fallback
 /// for unknown names.
@@ -42,7 +42,7 @@ pub(super) fn passing_verdict(name: &str) -> Verdict {
     Verdict { property, title: "Responses are correct", means, section: "", broken: None }
 }
 
-impl Judges {
+impl Checkers {
     /// Stores a violation of the property called `name`, as reported by the tool that wrote the
     /// trace. Only a property's first violation is kept.
     pub(crate) fn record_external_violation(

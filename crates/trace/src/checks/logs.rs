@@ -283,6 +283,6 @@ impl EntryClaim {
 
     /// The end of a fact's title, such as `: set color blue`. It's empty if the content is unknown.
     fn content_suffix(&self) -> String {
-        self.entry.as_ref().map_or(String::new(), |entry| format!(": {}", entry.words()))
+        self.entry.as_ref().map_or(String::new(), |entry| format!(": {}", entry.display_text()))
     }
 }

@@ -38,7 +38,7 @@ use super::format::message::{Kind, RaftMessage};
 
 /// The state of all checkers, and the violations that they've found so far.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Judges {
+pub(super) struct Checkers {
     /// The first leader that was seen in each recent term.
     leaders: BTreeMap<u64, (NodeId, EventStamp)>,
     /// Maps a recent term and a voter to the first candidate that it was seen to vote for.
@@ -49,19 +49,19 @@ pub(super) struct Judges {
     /// Whether the trace was built from log files, so that leaders are known from log lines.
     pub(super) reads_log_files: bool,
     /// Whether the logs come from a library that Kvorum knows, so `--patterns` wouldn't help.
-    pub(super) knows_all_lines: bool,
+    pub(super) is_known_log_format: bool,
     /// Whether some lines weren't checked because it's unclear which node wrote them. They could
     /// hide a violation, so no property can be said to hold.
     pub(super) has_unclear_writer: bool,
     log_checker: LogChecker,
     coverage: Coverage,
     /// The first node whose disk was wiped.
-    pub(super) wiped: Option<NodeId>,
+    pub(super) first_wiped_node: Option<NodeId>,
     /// The latest report from each node's current process.
     last_reports: BTreeMap<NodeId, ReportedState>,
     pub(super) linearizability: Linearizability,
     /// Whether we've stopped checking linearizability because the clients used too much data.
-    pub(super) has_left_clients: bool,
+    pub(super) has_stopped_checking_clients: bool,
     /// The most recently completed write to each key.
     last_writes: BTreeMap<Key, ConflictingFact>,
     /// The pending requests that could find a value from before the trace began.
@@ -77,13 +77,13 @@ pub(super) struct Judges {
 pub(super) struct EventStamp {
     pub(super) at: Time,
     /// The number of events up to and including this one.
-    pub(super) taken: usize,
+    pub(super) event_count: usize,
 }
 
 impl EventStamp {
     /// The position just after this event, in the form that the app's timeline uses.
     pub(super) fn position(self) -> RunPosition {
-        RunPosition { instant: Instant { events: self.taken as u64, at: self.at }, done: 0 }
+        RunPosition { instant: Instant { events: self.event_count as u64, at: self.at }, done: 0 }
     }
 }
 
@@ -109,7 +109,7 @@ impl TraceViolation {
 
     /// Describes the violation, and mentions a wiped disk if that could explain it. The caller adds
     /// the final period.
-    pub(super) fn words(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         match self.wiped_node {
             Some(node) => format!(
                 "{}. {node}'s disk was wiped earlier, which can break even a correct Raft \
@@ -123,7 +123,7 @@ impl TraceViolation {
     fn to_contradiction(&self) -> Contradiction {
         Contradiction {
             property: self.property,
-            broken_by: cause_view(self.when, None, self.words(), CauseKind::Broken),
+            broken_by: cause_view(self.when, None, self.describe(), CauseKind::Broken),
             facts: self.facts.iter().map(ConflictingFact::view).collect(),
         }
     }
@@ -152,7 +152,15 @@ impl ConflictingFact {
 /// Describes the event at `when` for display, without listing any causes of its own.
 fn cause_view(when: EventStamp, node: Option<NodeId>, text: String, kind: CauseKind) -> CauseView {
     let spot = Spot { position: when.position(), ..Spot::default() };
-    CauseView { at: when.at, events: when.taken as u64, spot, node, text, kind, causes: Vec::new() }
+    CauseView {
+        at: when.at,
+        events: when.event_count as u64,
+        spot,
+        node,
+        text,
+        kind,
+        causes: Vec::new(),
+    }
 }
 
 /// The properties that we check, each with what it means for a real cluster.
@@ -196,7 +204,7 @@ const CHECKED_PROPERTIES: [(Property, &str); 8] = [
 /// How many leaders, votes, and written keys we remember. The limit applies to each separately.
 const MAX_REMEMBERED: usize = 1_000;
 
-impl Judges {
+impl Checkers {
     /// Checks what a message between two nodes reveals about votes, leaders, and logs.
     pub(super) fn record_message(
         &mut self,
@@ -214,7 +222,7 @@ impl Judges {
             Kind::Vote => self.record_vote_request(when, from, to, message.term),
             Kind::VoteResp if !message.reject => self.record_vote(when, from, to, message.term),
             kind if kind.is_leaders() => {
-                self.leads(when, from, message.term);
+                self.record_leader(when, from, message.term);
                 self.coverage.count_entries_and_commits(message);
                 for (violation, facts) in self.log_checker.record_message(when, from, message) {
                     self.record_violation(when, violation, facts);
@@ -225,9 +233,9 @@ impl Judges {
     }
 
     /// Records that a node's disk was wiped. We forget its votes, because the node has too.
-    pub(super) fn forgets(&mut self, node: NodeId) {
+    pub(super) fn record_wipe(&mut self, node: NodeId) {
         self.votes.retain(|(_, voter), _| *voter != node);
-        self.wiped.get_or_insert(node);
+        self.first_wiped_node.get_or_insert(node);
     }
 
     /// Stores a violation and the facts that prove it. Only a property's first violation is kept.
@@ -252,7 +260,7 @@ impl Judges {
         let wiped_node = match violation.property {
             // A wipe can't explain these, because we forget a wiped node's votes and last report.
             Property::OneVote | Property::Monotonic => None,
-            _ => self.wiped,
+            _ => self.first_wiped_node,
         };
         let sentence = violation.to_string();
         self.violations.push(TraceViolation {
@@ -279,7 +287,7 @@ impl Judges {
         system.is_etcd() || evidence_count > 0
     }
 
-    pub(super) fn judges_any(&self, system: System) -> bool {
+    pub(super) fn has_any_verdict(&self, system: System) -> bool {
         !self.violations.is_empty()
             || CHECKED_PROPERTIES.iter().any(|(property, _)| self.has_verdict(*property, system))
     }
@@ -294,7 +302,7 @@ impl Judges {
             .collect();
 
         for violation in &self.violations {
-            let broken = Some((violation.when.at, violation.words()));
+            let broken = Some((violation.when.at, violation.describe()));
             match verdicts.iter_mut().find(|verdict| verdict.property == violation.property) {
                 Some(verdict) => verdict.broken = broken,
                 None => verdicts.push(Verdict { broken, ..passing_verdict(violation.property) }),

@@ -4,7 +4,7 @@
 use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::check::{Evidence, Property, Violation};
 
-use super::{ConflictingFact, EventStamp, Judges};
+use super::{Checkers, ConflictingFact, EventStamp};
 use crate::format::{Report, Role};
 
 /// The term and commit index that a node reported.
@@ -15,22 +15,22 @@ pub(super) struct ReportedState {
     commit_index: u64,
 }
 
-impl Judges {
+impl Checkers {
     /// Checks a node's own record of its state, in which omitted fields are unchanged.
     pub(crate) fn record_report(&mut self, when: EventStamp, report: &Report) {
         let node = NodeId(report.node);
         if report.after_gap {
-            self.restarts(node);
+            self.forget_last_report(node);
         }
 
         let previous = self.last_reports.get(&node).copied().unwrap_or_default();
         let commit_index = report.commit_index.unwrap_or(previous.commit_index);
-        self.status(when, node, report.term.unwrap_or(previous.term), commit_index);
+        self.record_status(when, node, report.term.unwrap_or(previous.term), commit_index);
 
         // A role or a vote only counts if the same report says which term it belongs to.
         let Some(term) = report.term.filter(|term| *term > 0) else { return };
         if report.role == Some(Role::Leader) {
-            self.leads(when, node, term);
+            self.record_leader(when, node, term);
         }
         if let Some(candidate) = report.vote {
             self.record_vote(when, node, NodeId(candidate), term);
@@ -39,7 +39,13 @@ impl Judges {
 
     /// Checks that a node's term and commit index haven't decreased since its previous report.
     /// Status responses can't overtake each other, because we poll with one request at a time.
-    pub(crate) fn status(&mut self, when: EventStamp, node: NodeId, term: u64, commit_index: u64) {
+    pub(crate) fn record_status(
+        &mut self,
+        when: EventStamp,
+        node: NodeId,
+        term: u64,
+        commit_index: u64,
+    ) {
         let current = ReportedState { when, term, commit_index };
         let Some(previous) = self.last_reports.insert(node, current) else { return };
         self.coverage.reports += 1;
@@ -59,7 +65,7 @@ impl Judges {
 
     /// Forgets a node's last report because its process has started or ended. The next process may
     /// resume from an older state on disk, which isn't a violation.
-    pub(crate) fn restarts(&mut self, node: NodeId) {
+    pub(crate) fn forget_last_report(&mut self, node: NodeId) {
         self.last_reports.remove(&node);
     }
 }

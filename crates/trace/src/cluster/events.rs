@@ -25,10 +25,10 @@ impl Cluster {
         // Discard what the previous event produced.
         self.event_facts.facts.clear();
         self.requests.calls.clear();
-        self.ended = None;
+        self.ended_flight = None;
 
         self.event_facts.now = self.event_facts.now.max(event.at);
-        self.taken += 1;
+        self.events_applied += 1;
 
         self.dispatch_event(&event.what);
 
@@ -40,10 +40,10 @@ impl Cluster {
     fn dispatch_event(&mut self, event: &TraceEventKind) {
         match event {
             TraceEventKind::Begun(about) => {
-                self.judges.reads_log_files = about.system == System::Logs;
-                self.judges.knows_all_lines =
+                self.checkers.reads_log_files = about.system == System::Logs;
+                self.checkers.is_known_log_format =
                     ["etcd", "hashicorp"].iter().any(|name| about.engine.starts_with(name));
-                self.about = about.clone();
+                self.system_info = about.clone();
             }
             TraceEventKind::Members { voters, learners } => self.set_members(voters, learners),
             TraceEventKind::Started { node } => self.start_process(NodeId(*node)),
@@ -57,16 +57,16 @@ impl Cluster {
                 self.record_output(NodeId(*node), sentence, is_problem);
             }
             TraceEventKind::Violated { property, sentence } => {
-                self.judges.record_external_violation(self.when(), property, sentence)
+                self.checkers.record_external_violation(self.event_stamp(), property, sentence)
             }
             TraceEventKind::Done { action } => {
-                if let Some(action) = action_of(action) {
+                if let Some(action) = parse_action(action) {
                     self.apply_action(&action);
                 }
             }
             TraceEventKind::Status(status) => self.apply_status(status),
             TraceEventKind::Reported(report) => {
-                self.judges.record_report(self.when(), report);
+                self.checkers.record_report(self.event_stamp(), report);
                 if let Some(member) = self.members.get_mut(&NodeId(report.node)) {
                     member.apply_report(report, &mut self.event_facts);
                 }
@@ -129,10 +129,10 @@ impl Cluster {
             return;
         }
 
-        let when = self.when();
+        let when = self.event_stamp();
         for (node, member) in &self.members {
             if member.is_leader() && member.term > 0 {
-                self.judges.leads(when, *node, member.term);
+                self.checkers.record_leader(when, *node, member.term);
             }
         }
     }
@@ -169,7 +169,7 @@ impl Cluster {
     fn apply_status(&mut self, status: &Status) {
         let node = NodeId(status.node);
         if !self.system().is_endpoints() {
-            self.judges.status(self.when(), node, status.term, status.commit_index);
+            self.checkers.record_status(self.event_stamp(), node, status.term, status.commit_index);
             if let Some(member) = self.members.get_mut(&node) {
                 member.apply_status(status, &mut self.event_facts);
             }
@@ -205,7 +205,7 @@ impl Cluster {
         member.mark_down();
         member.exit_message = Some(Arc::clone(&said));
 
-        self.judges.restarts(node);
+        self.checkers.forget_last_report(node);
         self.event_facts.add(FactKind::Fault(Fault::Ended { node, said }));
     }
 
@@ -220,7 +220,7 @@ impl Cluster {
         // In an imported trace, the line may describe a symptom that was found in the log files.
         let symptom = if self.system() == System::Logs { Symptom::parse(line) } else { None };
         if symptom.is_some_and(|symptom| symptom.kind == SymptomKind::UnclearWriter) {
-            self.judges.has_unclear_writer = true;
+            self.checkers.has_unclear_writer = true;
         }
 
         let is_problem = is_problem || symptom.is_some_and(|symptom| symptom.kind.is_problem());
@@ -272,7 +272,7 @@ impl Cluster {
         let now = self.event_facts.now;
         let is_etcd = self.system().is_etcd();
         let member = self.members.get_mut(&node)?;
-        self.judges.restarts(node);
+        self.checkers.forget_last_report(node);
 
         let fault = match action {
             Action::Pause(_) => {
@@ -286,7 +286,7 @@ impl Cluster {
             }
             Action::Restart(_) if is_etcd => {
                 member.mark_started(now);
-                let entries = member.log.last();
+                let entries = member.log.last_index();
                 let recovered = DiskRecovery::default();
                 Fault::Restarted { node, entries, snapshot: 0, recovered }
             }
@@ -302,7 +302,7 @@ impl Cluster {
                 member.mark_down();
                 member.clear_persistent_state();
                 member.is_wiped = true;
-                self.judges.forgets(node);
+                self.checkers.record_wipe(node);
                 Fault::Wiped(node)
             }
             // The only remaining action is `Kill`.
@@ -316,7 +316,7 @@ impl Cluster {
 }
 
 /// Parses a line of a script, or returns `None` if it isn't an action.
-pub(crate) fn action_of(line: &str) -> Option<Action> {
+pub(crate) fn parse_action(line: &str) -> Option<Action> {
     match parse_command(line) {
         Ok(Some(Command::Act { action, .. })) => Some(action),
         _ => None,

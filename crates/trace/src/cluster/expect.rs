@@ -68,16 +68,16 @@ impl Cluster {
             Expect::Agree(nodes) => self.check_stores_agree(nodes),
             Expect::Answer(expected) => check_answer(expected, answer),
             Expect::Holds => self
-                .judges
+                .checkers
                 .violations
                 .first()
                 .map_or(Ok(()), |violation| Err(violation_error(violation))),
             Expect::Linearizable => match self.violation_of(Property::Linearizability) {
                 Some(violation) => Err(violation_error(violation)),
-                None => check_decided(&self.judges.linearizability),
+                None => check_decided(&self.checkers.linearizability),
             },
             Expect::Violates(property) if self.violation_of(*property).is_some() => Ok(()),
-            Expect::Violates(_) => Err(match self.judges.violations.first() {
+            Expect::Violates(_) => Err(match self.checkers.violations.first() {
                 Some(other) => violation_error(other),
                 None => UnmetExpectation("no checked property is violated".to_string()),
             }),
@@ -96,7 +96,7 @@ impl Cluster {
 
     /// The first recorded violation of `property`, if any.
     fn violation_of(&self, property: Property) -> Option<&TraceViolation> {
-        self.judges.violations.iter().find(|violation| violation.property == property.name())
+        self.checkers.violations.iter().find(|violation| violation.property == property.name())
     }
 
     /// Checks that `node` has the wanted role or status. The error says what state it's in instead.
@@ -199,6 +199,6 @@ fn violation_error(violation: &TraceViolation) -> UnmetExpectation {
     UnmetExpectation(format!(
         "at {}, the cluster violated {}",
         violation.when.at,
-        violation.words()
+        violation.describe()
     ))
 }

@@ -42,7 +42,7 @@ pub(crate) enum Body {
 
 impl Flight {
     /// Creates the flight for a message that one node sent to another at `sent_at`.
-    pub(crate) fn of(mail: &Mail, sent_at: Time) -> Self {
+    pub(crate) fn from_mail(mail: &Mail, sent_at: Time) -> Self {
         Self {
             id: mail.id,
             from: MessageEnd::Node(NodeId(mail.from)),

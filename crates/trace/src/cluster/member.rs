@@ -228,7 +228,7 @@ pub(crate) struct Log {
 impl Log {
     /// The index of the last entry that's known to exist, even if we haven't seen its contents.
     /// It's 0 for an empty log.
-    pub(crate) fn last(&self) -> u64 {
+    pub(crate) fn last_index(&self) -> u64 {
         self.last
     }
 

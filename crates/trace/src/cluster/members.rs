@@ -14,7 +14,7 @@ pub struct MemberState<'a> {
     /// The leader according to this member.
     pub leader: Option<NodeId>,
     /// Whether the member is running and reachable.
-    pub answers: bool,
+    pub is_reachable: bool,
     pub health: Option<&'a Health>,
 }
 
@@ -35,15 +35,20 @@ impl Health {
 }
 
 /// Returns the state of `node`, or `None` if it isn't a member.
-pub fn one(cluster: &Cluster, node: NodeId) -> Option<MemberState<'_>> {
+pub fn member_state(cluster: &Cluster, node: NodeId) -> Option<MemberState<'_>> {
     let member = cluster.members.get(&node)?;
     let answers = member.status == Status::Running && !member.is_unreachable();
-    Some(MemberState { node, leader: member.leader, answers, health: member.health.as_deref() })
+    Some(MemberState {
+        node,
+        leader: member.leader,
+        is_reachable: answers,
+        health: member.health.as_deref(),
+    })
 }
 
 /// Returns the state of every member, in order of ID.
-pub fn all(cluster: &Cluster) -> impl Iterator<Item = MemberState<'_>> {
-    cluster.members.keys().filter_map(|node| one(cluster, *node))
+pub fn member_states(cluster: &Cluster) -> impl Iterator<Item = MemberState<'_>> {
+    cluster.members.keys().filter_map(|node| member_state(cluster, *node))
 }
 
 /// Returns the current leader. In a cluster that's observed through its API, the leader may not be

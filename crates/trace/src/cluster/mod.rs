@@ -30,7 +30,7 @@ use self::event_facts::EventFacts;
 use self::in_flight::Flight;
 use self::member::{Member, StoreContents};
 use self::requests::{Request, Requests};
-use super::checks::{EventStamp, Judges};
+use super::checks::{Checkers, EventStamp};
 use super::format::{Fate, Role, Status, System, SystemInfo, TraceEventKind};
 
 /// Delaying a held message by this tiny amount releases it.
@@ -40,8 +40,8 @@ pub const RELEASE_DELAY: Duration = Duration::from_micros(1);
 #[derive(Clone, Debug, Default)]
 pub struct Cluster {
     /// The number of trace events that have been applied.
-    pub(super) taken: usize,
-    pub(super) about: SystemInfo,
+    pub(super) events_applied: usize,
+    pub(super) system_info: SystemInfo,
     pub(super) members: BTreeMap<NodeId, Member>,
     pub(super) voters: Vec<NodeId>,
     pub(super) learners: Vec<NodeId>,
@@ -49,23 +49,23 @@ pub struct Cluster {
     pub(super) cuts: BTreeSet<(NodeId, NodeId)>,
     pub(super) flights: BTreeMap<u64, Flight>,
     pub(super) requests: Requests,
-    pub(super) judges: Judges,
+    pub(super) checkers: Checkers,
     /// Whether any node has ever been seen in a Raft role.
     pub(super) has_roles: bool,
     pub(super) event_facts: EventFacts,
     /// The message that arrived or was lost in the latest event, if any.
-    pub(super) ended: Option<(Flight, Fate)>,
+    pub(super) ended_flight: Option<(Flight, Fate)>,
 }
 
 impl Cluster {
     /// The kind of system that's being observed.
     pub fn system(&self) -> System {
-        self.about.system
+        self.system_info.system
     }
 
     /// Whether the nodes already had data when the trace began.
     pub fn has_old_data(&self) -> bool {
-        self.about.has_old_data
+        self.system_info.has_old_data
     }
 
     /// Whether the nodes are known to run Raft. For a custom program, that's only the case once one
@@ -77,7 +77,7 @@ impl Cluster {
     /// The first node whose disk was wiped. Raft assumes that disks keep their data, so even a
     /// correct program may violate a property afterward.
     pub fn wiped(&self) -> Option<NodeId> {
-        self.judges.wiped
+        self.checkers.first_wiped_node
     }
 
     /// How long the app holds messages while it lists them. The delay is well below the election
@@ -86,7 +86,7 @@ impl Cluster {
         match self.system() {
             // Later messages overtake the held ones, so a long delay is harmless.
             System::Program => Duration::from_secs(59),
-            _ => Duration::from_micros(self.about.election_timeout.as_micros() * 2 / 5),
+            _ => Duration::from_micros(self.system_info.election_timeout.as_micros() * 2 / 5),
         }
     }
 
@@ -96,8 +96,8 @@ impl Cluster {
     }
 
     /// The time and number of the last event.
-    pub(super) fn when(&self) -> EventStamp {
-        EventStamp { at: self.event_facts.now, taken: self.taken }
+    pub(super) fn event_stamp(&self) -> EventStamp {
+        EventStamp { at: self.event_facts.now, event_count: self.events_applied }
     }
 
     /// The running leader with the highest term.
@@ -189,7 +189,7 @@ impl Cluster {
 
     /// The reason that the linearizability checker gave up, if it did.
     pub fn undecided(&self) -> Option<MissingEvidence> {
-        self.judges.gave_up()
+        self.checkers.why_linearizability_gave_up()
     }
 
     /// A short description of each member, such as `n1 is down`.
@@ -236,9 +236,10 @@ impl Cluster {
         let writes = self.requests.visible_writes.summarize(pending, self.event_facts.now);
 
         // Any write that the summary leaves out will look like data from an earlier run.
-        let has_old_data =
-            self.about.has_old_data || writes.is_incomplete || self.judges.has_left_clients;
-        let about = SystemInfo { has_old_data, ..self.about.clone() };
+        let has_old_data = self.system_info.has_old_data
+            || writes.is_incomplete
+            || self.checkers.has_stopped_checking_clients;
+        let about = SystemInfo { has_old_data, ..self.system_info.clone() };
 
         let numbers = |list: &[NodeId]| list.iter().map(|node| node.0).collect::<Vec<_>>();
         let members = TraceEventKind::Members {

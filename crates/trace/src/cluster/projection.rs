@@ -18,9 +18,9 @@ use kvorum_sim::cluster::{RequestTrace, Status};
 
 use super::in_flight::Flight;
 use super::member::Member;
-use super::requests::request_flight;
+use super::requests::request_flight_id;
 use super::{Cluster, members};
-use crate::format::message::{Entry, IN_ETCD};
+use crate::format::message::{ETCD_NAME_FIELD, Entry};
 use crate::format::{Fate, Role, System};
 
 /// A node's card shows at most this many entries from the end of its log.
@@ -59,9 +59,12 @@ impl Cluster {
                 })
                 .collect(),
             network: NetworkView {
-                latency: (self.about.latency, self.about.latency),
-                election_timeout: (self.about.election_timeout, self.about.election_timeout * 2),
-                heartbeat: self.about.heartbeat,
+                latency: (self.system_info.latency, self.system_info.latency),
+                election_timeout: (
+                    self.system_info.election_timeout,
+                    self.system_info.election_timeout * 2,
+                ),
+                heartbeat: self.system_info.heartbeat,
                 ..NetworkView::default()
             },
             ..View::default()
@@ -72,7 +75,7 @@ impl Cluster {
     /// newest first.
     fn latest_requests(&self) -> impl Iterator<Item = &RequestTrace> {
         let pending = self.requests.pending.values().rev().map(|request| &request.trace);
-        pending.chain(&self.requests.ended).take(MAX_SHOWN_REQUESTS)
+        pending.chain(&self.requests.finished).take(MAX_SHOWN_REQUESTS)
     }
 
     pub(crate) fn request_facts(&self, stale_reads: &StaleReads) -> Vec<RequestFacts> {
@@ -90,7 +93,7 @@ impl Cluster {
         // Requests that the user made are labeled with their operation.
         let pending = self.requests.pending.iter();
         for (number, request) in pending.filter(|(_, request)| request.trace.client.is_by_hand()) {
-            let id = request_flight(*number);
+            let id = request_flight_id(*number);
             if let Some(message) = messages.iter_mut().find(|message| message.view.id == id) {
                 message.content = MessageContent::Request(request.trace.operation.clone());
             }
@@ -116,23 +119,23 @@ impl Cluster {
     }
 
     /// Builds the card of every message in flight.
-    pub(crate) fn messages(&self) -> impl Iterator<Item = MessageDetail> + '_ {
-        self.flights.values().map(|flight| self.detail(flight))
+    pub(crate) fn message_details(&self) -> impl Iterator<Item = MessageDetail> + '_ {
+        self.flights.values().map(|flight| self.message_detail(flight))
     }
 
     /// Builds a message's card. It only includes etcd's name for the message if the nodes run etcd.
-    pub(crate) fn detail(&self, flight: &Flight) -> MessageDetail {
+    pub(crate) fn message_detail(&self, flight: &Flight) -> MessageDetail {
         let mut detail = flight.detail();
-        detail.fields.retain(|(name, _)| *name != IN_ETCD || self.system().is_etcd());
+        detail.fields.retain(|(name, _)| *name != ETCD_NAME_FIELD || self.system().is_etcd());
         detail
     }
 
     pub(crate) fn verdicts(&self) -> Vec<Verdict> {
-        self.judges.verdicts(self.system())
+        self.checkers.verdicts(self.system())
     }
 
     /// The parts of a node's state that we can show for this kind of system.
-    pub(crate) fn parts(&self) -> Parts {
+    pub(crate) fn visible_parts(&self) -> Parts {
         Parts::of(|part| match part {
             Part::Store => self.system().is_etcd(),
             _ => self.speaks_raft(),
@@ -166,9 +169,9 @@ impl Cluster {
                 .get(node)
                 .is_some_and(|member| member.status == Status::Running && !member.is_unreachable())
         };
-        let violation = self.judges.violations.last().map(|violation| ViolationSummary {
+        let violation = self.checkers.violations.last().map(|violation| ViolationSummary {
             what: violation.property.to_string(),
-            sentence: format!("An observed property was violated. {}.", violation.words()),
+            sentence: format!("An observed property was violated. {}.", violation.describe()),
         });
 
         Summary {
@@ -179,10 +182,10 @@ impl Cluster {
             members: self.voters.len(),
             running: self.voters.iter().filter(is_available).count(),
             violation,
-            parts: self.parts(),
+            parts: self.visible_parts(),
             has_programs: self.system() == System::Program,
             is_only_asked: self.system().is_endpoints(),
-            is_unjudged: !self.judges.judges_any(self.system()),
+            is_unjudged: !self.checkers.has_any_verdict(self.system()),
             ..Summary::default()
         }
     }
@@ -205,7 +208,7 @@ impl Cluster {
             } else {
                 uncommitted_safety
             },
-            what: EntryText::Told(entry.words().into()),
+            what: EntryText::Told(entry.display_text().into()),
         };
 
         let followers = member.match_indexes.iter().map(|(id, match_index)| FollowerView {
@@ -224,7 +227,7 @@ impl Cluster {
             votes: shows_votes.then(|| (member.votes.len(), majority(&self.voters))),
             leader: member.leader,
             log: member.log.tail(MAX_SHOWN_ENTRIES).map(entry_view).collect(),
-            log_len: member.log.last(),
+            log_len: member.log.last_index(),
             commit_index: member.commit_index,
             last_applied: member.last_applied,
             snapshot: member.snapshot,
@@ -260,7 +263,7 @@ impl Cluster {
     /// Raft state we know well enough to display.
     fn process_view(&self, member: &Member) -> ProcessView {
         let system = self.system();
-        let cluster_parts = self.parts();
+        let cluster_parts = self.visible_parts();
         let has_term = system.is_etcd() || member.term > 0;
         let health = member.health.as_deref().cloned().unwrap_or_default();
         let errors = health.errors.iter().map(|error| error.as_str().into());
@@ -270,7 +273,7 @@ impl Cluster {
                 let is_known = match part {
                     Part::Term | Part::Vote => has_term,
                     // Many log files never mention an index.
-                    Part::Log => system != System::Logs || member.log.last() > 0,
+                    Part::Log => system != System::Logs || member.log.last_index() > 0,
                     Part::Commit => system != System::Logs || member.commit_index > 0,
                     _ => true,
                 };
@@ -288,7 +291,7 @@ impl Cluster {
     /// Returns the store of the running member that has applied the most entries, preferring the
     /// leader in a tie. Returns `None` if we can't see the stores or no member is running.
     fn committed_data(&self) -> Option<CommittedData> {
-        if !self.parts().has(Part::Store) {
+        if !self.visible_parts().has(Part::Store) {
             return None;
         }
 
@@ -317,7 +320,7 @@ impl Cluster {
     }
 
     /// The state of a member's line in the space-time diagram.
-    pub(crate) fn line(&self, node: NodeId) -> Option<LineState> {
+    pub(crate) fn diagram_line(&self, node: NodeId) -> Option<LineState> {
         let member = self.members.get(&node)?;
         Some(LineState {
             status: member.status,
@@ -340,7 +343,7 @@ fn describe_failure(member: &Member) -> Option<String> {
 
 /// Builds a message's arrow for the space-time diagram. `ended` says when and how its flight ended,
 /// and is `None` while it's still in flight.
-pub(crate) fn trace(flight: &Flight, ended: Option<(Time, Fate)>) -> MessageTrace {
+pub(crate) fn to_message_trace(flight: &Flight, ended: Option<(Time, Fate)>) -> MessageTrace {
     MessageTrace {
         id: flight.id,
         shape: flight.shape(),

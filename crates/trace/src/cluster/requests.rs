@@ -11,7 +11,7 @@ use kvorum_sim::cluster::{Answer, CallEvent, FactKind, Hop, Operation, RequestTr
 
 use super::event_facts::EventFacts;
 use super::visible_writes::{VisibleWrites, Write};
-use crate::format::message::brief;
+use crate::format::message::truncate_entry_text;
 
 /// We keep this many finished requests for display.
 const MAX_ENDED: usize = 8;
@@ -21,20 +21,20 @@ const FIRST_CLIENT_FLIGHT_ID: u64 = 1 << 48;
 
 /// The ID of the message that carries a request. Each request also reserves the next ID for its
 /// response.
-pub(crate) fn request_flight(request: u64) -> u64 {
+pub(crate) fn request_flight_id(request: u64) -> u64 {
     FIRST_CLIENT_FLIGHT_ID + 2 * request
 }
 
 /// The ID of the message that carries the response to a request.
-pub(crate) fn answer_flight(request: u64) -> u64 {
-    request_flight(request) + 1
+pub(crate) fn response_flight_id(request: u64) -> u64 {
+    request_flight_id(request) + 1
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
     pub(crate) pending: BTreeMap<u64, Request>,
     /// The most recently finished requests, newest first.
-    pub(crate) ended: VecDeque<RequestTrace>,
+    pub(crate) finished: VecDeque<RequestTrace>,
     /// The requests that began or ended with the last event.
     pub(crate) calls: Vec<CallEvent>,
     pub(crate) visible_writes: VisibleWrites,
@@ -139,19 +139,26 @@ impl Requests {
     ) {
         trace.answer = Some((event_facts.now, answer.clone()));
         let operation = trace.operation.clone();
-        event_facts.add(FactKind::Answered { id: trace.id, client: trace.client, operation, answer });
+        event_facts.add(FactKind::Answered {
+            id: trace.id,
+            client: trace.client,
+            operation,
+            answer,
+        });
 
-        self.ended.push_front(trace);
-        self.ended.truncate(MAX_ENDED);
+        self.finished.push_front(trace);
+        self.finished.truncate(MAX_ENDED);
     }
 }
 
 /// Whether `entry_text` describes the log entry that `operation` would create.
 fn matches_entry(operation: &Operation, entry_text: &str) -> bool {
-    if brief(operation.to_string()) == entry_text {
+    if truncate_entry_text(operation.to_string()) == entry_text {
         return true;
     }
 
     // A compare-and-set appears in the log as a transaction, which names only its key.
-    operation.key().is_some_and(|key| brief(format!("transaction on {key}")) == entry_text)
+    operation
+        .key()
+        .is_some_and(|key| truncate_entry_text(format!("transaction on {key}")) == entry_text)
 }

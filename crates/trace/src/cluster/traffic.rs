@@ -9,10 +9,10 @@ use kvorum_sim::cluster::{
     RequestTrace,
 };
 
-use super::events::action_of;
+use super::events::parse_action;
 use super::in_flight::{Body, Flight, HELD, MAX_FLIGHTS};
 use super::inference::Inference;
-use super::requests::{Request, answer_flight, request_flight};
+use super::requests::{Request, request_flight_id, response_flight_id};
 use super::visible_writes::VisibleWrites;
 use super::{Cluster, RELEASE_DELAY};
 use crate::format::{Fate, Mail};
@@ -23,9 +23,9 @@ impl Cluster {
     pub(super) fn send_message(&mut self, mail: &Mail) {
         let from = NodeId(mail.from);
         let to = NodeId(mail.to);
-        self.judges.record_message(self.when(), from, to, &mail.message);
+        self.checkers.record_message(self.event_stamp(), from, to, &mail.message);
         self.inference().on_send(from, to, &mail.message);
-        self.add_flight(Flight::of(mail, self.event_facts.now));
+        self.add_flight(Flight::from_mail(mail, self.event_facts.now));
     }
 
     /// Puts a copy of the message `id` in flight, with the new ID `copy_id`.
@@ -87,13 +87,13 @@ impl Cluster {
                 Fate::Unknown => {}
             }
         }
-        self.ended = Some((flight, fate));
+        self.ended_flight = Some((flight, fate));
     }
 
     /// Borrows the parts of the cluster that are needed to infer state from a message.
     fn inference(&mut self) -> Inference<'_> {
         let knows_voters = self.knows_voters();
-        let Self { about, voters, members, requests, event_facts, .. } = self;
+        let Self { system_info: about, voters, members, requests, event_facts, .. } = self;
         Inference { about, voters, knows_voters, members, requests, event_facts }
     }
 }
@@ -102,11 +102,11 @@ impl Cluster {
 impl Cluster {
     /// Starts tracking a request that a client has sent, which `line` describes in script syntax.
     pub(super) fn begin_request(&mut self, number: u64, line: &str, to: NodeId, arrives_at: Time) {
-        let Some(Action::Request { client, operation, .. }) = action_of(line) else { return };
+        let Some(Action::Request { client, operation, .. }) = parse_action(line) else { return };
         let id = RequestId(number);
 
         let flight = Flight {
-            id: request_flight(number),
+            id: request_flight_id(number),
             from: client.into(),
             to: MessageEnd::Node(to),
             sent_at: self.event_facts.now,
@@ -119,7 +119,7 @@ impl Cluster {
         // An etcd cluster may run for months, so stop checking linearizability before the history
         // takes up too much memory.
         if self.system().is_etcd() && self.requests.visible_writes.is_too_large() {
-            self.judges.leave_clients();
+            self.checkers.stop_checking_clients();
             self.requests.visible_writes = VisibleWrites::default();
         }
 
@@ -128,25 +128,25 @@ impl Cluster {
                 self.requests.visible_writes.record_key(key);
             }
             self.requests.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
-            self.judges.linearizability.began(id, &operation);
-            if self.about.has_old_data {
-                self.judges.may_find_old_data(id, operation.key());
+            self.checkers.linearizability.began(id, &operation);
+            if self.system_info.has_old_data {
+                self.checkers.record_request_with_old_data(id, operation.key());
             }
         }
 
         let trace = RequestTrace { id, client, operation, hops: Vec::new(), answer: None };
-        self.requests.pending.insert(number, Request::new(trace, to, self.taken));
+        self.requests.pending.insert(number, Request::new(trace, to, self.events_applied));
         self.requests.record_hop(number, Hop::Sent { to, attempt: 1 }, &mut self.event_facts);
     }
 
     /// Puts a node's response in flight. The response implies that the request has arrived.
     pub(super) fn send_response(&mut self, number: u64, arrives_at: Time) {
-        self.mark_arrived(request_flight(number));
+        self.mark_arrived(request_flight_id(number));
         let Some(request) = self.requests.pending.get(&number) else { return };
         let node = request.to;
 
         let flight = Flight {
-            id: answer_flight(number),
+            id: response_flight_id(number),
             from: MessageEnd::Node(node),
             to: request.trace.client.into(),
             sent_at: self.event_facts.now,
@@ -160,8 +160,8 @@ impl Cluster {
 
     /// Ends a request whose client has received a response or given up, and checks the result.
     pub(super) fn finish_request(&mut self, number: u64, answer: &Answer) {
-        self.mark_arrived(request_flight(number));
-        self.mark_arrived(answer_flight(number));
+        self.mark_arrived(request_flight_id(number));
+        self.mark_arrived(response_flight_id(number));
         if !answer.has_come() {
             self.requests.record_hop(number, Hop::GaveUp, &mut self.event_facts);
         }
@@ -176,23 +176,23 @@ impl Cluster {
     /// Checks that a request's result is linearizable, and adds it to the clients' history.
     fn check_response(&mut self, request: &Request, answer: &Answer) {
         let id = request.trace.id;
-        let is_linearizable = self.judges.linearizability.ended(id, answer).is_ok();
+        let is_linearizable = self.checkers.linearizability.ended(id, answer).is_ok();
 
-        let when = self.when();
+        let when = self.event_stamp();
         let key = request.trace.operation.key();
         let description = request.trace.operation.to_string();
-        self.judges.record_answer(when, id, key, &description, answer, is_linearizable);
+        self.checkers.record_response(when, id, key, &description, answer, is_linearizable);
 
         self.requests.calls.push(CallEvent::Ended { id, answer: answer.clone(), wrote: None });
         if let Some(write) = request.as_write() {
-            self.requests.visible_writes.record_answer(write, answer, self.taken);
+            self.requests.visible_writes.record_answer(write, answer, self.events_applied);
         }
     }
 
     /// Records that a request or response has arrived, if it was still in flight.
     fn mark_arrived(&mut self, flight_id: u64) {
         if let Some(flight) = self.flights.remove(&flight_id) {
-            self.ended = Some((flight, Fate::Arrived));
+            self.ended_flight = Some((flight, Fate::Arrived));
         }
     }
 
@@ -200,7 +200,7 @@ impl Cluster {
     /// didn't start, which has older data and other clients, and it stops if the history gets too
     /// large.
     fn checks_linearizability(&self) -> bool {
-        !self.system().is_endpoints() && !self.judges.has_left_clients
+        !self.system().is_endpoints() && !self.checkers.has_stopped_checking_clients
     }
 }
 

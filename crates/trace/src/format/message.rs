@@ -62,7 +62,7 @@ pub struct Entry {
 impl Entry {
     /// Creates an entry, truncating its description if it's long.
     pub fn new(term: u64, index: u64, what: String) -> Self {
-        Self { term, index, what: brief(what) }
+        Self { term, index, what: truncate_entry_text(what) }
     }
 
     /// Whether this is a leader's no-op entry. The trace format records that only in `what`.
@@ -71,7 +71,7 @@ impl Entry {
     }
 
     /// Describes the entry for display in the app.
-    pub(crate) fn words(&self) -> &str {
+    pub(crate) fn display_text(&self) -> &str {
         if self.is_noop() { "no-op" } else { &self.what }
     }
 }
@@ -80,7 +80,7 @@ impl Entry {
 const MAX_ENTRY_CHARS: usize = 120;
 
 /// Truncates `text` to the length limit for an entry's description.
-pub(crate) fn brief(mut text: String) -> String {
+pub(crate) fn truncate_entry_text(mut text: String) -> String {
     if let Some((byte_offset, _)) = text.char_indices().nth(MAX_ENTRY_CHARS) {
         text.truncate(byte_offset);
     }
@@ -91,7 +91,7 @@ pub(crate) fn brief(mut text: String) -> String {
 pub(crate) const NOOP_TEXT: &str = "empty";
 
 /// The label of the displayed field that gives etcd's name for a message.
-pub(crate) const IN_ETCD: &str = "in etcd";
+pub(crate) const ETCD_NAME_FIELD: &str = "in etcd";
 
 fn is_zero(number: &u64) -> bool {
     *number == 0
@@ -232,7 +232,7 @@ impl RaftMessage {
 
     /// Lists the message's fields for display, using the Raft paper's names where it has them.
     pub fn fields(&self) -> Vec<(&'static str, String)> {
-        let mut fields = vec![(IN_ETCD, self.kind.name_in_etcd().to_string())];
+        let mut fields = vec![(ETCD_NAME_FIELD, self.kind.name_in_etcd().to_string())];
 
         // etcd reuses `index` and `log_term` for different purposes.
         let (index_name, log_term_name) = match self.kind {
@@ -262,7 +262,7 @@ impl RaftMessage {
         }
 
         if !self.entries.is_empty() {
-            let describe = |entry: &Entry| format!("{}: {}", entry.index, entry.words());
+            let describe = |entry: &Entry| format!("{}: {}", entry.index, entry.display_text());
             let entries: Vec<String> = self.entries.iter().map(describe).collect();
             fields.push(("entries", entries.join(", ")));
         }

@@ -22,7 +22,7 @@ use self::message::RaftMessage;
 /// enough to watch.
 pub const MAX_TRACE_BYTES: usize = 64 * 1024 * 1024;
 
-/// How many JSON lines [`is_own`] examines in search of the `begun` event.
+/// How many JSON lines [`is_native_trace`] examines in search of the `begun` event.
 const MAX_LINES_TO_DETECT_FORMAT: usize = 50;
 
 /// An observed event and the time at which it happened.
@@ -293,7 +293,7 @@ impl std::error::Error for TraceError {}
 
 /// Whether `text` is in Kvorum's own trace format, rather than a log that has to be imported. A
 /// trace starts with a `begun` event, although other output may come before it.
-pub fn is_own(text: &str) -> bool {
+pub fn is_native_trace(text: &str) -> bool {
     text.lines()
         .map(str::trim)
         .filter(|line| line.starts_with('{'))

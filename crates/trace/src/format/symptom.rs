@@ -12,7 +12,7 @@ use kvorum_raft::NodeId;
 
 /// What a log line says about the node that wrote it. [`SYMPTOMS`] spells out each variant.
 ///
-/// The order matters. It must match that table, and [`Self::is_local`] depends on it.
+/// The order matters. It must match that table, and [`Self::is_local_knowledge`] depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SymptomKind {
     SlowDisk,
@@ -113,7 +113,8 @@ impl SymptomKind {
 
     /// Whether this symptom could accompany any leader change, and so can't explain one.
     pub(crate) fn is_consequence(self) -> bool {
-        matches!(self, Self::HigherTerm | Self::LostLeader | Self::StepDown) || self.is_local()
+        matches!(self, Self::HigherTerm | Self::LostLeader | Self::StepDown)
+            || self.is_local_knowledge()
     }
 
     /// Whether the event log highlights this symptom as a problem.
@@ -123,7 +124,7 @@ impl SymptomKind {
 
     /// Whether this symptom only shows what the node that logged it knew, and so is never listed as
     /// a clue to a leader change. The enum declares all such symptoms last, starting at `NoLeader`.
-    pub(crate) fn is_local(self) -> bool {
+    pub(crate) fn is_local_knowledge(self) -> bool {
         self >= Self::NoLeader
     }
 }
@@ -148,7 +149,7 @@ impl Symptom {
 
 /// Extracts the leader's name from the printed line for a [`SymptomKind::NewLeader`] symptom. The
 /// name is the last word, apart from the line's location, which may follow in parentheses.
-pub(crate) fn announced_name(line: &str) -> &str {
+pub(crate) fn announced_leader_name(line: &str) -> &str {
     let announcement = line.split(" (").next().unwrap_or(line);
     announcement.rsplit(' ').next().unwrap_or(announcement)
 }

@@ -9,7 +9,7 @@ use crate::format::SystemInfo;
 
 /// The precision of the timestamps that a trace was built from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Resolution {
+pub enum TimePrecision {
     #[default]
     Exact,
     /// Most lines only give whole seconds. The fractions in the trace just keep the events apart.
@@ -18,9 +18,9 @@ pub enum Resolution {
     NoTimes,
 }
 
-impl Resolution {
+impl TimePrecision {
     /// The phrase that's appended to [`SystemInfo::engine`] to record this resolution.
-    pub(crate) fn suffix(self) -> &'static str {
+    pub(crate) fn engine_suffix(self) -> &'static str {
         match self {
             Self::Exact => "",
             Self::Seconds => ", in whole seconds",
@@ -29,10 +29,10 @@ impl Resolution {
     }
 
     /// Recovers a trace's resolution from the phrase that the importer added to the system's name.
-    pub(crate) fn of(info: &SystemInfo) -> Self {
-        if info.engine.contains(Self::NoTimes.suffix()) {
+    pub(crate) fn from_system_info(info: &SystemInfo) -> Self {
+        if info.engine.contains(Self::NoTimes.engine_suffix()) {
             Self::NoTimes
-        } else if info.engine.contains(Self::Seconds.suffix()) {
+        } else if info.engine.contains(Self::Seconds.engine_suffix()) {
             Self::Seconds
         } else {
             Self::Exact
@@ -41,7 +41,7 @@ impl Resolution {
 
     /// Rounds a duration from the trace to what the log's timestamps could measure, so that we
     /// don't report made-up fractions. Returns `None` if the duration is too short to be measured.
-    pub(crate) fn measured(self, duration: Duration) -> Option<Duration> {
+    pub(crate) fn round_duration(self, duration: Duration) -> Option<Duration> {
         let rounded = match self {
             Self::Exact => duration,
             Self::Seconds => Duration::from_secs((duration.as_millis() + 500) / 1_000),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::line_notes::Treatment;
+use super::line_notes::LineCorrection;
 use super::statement::ParsedLogs;
 use super::timestamp::{self, Precision};
 
@@ -23,13 +23,13 @@ pub(super) fn complete_dates(logs: &mut ParsedLogs<'_>) {
                 reference = at;
             } else {
                 statement.at = Some(timestamp::complete_date(at, reference));
-                completed_lines.push(statement.place);
+                completed_lines.push(statement.source_line);
             }
         }
 
         // The note quotes the first line that was added, so restore the original order.
         for place in completed_lines.into_iter().rev() {
-            logs.line_notes.add(Treatment::Dated, place);
+            logs.line_notes.add(LineCorrection::DateInferred, place);
         }
     }
 }
@@ -43,7 +43,7 @@ pub(super) fn newest_first(logs: &ParsedLogs<'_>, trusts_terms: bool) -> Vec<boo
     for run in &logs.runs {
         let mut previous = BTreeMap::new();
         for statement in &run.statements {
-            let file = statement.place.file;
+            let file = statement.source_line.file;
             let at = statement.at;
             let (last_at, last_term) =
                 previous.entry((file, statement.speaker)).or_insert((at, None));

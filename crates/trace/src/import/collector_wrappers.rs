@@ -7,7 +7,7 @@ use kvorum_determinism::text::counts::counted;
 use serde::Deserialize;
 
 use super::formats::Format;
-use super::lines::PADDING;
+use super::lines::PLACEHOLDER_LINE;
 use super::timestamp;
 
 /// The plausible widths of a terminal, in characters.
@@ -28,7 +28,7 @@ pub(super) fn original(text: &str) -> Option<Original> {
     let original = unwrap_json_lines(text)
         .or_else(|| drop_truncated_words(text))
         .or_else(|| join_wrapped_lines(text))?;
-    Format::of(&original.text)?.is_server().then_some(original)
+    Format::detect(&original.text)?.is_server_log().then_some(original)
 }
 
 /// The JSON object in which a log collector wraps a line.
@@ -69,7 +69,8 @@ fn unwrap_json_line(line: &str) -> Option<String> {
                 Message::Bytes(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
             };
             let micros = micros.and_then(|digits| digits.parse::<u64>().ok());
-            let date = micros.map(|micros| timestamp::date(micros / 1_000)).unwrap_or_default();
+            let date =
+                micros.map(|micros| timestamp::format_date(micros / 1_000)).unwrap_or_default();
             let host = host.unwrap_or_default();
             let process = process.unwrap_or_default();
             format!("{date} {host} {process}[0]: {message}")
@@ -162,7 +163,7 @@ fn join_rows(text: &str, width: usize, write: &mut dyn FnMut(&str)) -> u64 {
 
         // Replace the joined rows with comments, so that later lines keep their numbers.
         for _ in 0..extra_rows {
-            write(PADDING);
+            write(PLACEHOLDER_LINE);
             write("\n");
         }
         if extra_rows > 0 {
@@ -178,6 +179,6 @@ fn is_continuation(first_row: &str, row: &str) -> bool {
     if first_row.starts_with('{') {
         !row.starts_with("{\"")
     } else {
-        timestamp::of_line(row).is_none()
+        timestamp::from_line(row).is_none()
     }
 }

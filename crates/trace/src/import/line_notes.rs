@@ -9,17 +9,17 @@ use super::{LogFile, lines};
 
 /// How and why a recognized line was skipped or corrected. The notes appear in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Treatment {
+pub(super) enum LineCorrection {
     /// Skipped because it's truncated.
-    Cut,
+    Truncated,
     /// Skipped because the node that wrote it is unknown.
-    NoWriter,
+    UnknownNode,
     /// Skipped because its Raft group is unknown.
-    NoGroup,
+    UnknownGroup,
     /// Skipped because it appears twice in overlapping logs.
-    Repeated,
+    Duplicate,
     /// Its date was taken from nearby lines.
-    Dated,
+    DateInferred,
     /// Moved because parts of its file are out of order.
     Moved,
 }
@@ -34,12 +34,12 @@ struct Tally<'a> {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct LineNotes<'a>(BTreeMap<Treatment, Tally<'a>>);
+pub(super) struct LineNotes<'a>(BTreeMap<LineCorrection, Tally<'a>>);
 
 impl<'a> LineNotes<'a> {
     /// Counts a line as skipped or corrected. A line can have several statements, so consecutive
     /// calls for the same line count only once.
-    pub(super) fn add(&mut self, treatment: Treatment, place: SourceLine<'a>) {
+    pub(super) fn add(&mut self, treatment: LineCorrection, place: SourceLine<'a>) {
         let location = (place.file, place.line);
         let new_tally = Tally { count: 1, first: place, last: location };
         let tally = self.0.entry(treatment).or_insert(new_tally);
@@ -51,16 +51,16 @@ impl<'a> LineNotes<'a> {
 
     /// Returns a note for each kind of correction, with the number of lines and the first of them.
     pub(super) fn sentences(&self, files: &[LogFile<'_>]) -> Vec<String> {
-        let sentence = |(treatment, tally): (&Treatment, &Tally<'_>)| {
+        let sentence = |(treatment, tally): (&LineCorrection, &Tally<'_>)| {
             let (verb, detail) = match treatment {
-                Treatment::Cut => ("Skipped", "that had been cut off"),
-                Treatment::NoWriter => ("Skipped", "from an unknown node"),
-                Treatment::NoGroup => ("Skipped", "from an unknown Raft group"),
-                Treatment::Repeated => ("Skipped", "that had already appeared"),
-                Treatment::Dated => {
+                LineCorrection::Truncated => ("Skipped", "that had been cut off"),
+                LineCorrection::UnknownNode => ("Skipped", "from an unknown node"),
+                LineCorrection::UnknownGroup => ("Skipped", "from an unknown Raft group"),
+                LineCorrection::Duplicate => ("Skipped", "that had already appeared"),
+                LineCorrection::DateInferred => {
                     ("Used nearby lines to date", "with a missing or incomplete date")
                 }
-                Treatment::Moved => ("Moved", "because parts of the file are out of order"),
+                LineCorrection::Moved => ("Moved", "because parts of the file are out of order"),
             };
             let count = counted(tally.count, "line", "lines");
             let first_line = lines::quote(tally.first, files);

@@ -10,7 +10,7 @@ use super::{LogFile, timestamp};
 const MAX_SHOWN_CHARS: usize = 200;
 
 /// An empty comment. It replaces a line that was removed, so that later lines keep their numbers.
-pub(super) const PADDING: &str = "#";
+pub(super) const PLACEHOLDER_LINE: &str = "#";
 
 /// The character that starts a terminal's color code, as in `ESC[31m`.
 const ESCAPE: char = '\u{1b}';
@@ -38,7 +38,8 @@ pub(super) fn oldest_first<'a>(
     newest_first: Vec<bool>,
 ) -> impl Iterator<Item = SourceLine<'a>> + use<'a> {
     const MAX_LINES_TO_SEARCH: usize = 100;
-    let start_of = |text: &str| text.lines().take(MAX_LINES_TO_SEARCH).find_map(timestamp::of_line);
+    let start_of =
+        |text: &str| text.lines().take(MAX_LINES_TO_SEARCH).find_map(timestamp::from_line);
     let files = files.iter().enumerate().map(|(file, log)| (start_of(log.text), file, log.text));
 
     BTreeSet::from_iter(files).into_iter().flat_map(move |(_, file, text)| {
@@ -52,12 +53,12 @@ pub(super) fn oldest_first<'a>(
 
 /// Returns the number of the first line if its beginning seems to be cut off, because it has no
 /// timestamp although the next line has one.
-pub(super) fn cut_first(text: &str) -> Option<usize> {
+pub(super) fn truncated_first_line(text: &str) -> Option<usize> {
     let mut remaining = lines(0, text);
     let first = remaining.next()?;
     let second = remaining.next()?;
 
-    let has_time = |line: SourceLine<'_>| timestamp::of_line(line.text).is_some();
+    let has_time = |line: SourceLine<'_>| timestamp::from_line(line.text).is_some();
     (!has_time(first) && has_time(second)).then_some(first.line)
 }
 
@@ -66,7 +67,7 @@ pub(super) fn cut_first(text: &str) -> Option<usize> {
 /// The evidence is that the line's ending appears earlier in the text, but only as the start of
 /// something longer. For example, the text ends in `peer=10.0`, and other lines have
 /// `peer=10.0.0.2`.
-pub(super) fn cut_last(text: &str) -> Option<usize> {
+pub(super) fn truncated_last_line(text: &str) -> Option<usize> {
     let text = text.trim_end();
     let mut spaces = text.rmatch_indices(' ').map(|(position, _)| position);
     let last_space = spaces.next()?;
@@ -103,7 +104,7 @@ pub(super) fn is_last(place: SourceLine<'_>, files: &[LogFile<'_>]) -> bool {
 /// * Docker Compose: `web-1 | ...`
 /// * kubectl: `[pod/web-1/etcd] ...`
 /// * journalctl and syslog: `Apr  5 17:08:49 web-1 etcd[812]: ...`, with or without the process ID
-pub(super) fn origin(line: &str) -> Option<&str> {
+pub(super) fn host_in_prefix(line: &str) -> Option<&str> {
     const MAX_PREFIX_WORDS: usize = 6;
     // In syslog, the process follows the month, day, time, and host.
     const SYSLOG_PROCESS_COLUMN: usize = 4;
@@ -141,16 +142,16 @@ fn is_process_with_id(word: &str) -> bool {
     name_and_id.is_some_and(|(_, id)| id.parse::<u32>().is_ok())
 }
 
-/// Like [`origin`], but also accepts a bare name before the log record, as stern and grep print it.
-pub(super) fn source(line: &str) -> Option<&str> {
+/// Like [`host_in_prefix`], but also accepts a bare name before the log record, as stern and grep print it.
+pub(super) fn source_in_prefix(line: &str) -> Option<&str> {
     // A JSON record has no prefix, so anything in it that looks like one is part of its content.
     if line.starts_with("{\"") {
         return None;
     }
     if starts_record(line) {
-        return origin(line);
+        return host_in_prefix(line);
     }
-    origin(line).or_else(|| name_before_record(line))
+    host_in_prefix(line).or_else(|| name_before_record(line))
 }
 
 /// Finds the name in a prefix such as stern's `web-1 etcd {"level"...` or grep's
@@ -194,7 +195,7 @@ fn without_colors(word: &str) -> &str {
 /// Quotes a line with its location, as in `etcd.log, line 3: some text`.
 pub(super) fn quote(place: SourceLine<'_>, files: &[LogFile<'_>]) -> String {
     let mut text = String::new();
-    tidy(place.text, &mut text);
+    normalize_into(place.text, &mut text);
     format!("{}, line {}: {}", files[place.file].title(), place.line, printable(&text))
 }
 
@@ -203,13 +204,13 @@ pub(super) fn file_name(path: &str) -> &str {
 }
 
 /// Returns a file's name without its folder or extensions. A name that starts with a dot is kept.
-pub(super) fn stem(path: &str) -> &str {
+pub(super) fn file_stem(path: &str) -> &str {
     let name = file_name(path);
     name.split('.').next().filter(|stem| !stem.is_empty()).unwrap_or(name)
 }
 
 /// Overwrites `output` with a copy of `line` that has no color codes and one space between words.
-pub(super) fn tidy(line: &str, output: &mut String) {
+pub(super) fn normalize_into(line: &str, output: &mut String) {
     output.clear();
     for (piece_index, piece) in line.split(ESCAPE).enumerate() {
         let starts_with_code = piece_index > 0 && piece.starts_with('[');

@@ -28,11 +28,11 @@ use self::merge::{MergedTrace, TraceMerger};
 use self::statement::{ParsedLogs, SourceLine, Statement};
 use super::cluster::Cluster;
 use super::dialect::Dialect;
-use super::format::time_precision::Resolution;
+use super::format::time_precision::TimePrecision;
 use super::format::{MAX_TRACE_BYTES, System, TraceError, TraceEvent, TraceEventKind};
 
 pub use self::formats::Patterns;
-pub use self::timestamp::date;
+pub use self::timestamp::format_date;
 
 /// How many unrecognized lines are quoted as examples.
 const MAX_QUOTED_LINES: usize = 3;
@@ -41,11 +41,11 @@ const MAX_QUOTED_LINES: usize = 3;
 const MAX_SEARCHED_LINES: usize = 500;
 
 /// The advice for JSON that is indented or in an array. It has no final period.
-pub const ONE_OBJECT_A_LINE: &str = "Kvorum reads JSON with one object per line. Convert an array \
+pub const JSON_LAYOUT_HINT: &str = "Kvorum reads JSON with one object per line. Convert an array \
     with `jq -c '.[]'`, or indented objects with `jq -c .`";
 
 /// The note for [`Omissions::lacks_fractions`].
-pub const WHOLE_SECONDS: &str =
+pub const WHOLE_SECONDS_NOTE: &str =
     "Most timestamps have only whole seconds, so times and durations may be off by a second.";
 
 /// The note for a violation that may only be the result of mixing up two Raft groups.
@@ -130,12 +130,12 @@ impl std::error::Error for ImportError {}
 
 /// Whether `text` is in a format that [`read`] and [`import`] support.
 pub fn is_log(text: &str) -> bool {
-    Format::of(text).is_some() || collector_wrappers::original(text).is_some()
+    Format::detect(text).is_some() || collector_wrappers::original(text).is_some()
 }
 
 /// Whether `text` looks like a trace, or like a log that can be converted to one.
 pub fn is_trace(text: &str) -> bool {
-    super::format::is_own(text) || is_log(text)
+    super::format::is_native_trace(text) || is_log(text)
 }
 
 /// Converts one log to a trace. Fails at the first unreadable line, or if no line is understood.
@@ -189,7 +189,7 @@ pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
 fn import_with_all_notes(files: &[LogFile<'_>], options: &Options) -> Result<Import, ImportError> {
     let (mut import, omissions) = import_with_omissions(files, options)?;
     if omissions.lacks_fractions {
-        import.notes.push(WHOLE_SECONDS.to_string());
+        import.notes.push(WHOLE_SECONDS_NOTE.to_string());
     }
     Ok(import)
 }
@@ -229,7 +229,9 @@ fn import_unwrapped(
 ) -> Result<(Import, Omissions), ImportError> {
     let format = match &options.patterns {
         Some(patterns) => Format::Table(patterns.clone()),
-        None => files.iter().find_map(|file| Format::of(file.text)).ok_or(ImportError::Unknown)?,
+        None => {
+            files.iter().find_map(|file| Format::detect(file.text)).ok_or(ImportError::Unknown)?
+        }
     };
     let mut logs = parse(&format, files)?;
     let understood = logs.understood_counts();
@@ -258,7 +260,7 @@ fn import_unwrapped(
             notes.push(format!("There are {run_count} runs. This is run {run}, from {title}"));
         }
         if lacks_fractions && info.system == System::Logs {
-            info.engine += Resolution::Seconds.suffix();
+            info.engine += TimePrecision::Seconds.engine_suffix();
         }
     }
     notes.extend(run_notes);
@@ -270,7 +272,7 @@ fn import_unwrapped(
         notes.push(SHARED_IDS.to_string());
     }
 
-    let import = Import { events, format: format.names().0, nodes, understood, notes };
+    let import = Import { events, format: format.display_names().0, nodes, understood, notes };
     Ok((import, Omissions { lines, lacks_fractions, runs: other_runs }))
 }
 
@@ -287,7 +289,7 @@ fn parse<'a>(format: &Format, files: &[LogFile<'a>]) -> Result<ParsedLogs<'a>, I
         if let Some(first_line) = lines::lines(file, log.text).next()
             && is_array_of_objects(first_line.text)
         {
-            return Err(error_at(first_line, ONE_OBJECT_A_LINE.to_string()));
+            return Err(error_at(first_line, JSON_LAYOUT_HINT.to_string()));
         }
     }
 
@@ -343,7 +345,7 @@ fn lacks_fractions(logs: &ParsedLogs<'_>) -> bool {
     // Only the text tells `10:00:00` from `10:00:00.000`.
     let has_whole_seconds = |statement: &Statement<'_>| {
         statement.at.is_some_and(|at| at.is_multiple_of(timestamp::SECOND))
-            && !timestamp::has_fraction(statement.place.text)
+            && !timestamp::has_fraction(statement.source_line.text)
     };
 
     let samples = timestamped().step_by(timestamped().count() / MAX_SAMPLES + 1);

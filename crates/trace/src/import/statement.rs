@@ -3,14 +3,14 @@
 
 use kvorum_sim::cluster::MAX_NODES;
 
-use super::line_notes::{LineNotes, Treatment};
+use super::line_notes::{LineCorrection, LineNotes};
 use super::{LogFile, lines};
 use crate::format::message::{Kind, RaftMessage};
 use crate::format::symptom::SymptomKind;
 use crate::format::{Fate, Report, Role, TraceAnswer};
 
 /// A node, as the index of its name in [`ParsedLogs::names`].
-pub(super) type Name = u32;
+pub(super) type NameId = u32;
 
 /// A line of a file.
 #[derive(Clone, Copy, Debug)]
@@ -25,11 +25,11 @@ pub(super) struct SourceLine<'a> {
 /// One fact that a node states in a line.
 #[derive(Debug)]
 pub(super) struct Statement<'a> {
-    pub(super) place: SourceLine<'a>,
+    pub(super) source_line: SourceLine<'a>,
     /// The line's timestamp in microseconds, according to the node's own clock.
     pub(super) at: Option<u64>,
     /// The node that wrote the line.
-    pub(super) speaker: Name,
+    pub(super) speaker: NameId,
     pub(super) fact: Fact,
 }
 
@@ -40,16 +40,16 @@ pub(super) enum Fact {
     Starts {
         is_empty: bool,
     },
-    Ends,
+    Stops,
     /// Lines may be missing here, or the node may have restarted.
     Gap,
-    /// The node's state. Nodes in the report are [`Name`]s, not yet numbers.
+    /// The node's state. Nodes in the report are [`NameId`]s, not yet numbers.
     State(Box<Report>),
     /// The node sends a message. The given outcome applies unless the receiver logs its arrival.
     Sends(Box<PeerMessage>, Fate),
     /// The node sends a message in a program's own JSON.
-    Writes {
-        to: Name,
+    SendsJson {
+        to: NameId,
         body: String,
         fate: Fate,
     },
@@ -61,15 +61,15 @@ pub(super) enum Fact {
     },
     /// A node has reached at least this membership status. Nodes replay old changes when they
     /// start.
-    Member(Name, MemberStatus),
+    Member(NameId, MemberStatus),
     /// The complete membership from here on.
-    Members(Vec<(Name, MemberStatus)>),
+    Members(Vec<(NameId, MemberStatus)>),
     /// The node's lines up to here have named all voters.
     ListsVoters,
     /// A candidate needs this many votes to win.
     Quorum(u64),
     /// The line names another node, which may or may not be a member.
-    Mentions(Name),
+    Mentions(NameId),
     /// A client sends the node a request. `action` is a script line.
     Asked {
         request: u64,
@@ -84,23 +84,23 @@ pub(super) enum Fact {
     /// Text for the event log that may explain a leader change.
     Symptom(Box<SymptomLine>),
     /// The placeholder for a statement that was retracted.
-    Nothing,
+    Retracted,
 }
 
 /// A line that may explain a leader change, such as a warning about a slow disk.
 #[derive(Clone, Debug)]
 pub(super) struct SymptomLine {
     pub(super) kind: SymptomKind,
-    pub(super) peer: Option<Name>,
+    pub(super) peer: Option<NameId>,
     /// The peer's term, according to this line.
     pub(super) peer_term: Option<u64>,
-    pub(super) words: String,
+    pub(super) text: String,
 }
 
 /// A message, and the node at its other end.
 #[derive(Clone, Debug)]
 pub(super) struct PeerMessage {
-    pub(super) peer: Name,
+    pub(super) peer: NameId,
     pub(super) message: RaftMessage,
 }
 
@@ -119,16 +119,16 @@ impl Fact {
         Self::State(Box::new(report))
     }
 
-    pub(super) fn symptom(kind: SymptomKind, peer: Option<Name>, words: &str) -> Self {
+    pub(super) fn symptom(kind: SymptomKind, peer: Option<NameId>, words: &str) -> Self {
         let words = lines::printable(words);
-        Self::Symptom(Box::new(SymptomLine { kind, peer, peer_term: None, words }))
+        Self::Symptom(Box::new(SymptomLine { kind, peer, peer_term: None, text: words }))
     }
 
-    pub(super) fn sends(peer: Name, message: RaftMessage) -> Self {
+    pub(super) fn sends(peer: NameId, message: RaftMessage) -> Self {
         Self::Sends(Box::new(PeerMessage { peer, message }), Fate::Unknown)
     }
 
-    pub(super) fn receives(peer: Name, message: RaftMessage, is_proof: bool) -> Self {
+    pub(super) fn receives(peer: NameId, message: RaftMessage, is_proof: bool) -> Self {
         Self::Receives { packet: Box::new(PeerMessage { peer, message }), is_proof }
     }
 
@@ -160,16 +160,16 @@ impl Fact {
                 | Self::ListsVoters
                 | Self::Quorum(_)
                 | Self::Gap
-                | Self::Nothing
+                | Self::Retracted
         )
     }
 
     /// The nodes that this fact refers to, such as a message's peer or a state's leader.
-    pub(super) fn mentioned_nodes(&self) -> Vec<Name> {
+    pub(super) fn mentioned_nodes(&self) -> Vec<NameId> {
         match self {
             Self::State(report) => report.vote.into_iter().chain(report.leader).collect(),
             Self::Sends(packet, _) | Self::Receives { packet, .. } => vec![packet.peer],
-            Self::Writes { to: name, .. } | Self::Member(name, _) | Self::Mentions(name) => {
+            Self::SendsJson { to: name, .. } | Self::Member(name, _) | Self::Mentions(name) => {
                 vec![*name]
             }
             Self::Symptom(line) => line.peer.into_iter().collect(),
@@ -258,34 +258,34 @@ impl<'a> ParsedLogs<'a> {
     }
 
     /// A number that sorts the lines of a file from the oldest to the newest.
-    pub(super) fn rank_in_file(&self, place: SourceLine<'_>) -> usize {
+    pub(super) fn chronological_rank(&self, place: SourceLine<'_>) -> usize {
         if self.newest_first[place.file] { usize::MAX - place.line } else { place.line }
     }
 
     /// Records that a line was recognized but skipped, so it no longer counts as understood.
-    pub(super) fn leave_out(&mut self, treatment: Treatment, place: SourceLine<'a>) {
+    pub(super) fn skip_line(&mut self, treatment: LineCorrection, place: SourceLine<'a>) {
         if let Some(is_understood) = self.understood[place.file].get_mut(place.line) {
             *is_understood = false;
         }
         self.line_notes.add(treatment, place);
     }
 
-    /// Like `name`, but for a node that a line only mentions. Addresses change, so there can be
+    /// Like `intern_name`, but for a node that a line only mentions. Addresses change, so there can be
     /// many such names. To leave room for the nodes that write lines, this returns `None` for a new
     /// name once half of the limit is used up.
-    pub(super) fn mentioned(&mut self, name: &str) -> Option<Name> {
+    pub(super) fn intern_mentioned_name(&mut self, name: &str) -> Option<NameId> {
         let has_room = self.names.len() < MAX_NODES / 2;
         if has_room || self.names.iter().any(|known| known == name) {
-            Some(self.name(name))
+            Some(self.intern_name(name))
         } else {
             None
         }
     }
 
     /// Returns the index of a node's name, and adds the name if it's new.
-    pub(super) fn name(&mut self, name: &str) -> Name {
+    pub(super) fn intern_name(&mut self, name: &str) -> NameId {
         if let Some(index) = self.names.iter().position(|known| known == name) {
-            return index as Name;
+            return index as NameId;
         }
 
         // Keep one name beyond the limit, so that `add_facts` can report it. Any further names
@@ -293,25 +293,26 @@ impl<'a> ParsedLogs<'a> {
         if self.names.len() <= MAX_NODES {
             self.names.push(name.to_string());
         }
-        (self.names.len() - 1) as Name
+        (self.names.len() - 1) as NameId
     }
 
     /// Records the facts that a node states in a line, or an error if there are too many nodes.
     pub(super) fn add_facts(
         &mut self,
         (place, at): (SourceLine<'a>, Option<u64>),
-        speaker: Name,
+        speaker: NameId,
         facts: impl IntoIterator<Item = Fact>,
     ) {
         if let Some(name) = self.names.get(MAX_NODES) {
             let why = format!(
                 "Kvorum can show at most {MAX_NODES} nodes, and `{name}` would exceed that limit"
             );
-            self.refuse(place, why);
+            self.record_error(place, why);
             return;
         }
 
-        let statements = facts.into_iter().map(|fact| Statement { place, at, speaker, fact });
+        let statements =
+            facts.into_iter().map(|fact| Statement { source_line: place, at, speaker, fact });
         self.run_at(place).statements.extend(statements);
     }
 
@@ -333,7 +334,7 @@ impl<'a> ParsedLogs<'a> {
     }
 
     /// Makes the import fail at this line. Only the first error is kept.
-    pub(super) fn refuse(&mut self, place: SourceLine<'a>, why: String) {
+    pub(super) fn record_error(&mut self, place: SourceLine<'a>, why: String) {
         self.first_error.get_or_insert((place, why));
     }
 }

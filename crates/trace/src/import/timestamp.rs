@@ -86,7 +86,7 @@ pub(super) fn lacks_year(at: u64) -> bool {
 
 /// Formats milliseconds since 1970 as `2024-04-05 15:08:49.602`, or as `Apr 05 15:08:49.602` if the
 /// year is unknown.
-pub fn date(millis: u64) -> String {
+pub fn format_date(millis: u64) -> String {
     let (year, month, day) = calendar_date((millis / (DAY / 1_000)) as i64);
     let date = match year {
         DEFAULT_YEAR => format!("{} {day:02}", String::from_utf8_lossy(MONTHS[month as usize - 1])),
@@ -100,8 +100,8 @@ pub fn date(millis: u64) -> String {
 }
 
 /// Returns a line's JSON timestamp, or else the most complete timestamp near its start.
-pub(super) fn of_line(line: &str) -> Option<u64> {
-    let in_json = JSON_KEYS.into_iter().find_map(|key| of_json(&json_value_after(line, key)?));
+pub(super) fn from_line(line: &str) -> Option<u64> {
+    let in_json = JSON_KEYS.into_iter().find_map(|key| from_json(&json_value_after(line, key)?));
     in_json.or_else(|| of_text(line))
 }
 
@@ -132,7 +132,7 @@ pub(super) fn has_fraction(line: &str) -> bool {
 
 /// Converts a JSON timestamp, which is either a date or a number in an unknown unit. The size of a
 /// present-day Unix time reveals its unit.
-pub(super) fn of_json(time: &Value) -> Option<u64> {
+pub(super) fn from_json(time: &Value) -> Option<u64> {
     let number = match time {
         Value::String(date) => return of_text(date),
         Value::Number(number) => number,
@@ -149,14 +149,14 @@ pub(super) fn of_json(time: &Value) -> Option<u64> {
         None => {
             let count = number.as_f64()?;
             let micros_per_unit = if count < 1e11 { 1e6 } else { 1e3 };
-            scaled(count, micros_per_unit)
+            to_micros(count, micros_per_unit)
         }
     }
 }
 
 /// Converts `count` units to microseconds. Returns `None` if the result is negative or absurdly
 /// large.
-pub(super) fn scaled(count: f64, micros_per_unit: f64) -> Option<u64> {
+pub(super) fn to_micros(count: f64, micros_per_unit: f64) -> Option<u64> {
     /// About 3,000 years.
     const MAX_MICROS: f64 = 1e17;
 
@@ -299,7 +299,7 @@ mod tests {
             "2025-01-01 07:08:09.010",
             "Feb 29 07:08:09.010",
         ] {
-            assert_eq!(date(of_text(text).unwrap() / 1_000), text);
+            assert_eq!(format_date(of_text(text).unwrap() / 1_000), text);
         }
     }
 
@@ -308,7 +308,7 @@ mod tests {
         let model = of_text("2025-01-01 00:00:05").unwrap();
         for cut in ["23:59:58", "Dec 31 23:59:58"] {
             let at = complete_date(of_text(cut).unwrap(), model);
-            assert_eq!(date(at / 1_000), "2024-12-31 23:59:58.000", "{cut}");
+            assert_eq!(format_date(at / 1_000), "2024-12-31 23:59:58.000", "{cut}");
         }
     }
 
@@ -322,12 +322,12 @@ mod tests {
             json!("2024-04-05T17:08:49.602453+0200"),
             json!("2024-04-05T10:38:49.602453-04:30"),
         ] {
-            assert_eq!(of_json(&ts), Some(AT), "{ts}");
+            assert_eq!(from_json(&ts), Some(AT), "{ts}");
         }
-        assert_eq!(of_json(&json!(1_712_329_729)), Some(AT / 1_000_000 * 1_000_000));
-        assert_eq!(of_json(&json!(1_000_000_000)), Some(1_000_000), "a second after its start");
-        assert_eq!(of_json(&json!("1970-01-01T00:00:00Z")), Some(0));
-        assert_eq!(of_json(&json!("2000-02-29T00:00:00Z")), Some(951_782_400_000_000));
-        assert_eq!(of_json(&json!("yesterday")), None);
+        assert_eq!(from_json(&json!(1_712_329_729)), Some(AT / 1_000_000 * 1_000_000));
+        assert_eq!(from_json(&json!(1_000_000_000)), Some(1_000_000), "a second after its start");
+        assert_eq!(from_json(&json!("1970-01-01T00:00:00Z")), Some(0));
+        assert_eq!(from_json(&json!("2000-02-29T00:00:00Z")), Some(951_782_400_000_000));
+        assert_eq!(from_json(&json!("yesterday")), None);
     }
 }

@@ -93,7 +93,7 @@ impl LeaderChange {
 
     /// Returns the question that the logs leave open, or `None` if they show the main cause. The
     /// text completes the sentence "Kvorum can't tell".
-    pub fn unknown(&self) -> Option<String> {
+    pub fn open_question(&self) -> Option<String> {
         if self.main_cause().is_some() {
             return None;
         }

@@ -25,7 +25,7 @@ pub struct Clue {
 
 impl Clue {
     /// Returns the name of the symptom, such as `slow-disk`.
-    pub fn kind(&self) -> &'static str {
+    pub fn kind_name(&self) -> &'static str {
         self.symptom.kind.name()
     }
 

@@ -33,8 +33,8 @@ use self::beliefs::{Knowledge, Phases, merge_repeated_phases};
 pub use self::change::LeaderChange;
 use self::change::{ChangeKind, OpenElections, Outage};
 use self::clue::Clue;
-use crate::format::symptom::{Symptom, SymptomKind, announced_name};
-use crate::format::time_precision::Resolution;
+use crate::format::symptom::{Symptom, SymptomKind, announced_leader_name};
+use crate::format::time_precision::TimePrecision;
 use crate::format::{Report, Role, TraceEvent, TraceEventKind};
 
 /// A line can explain the loss of a leader that happens up to this much later. The window is wide
@@ -45,7 +45,7 @@ const CAUSE_WINDOW: Duration = Duration::from_secs(30);
 const LATE_WINDOW: Duration = Duration::from_secs(5);
 
 /// Returns the leader changes in `events`, oldest first, and what each node knew over time.
-pub(crate) fn history<'a>(
+pub(crate) fn changes_and_phases<'a>(
     events: impl Iterator<Item = &'a TraceEvent>,
 ) -> (Vec<LeaderChange>, Phases) {
     let mut leadership = Leadership::default();
@@ -69,8 +69,9 @@ pub(crate) fn history<'a>(
 
     // Don't report durations more precisely than the timestamps allow.
     for phase in phases.values_mut().flatten() {
-        phase.leaderless = phase.leaderless.and_then(|span| leadership.resolution.measured(span));
-        phase.is_approximate = leadership.resolution == Resolution::Seconds;
+        phase.leaderless =
+            phase.leaderless.and_then(|span| leadership.resolution.round_duration(span));
+        phase.is_approximate = leadership.resolution == TimePrecision::Seconds;
     }
     (changes, phases)
 }
@@ -101,7 +102,7 @@ pub(crate) struct Leadership {
     /// How long the node of `last_report` had been without a leader when it made the report.
     last_reporter_outage: Option<Outage>,
     open_elections: OpenElections,
-    resolution: Resolution,
+    resolution: TimePrecision,
     /// Each node's *campaign*, which is its timeouts and candidacies since it last knew a leader.
     campaigns: BTreeMap<NodeId, Series<Time>>,
     /// The symptoms that each node has logged since the latest change.
@@ -120,7 +121,7 @@ impl Leadership {
 
         let (node, symptom, fact) = match &event.what {
             TraceEventKind::Begun(system_info) => {
-                self.resolution = Resolution::of(system_info);
+                self.resolution = TimePrecision::from_system_info(system_info);
                 return None;
             }
             TraceEventKind::Reported(report) => return self.on_report(report),
@@ -141,14 +142,14 @@ impl Leadership {
         let is_announcement = symptom.kind == SymptomKind::NewLeader;
         let previous_change = match &event.what {
             TraceEventKind::Printed { line, .. } if is_announcement => {
-                self.on_announcement(node, symptom.peer, announced_name(line))
+                self.on_announcement(node, symptom.peer, announced_leader_name(line))
             }
             _ => self.on_symptom(node, symptom),
         };
 
         let clue = Clue { at: self.now, node, event_number: number, symptom, fact };
         self.nodes.entry(node).or_default().add_clue(&clue);
-        if !is_announcement && !symptom.kind.is_local() {
+        if !is_announcement && !symptom.kind.is_local_knowledge() {
             self.add_clue(clue);
         }
         previous_change
@@ -164,7 +165,7 @@ impl Leadership {
     }
 
     /// Returns an entry for the event log if the last event revealed a known leader's successor.
-    pub(crate) fn news(&self) -> Option<FactKind> {
+    pub(crate) fn leader_change_fact(&self) -> Option<FactKind> {
         let change = self.latest_change()?;
         if change.event_number != self.event_number || change.from.is_none() {
             return None;
@@ -333,8 +334,8 @@ impl Leadership {
 
     /// Rounds `span` to the precision of the logs. Returns `None` if it's too short to measure.
     fn measure_outage(&self, span: Duration, node: Option<NodeId>) -> Option<Outage> {
-        let is_approximate = self.resolution == Resolution::Seconds;
-        Some(Outage { span: self.resolution.measured(span)?, node, is_approximate })
+        let is_approximate = self.resolution == TimePrecision::Seconds;
+        Some(Outage { span: self.resolution.round_duration(span)?, node, is_approximate })
     }
 
     /// Describes a change from the known leader to `winner` at this moment, with its causes.

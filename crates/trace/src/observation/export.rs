@@ -15,7 +15,7 @@ use kvorum_sim::cluster::{Fact, FactKind};
 
 use super::{Moment, Observation};
 use crate::cluster::in_flight::Flight;
-use crate::cluster::requests::{answer_flight, request_flight};
+use crate::cluster::requests::{request_flight_id, response_flight_id};
 use crate::format::{Fate, TraceEvent, TraceEventKind};
 
 /// A replay of part of a trace.
@@ -130,7 +130,7 @@ impl FrameSource for TraceReplay {
 impl Moment {
     /// Returns the message that arrived in the last event, if any.
     fn received_message(&self) -> Option<&Flight> {
-        let (flight, fate) = self.cluster.ended.as_ref()?;
+        let (flight, fate) = self.cluster.ended_flight.as_ref()?;
         if *fate != Fate::Arrived {
             return None;
         }
@@ -149,8 +149,8 @@ impl Moment {
         let id = match &event.what {
             TraceEventKind::Sent(mail) => mail.id,
             TraceEventKind::Duplicated { copy, .. } => *copy,
-            TraceEventKind::Asked { request, .. } => request_flight(*request),
-            TraceEventKind::Replied { request, .. } => answer_flight(*request),
+            TraceEventKind::Asked { request, .. } => request_flight_id(*request),
+            TraceEventKind::Replied { request, .. } => response_flight_id(*request),
             _ => return None,
         };
         self.cluster.flights.get(&id)

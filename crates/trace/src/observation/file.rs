@@ -23,7 +23,7 @@ impl Observation {
     /// Opens a trace file, or a log that Kvorum can import, and starts playing from the beginning.
     pub fn of_file(text: &str) -> Result<Self, TraceError> {
         let open = |lines| {
-            if format::is_own(text) {
+            if format::is_native_trace(text) {
                 format::read(lines).and_then(Self::of_events)
             } else {
                 import::read_with_notes(lines).and_then(Self::of_import)

@@ -2,7 +2,7 @@
 
 use super::Observation;
 use crate::format::System;
-use crate::format::time_precision::Resolution;
+use crate::format::time_precision::TimePrecision;
 use crate::leadership::beliefs::Phases;
 use crate::leadership::{self, LeaderChange};
 
@@ -11,7 +11,7 @@ use crate::leadership::{self, LeaderChange};
 pub struct LeaderHistory {
     /// The trace's start time in milliseconds since the Unix epoch, or 0 if it's unknown.
     pub began_ms: u64,
-    pub resolution: Resolution,
+    pub resolution: TimePrecision,
     /// The changes, oldest first.
     pub changes: Vec<LeaderChange>,
     pub phases: Phases,
@@ -24,11 +24,16 @@ impl LeaderHistory {
         let shown_count = trace.shown().event_count() - trace.dropped_event_count();
         let shown_events = trace.events.iter().take(shown_count);
         let (changes, phases) = match trace.system() {
-            System::Logs => leadership::history(shown_events.map(|event| &**event)),
+            System::Logs => leadership::changes_and_phases(shown_events.map(|event| &**event)),
             _ => Default::default(),
         };
 
-        let info = &trace.latest.cluster.about;
-        Self { began_ms: info.began_ms, resolution: Resolution::of(info), changes, phases }
+        let info = &trace.latest.cluster.system_info;
+        Self {
+            began_ms: info.began_ms,
+            resolution: TimePrecision::from_system_info(info),
+            changes,
+            phases,
+        }
     }
 }

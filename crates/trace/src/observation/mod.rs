@@ -37,7 +37,7 @@ use kvorum_sim::cluster::{Action, Fact};
 
 use super::causes::Causes;
 use super::cluster::Cluster;
-use super::cluster::projection::trace;
+use super::cluster::projection::to_message_trace;
 use super::draining::draining;
 use super::format::{System, TraceEvent, TraceEventKind};
 
@@ -136,11 +136,11 @@ pub struct Observation {
 impl Moment {
     /// The number of events that have been applied since the trace began.
     fn event_count(&self) -> usize {
-        self.cluster.taken
+        self.cluster.events_applied
     }
 
     fn position(&self) -> RunPosition {
-        self.cluster.when().position()
+        self.cluster.event_stamp().position()
     }
 
     /// Collects what's in flight at `now`, which must be before the next event.
@@ -167,17 +167,18 @@ impl Moment {
     /// Applies an event to the cluster, and then brings each kind of history up to date.
     fn apply(&mut self, event: &TraceEvent) {
         self.cluster.apply(event);
-        self.causes.take(event, &self.cluster, self.position());
+        self.causes.record_event(event, &self.cluster, self.position());
         self.update_event_log();
 
         let cluster = &self.cluster;
         let now = cluster.now();
-        if let Some((flight, fate)) = &cluster.ended {
-            self.traces.end(trace(flight, Some((now, *fate))));
+        if let Some((flight, fate)) = &cluster.ended_flight {
+            self.traces.end(to_message_trace(flight, Some((now, *fate))));
         }
-        self.traces.take_lines(now, cluster.servers().map(|(node, _)| (node, cluster.line(node))));
+        self.traces
+            .take_lines(now, cluster.servers().map(|(node, _)| (node, cluster.diagram_line(node))));
 
-        self.operations.record(now, cluster.calls(), &cluster.judges.linearizability);
+        self.operations.record(now, cluster.calls(), &cluster.checkers.linearizability);
         // A cluster that we didn't start may have other clients, whose writes would make reads look
         // stale.
         if !cluster.system().is_endpoints() {
@@ -194,12 +195,12 @@ impl Moment {
             self.event_log.note_observed(fact.clone());
         }
 
-        if let Some(what) = self.causes.leadership.news() {
+        if let Some(what) = self.causes.leadership.leader_change_fact() {
             self.event_log.note_observed(Fact { at: cluster.now(), what });
         }
 
         let already_logged = self.event_log.broken();
-        for violation in cluster.judges.violations.get(already_logged..).unwrap_or_default() {
+        for violation in cluster.checkers.violations.get(already_logged..).unwrap_or_default() {
             self.event_log.violated_as(violation.when.at, violation.property, &violation.sentence);
         }
     }
@@ -243,7 +244,7 @@ impl Observation {
 
     /// The name and version of the observed system, such as `etcd 3.5.1`.
     pub fn engine(&self) -> &str {
-        &self.latest.cluster.about.engine
+        &self.latest.cluster.system_info.engine
     }
 
     pub fn system(&self) -> System {

@@ -19,7 +19,7 @@ use kvorum_sim::cluster::{Action, RequestTrace, Status};
 
 use super::{Observation, REAL_TIME_SCALE};
 use crate::cluster::in_flight::Flight;
-use crate::cluster::projection::trace;
+use crate::cluster::projection::to_message_trace;
 use crate::format::{Fate, TraceEventKind};
 
 /// How many events we search backward to find a message that's no longer in flight.
@@ -45,7 +45,8 @@ impl Observation {
                     Fate::Unknown => {}
                 },
                 TraceEventKind::Sent(mail) if mail.id == id => {
-                    let mut detail = self.shown().cluster.detail(&Flight::of(mail, event.at));
+                    let mut detail =
+                        self.shown().cluster.message_detail(&Flight::from_mail(mail, event.at));
                     detail.fields.push((MessageDetail::ENDED, outcome.to_string()));
                     return Some(detail);
                 }
@@ -126,7 +127,7 @@ impl ViewSource for Observation {
     fn request(&self, id: u64) -> Option<&RequestTrace> {
         let requests = &self.shown().cluster.requests;
         let pending = requests.pending.values().map(|request| &request.trace);
-        pending.chain(&requests.ended).find(|request| request.id.0 == id)
+        pending.chain(&requests.finished).find(|request| request.id.0 == id)
     }
 
     fn director(&self) -> Option<&Director> {
@@ -150,7 +151,7 @@ impl ViewSource for Observation {
     }
 
     fn parts(&self) -> Parts {
-        self.latest.cluster.parts()
+        self.latest.cluster.visible_parts()
     }
 
     fn next_node(&self) -> NodeId {
@@ -200,7 +201,7 @@ impl ViewSource for Observation {
     }
 
     fn judgments(&self) -> Judgments {
-        self.shown().cluster.judges.judgments(self.system())
+        self.shown().cluster.checkers.judgments(self.system())
     }
 
     /// Covers the whole trace, including violations after the shown moment.
@@ -211,7 +212,7 @@ impl ViewSource for Observation {
     fn spacetime(&self) -> Spacetime {
         let cluster = &self.shown().cluster;
         let flights: Vec<MessageTrace> =
-            cluster.flights.values().map(|flight| trace(flight, None)).collect();
+            cluster.flights.values().map(|flight| to_message_trace(flight, None)).collect();
         self.shown().traces.diagram(self.now, flights)
     }
 
@@ -225,13 +226,13 @@ impl ViewSource for Observation {
 
     fn message(&self, id: u64) -> Option<MessageDetail> {
         let cluster = &self.shown().cluster;
-        let in_flight = cluster.flights.get(&id).map(|flight| cluster.detail(flight));
+        let in_flight = cluster.flights.get(&id).map(|flight| cluster.message_detail(flight));
         in_flight.or_else(|| self.ended_message_detail(id))
     }
 
     /// Returns the oldest `max` messages in flight, along with the total number in flight.
     fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize) {
-        let mut messages: Vec<_> = self.shown().cluster.messages().collect();
+        let mut messages: Vec<_> = self.shown().cluster.message_details().collect();
         let total = messages.len();
         messages.sort_by_key(|message| (message.sent_at, message.id));
         messages.truncate(max);

@@ -16,7 +16,7 @@ use kvorum_script::Question;
 use kvorum_sim::check::{Evidence, Property};
 
 use super::{Observation, Source};
-use crate::causes::unseen;
+use crate::causes::unseen_cause;
 use crate::checks::{ConflictingFact, EventStamp};
 use crate::format::TraceEventKind;
 
@@ -39,7 +39,7 @@ impl Observation {
                 Some((violated_at, violation)) => (violated_at.max(self.now), Ok(violation)),
                 None => (self.now, Err(format!("{property} holds at this point."))),
             },
-            _ => (self.now, self.shown().causes.answer(&question, &self.shown().cluster)),
+            _ => (self.now, self.shown().causes.explain(&question, &self.shown().cluster)),
         };
 
         // List the steps that led to the effect, and mention any causes that the trace doesn't
@@ -56,7 +56,7 @@ impl Observation {
     /// Returns the time at which `property` was violated, and an event that links the violation to
     /// its causes. This searches the whole trace, so the time may be after the shown moment.
     fn explain_violation(&self, property: &str) -> Option<(Time, CauseRef)> {
-        let violations = &self.latest.cluster.judges.violations;
+        let violations = &self.latest.cluster.checkers.violations;
         let violation = violations.iter().find(|violation| violation.property == property)?;
         let Contradiction { broken_by, facts, .. } = self
             .all_contradictions()
@@ -70,7 +70,9 @@ impl Observation {
             // The tool that wrote the trace reported this violation, and our checkers didn't see
             // it.
             None => {
-                vec![unseen("the causes of this violation, which its writer has found".to_string())]
+                vec![unseen_cause(
+                    "the causes of this violation, which its writer has found".to_string(),
+                )]
             }
         };
 
@@ -85,7 +87,7 @@ impl Observation {
         let ContraryFact { title, made_by } = fact;
         let event_count = usize::try_from(made_by.events).ok();
         let mut causes = match event_count.and_then(|count| self.moment_after(count)) {
-            Some(moment) => moment.causes.behind(evidence, made_by.node),
+            Some(moment) => moment.causes.violation_causes(evidence, made_by.node),
             None => Vec::new(),
         };
 
@@ -95,7 +97,7 @@ impl Observation {
             Evidence::TwoLeaders { .. } | Evidence::TwoVotes { .. } | Evidence::NoOrder { .. }
         );
         if causes.is_empty() {
-            causes.push(unseen(format!("what led to “{title}”")));
+            causes.push(unseen_cause(format!("what led to “{title}”")));
         } else if causes_state_fact {
             return causes;
         }
@@ -108,17 +110,17 @@ impl Observation {
     /// Returns a minimal set of operations that can't be linearized, or an empty list if
     /// linearizability hasn't been violated by the shown moment.
     pub fn operations_without_order(&self) -> Vec<Bar> {
-        let violations = &self.shown().cluster.judges.violations;
+        let violations = &self.shown().cluster.checkers.violations;
         let property = Property::Linearizability.name();
         match violations.iter().find(|violation| violation.property == property) {
-            Some(violation) => self.non_linearizable_operations(violation.when.taken),
+            Some(violation) => self.non_linearizable_operations(violation.when.event_count),
             None => Vec::new(),
         }
     }
 
     /// Lists the conflicting facts for every violation in the trace.
     pub(super) fn all_contradictions(&self) -> Vec<Contradiction> {
-        let mut contradictions = self.latest.cluster.judges.contradictions();
+        let mut contradictions = self.latest.cluster.checkers.contradictions();
 
         // The checker pairs a non-linearizable response with the last write to its key, but that
         // write may just have been concurrent. Substitute an operation that really contradicts it.
@@ -147,7 +149,7 @@ impl Observation {
         earlier_events.iter().enumerate().rev().find_map(|(index, event)| {
             let TraceEventKind::Answered { request, .. } = event.what else { return None };
             let bar = operations.iter().find(|bar| bar.id == request)?;
-            let when = EventStamp { at: event.at, taken: dropped + index + 1 };
+            let when = EventStamp { at: event.at, event_count: dropped + index + 1 };
             Some(ConflictingFact::from_response(when, &bar.operation, bar.answer.as_ref()?).view())
         })
     }

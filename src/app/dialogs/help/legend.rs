@@ -51,7 +51,7 @@ fn row(symbol: Html, description: &'static str) -> Html {
 }
 
 fn sign_row(sign: Sign, description: &'static str) -> Html {
-    row(icons::picture(sign, ICON_SIZE), description)
+    row(icons::sign_icon(sign, ICON_SIZE), description)
 }
 
 fn node_rows() -> Vec<Html> {

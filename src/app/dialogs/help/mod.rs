@@ -12,7 +12,7 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::screen;
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_then, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
 use crate::ui::widgets::dialog_tabs::DialogTabs;
 use crate::ui::widgets::events::set_state;
 
@@ -54,12 +54,12 @@ impl HelpTab {
 #[component]
 pub(crate) fn HelpDialog(props: &Props) -> Html {
     let tab = use_state_eq(|| HelpTab::Legend);
-    let on_tour = close_then(&props.session).reform(|_| GuideRequest::Tour);
-    let on_settings = close_then(&props.session).reform(|_| Shortcut::Settings);
+    let on_tour = close_then_send(&props.session).reform(|_| GuideRequest::Tour);
+    let on_settings = close_then_send(&props.session).reform(|_| Shortcut::Settings);
 
     let contents = match *tab {
         HelpTab::Legend => legend::legend(props.term),
-        HelpTab::Shortcuts => shortcuts::shortcuts(&props.keys.look()),
+        HelpTab::Shortcuts => shortcuts::shortcuts(&props.keys.keymap()),
         HelpTab::UrlParameters => url_parameters(),
         HelpTab::About => about(),
     };
@@ -69,7 +69,7 @@ pub(crate) fn HelpDialog(props: &Props) -> Html {
             class="dialog at-top"
             id="help-title"
             title="Legend and keyboard shortcuts"
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             <DialogTabs
                 label="Help topics"

@@ -11,8 +11,8 @@ use yew::Callback;
 use crate::browser::worker_handle::WorkerHandle;
 use crate::browser::{clock, dom, focus, storage};
 use crate::features::code::props::Props;
-use crate::features::course::homework::is_locked;
-use crate::features::course::homework::student::answer::note_pass;
+use crate::features::course::homework::is_solution_locked;
+use crate::features::course::homework::student::answer::record_pass;
 use crate::features::programs::trials::{self, WorkerReport};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::versions::Versions;
@@ -175,7 +175,7 @@ impl ExerciseState {
 
     fn record_pass(&mut self, program: &ExerciseProgram, props: &Props) {
         let submission = self.save_submission(program, props);
-        note_pass(program);
+        record_pass(program);
 
         // Viewing the solution counts as one more hint.
         let hints = submission.hints + usize::from(submission.watched);
@@ -269,7 +269,7 @@ impl ExerciseState {
 
     /// This isn't cached, because the student can open another assignment at any time.
     fn is_solution_locked(&self) -> bool {
-        is_locked(&self.exercise.slug(), self.is_passed())
+        is_solution_locked(&self.exercise.slug(), self.is_passed())
     }
 
     /// Adds the time since the last activity to the student's total, until they've passed.

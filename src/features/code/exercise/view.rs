@@ -9,12 +9,12 @@ use crate::browser::download::download;
 use crate::features::code::controls::{line_button, select_option, toolbar_button};
 use crate::features::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::features::code::report::VerdictView;
-use crate::features::course::homework::student::assignment::NextPart;
-use crate::features::course::homework::terms_of;
+use crate::features::course::homework::assignment_terms;
+use crate::features::course::homework::student::assignment::NextPartButton;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::selected_index;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 impl ExerciseState {
     pub(in crate::features::code) fn toolbar(
@@ -84,7 +84,7 @@ impl ExerciseState {
         };
         let gap_links: Vec<Html> = gap_lines(text).enumerate().map(gap_link).collect();
         let hint_box = |hint: &&str| {
-            html! { <p class="message-box"><b>{ "Hint: " }</b>{ text_with_marks(hint) }</p> }
+            html! { <p class="message-box"><b>{ "Hint: " }</b>{ formatted_text(hint) }</p> }
         };
 
         html! {
@@ -159,7 +159,12 @@ impl ExerciseState {
                 { self.test_button(is_valid, send) }
                 { self.hint_button(send) }
                 { self.solution_button(send) }
-                <button type="button" class="button compact" aria-haspopup="dialog" onclick={on_hand_in}>
+                <button
+                    type="button"
+                    class="button compact"
+                    aria-haspopup="dialog"
+                    onclick={on_hand_in}
+                >
                     { "Hand in…" }
                 </button>
                 <span class="quiet" role="status" aria-busy={is_testing.to_string()}>
@@ -219,7 +224,13 @@ impl ExerciseState {
         };
 
         html! {
-            <button type="button" class="button compact" id="stage-solution" disabled={is_locked} {onclick}>
+            <button
+                type="button"
+                class="button compact"
+                id="stage-solution"
+                disabled={is_locked}
+                {onclick}
+            >
                 { label }
             </button>
         }
@@ -255,7 +266,7 @@ impl ExerciseState {
             Some(_) if !self.has_seen_epilogue => (all_passed, epilogue_prompt(send)),
             Some(epilogue) => (
                 "Passed, but a partition can still lose a write".to_string(),
-                html! { <><p>{ text_with_marks(epilogue) }</p>{ self.takeaway(session) }</> },
+                html! { <><p>{ formatted_text(epilogue) }</p>{ self.takeaway(session) }</> },
             ),
         };
         Some(VerdictView { is_failure: false, title, body, shows_failed_test: false })
@@ -275,8 +286,12 @@ impl ExerciseState {
             <>
                 <p><b>{ "Remember: " }</b>{ self.exercise.remember }</p>
                 <div class="row">
-                    if terms_of(&slug).is_assigned {
-                        <NextPart after={slug} session={session.clone()} {on_ask} />
+                    if assignment_terms(&slug).is_assigned {
+                        <NextPartButton
+                            finished_part={slug}
+                            session={session.clone()}
+                            on_request={on_ask}
+                        />
                     } else if let Some(next) = self.exercise.next() {
                         <button
                             type="button"
@@ -304,7 +319,7 @@ fn failure_view(
 
     // The report describes the wrong step too, so don't say the same thing twice.
     let repeats_wrong_step = wrong_step.is_some_and(|step| failure.describes(step));
-    let reason = text_with_marks(&sentence(&failure.why));
+    let reason = formatted_text(&sentence(&failure.why));
     let body = html! { <p hidden={repeats_wrong_step}><b>{ reason }</b></p> };
 
     VerdictView { is_failure: true, title, body, shows_failed_test: failure.link.is_some() }

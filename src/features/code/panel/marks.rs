@@ -21,7 +21,7 @@ impl CodePanel {
 
         // While the user is typing, the editor moves the old marks along with their lines.
         if self.debounce.is_none() {
-            self.update_marks(props.lines_that_ran(&playground), props.follows);
+            self.update_marks(props.lines_that_ran(&playground), props.follows_execution);
         }
     }
 

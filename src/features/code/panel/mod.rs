@@ -202,7 +202,11 @@ impl Component for CodePanel {
                         { exercise.task(&self.draft.text, &ctx.link().callback(Message::GoToLine)) }
                     </section>
                 }
-                <section class="workbench" aria-label="Code" hidden={is_hidden}>
+                <section
+                    class="workbench"
+                    aria-label="Code"
+                    hidden={is_hidden}
+                >
                     if is_ready { { self.contents(ctx) } } else { { self.loading_status(ctx) } }
                 </section>
             </>

@@ -16,7 +16,7 @@ use crate::features::course::storage::StoredProgress;
 use crate::model::LoadState;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::widgets::other_versions::other_versions;
-use crate::ui::widgets::placeholder::failed_part;
+use crate::ui::widgets::placeholder::load_failure_alert;
 
 const SAVE_FAILED: &str = "This browser can't store your edits. Save your program to a file.";
 
@@ -141,7 +141,7 @@ fn load_error(on_retry: Callback<MouseEvent>) -> Html {
     } else {
         "Couldn't load the editor. Check your connection."
     };
-    failed_part(message, on_retry)
+    load_failure_alert(message, on_retry)
 }
 
 /// Tab indents the code, so keyboard users need another way out of the editor.

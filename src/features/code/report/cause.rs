@@ -6,14 +6,14 @@ use yew::{Html, html};
 use crate::features::code::report::Report;
 use crate::model::keys::Shortcut;
 use crate::ui::widgets::text::citation::with_section_signs;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 impl Report<'_> {
     /// Shows an exercise's clue and the wrong step. If the clue points to a line, the step is only
     /// a symptom, so just the contradiction that it led to is shown.
     pub(super) fn cause_of_failed_test(&self, step: Option<&WrongStep>) -> Html {
         let clue_line = self.clue.and_then(|clue| clue.line);
-        let clue_text = self.clue.map(|clue| text_with_marks(&format!("{}.", clue.words)));
+        let clue_text = self.clue.map(|clue| formatted_text(&format!("{}.", clue.words)));
         let (contradiction, step_details) = match step {
             Some(_) if clue_line.is_some() => (Some(self.contradiction()), None),
             Some(step) => (None, Some(self.wrong_step_details(step))),
@@ -53,12 +53,12 @@ impl Report<'_> {
                     { ", at " }
                     { self.time_link(step.at) }
                     { ": " }
-                    { text_with_marks(&with_section_signs(&format!("{step}."))) }
+                    { formatted_text(&with_section_signs(&format!("{step}."))) }
                 </p>
                 { self.call_stack(step) }
                 <p hidden={step.handled.is_empty()}>
                     { format!("{} handled ", step.node) }
-                    { text_with_marks(&step.handled) }
+                    { formatted_text(&step.handled) }
                 </p>
                 <p hidden={state_before.is_empty()}>
                     { "State before this step: " }
@@ -113,7 +113,7 @@ impl Report<'_> {
                 <p class="fact">
                     { self.time_link(fact.made_by.at) }
                     { " " }
-                    { text_with_marks(&fact.title) }
+                    { formatted_text(&fact.title) }
                 </p>
             }
         });

@@ -20,7 +20,7 @@ use crate::features::code::controls::{labeled_line_button, line_button};
 use crate::features::code::reference::api_reference;
 use crate::features::code::wrong_step::latest_violation;
 use crate::ui::session::Session;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 const MAX_LINE_LINKS: usize = 4;
 
@@ -120,10 +120,10 @@ impl<'a> Report<'a> {
                 role="group"
                 aria-label="Report"
             >
-                <div role="status"><h3>{ text_with_marks(&title) }</h3></div>
+                <div role="status"><h3>{ formatted_text(&title) }</h3></div>
                 <p hidden={weakness.is_none()}>
                     <b>{ "This protocol's classic failure: " }</b>
-                    { weakness.map(|weakness| text_with_marks(weakness.advice)) }
+                    { weakness.map(|weakness| formatted_text(weakness.advice)) }
                 </p>
                 <div>{ body }</div>
                 if is_run_current {
@@ -265,7 +265,7 @@ impl<'a> Report<'a> {
                 <p role="status">
                     { error.place.map(|(line, _)| self.line_link(line)) }
                     { " " }
-                    { text_with_marks(&sentence(&error.why)) }
+                    { formatted_text(&sentence(&error.why)) }
                 </p>
                 <p class="quiet" hidden={!has_program}>
                     { "The nodes and any links you share still use the last version that ran." }

@@ -113,5 +113,7 @@ impl Report<'_> {
 fn changed_node((node, differences): &(NodeId, Vec<String>)) -> Html {
     let shown = &differences[..differences.len().min(MAX_DIFFERENCES_PER_NODE)];
     let ellipsis = if shown.len() < differences.len() { ", …" } else { "" };
-    html! { <li key={node.0}><b>{ node.to_string() }</b>{ " " }{ shown.join(", ") }{ ellipsis }</li> }
+    html! {
+        <li key={node.0}><b>{ node.to_string() }</b>{ " " }{ shown.join(", ") }{ ellipsis }</li>
+    }
 }

@@ -4,8 +4,8 @@
 mod next_lesson;
 
 use kvorum_course::{
-    CHALLENGES, EXERCISES, Entry, Exercise, LESSONS, LessonProgress, Progress, Protocol, Scene,
-    Slug, is_story,
+    CHALLENGES, EXERCISES, Entry, Exercise, LESSONS, LessonProgress, Progress, Protocol, Slug,
+    ThumbnailScene, is_story,
 };
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html};
@@ -18,8 +18,8 @@ use crate::features::course::walkthrough::list::{WalkthroughChapter, Walkthrough
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_then, closer};
-use crate::ui::widgets::figures::figures;
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_then_send};
+use crate::ui::widgets::figures::blackboard_buttons;
 use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::thumbnail::Thumbnail;
 
@@ -37,7 +37,7 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn CourseContents(props: &Props) -> Html {
     let session = &props.session;
-    let on_request = close_then::<GuideRequest>(session);
+    let on_request = close_then_send::<GuideRequest>(session);
     let context = ListContext {
         progress: &props.progress,
         has_engine: props.has_engine,
@@ -49,7 +49,7 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
             class="dialog wide contents"
             id="contents-title"
             title="Lessons and challenges"
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             { next_lesson::banner(&props.progress, &on_request) }
             <p class="quiet">{ progress_summary(&props.progress) }</p>
@@ -79,7 +79,7 @@ fn footer_buttons(session: &Session) -> Html {
                 type="button"
                 class="button text"
                 aria-description="A four-step introduction to Kvorum"
-                onclick={close_then(session).reform(|_| GuideRequest::Tour)}
+                onclick={close_then_send(session).reform(|_| GuideRequest::Tour)}
             >
                 { "Take the tour" }
             </button>
@@ -87,7 +87,7 @@ fn footer_buttons(session: &Session) -> Html {
                 type="button"
                 class="button text"
                 aria-description={explore_description}
-                onclick={close_then(session).reform(|_| Shortcut::Explore)}
+                onclick={close_then_send(session).reform(|_| Shortcut::Explore)}
             >
                 { "Explore more…" }
             </button>
@@ -100,7 +100,7 @@ fn student_tools(session: &Session) -> Html {
         <section class="contents-tools" aria-labelledby="student-tools">
             <h2 id="student-tools" tabindex="-1">{ "For students" }</h2>
             <HomeworkMenu session={session.clone()} />
-            { figures(&close_then(session)) }
+            { blackboard_buttons(&close_then_send(session)) }
         </section>
     }
 }
@@ -129,7 +129,7 @@ struct ListContext<'a> {
 }
 
 impl ListContext<'_> {
-    fn thumbnail(self, scene: Scene) -> Html {
+    fn thumbnail(self, scene: ThumbnailScene) -> Html {
         html! { <Thumbnail {scene} has_engine={self.has_engine} /> }
     }
 }
@@ -146,12 +146,12 @@ fn chapter_names() -> Vec<&'static str> {
 }
 
 /// Counts the finished lessons. Stories save their progress too, but they aren't in the course.
-pub(super) fn finished_lessons(progress: &Progress) -> usize {
+pub(super) fn count_finished_lessons(progress: &Progress) -> usize {
     progress.lessons.iter().filter(|(id, lesson)| lesson.done && !is_story(id)).count()
 }
 
 fn progress_summary(progress: &Progress) -> String {
-    let lessons = finished_lessons(progress);
+    let lessons = count_finished_lessons(progress);
     let (challenges, exercises) = progress.solved_and_built();
     format!(
         "Completed {lessons} of {} lessons, {challenges} of {} challenges, and {exercises} of {} \
@@ -191,7 +191,7 @@ fn comparison_item(context: ListContext<'_>) -> Html {
         "See what a write costs in each protocol and what happens when a node or link fails.";
     let button = ItemButton {
         marker: "=",
-        thumbnail: context.thumbnail(Scene::protocol_comparison()),
+        thumbnail: context.thumbnail(ThumbnailScene::protocol_comparison()),
         title: "Compare them with Raft",
         description_prefix: "",
         description,
@@ -220,7 +220,7 @@ fn exercise_item(exercise: &'static Exercise, context: ListContext<'_>) -> Html 
 
     let button = ItemButton {
         marker: &number,
-        thumbnail: context.thumbnail(Scene::Exercise(exercise)),
+        thumbnail: context.thumbnail(ThumbnailScene::Exercise(exercise)),
         title: exercise.title,
         description_prefix: "Exercise: ",
         description: exercise.missing,
@@ -300,7 +300,7 @@ fn entry_button(
 
     let button = ItemButton {
         marker,
-        thumbnail: context.thumbnail(Scene::Course(entry)),
+        thumbnail: context.thumbnail(ThumbnailScene::Course(entry)),
         title: entry.title(),
         description_prefix: if entry.is_challenge() { "Challenge: " } else { "" },
         description: &description,

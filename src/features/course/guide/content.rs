@@ -50,7 +50,7 @@ impl GuideContent {
 
     /// Identifies the active lesson or challenge for a URL. Returns `None` if it isn't built in,
     /// because a URL can't refer to it by ID then.
-    pub(crate) fn guided(&self) -> Option<CourseAddress> {
+    pub(crate) fn course_address(&self) -> Option<CourseAddress> {
         let address = match self {
             Self::Tour(_) | Self::Recording(_) => return None,
             Self::Lesson(caption, _) | Self::AfterLesson(caption, _) => {
@@ -92,7 +92,7 @@ pub(super) fn links_after(id: &Slug, progress: &Progress) -> NextLinks {
 
 /// The number of the tour's current step, which the CSS matches to highlight a part of the app.
 /// Once the user has done what the step asks, there's nothing left to highlight.
-pub(crate) fn act(content: Option<&GuideContent>) -> Option<String> {
+pub(crate) fn highlighted_tour_step(content: Option<&GuideContent>) -> Option<String> {
     match content {
         Some(GuideContent::Tour(tour)) if tour.is_asking() => {
             let (_, number) = tour.act();
@@ -103,7 +103,7 @@ pub(crate) fn act(content: Option<&GuideContent>) -> Option<String> {
 }
 
 /// The subject of a lesson's current step. Outside of a lesson, it's empty.
-pub(crate) fn subject(content: Option<&GuideContent>) -> Subject {
+pub(crate) fn step_subject(content: Option<&GuideContent>) -> Subject {
     let Some(GuideContent::Lesson(_, subject)) = content else { return Subject::default() };
     subject.clone()
 }

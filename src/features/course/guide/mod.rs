@@ -12,7 +12,7 @@ use kvorum_playground::RunId;
 
 use crate::browser::{dom, focus};
 use crate::features::course::guide::subjects::LessonSubjects;
-use crate::features::course::homework::terms_of;
+use crate::features::course::homework::assignment_terms;
 use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
 use crate::features::course::walkthrough::stored;
 use crate::model::guide::activity::Activity;
@@ -22,9 +22,9 @@ use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::ui::session::Session;
 
 pub(crate) use crate::features::course::guide::content::{
-    CourseAddress, GuideContent, NextLinks, act, subject,
+    CourseAddress, GuideContent, NextLinks, highlighted_tour_step, step_subject,
 };
-pub(crate) use crate::features::course::guide::subjects::TableNeeds;
+pub(crate) use crate::features::course::guide::subjects::LogTableNeeds;
 
 /// The panel's content, along with the state that's needed to keep it up to date.
 pub(crate) struct Guide {
@@ -60,10 +60,12 @@ impl Guide {
         self.content = match &state.activity {
             Activity::Free { .. } => None,
             Activity::Tour(tour) => Some(GuideContent::Tour(*tour)),
-            Activity::Lesson(lesson) => state
-                .caption()
-                .map(|caption| self.lesson(caption, lesson.shows_summary, previous.as_ref())),
-            Activity::Challenge(challenge) => Some(self.challenge(challenge, previous.as_ref())),
+            Activity::Lesson(lesson) => state.caption().map(|caption| {
+                self.refresh_lesson(caption, lesson.shows_summary, previous.as_ref())
+            }),
+            Activity::Challenge(challenge) => {
+                Some(self.refresh_challenge(challenge, previous.as_ref()))
+            }
             Activity::Recording(_) => state.recording().map(GuideContent::Recording),
         };
 
@@ -98,13 +100,13 @@ impl Guide {
     }
 
     /// What the active guide needs from the log table.
-    pub(crate) fn table_needs(&self) -> TableNeeds {
+    pub(crate) fn table_needs(&self) -> LogTableNeeds {
         match self.content {
             Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)) => {
                 self.subjects.borrow().needs
             }
             // This includes a class, whose panel has no content here.
-            _ => TableNeeds { is_hands_on: true, ..TableNeeds::default() },
+            _ => LogTableNeeds { is_hands_on: true, ..LogTableNeeds::default() },
         }
     }
 
@@ -115,7 +117,7 @@ impl Guide {
     }
 
     /// The panel's content, if any.
-    pub(crate) fn shown(&self) -> Option<&GuideContent> {
+    pub(crate) fn content(&self) -> Option<&GuideContent> {
         self.content.as_ref()
     }
 }
@@ -128,25 +130,25 @@ fn is_asking(content: Option<&GuideContent>) -> bool {
 /// Removes any walkthrough other than the starting `lesson` from the URL, and tells the app if the
 /// lesson is part of the student's assignment.
 #[inline(never)]
-pub(crate) fn note_beginning(session: &Session, lesson: Option<&Lesson>) {
+pub(crate) fn on_guide_started(session: &Session, lesson: Option<&Lesson>) {
     stored::remove_other_from_url(lesson);
-    if lesson.is_some_and(|lesson| terms_of(&lesson.heading.id).is_assigned) {
+    if lesson.is_some_and(|lesson| assignment_terms(&lesson.heading.id).is_assigned) {
         session.send(GuideRequest::IsAssigned);
     }
 }
 
 /// Maps a key to a request for the lesson or the tour. These keys also work outside the panel.
-pub(crate) fn key(key: &str, focus: Focus) -> Option<GuideRequest> {
+pub(crate) fn request_for_key(key: &str, focus: Focus) -> Option<GuideRequest> {
     match (key, focus) {
         (_, Focus::Text) => None,
         ("Escape", _) => Some(GuideRequest::Leave),
         ("Enter", Focus::Elsewhere) => Some(GuideRequest::Next),
-        _ => remote_key(key),
+        _ => request_for_remote_key(key),
     }
 }
 
 /// Maps the two keys that a presenter's remote sends to requests.
-pub(crate) fn remote_key(key: &str) -> Option<GuideRequest> {
+pub(crate) fn request_for_remote_key(key: &str) -> Option<GuideRequest> {
     match key {
         "PageDown" => Some(GuideRequest::Next),
         "PageUp" => Some(GuideRequest::Back),
@@ -155,7 +157,7 @@ pub(crate) fn remote_key(key: &str) -> Option<GuideRequest> {
 }
 
 /// Maps the keys 1 to 9 to the answers of a question.
-pub(crate) fn answer_key(key: &str, focus: Focus) -> Option<GuideRequest> {
+pub(crate) fn request_for_answer_key(key: &str, focus: Focus) -> Option<GuideRequest> {
     if focus == Focus::Text {
         return None;
     }

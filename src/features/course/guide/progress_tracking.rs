@@ -16,7 +16,7 @@ impl Guide {
     /// Returns the content for a lesson's step or summary. If the student has moved to another step
     /// or finished the lesson, this also saves their progress.
     #[inline(never)]
-    pub(super) fn lesson(
+    pub(super) fn refresh_lesson(
         &self,
         caption: Caption,
         shows_summary: bool,
@@ -68,7 +68,7 @@ impl Guide {
     /// Returns the content for a challenge. This also saves the time that the student has spent,
     /// whether they've watched the solution, and their own solution once they have one.
     #[inline(never)]
-    pub(super) fn challenge(
+    pub(super) fn refresh_challenge(
         &self,
         active: &ActiveChallenge,
         previous: Option<&GuideContent>,

@@ -17,23 +17,23 @@ pub(super) struct LessonSubjects {
     /// The run that the subjects belong to. Each lesson starts a new run.
     run: Option<RunId>,
     subjects: Vec<Subject>,
-    pub(super) needs: TableNeeds,
+    pub(super) needs: LogTableNeeds,
     pub(super) feedback: Feedback,
 }
 
 /// What a guide needs from the log table. This covers a whole lesson, so that the table doesn't
 /// move between steps.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct TableNeeds {
+pub(crate) struct LogTableNeeds {
     /// Whether at least half of the steps discuss log entries.
     pub(crate) is_essential: bool,
     /// The largest number of nodes that the lesson is expected to have.
-    pub(crate) rows: usize,
+    pub(crate) max_nodes: usize,
     /// Whether the user acts on the cluster, and so needs the logs in view all the time.
     pub(crate) is_hands_on: bool,
 }
 
-impl TableNeeds {
+impl LogTableNeeds {
     /// Derives a lesson's needs from the `subjects` of all its steps.
     fn for_lesson(lesson: &Lesson, subjects: &[Subject]) -> Self {
         let is_about_logs = |subject: &&Subject| subject.progress || !subject.entries.is_empty();
@@ -45,7 +45,7 @@ impl TableNeeds {
 
         Self {
             is_essential: 2 * steps_about_logs >= subjects.len(),
-            rows: max_nodes as usize,
+            max_nodes: max_nodes as usize,
             is_hands_on: false,
         }
     }
@@ -63,8 +63,8 @@ impl LessonSubjects {
             let lesson = active.player.lesson();
             let source = stored::source_of(lesson, session);
             let subjects = step_subjects(lesson, source.as_deref());
-            let feedback = source.as_deref().map(Feedback::of).unwrap_or_default();
-            let needs = TableNeeds::for_lesson(lesson, &subjects);
+            let feedback = source.as_deref().map(Feedback::parse).unwrap_or_default();
+            let needs = LogTableNeeds::for_lesson(lesson, &subjects);
             *self = Self { run, subjects, needs, feedback };
         }
 

@@ -11,7 +11,7 @@ pub(super) const MAX_FILE_BYTES: usize = 65_536;
 const MAX_FILE_TITLE_CHARS: usize = 60;
 
 /// A labeled, single-line text field.
-pub(super) fn field(
+pub(super) fn text_field(
     label: &str,
     value: &str,
     placeholder: &'static str,
@@ -45,12 +45,12 @@ pub(super) fn file_name(prefix: &str, title: &str, extension: &str) -> String {
 }
 
 /// A section of a dialog, with a title that also names it for screen readers.
-pub(super) fn group(title: &'static str, contents: Html) -> Html {
+pub(super) fn dialog_section(title: &'static str, contents: Html) -> Html {
     html! { <div class="group" role="group" aria-label={title}><h3>{ title }</h3>{ contents }</div> }
 }
 
 /// A labeled `<select>` that reports the index of the selected option.
-pub(super) fn choice(
+pub(super) fn select_field(
     label: &str,
     options: &[&str],
     selected: usize,

@@ -46,9 +46,9 @@ pub(crate) fn HomeworkMenu(props: &Props) -> Html {
 fn is_teacher_dialog(dialog: HomeworkDialog) -> bool {
     matches!(
         dialog,
-        HomeworkDialog::Give
-            | HomeworkDialog::Build
+        HomeworkDialog::NewAssignment
+            | HomeworkDialog::ChallengeBuilder
             | HomeworkDialog::Grade
-            | HomeworkDialog::Sheets
+            | HomeworkDialog::Worksheets
     )
 }

@@ -23,28 +23,28 @@ pub(crate) use self::grading::dialog::GradingDialog;
 pub(crate) use self::menu::HomeworkMenu;
 pub(crate) use self::student::assignment::AssignmentDialog;
 pub(crate) use self::student::hand_in::HandInDialog;
-pub(crate) use self::student::progress_file::ProgressFile;
+pub(crate) use self::student::progress_file::ProgressDialog;
 pub(crate) use self::teacher::challenge_builder::ChallengeBuilder;
 pub(crate) use self::teacher::new_assignment::NewAssignmentDialog;
 pub(crate) use self::teacher::worksheets::WorksheetDialog;
 
 /// What the student's assignment says about one task.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Terms {
+pub(crate) struct AssignmentTerms {
     pub(crate) is_assigned: bool,
     /// Whether its solution is locked until the student has solved it.
     pub(crate) locks_solution: bool,
 }
 
-/// The result of the last call to [`terms_of`], along with the inputs that it depends on.
+/// The result of the last call to [`assignment_terms`], along with the inputs that it depends on.
 struct CachedTerms {
     links: Vec<String>,
     task: Slug,
-    terms: Terms,
+    terms: AssignmentTerms,
 }
 
 /// Looks up whether a task is in the student's assignment, and whether its solution is locked.
-pub(crate) fn terms_of(task: &Slug) -> Terms {
+pub(crate) fn assignment_terms(task: &Slug) -> AssignmentTerms {
     // Components call this on every render, and parsing an assignment parses all of its parts.
     thread_local! {
         static CACHE: RefCell<Option<CachedTerms>> = const { RefCell::new(None) };
@@ -55,7 +55,7 @@ pub(crate) fn terms_of(task: &Slug) -> Terms {
         Some(cached) if cached.links == links && cached.task == *task => cached.terms,
         _ => {
             let assignment = first_valid_assignment(&links).unwrap_or_default();
-            Terms {
+            AssignmentTerms {
                 is_assigned: assignment.place_of(task).is_some(),
                 locks_solution: assignment.locks(task),
             }
@@ -68,6 +68,6 @@ pub(crate) fn terms_of(task: &Slug) -> Terms {
 
 /// Whether the student's assignment locks the solution of a task. The lock opens once the task is
 /// solved.
-pub(crate) fn is_locked(task: &Slug, is_solved: bool) -> bool {
-    terms_of(task).locks_solution && !is_solved
+pub(crate) fn is_solution_locked(task: &Slug, is_solved: bool) -> bool {
+    assignment_terms(task).locks_solution && !is_solved
 }

@@ -109,7 +109,7 @@ fn needs_gradebook(link: &str) -> bool {
     let Ok(submission) = Answer::parse(link) else { return false };
 
     let is_coding_exercise = submission.stage().is_some();
-    is_coding_exercise || PracticeSubmission::of(&submission).is_some()
+    is_coding_exercise || PracticeSubmission::from_answer(&submission).is_some()
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,15 +117,15 @@ pub(crate) enum HomeworkDialog {
     /// Shows students their assignment and how much of it they've completed.
     Assignment,
     /// Lets a student hand in a solution.
-    Answer,
+    HandIn,
     /// Lets a teacher make an assignment from lessons and challenges.
-    Give,
+    NewAssignment,
     /// Lets a teacher build a challenge.
-    Build,
+    ChallengeBuilder,
     /// Grades one submission or those of a whole class.
     Grade,
     /// Prints a lesson's questions as a worksheet.
-    Sheets,
+    Worksheets,
     /// Saves, imports, or resets the student's progress.
     Progress,
 }
@@ -135,17 +135,17 @@ impl HomeworkDialog {
     pub(crate) const MENU: [(Self, &str, &str); 7] = [
         (Self::Assignment, "My assignment", "See your assignment and how much you've completed."),
         (
-            Self::Answer,
+            Self::HandIn,
             "Hand in a solution",
             "Get a file or a link with your work to give to your teacher.",
         ),
         (
-            Self::Give,
+            Self::NewAssignment,
             "Make an assignment",
             "Pick lessons and challenges, then share them as a single link or file.",
         ),
         (
-            Self::Build,
+            Self::ChallengeBuilder,
             "Build a challenge",
             "Turn this cluster into a challenge by choosing a starting point and a goal.",
         ),
@@ -155,7 +155,7 @@ impl HomeworkDialog {
             "Replay submissions from one student or a whole class to see which ones pass.",
         ),
         (
-            Self::Sheets,
+            Self::Worksheets,
             "Printable worksheets",
             "Print a lesson's questions along with an answer key.",
         ),

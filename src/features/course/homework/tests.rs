@@ -6,7 +6,7 @@ use kvorum_course::{
 use kvorum_practice::{Kind, Problem, Response};
 use yew::{Callback, Html, LocalServerRenderer, Properties, component};
 
-use super::student::answer::answer_status;
+use super::student::answer::submission_status;
 use super::student::part_row::PartRow;
 use super::student::work::StudentWork;
 use crate::ui::practice_responses::PracticeResponses;
@@ -47,7 +47,7 @@ fn Fragment(props: &FragmentProps) -> Html {
 }
 
 async fn row_markup(work: &StudentWork) -> String {
-    let html = PartRow::of(&set().to_part(), work).unwrap().view(false, &Callback::noop());
+    let html = PartRow::for_part(&set().to_part(), work).unwrap().view(false, &Callback::noop());
     let renderer = LocalServerRenderer::<Fragment>::with_props(FragmentProps { html });
     renderer.hydratable(false).render().await
 }
@@ -84,7 +84,7 @@ async fn a_set_has_a_check_mark_only_if_the_teacher_sees_a_pass() {
 
 #[test]
 fn handing_in_a_set_says_whether_it_passes() {
-    let status = |correct, wrong| answer_status(&work(correct, wrong).submissions()[0]);
+    let status = |correct, wrong| submission_status(&work(correct, wrong).submissions()[0]);
 
     assert!(status(6, 2).ends_with("6 correct). This attempt passes."));
     assert!(status(5, 3).contains("5 correct). This attempt doesn't pass. To pass, you need"));

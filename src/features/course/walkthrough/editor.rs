@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{CourseFile, Lesson, Rehearsal, Slug, Talk, TalkStep};
+use kvorum_course::{CourseFile, Lesson, LessonTranscript, Slug, Walkthrough, WalkthroughStep};
 use kvorum_render::drawing::thumbnail::thumbnail;
 use kvorum_render::format::sentences::sentence;
 use web_sys::MouseEvent;
@@ -20,7 +20,7 @@ use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::run::programs::ProgramEvent;
 use crate::ui::session::Session;
 use crate::ui::widgets::confirm::ConfirmButton;
-use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_now, close_then_send};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 /// How many edits can be undone.
@@ -35,16 +35,16 @@ pub(crate) struct Props {
 }
 
 pub(super) enum Edit {
-    Change(Box<dyn FnOnce(&mut Talk)>),
+    Change(Box<dyn FnOnce(&mut Walkthrough)>),
     Undo,
 }
 
 /// The state of the editor, which persists while the dialog is closed.
 #[derive(Default)]
 struct Editor {
-    walkthrough: Option<Rc<Talk>>,
+    walkthrough: Option<Rc<Walkthrough>>,
     /// The version before each edit that affected the run, with the most recent one last.
-    undo_stack: Vec<Rc<Talk>>,
+    undo_stack: Vec<Rc<Walkthrough>>,
     /// Why the last edit was rejected.
     rejection: Option<String>,
     preview: Option<Preview>,
@@ -52,14 +52,14 @@ struct Editor {
 
 /// The result of running one version of the walkthrough.
 struct Preview {
-    version: Rc<Talk>,
+    version: Rc<Walkthrough>,
     steps: Vec<StepPreview>,
 }
 
 impl Editor {
     /// Switches to the `saved` walkthrough. If it's a new version of the current one, as it is
     /// after a recording, the switch can be undone.
-    fn load(&mut self, saved: Option<Talk>) {
+    fn load(&mut self, saved: Option<Walkthrough>) {
         self.rejection = None;
 
         let current_text = self.walkthrough.as_ref().map(ToString::to_string);
@@ -80,12 +80,12 @@ impl Editor {
 
     /// Applies an edit and returns the new version. Returns `None` if there's nothing to undo, or
     /// if the result wouldn't be a valid lesson.
-    fn apply(&mut self, edit: Edit) -> Option<&Talk> {
+    fn apply(&mut self, edit: Edit) -> Option<&Walkthrough> {
         let before = self.walkthrough.clone()?;
         let after = match edit {
             Edit::Undo => self.undo_stack.pop()?,
             Edit::Change(change) => {
-                let mut after = Talk::clone(&before);
+                let mut after = Walkthrough::clone(&before);
                 change(&mut after);
                 if let Err(error) = after.to_lesson() {
                     self.rejection = Some(format!("Couldn't apply this change: {error}."));
@@ -93,7 +93,7 @@ impl Editor {
                 }
 
                 // Changes to the wording alone don't get an undo step.
-                if !after.plays_like(&before) {
+                if !after.has_same_run_as(&before) {
                     self.push_undo(before);
                 }
                 Rc::new(after)
@@ -105,7 +105,7 @@ impl Editor {
     }
 
     /// Adds a version to the undo stack, dropping the oldest ones to stay within [`MAX_UNDO`].
-    fn push_undo(&mut self, version: Rc<Talk>) {
+    fn push_undo(&mut self, version: Rc<Walkthrough>) {
         let excess = (self.undo_stack.len() + 1).saturating_sub(MAX_UNDO);
         self.undo_stack.drain(..excess);
         self.undo_stack.push(version);
@@ -129,7 +129,8 @@ impl Editor {
             return Some(format!("Step {} can't be played.", index + 1));
         }
 
-        let index = self.walkthrough.as_ref()?.steps.iter().position(TalkStep::has_blank_answer)?;
+        let index =
+            self.walkthrough.as_ref()?.steps.iter().position(WalkthroughStep::has_blank_answer)?;
         Some(format!("Step {} has a blank answer.", index + 1))
     }
 
@@ -137,7 +138,8 @@ impl Editor {
     /// last run.
     fn update_preview(&mut self, session: &Session) {
         let Some(walkthrough) = &self.walkthrough else { return };
-        if self.preview.as_ref().is_some_and(|preview| preview.version.plays_like(walkthrough)) {
+        if self.preview.as_ref().is_some_and(|preview| preview.version.has_same_run_as(walkthrough))
+        {
             return;
         }
 
@@ -159,9 +161,9 @@ impl Editor {
 
 /// Runs a lesson and returns a preview of each step, up to and including any that can't run.
 fn preview_steps(lesson: &Lesson) -> Vec<StepPreview> {
-    let Rehearsal { steps, problem } = Rehearsal::of(lesson);
+    let LessonTranscript { steps, problem } = LessonTranscript::run(lesson);
     let previews = steps.into_iter().map(|step| {
-        if step.lacks_an_answer() {
+        if step.has_no_right_choice() {
             StepPreview::Failed("None of the answers match what happens.".into())
         } else {
             StepPreview::Succeeded {
@@ -184,7 +186,7 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
         let (editor, render, session) = (Rc::clone(&editor), render.clone(), props.session.clone());
         move |opening| {
             if opening.is_some() {
-                editor.borrow_mut().load(stored::all(&session).into_iter().next());
+                editor.borrow_mut().load(stored::saved_walkthroughs(&session).into_iter().next());
                 render.force_update();
             }
         }
@@ -195,13 +197,13 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
         move |edit, ()| {
             let edited = editor.borrow_mut().apply(edit).cloned();
             if let Some(walkthrough) = edited {
-                stored::keep(&session, &walkthrough);
+                stored::save(&session, &walkthrough);
             }
             render.force_update();
         }
     });
     let on_request =
-        Callback::clone(&use_memo((), |()| close_then::<GuideRequest>(&props.session)));
+        Callback::clone(&use_memo((), |()| close_then_send::<GuideRequest>(&props.session)));
     let on_record = use_callback(on_request.clone(), {
         let editor = Rc::clone(&editor);
         move |kept_steps: usize, on_request| {
@@ -224,7 +226,7 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
             id="talk-title"
             title="Edit walkthrough"
             opening={props.opening}
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             if let Some(walkthrough) = walkthrough {
                 { form(walkthrough, editor.step_previews(), &on_edit, &on_record) }
@@ -241,16 +243,16 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
 
 /// Renders the fields for the title, each step, and the points to remember.
 fn form(
-    walkthrough: &Talk,
+    walkthrough: &Walkthrough,
     previews: &[StepPreview],
     on_edit: &Callback<Edit>,
     on_record: &Callback<usize>,
 ) -> Html {
-    let edit_field = |field: fn(&mut Talk) -> &mut String| {
+    let edit_field = |field: fn(&mut Walkthrough) -> &mut String| {
         on_edit.reform(move |text| Edit::Change(Box::new(move |edited| *field(edited) = text)))
     };
     let on_title = edit_field(|edited| &mut edited.title);
-    let on_takeaways = edit_field(|edited| &mut edited.after);
+    let on_takeaways = edit_field(|edited| &mut edited.takeaways);
 
     // A new recording continues where the last step ends, so that step has to work.
     let step_count = walkthrough.steps.len();
@@ -286,7 +288,7 @@ fn form(
                     { "Record more steps" }
                 </button>
             </div>
-            { text_area(takeaways_label.into(), &walkthrough.after, on_takeaways) }
+            { text_area(takeaways_label.into(), &walkthrough.takeaways, on_takeaways) }
             <p class="quiet">
                 { "This walkthrough is saved in your browser and listed under Lessons. To keep a \
                    backup, click “Share…” and save it as a file." }
@@ -308,7 +310,10 @@ fn undo_button(editor: &Editor, on_edit: &Callback<Edit>) -> Html {
     }
 }
 
-fn share_and_present_buttons(walkthrough: &Rc<Talk>, on_request: &Callback<GuideRequest>) -> Html {
+fn share_and_present_buttons(
+    walkthrough: &Rc<Walkthrough>,
+    on_request: &Callback<GuideRequest>,
+) -> Html {
     // Both requests take a lesson, which isn't built until the button is clicked.
     let send_lesson = |to_request: fn(Lesson) -> GuideRequest| {
         let walkthrough = Rc::clone(walkthrough);

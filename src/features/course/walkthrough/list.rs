@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{CourseFile, LESSONS, Rehearsal, Talk};
+use kvorum_course::{CourseFile, LESSONS, LessonTranscript, Walkthrough};
 use kvorum_determinism::text::counts::counted;
 use kvorum_render::drawing::thumbnail::thumbnail;
 use web_sys::{HtmlSelectElement, MouseEvent};
@@ -27,11 +27,14 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn WalkthroughChapter(props: &Props) -> Html {
     let walkthroughs = use_memo((), |()| {
-        let with_thumbnail = |walkthrough: Talk| {
+        let with_thumbnail = |walkthrough: Walkthrough| {
             let picture = walkthrough_thumbnail(&walkthrough);
             (Rc::new(walkthrough), picture)
         };
-        stored::all(&props.session).into_iter().map(with_thumbnail).collect::<Vec<_>>()
+        stored::saved_walkthroughs(&props.session)
+            .into_iter()
+            .map(with_thumbnail)
+            .collect::<Vec<_>>()
     });
 
     let items = walkthroughs.iter().filter_map(|(walkthrough, picture)| {
@@ -48,7 +51,7 @@ pub(crate) fn WalkthroughChapter(props: &Props) -> Html {
 
 /// Renders the buttons that start and edit a walkthrough, unless it isn't a valid lesson.
 fn walkthrough_item(
-    walkthrough: &Rc<Talk>,
+    walkthrough: &Rc<Walkthrough>,
     picture: &Html,
     on_request: &Callback<GuideRequest>,
 ) -> Option<Html> {
@@ -85,11 +88,11 @@ fn walkthrough_item(
 
 /// Draws the cluster after a walkthrough's first few steps. The thumbnail stays blank if the
 /// walkthrough has a program or can't be run.
-fn walkthrough_thumbnail(walkthrough: &Talk) -> Html {
+fn walkthrough_thumbnail(walkthrough: &Walkthrough) -> Html {
     let lesson = walkthrough.to_lesson().ok().filter(|lesson| !lesson.has_program());
     let picture = lesson.and_then(|mut lesson| {
         lesson.steps.truncate(MAX_THUMBNAIL_STEPS);
-        let last_step = Rehearsal::of(&lesson).steps.pop()?;
+        let last_step = LessonTranscript::run(&lesson).steps.pop()?;
         Some(Html::from_html_unchecked(thumbnail(&[last_step.view]).into()))
     });
 
@@ -110,7 +113,7 @@ pub(crate) fn WalkthroughTools(props: &Props) -> Html {
             if let Some(select) = select.cast::<HtmlSelectElement>()
                 && let Ok(index) = usize::try_from(select.selected_index())
                 && let Some((_, text)) = originals.get(index)
-                && let Ok(original) = Talk::parse(text)
+                && let Ok(original) = Walkthrough::parse(text)
             {
                 let copy = Rc::new(original.copy(stored::new_id()));
                 on_request.emit(GuideRequest::Walkthrough(WalkthroughRequest::Edit(copy)));
@@ -148,7 +151,7 @@ pub(crate) fn WalkthroughTools(props: &Props) -> Html {
 /// URL, if there is one, followed by the course's lessons.
 fn copyable_lessons() -> Vec<(String, String)> {
     let linked =
-        stored::text_in_url().and_then(|text| Some((Talk::parse(&text).ok()?.title, text)));
+        stored::text_in_url().and_then(|text| Some((Walkthrough::parse(&text).ok()?.title, text)));
     let built_in =
         LESSONS.iter().map(|lesson| (lesson.title().to_string(), lesson.text.to_string()));
     linked.into_iter().chain(built_in).collect()

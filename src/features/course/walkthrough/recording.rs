@@ -6,7 +6,7 @@ use yew::{Callback, Html, html};
 
 use crate::features::course::buttons::{button, on_click};
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
-use crate::ui::widgets::bar::{Parts, bar};
+use crate::ui::widgets::bar::{GuideParts, guide_panel};
 
 /// Renders the panel for a recording. It handles no keys, so that a stray key press can't end the
 /// recording.
@@ -16,7 +16,7 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_request: &Callback<Guid
     let on_cancel = on_click(on_request, GuideRequest::Leave);
     let cancel_title = "Discard this recording and keep the cluster";
 
-    let parts = Parts {
+    let parts = GuideParts {
         title: "Recording".to_string(),
         beside_title: html! { <span class="guide-step">{ &status.title }</span> },
         text: instructions(status),
@@ -28,23 +28,23 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_request: &Callback<Guid
                 </button>
             </div>
         },
-        ..Parts::default()
+        ..GuideParts::default()
     };
-    bar("Recording", (Some("recording"), "ready"), parts, Callback::noop())
+    guide_panel("Recording", (Some("recording"), "ready"), parts, Callback::noop())
 }
 
 /// Tells the teacher how to begin, or which action was recorded last.
 fn instructions(status: &RecordingStatus) -> Html {
-    let Some(last_action) = &status.last else {
+    let Some(last_action) = &status.last_action else {
         return html! {
             <span key="none">
                 { "Do something to the cluster. Each action and its effects become one step." }
-                { if status.kept == 0 { " The election is the first step." } else { "" } }
+                { if status.kept_steps == 0 { " The election is the first step." } else { "" } }
             </span>
         };
     };
 
-    let actions = counted(status.actions as u64, "action", "actions");
+    let actions = counted(status.action_count as u64, "action", "actions");
     html! {
         <span key="some">
             <span>{ format!("{actions} recorded, most recently ") }</span>

@@ -1,6 +1,8 @@
 //! The fields and buttons for one step in the walkthrough editor.
 
-use kvorum_course::{MAX_TEXT_CHARS, Talk, TalkChoice, TalkQuestion, TalkStep};
+use kvorum_course::{
+    MAX_TEXT_CHARS, Walkthrough, WalkthroughChoice, WalkthroughQuestion, WalkthroughStep,
+};
 use kvorum_hub_protocol::LIMITS;
 use web_sys::MouseEvent;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
@@ -8,7 +10,7 @@ use yew::{AttrValue, Callback, Html, Properties, component, html};
 use crate::browser::focus;
 use crate::features::course::walkthrough::editor::Edit;
 use crate::ui::widgets::events::field_value;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// The fewest choices that a question can have.
 const MIN_CHOICES: usize = 2;
@@ -28,7 +30,7 @@ pub(super) enum StepPreview {
 pub(super) struct Props {
     pub(super) index: usize,
     pub(super) is_last: bool,
-    pub(super) step: TalkStep,
+    pub(super) step: WalkthroughStep,
     /// `None` if the walkthrough couldn't be run up to this step.
     pub(super) preview: Option<StepPreview>,
     pub(super) on_edit: Callback<Edit>,
@@ -40,7 +42,7 @@ impl Props {
     /// Returns a callback that applies `change` to the walkthrough, passing along its input.
     fn edit_walkthrough<T: 'static>(
         &self,
-        change: impl Fn(&mut Talk, T) + Copy + 'static,
+        change: impl Fn(&mut Walkthrough, T) + Copy + 'static,
     ) -> Callback<T> {
         self.on_edit.reform(move |input| {
             Edit::Change(Box::new(move |walkthrough| change(walkthrough, input)))
@@ -50,7 +52,7 @@ impl Props {
     /// Returns a callback that applies `change` to this step.
     fn edit_step<T: 'static>(
         &self,
-        change: impl Fn(&mut TalkStep, T) + Copy + 'static,
+        change: impl Fn(&mut WalkthroughStep, T) + Copy + 'static,
     ) -> Callback<T> {
         let index = self.index;
         self.edit_walkthrough(move |walkthrough, input| {
@@ -63,7 +65,7 @@ impl Props {
     /// Returns a callback that applies `change` to this step's question, if it has one.
     fn edit_question<T: 'static>(
         &self,
-        change: impl Fn(&mut TalkQuestion, T) + Copy + 'static,
+        change: impl Fn(&mut WalkthroughQuestion, T) + Copy + 'static,
     ) -> Callback<T> {
         self.edit_step(move |step, input| {
             if let Some(question) = &mut step.question {
@@ -114,12 +116,12 @@ fn preview_text(props: &Props) -> Html {
     match &props.preview {
         Some(StepPreview::Succeeded { summary, .. }) => html! {
             <p class="quiet" hidden={*summary == props.step.caption.as_str()}>
-                { text_with_marks(summary) }
+                { formatted_text(summary) }
             </p>
         },
         Some(StepPreview::Failed(reason)) => html! {
             <p class="problem">
-                { text_with_marks(&format!("This step can't be played here. {reason}")) }
+                { formatted_text(&format!("This step can't be played here. {reason}")) }
             </p>
         },
         None => html! { <p hidden=true /> },
@@ -135,9 +137,9 @@ fn step_buttons(props: &Props) -> Html {
     let (question_label, on_toggle_question) = if props.step.question.is_none() {
         let focus_question =
             move |_| focus::set_when_rendered(format!("#talk-step-{index} textarea"));
-        ("Ask a question", props.edit_step(|step, ()| step.ask()).reform(focus_question))
+        ("Ask a question", props.edit_step(|step, ()| step.add_question()).reform(focus_question))
     } else {
-        ("No question", props.edit_step(|step, _| step.drop_question()))
+        ("No question", props.edit_step(|step, _| step.remove_question()))
     };
     let on_move_up = move_step(props, index.saturating_sub(1), "up");
     let on_move_down = move_step(props, index + 1, "down");
@@ -198,18 +200,18 @@ fn move_step(props: &Props, new_index: usize, class: &'static str) -> Callback<M
 }
 
 /// Renders the fields for a question's choices and its explanation.
-fn question_fields(props: &Props, question: &TalkQuestion) -> Html {
+fn question_fields(props: &Props, question: &WalkthroughQuestion) -> Html {
     let choice_count = question.choices.len();
     let choices = question.choices.iter().enumerate();
     let rows = choices.map(|(index, choice)| choice_row(props, choice, index, choice_count));
-    let legend = if props.step.lets_the_run_decide() {
+    let legend = if props.step.is_decided_by_run() {
         "Answers (the run determines the correct one unless you mark it)"
     } else {
         "Answers (mark the correct one)"
     };
 
     let on_add_choice = props.edit_question(|question, _: MouseEvent| question.add_choice());
-    let on_explanation = props.edit_question(|question, text| question.because = text);
+    let on_explanation = props.edit_question(|question, text| question.explanation = text);
 
     html! {
         <fieldset class="talk-question message-box stack">
@@ -227,13 +229,18 @@ fn question_fields(props: &Props, question: &TalkQuestion) -> Html {
             >
                 { "Add an answer" }
             </button>
-            { text_area(props.field_label("Explanation"), &question.because, on_explanation) }
+            { text_area(props.field_label("Explanation"), &question.explanation, on_explanation) }
         </fieldset>
     }
 }
 
 /// Renders one of a question's choices. Its feedback is hidden while it's marked as correct.
-fn choice_row(props: &Props, choice: &TalkChoice, index: usize, choice_count: usize) -> Html {
+fn choice_row(
+    props: &Props,
+    choice: &WalkthroughChoice,
+    index: usize,
+    choice_count: usize,
+) -> Html {
     let name = props.field_label(&format!("Answer {}", index + 1));
     let feedback_label = props.field_label(&format!("Feedback on answer {}", index + 1));
     let is_correct = choice.claim.fixed_truth() == Some(true);

@@ -4,23 +4,25 @@
 use std::cell::{OnceCell, RefCell};
 
 use kvorum_course::{
-    CourseFile, Entry, Feedback, Lesson, Part, Rehearsal, Slug, TALK_MARK, Talk, Talks,
-    talk_fragment, talk_in,
+    CourseFile, Entry, Feedback, Lesson, LessonTranscript, Part, Slug, StoredWalkthroughs,
+    WALKTHROUGH_MARK, Walkthrough, walkthrough_fragment, walkthrough_from_link,
 };
 use kvorum_render::format::sentences::sentence;
 
 use crate::browser::{opened_link, random, url};
-use crate::features::course::homework::student::stored::{assignment_links, first_valid_assignment};
+use crate::features::course::homework::student::stored::{
+    assignment_links, first_valid_assignment,
+};
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::notice::{Notice, Offer};
 use crate::ui::session::Session;
 use crate::ui::stored_value::{StorageSpec, StoredValue};
 
-const WALKTHROUGHS: StorageSpec<Talks> = StorageSpec {
+const WALKTHROUGHS: StorageSpec<StoredWalkthroughs> = StorageSpec {
     storage_key: "kvorum-talks",
-    to_text: Talks::to_text,
-    parse: Talks::parse,
+    to_text: StoredWalkthroughs::to_text,
+    parse: StoredWalkthroughs::parse,
     read_failure: "Your saved walkthroughs couldn't be read, so they've been set aside.",
     save_failure: "Your browser's storage is full or blocked. Before you close the page, use \
         Share to save your walkthrough as a file.",
@@ -29,31 +31,31 @@ const WALKTHROUGHS: StorageSpec<Talks> = StorageSpec {
 thread_local! {
     /// The version of the walkthrough that this tab last saved or resumed. If the stored version
     /// differs, another tab has changed it.
-    static LAST_SEEN: RefCell<Option<Talk>> = const { RefCell::new(None) };
+    static LAST_SEEN: RefCell<Option<Walkthrough>> = const { RefCell::new(None) };
 }
 
 /// Returns the handle to the saved walkthroughs. The whole app shares one handle, because it holds
 /// the only copy if the browser has no storage.
-pub(super) fn storage(session: &Session) -> StoredValue<Talks> {
+pub(super) fn storage(session: &Session) -> StoredValue<StoredWalkthroughs> {
     thread_local! {
-        static HANDLE: OnceCell<StoredValue<Talks>> = const { OnceCell::new() };
+        static HANDLE: OnceCell<StoredValue<StoredWalkthroughs>> = const { OnceCell::new() };
     }
     HANDLE
         .with(|cell| cell.get_or_init(|| StoredValue::new(&WALKTHROUGHS, session.clone())).clone())
 }
 
 /// Returns the saved walkthroughs, starting with the most recently changed one.
-pub(crate) fn all(session: &Session) -> Vec<Talk> {
-    storage(session).get().texts().filter_map(|text| Talk::parse(text).ok()).collect()
+pub(crate) fn saved_walkthroughs(session: &Session) -> Vec<Walkthrough> {
+    storage(session).get().texts().filter_map(|text| Walkthrough::parse(text).ok()).collect()
 }
 
-fn saved_version(session: &Session, id: &Slug) -> Option<Talk> {
-    all(session).into_iter().find(|walkthrough| walkthrough.id == *id)
+fn saved_version(session: &Session, id: &Slug) -> Option<Walkthrough> {
+    saved_walkthroughs(session).into_iter().find(|walkthrough| walkthrough.id == *id)
 }
 
 /// Saves the walkthrough that this tab is editing. If another tab has changed it in the meantime,
 /// that version becomes a separate walkthrough.
-pub(crate) fn keep(session: &Session, walkthrough: &Talk) {
+pub(crate) fn save(session: &Session, walkthrough: &Walkthrough) {
     let last_seen = LAST_SEEN.take();
     let mut conflicting = saved_version(session, &walkthrough.id)
         .filter(|saved| saved != walkthrough && Some(saved) != last_seen.as_ref());
@@ -64,7 +66,7 @@ pub(crate) fn keep(session: &Session, walkthrough: &Talk) {
 
     storage(session).change(|saved| {
         for version in conflicting.iter().chain([walkthrough]) {
-            saved.keep(&version.id, version.to_string());
+            saved.save(&version.id, version.to_string());
         }
     });
     LAST_SEEN.set(saved_version(session, &walkthrough.id));
@@ -86,7 +88,11 @@ pub(crate) fn new_id() -> Slug {
 /// reported, but the lesson still opens so that the teacher can fix it in the editor.
 pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
     // Checking a lesson with a program takes the JavaScript engine, which may not be loaded yet.
-    let problem = if lesson.has_program() { None } else { Rehearsal::of(&lesson).whole().err() };
+    let problem = if lesson.has_program() {
+        None
+    } else {
+        LessonTranscript::run(&lesson).into_all_steps().err()
+    };
 
     start_lesson(session, save_file(session, text, lesson));
     if let Some(problem) = problem {
@@ -97,30 +103,32 @@ pub(crate) fn open_file(session: &Session, text: &str, lesson: Lesson) {
 /// Saves a lesson that was parsed from a file's `text`, and returns it as it was saved. It replaces
 /// an earlier version of the file, but never a built-in lesson or the teacher's edits.
 fn save_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
-    let Ok(walkthrough) = Talk::parse(text) else { return lesson };
+    let Ok(walkthrough) = Walkthrough::parse(text) else { return lesson };
 
     if let Some(entry) = Entry::named(walkthrough.id.as_str()) {
         let is_unmodified = Lesson::parse(entry.text).is_ok_and(|built_in| built_in == lesson)
-            && Feedback::of(entry.text) == Feedback::of(text);
+            && Feedback::parse(entry.text) == Feedback::parse(text);
         if is_unmodified {
             return lesson;
         }
 
         // A modified version of a built-in lesson needs an ID of its own.
         let copy = walkthrough.copy(new_id());
-        keep(session, &copy);
+        save(session, &copy);
         return copy.to_lesson().unwrap_or(lesson);
     }
 
     back_up_edited_version(session, &walkthrough);
-    storage(session).change(|saved| saved.keep(&walkthrough.id, text.to_string()));
+    storage(session).change(|saved| saved.save(&walkthrough.id, text.to_string()));
     lesson
 }
 
 /// Saves a copy of the walkthrough that `replacement` is about to overwrite, if it was edited here.
-fn back_up_edited_version(session: &Session, replacement: &Talk) {
-    let is_overwritten = |saved: &Talk| saved.id == replacement.id && saved != replacement;
-    let Some(previous) = all(session).into_iter().find(is_overwritten) else { return };
+fn back_up_edited_version(session: &Session, replacement: &Walkthrough) {
+    let is_overwritten = |saved: &Walkthrough| saved.id == replacement.id && saved != replacement;
+    let Some(previous) = saved_walkthroughs(session).into_iter().find(is_overwritten) else {
+        return;
+    };
 
     // A file is saved verbatim, whereas the editor saves a walkthrough in its canonical form.
     let was_edited = storage(session).get().texts().any(|text| text == previous.to_string());
@@ -129,7 +137,7 @@ fn back_up_edited_version(session: &Session, replacement: &Talk) {
     }
 
     let copy = previous.copy(new_id());
-    keep(session, &copy);
+    save(session, &copy);
     session.send(Notice::info(format!(
         "You can still find the previous version under Lessons as “{}”.",
         copy.title
@@ -138,19 +146,19 @@ fn back_up_edited_version(session: &Session, replacement: &Talk) {
 
 /// Puts a walkthrough's source text into the URL's fragment.
 #[inline(never)]
-pub(crate) fn link(text: &str) {
-    url::replace_query_and_fragment(&format!("{}#{}", url::query(), talk_fragment(text)));
+pub(crate) fn put_in_url(text: &str) {
+    url::replace_query_and_fragment(&format!("{}#{}", url::query(), walkthrough_fragment(text)));
 }
 
 /// Returns the source text of the walkthrough in the URL, if there is one and it can be decoded.
 pub(super) fn text_in_url() -> Option<String> {
-    talk_in(&opened_link::walkthrough()?)?.ok()
+    walkthrough_from_link(&opened_link::walkthrough()?)?.ok()
 }
 
 /// Returns the walkthrough in the URL if it's ready to start. If it's invalid, or if its program
 /// still needs the user's consent, this shows a notice instead.
 fn lesson_in_url(session: &Session, has_consent: bool) -> Option<Lesson> {
-    let text = talk_in(&opened_link::walkthrough()?)?.map_err(String::from);
+    let text = walkthrough_from_link(&opened_link::walkthrough()?)?.map_err(String::from);
     let parse = |text: String| Lesson::parse(&text).map_err(|error| sentence(&error.to_string()));
 
     let notice = match text.and_then(parse) {
@@ -173,7 +181,7 @@ fn start_lesson(session: &Session, lesson: Lesson) {
 }
 
 /// Starts the walkthrough in the URL. If it has a program, the user must have consented to that.
-pub(crate) fn begin_linked(session: &Session, has_consent: bool) {
+pub(crate) fn start_from_url(session: &Session, has_consent: bool) {
     if let Some(lesson) = lesson_in_url(session, has_consent) {
         start_lesson(session, lesson);
     }
@@ -190,7 +198,7 @@ pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
     }
 
     let has_id = |lesson: &Lesson| lesson.heading.id.as_str() == id;
-    let previous = if id.is_empty() { None } else { find(session, has_id) };
+    let previous = if id.is_empty() { None } else { find_lesson(session, has_id) };
     let step = url::parameter("step").and_then(|step| step.parse().ok()).unwrap_or(1);
 
     let lesson = previous.map(|(lesson, _)| lesson).or_else(|| lesson_in_url(session, false));
@@ -212,13 +220,13 @@ fn resume_recording(session: &Session, id: Slug, kept_steps: usize) {
 /// back.
 pub(crate) fn remove_other_from_url(lesson: Option<&Lesson>) {
     if text_in_url().is_some_and(|text| Lesson::parse(&text).ok().as_ref() != lesson) {
-        url::take_fragment(TALK_MARK);
+        url::take_fragment(WALKTHROUGH_MARK);
     }
 }
 
 /// Returns the first lesson that satisfies `is_match`, along with its source text. It searches the
 /// URL, then the saved walkthroughs, and then the student's assignment.
-pub(crate) fn find(
+pub(crate) fn find_lesson(
     session: &Session,
     is_match: impl Fn(&Lesson) -> bool,
 ) -> Option<(Lesson, String)> {
@@ -245,6 +253,6 @@ pub(crate) fn source_of(lesson: &Lesson, session: &Session) -> Option<String> {
         .filter(|entry| Lesson::parse(entry.text).as_ref() == Ok(lesson));
     match built_in {
         Some(entry) => Some(entry.text.to_string()),
-        None => find(session, |other| other == lesson).map(|(_, text)| text),
+        None => find_lesson(session, |other| other == lesson).map(|(_, text)| text),
     }
 }

@@ -1,7 +1,7 @@
 //! The *Charts* view, which plots throughput, commit latency, and elections over cluster time.
 //!
 //! The charts share one time axis and extend to the end of the branch. Each series is an SVG path
-//! that's rendered again only when there's new data. In between, the painter moves a [`Veil`] that
+//! that's rendered again only when there's new data. In between, the painter moves a [`FutureVeil`] that
 //! covers the future. The legends show the values for the hovered or current interval.
 
 mod plots;
@@ -29,11 +29,11 @@ use super::table_head;
 use crate::browser::{pointer, viewport};
 use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::palette::hue;
-use crate::ui::highlight::Pointer;
+use crate::ui::highlight::SharedHighlight;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::{callback, set_state};
 use crate::ui::widgets::icons;
-use crate::ui::widgets::time_buttons::moment;
+use crate::ui::widgets::time_buttons::seek_button;
 
 const MAX_TABLE_ROWS: usize = 30;
 
@@ -46,7 +46,7 @@ const VEIL_STEPS: u64 = 1_000;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) pointer: Pointer,
+    pub(crate) pointer: SharedHighlight,
     /// The visible part of the branch.
     pub(crate) span: Span,
     /// Incremented when there are new events, to trigger a render.
@@ -129,7 +129,7 @@ fn hover_handler(
 
     callback(props.pointer.clone(), move |pointer, event: MouseEvent| {
         let at = time_under_pointer(span, &event).filter(|at| *at <= branch_end);
-        pointer.point(at.map(Highlight::Instant));
+        pointer.set_highlight(at.map(Highlight::Instant));
         on_hover.emit(at.map(|at| at.round_down(interval_width)));
     })
 }
@@ -191,7 +191,7 @@ fn marks_row(plots: &Plots, timeline: &Timeline) -> Html {
         let style = format!("left:{}", percent(*column, MARK_COLUMNS));
         html! {
             <i key={format!("{column}{kind:?}")} {style}>
-                { icons::picture(signs::mark(*kind), (12, 18)) }
+                { icons::sign_icon(signs::mark(*kind), (12, 18)) }
             </i>
         }
     };
@@ -265,7 +265,7 @@ fn interval_table(
         let last_leader = charts.reign(interval.to - Duration::from_micros(1));
         html! {
             <tr key={interval.from.as_micros().to_string()}>
-                <td>{ moment(session, interval.from) }</td>
+                <td>{ seek_button(session, interval.from) }</td>
                 <td>{ rate(interval.answers) }</td>
                 if has_commits {
                     <td>{ rate(interval.commits) }</td>
@@ -291,13 +291,13 @@ fn interval_table(
 
 /// Moves the veil that covers the time after the current instant.
 #[derive(Default)]
-pub(crate) struct Veil {
+pub(crate) struct FutureVeil {
     element: Option<HtmlElement>,
     /// The position of the veil's left edge, out of [`VEIL_STEPS`].
     left: Option<u64>,
 }
 
-impl Veil {
+impl FutureVeil {
     /// Moves the veil's left edge to `now`, touching the DOM only if the position has changed.
     pub(crate) fn draw(&mut self, document: &Document, span: Span, now: Time) {
         // Yew creates a new element each time the view is opened.

@@ -33,8 +33,8 @@ use crate::ui::canvas::palette::Palette;
 use crate::ui::handles::{FeedProps, Handles};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::text::marked_text::text_with_marks;
-use crate::ui::widgets::time_buttons::{moment, zoom_buttons};
+use crate::ui::widgets::text::marked_text::formatted_text;
+use crate::ui::widgets::time_buttons::{seek_button, zoom_buttons};
 
 const MAX_TABLE_ROWS: usize = 40;
 
@@ -42,7 +42,7 @@ const MAX_TABLE_ROWS: usize = 40;
 const HIT_MARGIN: f64 = 3.0;
 
 #[component]
-pub(crate) fn Clients(props: &FeedProps) -> Html {
+pub(crate) fn ClientsView(props: &FeedProps) -> Html {
     let handles = &props.handles;
     let hovered_id = use_state_eq(|| None::<u64>);
 
@@ -51,7 +51,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
         let Some((bar, at)) = bar_and_time_under_pointer(handles, &event) else { return };
         let id = bar.map(|bar| bar.id);
         set_hovered_id.set(id);
-        handles.pointer.point(Some(id.map_or(Highlight::Instant(at), Highlight::Request)));
+        handles.pointer.set_highlight(Some(id.map_or(Highlight::Instant(at), Highlight::Request)));
     });
     let onclick = callback(handles.clone(), |handles, event: MouseEvent| {
         let Some((bar, at)) = bar_and_time_under_pointer(handles, &event) else { return };
@@ -83,7 +83,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
                     {onclick}
                 />
             </div>
-            <p class="clients-words">{ text_with_marks(&caption) }</p>
+            <p class="clients-words">{ formatted_text(&caption) }</p>
             { legend() }
             <details class="diagram-table">
                 <summary>{ "Show recent operations as a table" }</summary>
@@ -115,13 +115,13 @@ fn legend() -> Html {
 fn zoom(handles: &Handles, zooms_in: bool) {
     let current = visible_duration(handles, &handles.operations.get());
     if let Some(duration) = zoomed(current, zooms_in) {
-        handles.choices.change(|choices| choices.operations = Some(duration));
+        handles.choices.change(|choices| choices.operations_span = Some(duration));
     }
 }
 
 /// How much time the chart shows. Until the user zooms, it fits all the known operations.
 fn visible_duration(handles: &Handles, operations: &Operations) -> Duration {
-    let chosen = handles.choices.get().operations;
+    let chosen = handles.choices.get().operations_span;
     chosen.unwrap_or_else(|| known_span(operations, handles.session.now()))
 }
 
@@ -227,7 +227,7 @@ fn operation_table(handles: &Handles, operations: &Operations) -> Html {
         let translate = (bar.answer.is_some() && !bar.is_unknown).then_some("no");
         html! {
             <tr key={bar.id.to_string()} data-request={bar.id.to_string()}>
-                <td>{ moment(&handles.session, bar.began) }</td>
+                <td>{ seek_button(&handles.session, bar.began) }</td>
                 <td>{ handles.session.state().client_name(bar.client) }</td>
                 <td><code translate="no">{ abridged(&bar.operation) }</code></td>
                 <td>{ latency }</td>
@@ -301,7 +301,9 @@ impl OperationsRenderer {
             visible_duration: visible_duration(handles, &handles.operations.get()),
             highlight: handles.pointer.highlight(),
         };
-        let Some((ctx, ratio)) = self.canvas.begin(document, palette, cache_key) else { return };
+        let Some((ctx, ratio)) = self.canvas.begin_redraw(document, palette, cache_key) else {
+            return;
+        };
 
         // `text_width` measures with the canvas's current font.
         display::set_font(&ctx, palette, Font::Mono(Align::Left));

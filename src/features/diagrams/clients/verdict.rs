@@ -8,8 +8,8 @@ use yew::{Html, html};
 
 use super::describe_operation;
 use crate::ui::handles::Handles;
-use crate::ui::widgets::text::marked_text::text_with_marks;
-use crate::ui::widgets::time_buttons::moment;
+use crate::ui::widgets::text::marked_text::formatted_text;
+use crate::ui::widgets::time_buttons::seek_button;
 
 /// Only the latest stale or skipped reads are listed, so that the chart stays in view.
 const MAX_LISTED_READS: usize = 2;
@@ -37,14 +37,14 @@ pub(super) fn verdict(handles: &Handles, operations: &Operations) -> Html {
 
     html! {
         <div class="clients-judgement" data-broken={is_failure.then_some("")}>
-            <p role="status">{ text_with_marks(&verdict) }<span class="long">{ reason }</span></p>
+            <p role="status">{ formatted_text(&verdict) }<span class="long">{ reason }</span></p>
             if !contradictions.is_empty() {
                 { for contradictions }
             } else if !stale.is_empty() {
                 { operation_list(handles, "Latest stale reads".to_string(), latest_reads(&stale)) }
             }
             if !skipped.is_empty() {
-                <p>{ text_with_marks(&describe_skipped(&skipped)) }</p>
+                <p>{ formatted_text(&describe_skipped(&skipped)) }</p>
             }
         </div>
     }
@@ -132,7 +132,7 @@ fn contradiction(handles: &Handles, history: &KeyHistory) -> Option<Html> {
 
     Some(html! {
         <>
-            <p>{ text_with_marks(&format!("For `{key}`, {problem}:")) }</p>
+            <p>{ formatted_text(&format!("For `{key}`, {problem}:")) }</p>
             { operation_list(handles, format!("Contradictory operations on {key}"), &bars) }
         </>
     })
@@ -142,9 +142,9 @@ fn operation_list(handles: &Handles, label: String, bars: &[&Bar]) -> Html {
     let item = |bar: &&Bar| {
         html! {
             <li key={bar.id.to_string()} data-request={bar.id.to_string()}>
-                { moment(&handles.session, bar.began) }
+                { seek_button(&handles.session, bar.began) }
                 { " " }
-                { text_with_marks(&describe_operation(handles, bar)) }
+                { formatted_text(&describe_operation(handles, bar)) }
             </li>
         }
     };

@@ -29,7 +29,7 @@ pub(crate) struct Props {
     /// The nodes on a side of a partition that has no majority.
     pub(crate) cut_off: Vec<NodeId>,
     /// The key that the user clicked, which is highlighted and scrolled into view.
-    pub(crate) marked: Option<String>,
+    pub(crate) marked_key: Option<String>,
 }
 
 /// The page that's shown, and the way back to the first page.
@@ -73,7 +73,7 @@ impl Props {
     /// The view opens on the first page, or at the marked key if that comes later.
     fn initial_page(&self) -> Page {
         let second_page_start = self.table(&Query::default()).next;
-        match (&self.marked, second_page_start) {
+        match (&self.marked_key, second_page_start) {
             (Some(key), Some(start)) if *key >= start => Page::default().advance_to(key.clone()),
             _ => Page::default(),
         }
@@ -131,7 +131,7 @@ fn key_table(props: &Props, table: &Table) -> Html {
                 session={props.session.clone()}
                 row={row.clone()}
                 nodes={Rc::clone(&node_ids)}
-                is_marked={props.marked.as_ref() == Some(&row.key)}
+                is_marked={props.marked_key.as_ref() == Some(&row.key)}
             />
         }
     });

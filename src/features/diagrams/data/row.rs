@@ -21,7 +21,7 @@ use crate::model::Event;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::{callback, field_value, set_state};
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::value::value;
+use crate::ui::widgets::value::store_value;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -85,7 +85,7 @@ fn value_cell(props: &Props, node: NodeId, cell: &Cell) -> Html {
         Staleness::Differs => ("differs", "differs from other nodes"),
     };
     let waiting =
-        waiting.as_ref().map(|text| value(text.as_deref(), "waiting", "not committed here"));
+        waiting.as_ref().map(|text| store_value(text.as_deref(), "waiting", "not committed here"));
 
     let key = props.row.key.clone();
     let description = format!("Why does {key} have this value on {node}?");
@@ -97,7 +97,7 @@ fn value_cell(props: &Props, node: NodeId, cell: &Cell) -> Html {
     html! {
         <td>
             <button type="button" class="data-cell" title={description} {onclick}>
-                { value(applied, state, note) }
+                { store_value(applied, state, note) }
                 { waiting }
             </button>
         </td>
@@ -152,7 +152,9 @@ fn request_form(
                 />
             }
             { request_button(&props.session, "Get", key, read, is_editing) }
-            <Permit action={set_request(key, "").ok()}>
+            <Permit
+                action={set_request(key, "").ok()}
+            >
                 <button type="submit" class="button compact" aria-label={format!("Set {key}")}>
                     { "Set" }
                 </button>

@@ -65,7 +65,7 @@ pub(crate) enum Request {
     SaveProgress(String),
     Watch(Watch),
     /// Runs the console command that delivers the problem's message.
-    RunLine(String),
+    DeliverMessage(String),
     OpenAssignment,
     OpenGradebook,
 }
@@ -86,7 +86,7 @@ pub(crate) enum PracticeView {
 pub(crate) struct WatchedRun {
     pub(crate) id: RunId,
     /// The number of actions in the run before the problem's message is delivered.
-    pub(crate) actions: usize,
+    pub(crate) action_count: usize,
 }
 
 /// A first visit creates this too, so its default value must not need the practice crate.
@@ -98,7 +98,7 @@ pub(crate) struct Practice {
     pub(crate) progress: Option<Progress>,
     /// Whether the hidden cluster was paused for practice, and so has to continue afterward.
     pub(crate) has_paused_cluster: bool,
-    pub(crate) watched: Option<WatchedRun>,
+    pub(crate) watched_run: Option<WatchedRun>,
 }
 
 /// The part of [`Practice`] that a tab keeps across a reload.
@@ -160,7 +160,7 @@ impl Practice {
                 None => Vec::new(),
             },
             PracticeEvent::Deliver => match self.watch() {
-                Some(Watch::Run { deliver, .. }) => vec![Request::RunLine(deliver.clone())],
+                Some(Watch::Run { deliver, .. }) => vec![Request::DeliverMessage(deliver.clone())],
                 Some(Watch::Board(_)) | None => Vec::new(),
             },
             PracticeEvent::Exit => self.close_with(Request::Focus("#lessons")),
@@ -214,7 +214,7 @@ impl Practice {
     /// The focus stays where it is, because the request comes from a dialog.
     fn delete_progress(&mut self, saved_text: Option<&str>) -> Vec<Request> {
         self.round = None;
-        self.watched = None;
+        self.watched_run = None;
         self.view = if self.is_open() { PracticeView::Menu } else { PracticeView::Closed };
 
         // Merging keeps the copy that was cleared more often, so catch up with the saved one first.

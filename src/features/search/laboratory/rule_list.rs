@@ -15,7 +15,7 @@ use crate::ui::session::Session;
 use crate::ui::widgets::choices::switch;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::citation::with_section_signs;
-use crate::ui::widgets::text::marked_text::{problem_alert, text_with_marks};
+use crate::ui::widgets::text::marked_text::{formatted_text, problem_alert};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -119,7 +119,7 @@ fn description(rule: RuleView) -> Html {
             </p>
             <p>
                 <b>{ format!("Counterexample: {}. ", counterexample.title()) }</b>
-                { text_with_marks(&with_section_signs(&counterexample.description())) }
+                { formatted_text(&with_section_signs(&counterexample.description())) }
             </p>
         </>
     }

@@ -10,26 +10,27 @@ use yew::{AttrValue, Callback, Html, html};
 use slider::{Slider, thumb_percent};
 
 /// The stops for a latency, in milliseconds.
-pub(crate) const LATENCIES: [u64; 16] =
+pub(crate) const LATENCY_STOPS: [u64; 16] =
     [1, 2, 5, 10, 15, 20, 30, 40, 50, 75, 100, 150, 200, 300, 500, 1_000];
 
 /// The stops for a probability, in percent.
-pub(crate) const CHANCES: [u64; 16] = [0, 1, 2, 5, 10, 15, 20, 25, 30, 40, 50, 60, 70, 80, 90, 100];
+pub(crate) const CHANCE_STOPS: [u64; 16] =
+    [0, 1, 2, 5, 10, 15, 20, 25, 30, 40, 50, 60, 70, 80, 90, 100];
 
 const PPM_PER_PERCENT: u32 = 10_000;
 
 /// Converts a percentage to a [`Chance`].
-pub(crate) fn chance(percent: u64) -> Option<Chance> {
+pub(crate) fn chance_from_percent(percent: u64) -> Option<Chance> {
     u32::try_from(percent * u64::from(PPM_PER_PERCENT)).ok().and_then(Chance::from_ppm)
 }
 
 /// Converts parts per million to a percentage.
-pub(crate) fn percent(ppm: u32) -> u64 {
+pub(crate) fn percent_from_ppm(ppm: u32) -> u64 {
     u64::from(ppm / PPM_PER_PERCENT)
 }
 
 /// Renders a setting with one slider. `value_text` is the value as the user reads it.
-pub(crate) fn single(
+pub(crate) fn slider_setting(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
     value: u64,
@@ -49,21 +50,27 @@ pub(crate) fn single(
 }
 
 /// Renders a setting with one slider for a duration. The stops are in milliseconds.
-pub(crate) fn span(
+pub(crate) fn duration_setting(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
     value: Duration,
     value_text: &str,
     on_change: &Callback<Duration>,
 ) -> Html {
-    single(name, stops, value.as_millis(), value_text, on_change.reform(Duration::from_millis))
+    slider_setting(
+        name,
+        stops,
+        value.as_millis(),
+        value_text,
+        on_change.reform(Duration::from_millis),
+    )
 }
 
 /// Renders a setting for a range of durations, as one slider with two thumbs. Moving one thumb past
 /// the other moves both. The stops are in milliseconds.
 ///
 /// Each thumb is a native input, and `styles/ui/sliders.css` lays one over the other.
-pub(crate) fn range(
+pub(crate) fn range_setting(
     name: &'static str,
     stops: &'static [u64],
     (min, max): (Duration, Duration),

@@ -13,7 +13,7 @@ use yew::{Callback, Html, TargetCast, component, html, use_memo};
 use crate::browser::{dom, viewport};
 use crate::ui::widgets::popup::{guard_dimmed_page, popover_head};
 use crate::ui::widgets::text::citation::with_section_signs;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 // Sizes in pixels.
 const DEFINITION_WIDTH: f64 = 320.0;
@@ -67,7 +67,7 @@ fn position_definition(term: &Element, popover_id: &str) {
 }
 
 /// Renders a name. If it contains a glossary term, the whole name opens that term's definition.
-pub(crate) fn name_with_word(name: &str) -> Html {
+pub(crate) fn name_with_glossary_link(name: &str) -> Html {
     match words_in(name).into_iter().next() {
         Some((_, entry)) => glossary_term(name, entry.word),
         None => html! { { name.to_string() } },
@@ -75,11 +75,11 @@ pub(crate) fn name_with_word(name: &str) -> Html {
 }
 
 /// Renders a sentence whose glossary terms open their definitions.
-pub(crate) fn text_with_words(text: &str) -> Html {
+pub(crate) fn text_with_glossary_links(text: &str) -> Html {
     text_with_new_words(text, &mut Vec::new())
 }
 
-/// Like [`text_with_words`], for one of several sentences. Terms that an earlier sentence has
+/// Like [`text_with_glossary_links`], for one of several sentences. Terms that an earlier sentence has
 /// linked are in `linked_terms`, and stay plain text.
 #[inline(never)]
 pub(crate) fn text_with_new_words(text: &str, linked_terms: &mut Vec<&'static str>) -> Html {
@@ -98,7 +98,7 @@ pub(crate) fn text_with_new_words(text: &str, linked_terms: &mut Vec<&'static st
         // Browsers may break a line on either side of a button, so group the term with its
         // punctuation.
         let unbroken = with_punctuation(text, &range);
-        fragments.push(text_with_marks(&text[rendered_end..unbroken.start]));
+        fragments.push(formatted_text(&text[rendered_end..unbroken.start]));
         fragments.push(html! {
             <span class="word-group">
                 { &text[unbroken.start..range.start] }
@@ -109,7 +109,7 @@ pub(crate) fn text_with_new_words(text: &str, linked_terms: &mut Vec<&'static st
         rendered_end = unbroken.end;
     }
 
-    fragments.push(text_with_marks(&text[rendered_end..]));
+    fragments.push(formatted_text(&text[rendered_end..]));
     fragments.into_iter().collect()
 }
 

@@ -7,11 +7,11 @@ use kvorum_render::format::sentences::{Piece, pieces};
 use yew::{Html, html};
 
 /// Renders a sentence with its node names and code marked.
-pub(crate) fn text_with_marks(text: &str) -> Html {
+pub(crate) fn formatted_text(text: &str) -> Html {
     text_with_matches(text, &[])
 }
 
-/// Like [`text_with_marks`], but also highlights `matches`, which are byte ranges in `text`.
+/// Like [`formatted_text`], but also highlights `matches`, which are byte ranges in `text`.
 pub(crate) fn text_with_matches(text: &str, matches: &[Range<usize>]) -> Html {
     let mut offset = 0;
     let mut fragments = Vec::new();
@@ -36,7 +36,7 @@ pub(crate) fn text_with_matches(text: &str, matches: &[Range<usize>]) -> Html {
 /// Renders a problem's text. Without one it renders nothing, so that CSS hides the enclosing
 /// element.
 pub(crate) fn problem_text(problem: Option<&str>) -> Html {
-    problem.map(text_with_marks).unwrap_or_default()
+    problem.map(formatted_text).unwrap_or_default()
 }
 
 /// Renders the line below a control that says why an input was rejected.

@@ -8,6 +8,6 @@ use kvorum_playground::view::EntryView;
 use kvorum_render::format::words::safety_words;
 
 /// Describes a log entry, for a tooltip or a screen reader.
-pub(crate) fn entry_words(EntryView { index, term, what, safety }: &EntryView) -> String {
+pub(crate) fn describe_entry(EntryView { index, term, what, safety }: &EntryView) -> String {
     format!("Entry {index}, term {term}: {what} ({})", safety_words(*safety))
 }

@@ -43,7 +43,7 @@ impl DevServer {
     pub async fn says(&mut self, words: &str, times: usize) -> String {
         let said = async {
             loop {
-                let (has_ended, output) = (self.process.ended().is_some(), self.output());
+                let (has_ended, output) = (self.process.exit_status().is_some(), self.output());
                 let rest = output.split(words).nth(times).and_then(|rest| rest.split_once('\n'));
                 if let Some((rest, _)) = rest {
                     return rest.to_owned();
@@ -63,8 +63,8 @@ impl DevServer {
     /// Kills the server alone, and none of the processes that it has started.
     pub fn kill(&mut self) {
         // The server may already have exited.
-        let _ = self.process.child().kill();
-        let _ = self.process.child().wait();
+        let _ = self.process.child_mut().kill();
+        let _ = self.process.child_mut().wait();
     }
 }
 

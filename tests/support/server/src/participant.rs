@@ -7,7 +7,7 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     ClassView, Command, FromFollower, FromHub, FromPage, FromParticipant, HostView, LIMITS,
-    OfferedRun, PageMessage, StoreRequest, ToParticipant, follow, read, write,
+    OfferedRun, PageMessage, StoreRequest, ToParticipant, inputs_for_mirror, read, write,
 };
 use kvorum_playground::{Input, Playground};
 use tokio::net::TcpStream;
@@ -79,7 +79,7 @@ impl Participant {
     fn follow(&mut self, message: &ToParticipant) {
         match message {
             ToParticipant::Shows(news) => {
-                for input in follow(news, &mut self.mirror).unwrap() {
+                for input in inputs_for_mirror(news, &mut self.mirror).unwrap() {
                     self.mirror.apply(input).unwrap();
                 }
                 for _ in 0..100 {

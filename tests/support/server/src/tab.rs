@@ -71,18 +71,20 @@ impl Tab {
         if matches!(message, ToFollower::Lost(_)) {
             return self.begin(FromFollower::Begin).await;
         }
-        self.follower.hear(message, &mut self.playground);
+        self.follower.on_message(message, &mut self.playground);
         for _ in 0..50 {
             self.follower.advance(RealTime::from_millis(20), &mut self.playground).unwrap();
         }
-        let has_diverged = self.follower.is_lost() || self.playground.differs_from().is_some();
-        assert!(self.follower.is_on(&self.playground) && !has_diverged);
+        let has_diverged =
+            self.follower.needs_whole_run() || self.playground.differs_from().is_some();
+        assert!(self.follower.is_on_store_branch(&self.playground) && !has_diverged);
         Some(())
     }
 
     /// Types a line that is meant for the store, and follows until it is done or refused.
     pub async fn act(&mut self, line: &str) -> Option<()> {
-        let message = self.follower.send(&Input::Console(line.into()), &self.playground).unwrap();
+        let message =
+            self.follower.forward_input(&Input::Console(line.into()), &self.playground).unwrap();
         self.say(message).await?;
         while self.follower.has_pending_input() {
             self.follow().await?;

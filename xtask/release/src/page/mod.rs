@@ -13,8 +13,8 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use xtask::app::files::{add_to_head, replace_once};
 use xtask::app::lazy_assets;
-use xtask::app::postprocess::{ACTIVE_CSP, FIRST_PICTURE};
-use xtask::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
+use xtask::app::postprocess::{ACTIVE_CSP, FIRST_PICTURE_TAG};
+use xtask::tools::{Toolbox, WASM_TARGET, esbuild, git_output, wasm_opt};
 
 use crate::licenses;
 use crate::split::{self, Minification};
@@ -68,7 +68,7 @@ fn build_release(
         Minification::Yes => vec![wasm_opt(), esbuild()],
         Minification::No => Vec::new(),
     };
-    let toolbox = Toolbox::of(root, tools.iter())?;
+    let toolbox = Toolbox::with_tools(root, tools.iter())?;
 
     let mut html = replace_once(html, INERT_CSP, ACTIVE_CSP)?;
     html = split::split_app(&toolbox, minification, folder, &html)?;
@@ -98,7 +98,7 @@ fn with_startup_picture(root: &Path, html: &str) -> Result<String> {
         .context("assets/startup/picture.html is missing.")?;
     // The first line only says that the file is generated.
     let picture: String = file.lines().skip(1).collect();
-    replace_once(html, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
+    replace_once(html, "</body>", &format!("{FIRST_PICTURE_TAG}{picture}</template>\n</body>"))
 }
 
 /// Adds the commit and a link to the licenses for the app's help (`src/browser/release.rs`).
@@ -131,7 +131,7 @@ fn with_public_url(html: &str, url: &str) -> Result<String> {
 /// Returns the short commit hash, followed by `+` if there are uncommitted changes, or `None` if
 /// Git or the history isn't available.
 fn current_commit(root: &Path) -> Option<String> {
-    git(root, &["describe", "--always", "--abbrev=10", "--exclude=*", "--dirty=+"])
+    git_output(root, &["describe", "--always", "--abbrev=10", "--exclude=*", "--dirty=+"])
 }
 
 #[cfg(test)]

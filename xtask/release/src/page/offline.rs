@@ -7,7 +7,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use serde_json::json;
-use xtask::app::files::{add_to_head, digest, fingerprint, replace_once};
+use xtask::app::files::{add_to_head, fingerprint, replace_once, sha256_hex};
 
 const INDEX_HTML: &str = "index.html";
 const SERVICE_WORKER: &str = "service-worker.js";
@@ -45,7 +45,7 @@ fn file_digests(folder: &Path) -> Result<BTreeMap<String, String>> {
         let name = entry.file_name().to_string_lossy().into_owned();
         let is_excluded = [INDEX_HTML, SERVICE_WORKER, PREVIEW_IMAGE].contains(&name.as_str());
         if entry.file_type()?.is_file() && !is_excluded {
-            digests.insert(name, digest(&fs::read(entry.path())?));
+            digests.insert(name, sha256_hex(&fs::read(entry.path())?));
         }
     }
     Ok(digests)

@@ -69,7 +69,7 @@ pub(crate) fn split_app(
         fs::read(&original_path).context("Couldn't read the app's WebAssembly module.")?;
     fs::remove_file(&original_path)?;
 
-    let linker_output = fs::read(toolbox.target()?.join(WASM_TARGET).join("web/page.wasm"))
+    let linker_output = fs::read(toolbox.target_folder()?.join(WASM_TARGET).join("web/page.wasm"))
         .context("Couldn't read the linker's output, page.wasm.")?;
     let glue_path = folder.join(linked_file(html, "kvorum-js")?);
     let glue = fs::read_to_string(&glue_path)?;
@@ -81,7 +81,7 @@ pub(crate) fn split_app(
 
     // Other compiler versions may inline other functions, and that must not break a build,
     // especially under `cargo install`.
-    let is_error = minification == Minification::Yes && rust::is_pinned();
+    let is_error = minification == Minification::Yes && rust::has_pinned_rustc();
     report_unmatched(&app.unmatched_lines, is_error)?;
     fs::write(glue_path, &app.glue)?;
 
@@ -265,7 +265,7 @@ fn write_module(
 /// Optimizes a module with wasm-opt. The result is cached, because this takes a minute of CPU time,
 /// and changing a style or serving the app builds the same module again.
 fn optimize(toolbox: &Toolbox, stem: &str, wasm: &[u8]) -> Result<Vec<u8>> {
-    let cache = toolbox.intermediate()?.join("small");
+    let cache = toolbox.intermediate_folder()?.join("small");
     fs::create_dir_all(&cache)?;
     let cached = cache.join(format!("{}-{}.wasm", fingerprint(wasm), wasm_opt().version));
     if cached.exists() {
@@ -278,7 +278,7 @@ fn optimize(toolbox: &Toolbox, stem: &str, wasm: &[u8]) -> Result<Vec<u8>> {
     fs::write(&input, wasm)?;
 
     // wasm-opt uses every core, which could disturb tests that are running real processes.
-    let mut command = toolbox.in_background().command("wasm-opt")?;
+    let mut command = toolbox.with_low_priority().command("wasm-opt")?;
     command.args(FEATURE_FLAGS).args(OPTIMIZATION_FLAGS).arg("-o").args([&output, &input]);
     run_command(&mut command)?;
 

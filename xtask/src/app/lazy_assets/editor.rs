@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 
 use crate::app::files::fingerprint;
-use crate::tools::{Toolbox, output, run};
+use crate::tools::{Toolbox, capture_output, run};
 
 const SOURCE_FOLDER: &str = "assets/editor";
 const LOCK_FILE: &str = "package-lock.json";
@@ -27,12 +27,12 @@ pub(super) fn build_script(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let node_modules = install_folder.join("node_modules");
     let mut esbuild = toolbox.command(&node_modules.join(".bin/esbuild").to_string_lossy())?;
     esbuild.args(["--bundle", "--minify", "--log-level=warning"]).env("NODE_PATH", &node_modules);
-    Ok(output(esbuild.arg(sources.join("editor.js")))?.into_bytes())
+    Ok(capture_output(esbuild.arg(sources.join("editor.js")))?.into_bytes())
 }
 
 /// Returns the folders of the npm packages that are bundled into the editor, installing them first
 /// if necessary. The plain editor has none.
-pub fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>> {
+pub fn bundled_packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>> {
     let Some(install_folder) = install_packages(toolbox)? else { return Ok(Vec::new()) };
     let lock: Value = serde_json::from_slice(&fs::read(install_folder.join(LOCK_FILE))?)?;
     let packages =
@@ -50,7 +50,7 @@ fn install_packages(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
     let Ok(mut npm) = toolbox.command("npm") else { return Ok(None) };
 
     let sources = toolbox.root().join(SOURCE_FOLDER);
-    let cache_folder = toolbox.intermediate()?.join("editor");
+    let cache_folder = toolbox.intermediate_folder()?.join("editor");
     let install_folder = cache_folder.join(fingerprint(&fs::read(sources.join(LOCK_FILE))?));
     let success_marker = install_folder.join("installed");
     if success_marker.exists() {

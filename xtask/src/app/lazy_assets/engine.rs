@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 
 use crate::output::prefix::{PrefixedOutput, Verbosity};
-use crate::tools::workspace_tools::OwnTool;
+use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, WASM_TARGET, run};
 
 const RUSTFLAGS: [&str; 3] = [
@@ -27,7 +27,7 @@ pub(super) fn build_js_engine(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let temp_dir = tempfile::tempdir()?;
     let compiled_path = compile(toolbox, "engine")?;
     let metered_path = temp_dir.path().join("engine.wasm");
-    run(OwnTool::Wasm.command(toolbox)?.arg("meter").args([&compiled_path, &metered_path]))?;
+    run(WorkspaceTool::Wasm.command(toolbox)?.arg("meter").args([&compiled_path, &metered_path]))?;
 
     let module = fs::read(metered_path)?;
     let size = module.len();
@@ -54,6 +54,6 @@ fn compile(toolbox: &Toolbox, library: &str) -> Result<PathBuf> {
     // This variable overrides all other sources of flags, which are meant for the app's module.
     command.env("CARGO_ENCODED_RUSTFLAGS", RUSTFLAGS.join("\x1f"));
 
-    PrefixedOutput::of("engine").run(&mut command, Verbosity::Progress)?;
-    Ok(toolbox.target()?.join(WASM_TARGET).join(format!("engine/{library}.wasm")))
+    PrefixedOutput::new("engine").run(&mut command, Verbosity::Progress)?;
+    Ok(toolbox.target_folder()?.join(WASM_TARGET).join(format!("engine/{library}.wasm")))
 }

@@ -109,13 +109,13 @@ pub(crate) fn spawn_build_for_trunk() -> Result<()> {
 }
 
 /// Runs `cargo xtask engine`, which builds the lazy assets into the folder that Trunk serves.
-pub(crate) fn deliver(root: &Path) -> Result<()> {
+pub(crate) fn build_for_trunk(root: &Path) -> Result<()> {
     let trunk_variable =
         |name| env::var_os(name).context("Only Trunk's hook can run this command.");
     let staging_folder = PathBuf::from(trunk_variable("TRUNK_STAGING_DIR")?);
     let dist_folder = PathBuf::from(trunk_variable("TRUNK_DIST_DIR")?);
 
-    let toolbox = Toolbox::of(root, [].iter())?.in_background();
+    let toolbox = Toolbox::with_tools(root, [].iter())?.with_low_priority();
     let files = build_for_development(&toolbox)?;
 
     // After its hook finishes, Trunk empties the served folder and moves the staged files into it.
@@ -134,6 +134,6 @@ pub(crate) fn deliver(root: &Path) -> Result<()> {
             .and_then(|()| fs::rename(&temp_path, dist_folder.join(&name)))
             .with_context(|| format!("Couldn't write {name}."))?;
     }
-    PrefixedOutput::of("engine").say("ready");
+    PrefixedOutput::new("engine").print("ready");
     Ok(())
 }

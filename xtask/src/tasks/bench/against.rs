@@ -19,7 +19,7 @@ use super::{
 use crate::output::steps::Steps;
 use crate::tasks::test::commands::chromium_test;
 use crate::tools::browser::Browser;
-use crate::tools::{Toolbox, output, prerequisites, run as run_command};
+use crate::tools::{Toolbox, capture_output, prerequisites, run as run_command};
 
 /// How many times each version is measured. The median is reported.
 const ROUNDS: usize = 3;
@@ -42,9 +42,10 @@ struct Version<'a> {
 /// `is_app_only`, native speed is skipped and the current version's tests drive both apps.
 pub(crate) fn run(root: &Path, revision: &str, is_app_only: bool) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
-    let (current, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+    let (current, browser) =
+        steps.run("set up tools", || prerequisites::install_for_browser_automation(root))?;
     let checkout = steps.run(&format!("check out {revision}"), || check_out(&current, revision))?;
-    let baseline = current.beside(checkout);
+    let baseline = current.with_root(checkout);
 
     let mut versions = [&baseline, &current].map(|toolbox| {
         let driver = if is_app_only { &current } else { toolbox };
@@ -105,7 +106,7 @@ fn measure_round(
 fn check_out(toolbox: &Toolbox, revision: &str) -> Result<PathBuf> {
     let git = |arguments: &[&str]| -> Result<String> {
         let mut command = toolbox.command("git")?;
-        output(command.args(arguments))
+        capture_output(command.args(arguments))
     };
 
     let commit = git(&["rev-parse", "--verify", &format!("{revision}^{{commit}}")])?;
@@ -162,7 +163,7 @@ fn frames_command(checkout: &Toolbox, browser: &Browser) -> Result<Command> {
     let mut command = checkout.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
     // Their tests would kill only Debian's wrapper script, leaving the browser running to disturb
     // all later measurements.
-    command.env("CHROMIUM", browser.without_script()).env("CHROMEDRIVER", &browser.driver);
+    command.env("CHROMIUM", browser.real_executable()).env("CHROMEDRIVER", &browser.driver);
     Ok(command)
 }
 

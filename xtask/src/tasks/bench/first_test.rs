@@ -16,18 +16,18 @@ use crate::tools::{Toolbox, run};
 /// Clones the repository, times two test runs in the clone, and then deletes it.
 pub(super) fn measure(toolbox: &Toolbox) -> Result<Report> {
     // Fail now if there is no browser, or we would measure only half of the work.
-    let browser = Browser::found()?;
+    let browser = Browser::require()?;
 
-    let folder = toolbox.target()?.join("first-test");
+    let folder = toolbox.target_folder()?.join("first-test");
     if folder.exists() {
         fs::remove_dir_all(&folder)?;
     }
-    let clone = toolbox.beside(folder.join("kvorum"));
+    let clone = toolbox.with_root(folder.join("kvorum"));
     run(toolbox.command("git")?.args(["clone", "--quiet", "."]).arg(clone.root()))?;
 
     let mut command = clone.cargo(&["xtask", "test"])?;
     command.env("CARGO_HOME", folder.join("cargo")).env("KVORUM_TOOLS", folder.join("tools"));
-    command.env(browser.brand.variable(), browser.driver).env_remove("CI");
+    command.env(browser.brand.driver_variable(), browser.driver).env_remove("CI");
     remove_build_settings(&mut command);
 
     let mut report = Report::new();

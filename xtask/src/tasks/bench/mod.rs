@@ -13,14 +13,14 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 
-use crate::app::build::{RELEASE_PROFILE, is_outdated, release_page};
+use crate::app::build::{RELEASE_PROFILE, build_release, is_release_outdated};
 use crate::output::steps::Steps;
 use crate::tasks::test::commands::{
     build_examples, chromium_test, measurement_arguments, test_extended, wasm_bindgen_test,
 };
 use crate::tools::browser::Browser;
-use crate::tools::workspace_tools::OwnTool;
-use crate::tools::{Toolbox, output, prerequisites, run as run_command};
+use crate::tools::workspace_tools::WorkspaceTool;
+use crate::tools::{Toolbox, capture_output, prerequisites, run as run_command};
 
 pub(crate) use against::run as against;
 
@@ -113,7 +113,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 
 /// Runs only the steps whose titles contain one of these texts, and updates their results in
 /// target/bench.json.
-pub(crate) fn only(root: &Path, texts: &[String]) -> Result<()> {
+pub(crate) fn run_matching(root: &Path, texts: &[String]) -> Result<()> {
     run_measurements(root, load_report(root), &select_by_title(texts)?)
 }
 
@@ -140,7 +140,8 @@ fn select_by_title(texts: &[String]) -> Result<Vec<Measurement<'static>>> {
 /// hours, so a failure doesn't stop the remaining measurements.
 fn run_measurements(root: &Path, mut report: Report, measurements: &[Measurement]) -> Result<()> {
     let steps = Steps::new(1 + measurements.len());
-    let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+    let (toolbox, browser) =
+        steps.run("set up tools", || prerequisites::install_for_browser_automation(root))?;
 
     let mut failures = Vec::new();
     for Measurement { title, measure, .. } in measurements {
@@ -158,8 +159,8 @@ fn run_measurements(root: &Path, mut report: Report, measurements: &[Measurement
     Ok(())
 }
 
-/// The help text that explains the results of [`start`].
-pub(crate) const FIGURES_OF_START: &str = "\
+/// The help text that explains the results of [`run_startup`].
+pub(crate) const STARTUP_RESULTS_HELP: &str = "\
 The --start option reports the following results. Each time is the median of three page loads.
 
 Startup times are in milliseconds from the start of navigation, with an empty browser cache.
@@ -179,25 +180,25 @@ Download size is measured after Brotli compression.
   payload_first_brotli_bytes  bytes needed to render the first cards";
 
 /// Measures only the app's startup, and updates those results in the saved report.
-pub(crate) fn start(root: &Path) -> Result<()> {
+pub(crate) fn run_startup(root: &Path) -> Result<()> {
     let title = "app: startup time and performance on a low-end phone";
     run_measurements(root, load_report(root), &[SIZE, Measurement::with_app(title, &app_startup)])
 }
 
 /// Times only the first `cargo xtask serve`, and updates those results in the saved report.
-pub(crate) fn first_serve(root: &Path) -> Result<()> {
+pub(crate) fn run_first_serve(root: &Path) -> Result<()> {
     run_measurements(root, load_report(root), &[FIRST_SERVE])
 }
 
 /// Times only `cargo xtask test`, and updates those results in the saved report. It skips the usual
 /// tool setup, because it needs only Git and whatever that command needs.
 pub(crate) fn first_test(root: &Path) -> Result<()> {
-    let results = first_test::measure(&Toolbox::of(root, [].iter())?)?;
+    let results = first_test::measure(&Toolbox::with_tools(root, [].iter())?)?;
     print_and_save(root, &mut load_report(root), results)
 }
 
 /// Measures only the Go lab in `folder`, and updates those results in the saved report.
-pub(crate) fn one_lab(root: &Path, folder: &Path) -> Result<()> {
+pub(crate) fn run_lab(root: &Path, folder: &Path) -> Result<()> {
     let folder = std::path::absolute(folder)?;
     let measure = |toolbox: &Toolbox, browser: &Browser| lab_speed(toolbox, browser, &folder);
     run_measurements(root, load_report(root), &[SIZE, Measurement::with_app(LAB_TITLE, &measure)])
@@ -245,8 +246,8 @@ fn optimized_binary(toolbox: &Toolbox) -> Result<PathBuf> {
     }
 
     let mut build = optimized_cargo(toolbox, "build")?;
-    output(build.args(["--bin", "kvorum"]).env("KVORUM_PAGE_ARCHIVE", ""))?;
-    Ok(toolbox.target()?.join(format!("archive/kvorum{EXE_SUFFIX}")))
+    capture_output(build.args(["--bin", "kvorum"]).env("KVORUM_PAGE_ARCHIVE", ""))?;
+    Ok(toolbox.target_folder()?.join(format!("archive/kvorum{EXE_SUFFIX}")))
 }
 
 fn native_speed(toolbox: &Toolbox) -> Result<Report> {
@@ -255,7 +256,7 @@ fn native_speed(toolbox: &Toolbox) -> Result<Report> {
 
 /// Runs the `bench` subcommand of `cli`, and parses its results.
 fn simulation_speed(mut cli: Command) -> Result<Report> {
-    let text = output(cli.args(["bench", "--json"]))?;
+    let text = capture_output(cli.args(["bench", "--json"]))?;
     serde_json::from_str(&text).with_context(|| {
         format!("Expected a single JSON object from `bench --json`, but got:\n{text}")
     })
@@ -263,8 +264,8 @@ fn simulation_speed(mut cli: Command) -> Result<Report> {
 
 /// Rebuilds the app if it's out of date, and measures its download size.
 fn release_size(toolbox: &Toolbox) -> Result<Report> {
-    if is_outdated(toolbox)? {
-        release_page(toolbox)?;
+    if is_release_outdated(toolbox)? {
+        build_release(toolbox)?;
     }
     download_size(toolbox, toolbox.root())
 }
@@ -272,7 +273,7 @@ fn release_size(toolbox: &Toolbox) -> Result<Report> {
 /// Compresses the app that was built in `checkout` into [`COMPRESSED_FOLDER`], and measures it.
 fn download_size(toolbox: &Toolbox, checkout: &Path) -> Result<Report> {
     let folders = ["dist", COMPRESSED_FOLDER].map(|name| checkout.join(name));
-    run_benchmark(OwnTool::Release.command(toolbox)?.arg("payload").args(folders))
+    run_benchmark(WorkspaceTool::Release.command(toolbox)?.arg("payload").args(folders))
 }
 
 fn app_startup(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
@@ -286,7 +287,7 @@ fn app_startup(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 fn server_tests(toolbox: &Toolbox, names: &[&str]) -> Result<Command> {
     // The tests pass the server's flags, which the binary accepts when it's named `hub`.
     let binary = optimized_binary(toolbox)?;
-    let folder = toolbox.target()?.join("archive");
+    let folder = toolbox.target_folder()?.join("archive");
     let hub = folder.join(format!("hub{EXE_SUFFIX}"));
     fs::create_dir_all(folder)?;
     fs::copy(&binary, &hub)?;
@@ -308,7 +309,7 @@ fn commit_throughput(toolbox: &Toolbox) -> Result<Report> {
 /// (`tests/bench/lab.rs`). The test profile is enough, because the time is spent in the lab's code.
 fn lab_speed(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
     run_command(build_examples(toolbox)?.arg("--quiet"))?;
-    let example = toolbox.target()?.join("debug/examples/measure");
+    let example = toolbox.target_folder()?.join("debug/examples/measure");
     let mut native = toolbox.command(&example.to_string_lossy())?;
     let mut results = run_benchmark(native.arg(folder))?;
 
@@ -350,7 +351,7 @@ fn browser_measurement(toolbox: &Toolbox, browser: &Browser, name: &str) -> Resu
 fn measure_compressed_app(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Report> {
     let mut command = browser_measurement(toolbox, browser, name)?;
     command.env("KVORUM_DIST", toolbox.root().join(COMPRESSED_FOLDER));
-    run_benchmark(command.env("ETCD", toolbox.file("etcd")?))
+    run_benchmark(command.env("ETCD", toolbox.find_executable("etcd")?))
 }
 
 /// Measures the app's longest task and memory use under random input (see `tests/bench/monkey`).
@@ -365,7 +366,7 @@ fn etcd_proxy_overhead(toolbox: &Toolbox) -> Result<Report> {
     let mut command = test_extended(toolbox)?;
     command.args(["--test", "etcd"]);
     command.args(["measured", "--", "--nocapture", "--test-threads", "1"]);
-    command.env("ETCD", toolbox.file("etcd")?);
+    command.env("ETCD", toolbox.find_executable("etcd")?);
     run_benchmark(&mut command)
 }
 
@@ -394,10 +395,11 @@ fn persistent_storage(toolbox: &Toolbox) -> Result<Report> {
 /// `tests/store/speed.rs`.
 fn store_performance(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     let program = optimized_binary(toolbox)?;
-    let mut text =
-        output(browser_measurement(toolbox, browser, "store")?.env("KVORUM_PROGRAM", &program))?;
+    let mut text = capture_output(
+        browser_measurement(toolbox, browser, "store")?.env("KVORUM_PROGRAM", &program),
+    )?;
     if cfg!(target_os = "linux") {
-        text += &output(
+        text += &capture_output(
             browser_measurement(toolbox, browser, "catch-up")?.env("KVORUM_PROGRAM", &program),
         )?;
     }
@@ -405,13 +407,13 @@ fn store_performance(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     let mut command = test_extended(toolbox)?;
     command.args(["--test", "store", "speed::", "--", "--nocapture", "--test-threads", "1"]);
     command.env("KVORUM_PROGRAM", program).env("KVORUM_REQUESTS", "100000");
-    text += &output(command.env("ETCD", toolbox.file("etcd")?))?;
+    text += &capture_output(command.env("ETCD", toolbox.find_executable("etcd")?))?;
     parse_results(&text)
 }
 
 /// Runs a benchmark, and returns the results that it prints.
 fn run_benchmark(command: &mut Command) -> Result<Report> {
-    parse_results(&output(command)?)
+    parse_results(&capture_output(command)?)
 }
 
 /// Merges the JSON objects in a benchmark's output, one per line, and ignores all other text.

@@ -44,7 +44,7 @@ impl BackgroundBuilder {
                 }
 
                 if let Err(error) = builder.optimize() {
-                    PrefixedOutput::of("page").say(&format!("{error:#} {TRY_AGAIN}"));
+                    PrefixedOutput::new("page").print(&format!("{error:#} {TRY_AGAIN}"));
                 }
 
                 has_lazy_assets = build_lazy_assets(&toolbox, &server, has_lazy_assets);
@@ -98,8 +98,8 @@ impl Backend {
     /// Builds the native JavaScript engine and sends its path to the backend, which can then run
     /// custom programs even when no browser tab is running them.
     fn add_engine(&mut self, toolbox: &Toolbox) {
-        let output = PrefixedOutput::of("hub");
-        output.say(
+        let output = PrefixedOutput::new("hub");
+        output.print(
             "building the server's JavaScript engine (until it's ready, custom programs only run \
              while their browser tab is visible)",
         );
@@ -112,8 +112,8 @@ impl Backend {
 
         self.has_engine = result.is_ok();
         match result {
-            Ok(()) => output.say("runs programs too"),
-            Err(error) => output.say(&format!("{error:#} {TRY_AGAIN}")),
+            Ok(()) => output.print("runs programs too"),
+            Err(error) => output.print(&format!("{error:#} {TRY_AGAIN}")),
         }
     }
 }
@@ -121,19 +121,19 @@ impl Backend {
 /// Builds and starts the backend, keeping both the user and `server` informed. Returns `None` if
 /// that fails.
 fn launch_backend(toolbox: &Toolbox, server: &Server, app_url: &str) -> Option<Backend> {
-    let output = PrefixedOutput::of("hub");
-    output.say("building the Kvorum server, which handles requests from `curl`");
+    let output = PrefixedOutput::new("hub");
+    output.print("building the Kvorum server, which handles requests from `curl`");
     server.set_backend(BackendState::Building);
 
     match Backend::start(toolbox) {
         Ok((backend, address)) => {
             server.set_backend(BackendState::Listening(address));
-            output.say(&format!("ready: curl \"{app_url}/set?key=myKey&value=myValue\""));
+            output.print(&format!("ready: curl \"{app_url}/set?key=myKey&value=myValue\""));
             Some(backend)
         }
         Err(error) => {
             server.set_backend(BackendState::Failed);
-            output.say(&format!("{error:#} {TRY_AGAIN}"));
+            output.print(&format!("{error:#} {TRY_AGAIN}"));
             None
         }
     }
@@ -142,21 +142,21 @@ fn launch_backend(toolbox: &Toolbox, server: &Server, app_url: &str) -> Option<B
 /// Builds and publishes the app's JavaScript engine and other lazy assets, and returns whether that
 /// succeeded. A routine rebuild isn't announced, because it usually has nothing to compile.
 fn build_lazy_assets(toolbox: &Toolbox, server: &Server, is_rebuild: bool) -> bool {
-    let output = PrefixedOutput::of("engine");
+    let output = PrefixedOutput::new("engine");
     if !is_rebuild {
-        output.say("building the JavaScript engine for Code mode");
+        output.print("building the JavaScript engine for Code mode");
     }
 
     match lazy_assets::build_for_development(toolbox) {
         Ok(files) => {
             server.publish_lazy_assets(files);
             if !is_rebuild {
-                output.say("ready");
+                output.print("ready");
             }
             true
         }
         Err(error) => {
-            output.say(&format!("{error:#} {TRY_AGAIN}"));
+            output.print(&format!("{error:#} {TRY_AGAIN}"));
             false
         }
     }

@@ -12,7 +12,7 @@ use crate::app::bundle::{BoundModule, bundle};
 use crate::app::watcher::last_change;
 use crate::app::{lazy_assets, postprocess};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
-use crate::tools::workspace_tools::OwnTool;
+use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, draft, run};
 
 /// The latest output of wasm-bindgen. Keeping it saves running wasm-bindgen again after a change
@@ -54,21 +54,22 @@ impl Builder {
     /// If we're serving a [`draft`], replaces it with an optimized build. Open tabs don't reload,
     /// because a class may be watching one.
     pub(super) fn optimize(&self) -> Result<()> {
-        if self.profile == RELEASE_PROFILE || !draft::is_on(&self.toolbox)? {
+        if self.profile == RELEASE_PROFILE || !draft::is_enabled(&self.toolbox)? {
             return Ok(());
         }
 
         let mut cache = self.lock_cache();
-        let output = PrefixedOutput::of("page");
-        output.say("optimizing the app (searches and rebuilds will be slow until this finishes)");
+        let output = PrefixedOutput::new("page");
+        output.print("optimizing the app (searches and rebuilds will be slow until this finishes)");
 
-        let toolbox = self.toolbox.in_background().optimizing();
+        let toolbox = self.toolbox.with_low_priority().without_drafts();
         self.compile_app_and_bindgen(&toolbox)?;
         self.server.replace_module(self.bound_module(&toolbox, &mut cache)?);
-        draft::end(&toolbox)?;
+        draft::disable(&toolbox)?;
 
-        output
-            .say("optimized. Searches are now faster. Reload the page to speed up rewinding too.");
+        output.print(
+            "optimized. Searches are now faster. Reload the page to speed up rewinding too.",
+        );
         Ok(())
     }
 
@@ -82,10 +83,14 @@ impl Builder {
         thread::scope(|scope| {
             // At a low priority, this build uses the cores that the app's build leaves idle. We can
             // ignore a failure, because `run_bindgen` will try again and report it.
-            scope.spawn(|| OwnTool::Wasm.build(&toolbox.in_background()));
+            scope.spawn(|| WorkspaceTool::Wasm.build(&toolbox.with_low_priority()));
 
             let mut command = compile_command(toolbox, &self.profile)?;
-            PrefixedOutput::of("page").watch(&mut command, Verbosity::Progress, report_progress)?;
+            PrefixedOutput::new("page").run_with_progress(
+                &mut command,
+                Verbosity::Progress,
+                report_progress,
+            )?;
             self.server.set_status("Almost done. Generating the JavaScript bindings.");
             Ok(())
         })

@@ -35,7 +35,7 @@ use crate::tools::{Toolbox, prerequisites};
 
 // Both defaults must match `Trunk.toml`.
 const DEFAULT_PORT: u16 = 8080;
-pub(crate) const PROFILE: &str = "serve";
+pub(crate) const DEFAULT_PROFILE: &str = "serve";
 
 pub(crate) const HELP: &str = "\
 Options:
@@ -58,7 +58,7 @@ struct Options {
     addresses: Vec<IpAddr>,
     #[arg(long)]
     open: bool,
-    #[arg(long, default_value = PROFILE)]
+    #[arg(long, default_value = DEFAULT_PROFILE)]
     cargo_profile: String,
 }
 
@@ -82,7 +82,7 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     // Start the server first, so that a browser can show the progress of the build.
     let server = Server::start(listeners);
     server.set_status("Downloading dependencies and Rust's WebAssembly target.");
-    let toolbox = prerequisites::to_serve(root)?;
+    let toolbox = prerequisites::install_for_serve(root)?;
 
     // Start watching now, or we'd miss any edits that are made during the first build.
     let mut watcher = Watcher::new(root)?;
@@ -102,7 +102,7 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     }
 
     let background =
-        BackgroundBuilder::start(toolbox.in_background(), Arc::clone(&builder), server, url);
+        BackgroundBuilder::start(toolbox.with_low_priority(), Arc::clone(&builder), server, url);
     loop {
         background.request_build();
         watcher.wait_for_change();
@@ -115,28 +115,28 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
 
 /// The environment variable that names a folder of prebuilt binaries. The end-to-end tests set it
 /// so that they don't have to compete with a second build.
-pub(crate) const PROGRAMS: &str = "KVORUM_PROGRAMS";
+pub(crate) const PREBUILT_BINARIES_ENV_VAR: &str = "KVORUM_PROGRAMS";
 
 /// Builds the full Kvorum server, which can also host a class or etcd, and returns a command that
 /// starts it.
-pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
+pub(crate) fn build_server_command(toolbox: &Toolbox) -> Result<Command> {
     build_binary(toolbox, "kvorum-cli", "hub").map(Command::new)
 }
 
 /// Builds one of the workspace's binaries, unless it's prebuilt, and returns the path to run.
 fn build_binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf> {
     let file_name = format!("{name}{EXE_SUFFIX}");
-    if let Some(prebuilt_folder) = env::var_os(PROGRAMS) {
+    if let Some(prebuilt_folder) = env::var_os(PREBUILT_BINARIES_ENV_VAR) {
         return Ok(PathBuf::from(prebuilt_folder).join(file_name));
     }
 
     // Use the same profile and library features as the tests, so that the two share their builds.
     let mut build = toolbox.cargo(&["build", "--locked", "--package", "workspace-hack"])?;
     build.args(["--package", package, "--bin", name, "--no-default-features"]);
-    PrefixedOutput::of("hub").run(&mut build, Verbosity::Progress)?;
+    PrefixedOutput::new("hub").run(&mut build, Verbosity::Progress)?;
 
     // Run a copy, because on Windows, Cargo can't replace a binary that's running.
-    let target = toolbox.target()?;
+    let target = toolbox.target_folder()?;
     running_copy::create(&target.join("debug").join(file_name), &target.join("running"))
 }
 
@@ -156,7 +156,7 @@ mod tests {
             port: DEFAULT_PORT,
             addresses: Vec::new(),
             open: false,
-            cargo_profile: PROFILE.to_owned(),
+            cargo_profile: DEFAULT_PROFILE.to_owned(),
         };
         assert_eq!(read("").unwrap(), usual());
         assert_eq!(read("--open -p 9000").unwrap(), Options { port: 9000, open: true, ..usual() });
@@ -174,17 +174,17 @@ mod tests {
     fn trunk_has_the_same_port_and_shares_the_build() {
         let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
         assert!(text.contains(&format!("\nport = {DEFAULT_PORT}\n")), "{text}");
-        assert!(text.contains(&format!("\ncargo_profile = \"{PROFILE}\"\n")), "{text}");
+        assert!(text.contains(&format!("\ncargo_profile = \"{DEFAULT_PROFILE}\"\n")), "{text}");
     }
 
     /// Trunk names no package, so every default member of the workspace has a say in the features
     /// of the page's libraries.
     #[test]
     fn trunk_compiles_the_same_libraries() {
-        let toolbox = Toolbox::of(&crate::repository().unwrap(), [].iter()).unwrap();
+        let toolbox = Toolbox::with_tools(&crate::repository().unwrap(), [].iter()).unwrap();
         let tree = |packages: &[&str]| {
             let page = ["--features=page", "--edges=no-dev", "--target", WASM_TARGET];
-            toolbox.tree(page.iter().chain(packages)).unwrap()
+            toolbox.dependency_tree(page.iter().chain(packages)).unwrap()
         };
         let (ours, trunks) = (tree(&["--package=kvorum"]), tree(&[]));
         assert_eq!(ours.difference(&trunks).collect::<Vec<_>>(), [""; 0]);

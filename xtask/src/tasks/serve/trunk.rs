@@ -7,7 +7,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use super::{DEFAULT_PORT, hub, listeners};
+use super::{DEFAULT_PORT, build_server_command, listeners};
 use crate::app::build::{RELEASE_PROFILE, set_release_flags};
 use crate::app::postprocess;
 use crate::tools::{Toolbox, exec, prerequisites, run as run_command};
@@ -26,7 +26,7 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
 
     println!("Passing `{}` to Trunk, which will serve the app.", arguments.join(" "));
     println!("If you mistyped an option, press Ctrl-C and see `cargo xtask serve --help`.");
-    let toolbox = prerequisites::to_run_trunk(root, has_argument(arguments, "--release"))?;
+    let toolbox = prerequisites::install_for_trunk(root, has_argument(arguments, "--release"))?;
 
     // Trunk will run offline, so download the dependencies for it.
     run_command(&mut toolbox.cargo(&["fetch", "--quiet"])?)?;
@@ -38,7 +38,7 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
         return exec(&mut trunk);
     }
 
-    let mut backend = hub(&toolbox)?;
+    let mut backend = build_server_command(&toolbox)?;
     backend.args(["--with-parent", "--listen", &format!("127.0.0.1:{BACKEND_PORT}")]);
     backend.spawn().context("Couldn't start the Kvorum server.")?;
     exec(trunk.env(postprocess::HAS_BACKEND_ENV_VAR, "here"))

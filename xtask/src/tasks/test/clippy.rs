@@ -10,7 +10,7 @@ use super::log::StepLog;
 use super::sets::Set;
 use super::step::Step;
 use super::targets::{self, Target};
-use crate::tools::browser::DOWNLOADER;
+use crate::tools::browser::DRIVER_DOWNLOADER;
 use crate::tools::{Toolbox, rust};
 
 /// Compiles every target with Clippy, including the benchmarks, and fails on warnings.
@@ -21,7 +21,7 @@ pub(super) fn lint(toolbox: &Toolbox, targets: &[Target], log: &mut StepLog) -> 
             env!("CARGO_PKG_RUST_VERSION")
         );
         let mut command = toolbox.cargo(&["clippy", "--locked", "--workspace", "--all-targets"])?;
-        return log.run(command.arg("--").args(rust::lint_level()));
+        return log.run(command.arg("--").args(rust::lint_level_arguments()));
     }
 
     let mut has_warnings = false;
@@ -47,7 +47,7 @@ fn build_commands(toolbox: &Toolbox, targets: &[Target]) -> Result<Vec<Command>>
     }
 
     let mut downloader = commands::test_downloader(toolbox)?;
-    downloader.args(["--bin", DOWNLOADER]);
+    downloader.args(["--bin", DRIVER_DOWNLOADER]);
     builds.push(downloader);
 
     // All the commands so far are `cargo test`, and the remaining two are `cargo build`.

@@ -10,12 +10,12 @@ use anyhow::{Context, Result};
 use serde_json::json;
 
 use super::sets::Set;
-use crate::app::build::cargo_for_page;
-use crate::tasks::serve::{PROGRAMS, running_copy};
-use crate::tools::browser::{Browser, DOWNLOADER};
+use crate::app::build::cargo_for_app;
+use crate::tasks::serve::{PREBUILT_BINARIES_ENV_VAR, running_copy};
+use crate::tools::browser::{Browser, DRIVER_DOWNLOADER};
 use crate::tools::other_browsers::OtherBrowsers;
-use crate::tools::workspace_tools::{self, OwnTool};
-use crate::tools::{Toolbox, axe, bindgen, output, run as run_command, rust};
+use crate::tools::workspace_tools::{self, WorkspaceTool};
+use crate::tools::{Toolbox, axe, bindgen, capture_output, run as run_command, rust};
 
 /// Which program compiles the workspace's own packages.
 #[derive(Clone, Copy)]
@@ -46,7 +46,7 @@ pub(crate) fn test_extended(toolbox: &Toolbox) -> Result<Command> {
 pub(super) fn test_xtask(toolbox: &Toolbox) -> Result<Command> {
     // The tests relink xtask, which is the program that's running right now.
     if cfg!(windows) {
-        let target = toolbox.target()?;
+        let target = toolbox.target_folder()?;
         running_copy::move_aside(&target.join("chores/xtask.exe"), &target.join("running"))?;
     }
     with_clippy(toolbox, workspace_tools::cargo(toolbox, "test")?)
@@ -56,14 +56,14 @@ pub(super) fn test_xtask(toolbox: &Toolbox) -> Result<Command> {
 /// set, which has already compiled all of its dependencies except for TLS.
 pub(super) fn test_downloader(toolbox: &Toolbox) -> Result<Command> {
     let mut command = test_extended(toolbox)?;
-    command.args(["--features", &format!("{DOWNLOADER}/download")]);
+    command.args(["--features", &format!("{DRIVER_DOWNLOADER}/download")]);
     Ok(command)
 }
 
 /// Returns the command that builds the tools that have no tests, so that they get linted too.
 pub(super) fn build_untested_tools(toolbox: &Toolbox) -> Result<Command> {
-    let mut command = bindgen::command(toolbox)?;
-    command.args(["--bin", OwnTool::Wasm.name()]);
+    let mut command = bindgen::build_command(toolbox)?;
+    command.args(["--bin", WorkspaceTool::Wasm.name()]);
     with_clippy(toolbox, command)
 }
 
@@ -79,7 +79,7 @@ pub(crate) fn build_examples(toolbox: &Toolbox) -> Result<Command> {
 /// has no effect unless the pinned version of Clippy is installed.
 fn with_clippy(toolbox: &Toolbox, mut command: Command) -> Result<Command> {
     if rust::has_pinned_clippy() {
-        let sysroot = output(toolbox.command("rustc")?.args(["--print", "sysroot"]))?;
+        let sysroot = capture_output(toolbox.command("rustc")?.args(["--print", "sysroot"]))?;
         let clippy = PathBuf::from(sysroot.trim()).join(format!("bin/clippy-driver{EXE_SUFFIX}"));
         // If we used an environment variable, any Cargo that a test starts would inherit it and
         // recompile the whole workspace.
@@ -116,8 +116,8 @@ pub(super) fn cargo_doc(toolbox: &Toolbox) -> Result<Command> {
 /// Returns the command that runs the app's `wasm-bindgen-test` tests in headless Chrome. They reuse
 /// most of the app's build in `profile`, but Yew is compiled again with its `test` feature.
 pub(crate) fn wasm_bindgen_test(toolbox: &Toolbox, profile: &str) -> Result<Command> {
-    let browser = Browser::found()?;
-    let folder = toolbox.target()?;
+    let browser = Browser::require()?;
+    let folder = toolbox.target_folder()?;
     fs::create_dir_all(&folder)?;
 
     let mut capabilities = browser.capabilities(&folder)?;
@@ -126,10 +126,10 @@ pub(crate) fn wasm_bindgen_test(toolbox: &Toolbox, profile: &str) -> Result<Comm
     let file = folder.join("webdriver.json");
     fs::write(&file, capabilities.to_string()).context("Couldn't write webdriver.json.")?;
 
-    let mut command = cargo_for_page(toolbox, "test", profile)?;
+    let mut command = cargo_for_app(toolbox, "test", profile)?;
     // The runner uses the first of these that's set, so a user's own setting could override ours.
     command.env_remove("GECKODRIVER").env_remove("SAFARIDRIVER").env_remove("CHROMEDRIVER");
-    command.env(browser.brand.variable(), &browser.driver);
+    command.env(browser.brand.driver_variable(), &browser.driver);
     command.env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", file);
     command.env("WASM_BINDGEN_TEST_TIMEOUT", BROWSER_TIMEOUT_S.to_string());
     Ok(command)
@@ -156,17 +156,21 @@ pub(super) fn end_to_end_test(toolbox: &Toolbox) -> Result<Command> {
     }
 
     let mut command = chromium_test(toolbox, &Browser::for_many_pages()?)?;
-    command.env("ETCD", toolbox.file("etcd")?).env("ETCDCTL", toolbox.file("etcdctl")?);
+    command
+        .env("ETCD", toolbox.find_executable("etcd")?)
+        .env("ETCDCTL", toolbox.find_executable("etcdctl")?);
     Ok(command)
 }
 
 /// Returns a `cargo test` command whose tests can open the release build in Firefox and WebKit.
 pub(super) fn firefox_and_webkit_test(toolbox: &Toolbox) -> Result<Command> {
-    let browsers = OtherBrowsers::found()?;
+    let browsers = OtherBrowsers::require()?;
     let mut command = release_app_test(toolbox)?;
-    command.env("FIREFOX", &browsers.firefox).env("GECKODRIVER", toolbox.file("geckodriver")?);
+    command
+        .env("FIREFOX", &browsers.firefox)
+        .env("GECKODRIVER", toolbox.find_executable("geckodriver")?);
     command.env("MINIBROWSER", &browsers.mini_browser).env("WEBKITDRIVER", &browsers.webkit_driver);
-    command.env("XVFB", &browsers.screen);
+    command.env("XVFB", &browsers.xvfb);
     Ok(command)
 }
 
@@ -177,8 +181,8 @@ pub(crate) fn chromium_test(toolbox: &Toolbox, browser: &Browser) -> Result<Comm
     run_command(test_extended(toolbox)?.args(["--test", "hub", "--no-run", "--quiet"]))?;
 
     let mut command = release_app_test(toolbox)?;
-    command.env("CHROMIUM", &browser.chromium).env("CHROMEDRIVER", &browser.driver);
-    command.env("KVORUM_AXE", axe().file()?);
+    command.env("CHROMIUM", &browser.executable).env("CHROMEDRIVER", &browser.driver);
+    command.env("KVORUM_AXE", axe().cached_program()?);
     Ok(command)
 }
 
@@ -186,7 +190,7 @@ pub(crate) fn chromium_test(toolbox: &Toolbox, browser: &Browser) -> Result<Comm
 /// and the binaries.
 fn release_app_test(toolbox: &Toolbox) -> Result<Command> {
     let mut command = test_extended(toolbox)?;
-    command.env(PROGRAMS, toolbox.target()?.join("debug"));
+    command.env(PREBUILT_BINARIES_ENV_VAR, toolbox.target_folder()?.join("debug"));
     // A failing test prints what the page shows. A backtrace would only bury that under the
     // driver's calls.
     command.env("KVORUM_DIST", toolbox.root().join("dist")).env("RUST_BACKTRACE", "0");

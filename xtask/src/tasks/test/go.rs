@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 
 use super::log::StepLog;
-use crate::tools::{Toolbox, output};
+use crate::tools::{Toolbox, capture_output};
 
 const HARNESS: &str = "crates/lab/harness";
 const LABS: &str = "tests/labs";
 
 /// Checks the Go code with `gofmt` and `go vet`.
 pub(super) fn lint(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
-    let unformatted = output(toolbox.command("gofmt")?.args(["-l", HARNESS, LABS]))?;
+    let unformatted = capture_output(toolbox.command("gofmt")?.args(["-l", HARNESS, LABS]))?;
     ensure!(unformatted.trim().is_empty(), "Run `gofmt -w` on these files:\n{unformatted}");
 
     let module = assemble_module(toolbox)?;
@@ -25,7 +25,7 @@ pub(super) fn lint(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
 /// Copies the harness and the labs into a new Go module, and returns its folder. They have to share
 /// a module because the labs import the harness's packages as if they were their own.
 fn assemble_module(toolbox: &Toolbox) -> Result<PathBuf> {
-    let module = toolbox.target()?.join("go-vet");
+    let module = toolbox.target_folder()?.join("go-vet");
     if module.exists() {
         fs::remove_dir_all(&module)?;
     }

@@ -30,7 +30,7 @@ fn lint_stylesheets(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
     let mut command = toolbox.command("stylelint")?;
     command.args(["--config", "xtask/lint/stylelint.config.cjs", STYLESHEETS]);
     // The repository has no `node_modules`, so stylelint has to be told where its rules are.
-    command.arg("--config-basedir").arg(stylelint_rules().home()?);
+    command.arg("--config-basedir").arg(stylelint_rules().cache_folder()?);
 
     log.run(&mut command)
 }

@@ -11,7 +11,7 @@ use anyhow::{Context, Error, Result};
 
 use super::failures::{self, Failure, parse_failed_test};
 use super::step::Step;
-use crate::output::prefix::{ask_for_progress, for_each_line, progress, visible_text};
+use crate::output::prefix::{for_each_line, force_progress_bar, parse_progress, visible_text};
 
 /// The minimum time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
@@ -56,7 +56,7 @@ impl StepLog {
             .env("CARGO_TERM_COLOR", "never")
             .env("CARGO_TERM_QUIET", "false")
             .env("CARGO_TERM_VERBOSE", "false");
-        for_each_line(ask_for_progress(command), |line| self.record(line))
+        for_each_line(force_progress_bar(command), |line| self.record(line))
     }
 
     /// Like [`Self::run`], but also returns the lines that the command wrote to stdout and stderr.
@@ -68,7 +68,7 @@ impl StepLog {
 
     /// Logs a line of output, and tells the user about any progress, failure, or slow test in it.
     fn record(&mut self, line: &str) {
-        if let Some((done, total)) = progress(line) {
+        if let Some((done, total)) = parse_progress(line) {
             self.show_progress(&format!("compiled {done} of {total}"));
         }
 

@@ -47,10 +47,10 @@ use self::sets::Set;
 use self::step::{IGNORED_TESTS, IgnoredTests, Step};
 use self::summary::{Outcome, Summary};
 use self::targets::Target;
-use crate::app::build::{is_outdated, release_page};
+use crate::app::build::{build_release, is_release_outdated};
 use crate::output::prefix::DownloadFailed;
 use crate::tasks::{serve, windows};
-use crate::tools::browser::{Browser, DOWNLOADER};
+use crate::tools::browser::{Browser, DRIVER_DOWNLOADER};
 use crate::tools::{Toolbox, etcd_3_5, prerequisites};
 
 pub(crate) use self::selection::list_of_steps;
@@ -103,8 +103,8 @@ impl TestRun {
     /// Selects the steps and installs their tools. If a step's tools aren't available, it goes
     /// straight into the summary as not run.
     fn prepare(root: &Path, words: &[String], skipped_steps: &[String]) -> Result<Self> {
-        let rust_only = Toolbox::of(root, [].iter())?;
-        let targets = targets::from_metadata(&rust_only.metadata()?)?;
+        let rust_only = Toolbox::with_tools(root, [].iter())?;
+        let targets = targets::from_metadata(&rust_only.cargo_metadata()?)?;
         let mut selection = Selection::new(words, &targets)?;
         selection.skip(skipped_steps)?;
 
@@ -130,11 +130,11 @@ impl TestRun {
         // Rebuild `dist/` even if the user didn't ask, or we'd test an old version of the app.
         let needs_bundle =
             steps.iter().any(|step| step.needs_bundle() && !summary.outcomes.contains_key(step));
-        if needs_bundle && is_outdated(&rust_only)? {
+        if needs_bundle && is_release_outdated(&rust_only)? {
             selection.steps.insert(Step::Bundle, Scope::All);
         }
 
-        let log_folder = toolbox.target()?.join("test-logs");
+        let log_folder = toolbox.target_folder()?.join("test-logs");
         Ok(Self { toolbox, selection, targets, log_folder, summary: Mutex::new(summary) })
     }
 
@@ -241,7 +241,7 @@ impl TestRun {
             Step::Vet => no_tests(go::lint(toolbox, log)),
             Step::Clippy => no_tests(clippy::lint(toolbox, &self.targets, log)),
             Step::Doc => no_tests(log.run(&mut commands::cargo_doc(toolbox)?)),
-            Step::Bundle => no_tests(release_page(toolbox)),
+            Step::Bundle => no_tests(build_release(toolbox)),
             Step::Windows => {
                 log.run(&mut windows::clippy_command(toolbox, None)?)?;
                 // `cargo xtask class` builds its server without the default features.
@@ -249,8 +249,8 @@ impl TestRun {
                 no_tests(log.run(&mut windows::clippy_command(toolbox, features)?))
             }
             Step::Wasm => {
-                log.print(&format!("using {}", Browser::found()?.chromium.display()));
-                let mut command = commands::wasm_bindgen_test(toolbox, serve::PROFILE)?;
+                log.print(&format!("using {}", Browser::require()?.executable.display()));
+                let mut command = commands::wasm_bindgen_test(toolbox, serve::DEFAULT_PROFILE)?;
                 self.run_and_count(log, &mut command, &targets)
             }
             Step::Playground => self.test_set(log, Set::Playground, scope, &targets),
@@ -262,7 +262,9 @@ impl TestRun {
             Step::Xtask => self.test_xtask_and_downloader(log, &targets),
             Step::Etcd => {
                 let mut command = commands::test_extended(toolbox)?;
-                command.env("ETCD", toolbox.file("etcd")?).env("ETCDCTL", toolbox.file("etcdctl")?);
+                command
+                    .env("ETCD", toolbox.find_executable("etcd")?)
+                    .env("ETCDCTL", toolbox.find_executable("etcdctl")?);
                 self.test_targets(log, command, &targets)
             }
             Step::OlderEtcd => self.test_with_etcd_3_5(log),
@@ -299,7 +301,7 @@ impl TestRun {
     /// Tests xtask and the driver downloader, which need different Cargo commands.
     fn test_xtask_and_downloader(&self, log: &mut StepLog, targets: &[&Target]) -> Result<u64> {
         let (downloader_targets, xtask_targets): (Vec<&Target>, Vec<&Target>) =
-            targets.iter().copied().partition(|target| target.name == DOWNLOADER);
+            targets.iter().copied().partition(|target| target.name == DRIVER_DOWNLOADER);
         let runs = [
             (commands::test_xtask(&self.toolbox)?, xtask_targets),
             (commands::test_downloader(&self.toolbox)?, downloader_targets),
@@ -403,8 +405,10 @@ impl TestRun {
     /// those choose the tests instead.
     fn test_with_etcd_3_5(&self, log: &mut StepLog) -> Result<u64> {
         let mut command = commands::test_extended(&self.toolbox)?;
-        command.env("ETCDCTL", self.toolbox.file("etcdctl")?);
-        command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--test", "store", "--"]);
+        command.env("ETCDCTL", self.toolbox.find_executable("etcdctl")?);
+        command
+            .env("ETCD", etcd_3_5().cached_program()?)
+            .args(["--test", "etcd", "--test", "store", "--"]);
 
         let filters = &self.selection.filters;
         if !filters.is_empty() {
@@ -421,7 +425,7 @@ impl TestRun {
 /// there is one.
 fn install_prerequisites(root: &Path, steps: &[Step]) -> Result<(Toolbox, Vec<Option<String>>)> {
     let needs: Vec<_> = steps.iter().map(|step| step.prerequisites()).collect();
-    prerequisites::meet_each(root, &needs, |index, reason| {
+    prerequisites::install_for_tasks(root, &needs, |index, reason| {
         for line in reason.lines() {
             println!("[{}] can't run. {line}", steps[index].name());
         }

@@ -66,7 +66,10 @@ mod tests {
     use crate::tools::Toolbox;
 
     fn tree(arguments: &[String]) -> BTreeSet<String> {
-        Toolbox::of(&crate::repository().unwrap(), [].iter()).unwrap().tree(arguments).unwrap()
+        Toolbox::with_tools(&crate::repository().unwrap(), [].iter())
+            .unwrap()
+            .dependency_tree(arguments)
+            .unwrap()
     }
 
     fn package(line: &str) -> &str {

@@ -17,7 +17,7 @@ const RELEASE_TESTS: [&str; 2] = ["cluster::journey::", "course::lessons::"];
 pub(super) fn test_with_wasm_pack(toolbox: &Toolbox, log: &mut StepLog) -> Result<u64> {
     let mut command = toolbox.command("wasm-pack")?;
     command.args(["test", "--headless", "--chrome", "--chromedriver"]);
-    command.arg(Browser::found()?.driver).args(["-p", "kvorum"]);
+    command.arg(Browser::require()?.driver).args(["-p", "kvorum"]);
 
     let passed = tally::run(log, &mut command)?;
     ensure!(passed > 0, "wasm-pack didn't run any tests.");
@@ -27,12 +27,12 @@ pub(super) fn test_with_wasm_pack(toolbox: &Toolbox, log: &mut StepLog) -> Resul
 /// Builds a release with Trunk and an empty tool cache, and runs a few end-to-end tests on it.
 /// Returns the number of tests that passed.
 pub(super) fn release_with_trunk(toolbox: &Toolbox, log: &mut StepLog) -> Result<u64> {
-    let dist = toolbox.target()?.join("trunk-release");
+    let dist = toolbox.target_folder()?.join("trunk-release");
     let tool_cache = tempfile::tempdir()?;
 
     // `toolbox` may have the minifiers on its PATH, but here Trunk's hook has to install them.
-    let mut trunk =
-        prerequisites::meet(toolbox.root(), prerequisites::trunk())?.command("trunk")?;
+    let mut trunk = prerequisites::install_for_task(toolbox.root(), prerequisites::for_trunk())?
+        .command("trunk")?;
     trunk.args(["build", "--release", "--public-url", "/kvorum/", "--skip-version-check"]);
     trunk.arg("--dist").arg(&dist).env("KVORUM_TOOLS", tool_cache.path()).env_remove("NO_COLOR");
     log.run(&mut trunk)?;

@@ -3,8 +3,8 @@
 use std::env;
 
 use super::sets::Set;
-use crate::tools::prerequisites::{Prerequisite, release_page, target, tools, trunk};
-use crate::tools::rust::RustPart;
+use crate::tools::prerequisites::{Prerequisite, for_release_build, for_trunk, rust_target, tools};
+use crate::tools::rust::ToolchainComponent;
 use crate::tools::system::{CURL, GIT, NODE, PYTHON};
 use crate::tools::{
     WASM_TARGET, WINDOWS_TARGET, axe, cargo_deny, etcd, etcd_3_5, etcdctl, geckodriver, go,
@@ -217,13 +217,13 @@ impl Step {
         match self {
             Self::Playground | Self::Doc | Self::Commands => Vec::new(),
             Self::Xtask => vec![System("git", GIT)],
-            Self::Wasm => vec![target(WASM_TARGET), Bindgen, Browser],
-            Self::Fmt => vec![Rust(RustPart::Rustfmt)],
-            Self::Markup => [vec![Rust(RustPart::Rustfmt)], tools([yew_fmt()])].concat(),
+            Self::Wasm => vec![rust_target(WASM_TARGET), Bindgen, Browser],
+            Self::Fmt => vec![Rust(ToolchainComponent::Rustfmt)],
+            Self::Markup => [vec![Rust(ToolchainComponent::Rustfmt)], tools([yew_fmt()])].concat(),
             Self::Deny => tools([cargo_deny()]),
             Self::Linters => [interpreters, tools(linters())].concat(),
             Self::Vet | Self::Labs => tools([go()]),
-            Self::Clippy => vec![Rust(RustPart::Clippy)],
+            Self::Clippy => vec![Rust(ToolchainComponent::Clippy)],
             Self::Processes => [vec![Unix], interpreters].concat(),
             Self::Outside => {
                 Vec::from_iter(outside_trace_path().map(|path| File(path, TRACE_ORIGIN)))
@@ -235,15 +235,15 @@ impl Step {
             Self::OlderEtcd => {
                 [vec![Unix, System("curl", CURL)], tools([etcd_3_5(), etcdctl()])].concat()
             }
-            Self::Bundle => release_page(),
-            Self::Windows => vec![Rust(RustPart::Clippy), target(WINDOWS_TARGET)],
+            Self::Bundle => for_release_build(),
+            Self::Windows => vec![Rust(ToolchainComponent::Clippy), rust_target(WINDOWS_TARGET)],
             // These tests also serve the app, with and without Trunk, and package a release.
             Self::EndToEnd => {
                 let system = vec![Unix, Browser, System("curl", CURL)];
                 [
                     system,
-                    release_page(),
-                    trunk(),
+                    for_release_build(),
+                    for_trunk(),
                     interpreters,
                     tools([axe(), etcd(), etcdctl(), go()]),
                 ]
@@ -251,10 +251,11 @@ impl Step {
             }
             Self::WasmPack => [Self::Wasm.prerequisites(), tools([wasm_pack()])].concat(),
             Self::TrunkRelease => {
-                [vec![target(WASM_TARGET), Browser], trunk(), tools([axe()])].concat()
+                [vec![rust_target(WASM_TARGET), Browser], for_trunk(), tools([axe()])].concat()
             }
             Self::Engines => {
-                [vec![Unix, OtherBrowsers], release_page(), tools([geckodriver(), go()])].concat()
+                [vec![Unix, OtherBrowsers], for_release_build(), tools([geckodriver(), go()])]
+                    .concat()
             }
         }
     }

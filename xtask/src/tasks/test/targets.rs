@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::sets::Set;
 use super::step::{IGNORED_TESTS, Step};
-use crate::tools::browser::DOWNLOADER;
+use crate::tools::browser::DRIVER_DOWNLOADER;
 use crate::tools::workspace_tools;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ fn elements(array: &Value) -> &[Value] {
 /// The steps that run a target's tests, other than the ignored ones. `is_tested_by_default` is the
 /// target's `test` setting in its manifest.
 fn regular_steps(package: &str, target: &str, is_tested_by_default: bool) -> &'static [Step] {
-    if workspace_tools::PACKAGES.contains(&package) || package == DOWNLOADER {
+    if workspace_tools::PACKAGES.contains(&package) || package == DRIVER_DOWNLOADER {
         return &[Step::Xtask];
     }
 

@@ -20,7 +20,7 @@ use anyhow::{Context, Result, bail, ensure};
 
 use self::cases::{COMMANDS, SERVERS, UNSUPPORTED_COMMANDS};
 use self::wine::Wine;
-use crate::install_check::{Server, http_get};
+use crate::install_check::{ServerProcess, http_get};
 use crate::output::steps::Steps;
 use crate::tools::prerequisites::{self, WINDOWS_LINKER};
 use crate::tools::{Toolbox, WINDOWS_TARGET, run as run_command, rust};
@@ -46,7 +46,7 @@ pub(crate) fn clippy_command(toolbox: &Toolbox, features: Option<&str>) -> Resul
     for package in ["kvorum", "kvorum-cli", "kvorum-lab", "xtask", "xtask-release", "xtask-wasm"] {
         command.args(["--package", package]);
     }
-    command.args(features).arg("--").args(rust::lint_level());
+    command.args(features).arg("--").args(rust::lint_level_arguments());
     Ok(command)
 }
 
@@ -57,8 +57,8 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     );
 
     let prebuilt_linux = options.linux.as_deref().map(find_binary).transpose()?;
-    let toolbox = prerequisites::to_run_wine(root)?;
-    let folder = toolbox.target()?.join("windows");
+    let toolbox = prerequisites::install_for_wine(root)?;
+    let folder = toolbox.target_folder()?.join("windows");
     if options.server_tests {
         return test_server(&toolbox, &folder);
     }
@@ -115,8 +115,8 @@ fn build(toolbox: &Toolbox, target: Option<&str>) -> Result<PathBuf> {
     command.args(["--bin", "kvorum"]).args(target.map(|target| format!("--target={target}")));
     run_command(&mut command)?;
     Ok(match target {
-        Some(target) => toolbox.target()?.join(target).join("debug/kvorum.exe"),
-        None => toolbox.target()?.join("debug/kvorum"),
+        Some(target) => toolbox.target_folder()?.join(target).join("debug/kvorum.exe"),
+        None => toolbox.target_folder()?.join("debug/kvorum"),
     })
 }
 
@@ -157,7 +157,7 @@ impl<'a> Runner<'a> {
     /// Starts a server, requests each of `paths`, and returns the responses without the headers
     /// that depend on the time.
     fn responses(&self, arguments: &str, paths: &[&str]) -> Result<String> {
-        let mut server = Server(self.command(arguments).stdout(Stdio::piped()).spawn()?);
+        let mut server = ServerProcess(self.command(arguments).stdout(Stdio::piped()).spawn()?);
         let stdout = server.0.stdout.take().context("Couldn't capture the server's output.")?;
 
         // Keep the pipe open until we're done, because the server can't print to a closed one.

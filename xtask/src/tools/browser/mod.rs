@@ -17,7 +17,7 @@ use super::{Toolbox, system};
 use crate::output::prefix::{PrefixedOutput, Verbosity};
 
 /// The name of the package in `xtask/chromedriver`, and of its binary.
-pub(crate) const DOWNLOADER: &str = "fetch-driver";
+pub(crate) const DRIVER_DOWNLOADER: &str = "fetch-driver";
 
 const SNAP_DRIVER: &str = "/snap/bin/chromium.chromedriver";
 
@@ -48,7 +48,7 @@ impl Brand {
 
     /// Returns the environment variable that holds the driver's path. The `wasm-bindgen-test`
     /// runner reads it too.
-    pub(crate) fn variable(self) -> String {
+    pub(crate) fn driver_variable(self) -> String {
         self.driver_name().to_uppercase()
     }
 }
@@ -57,7 +57,7 @@ impl Brand {
 #[derive(Debug)]
 pub(crate) struct Browser {
     pub(crate) brand: Brand,
-    pub(crate) chromium: PathBuf,
+    pub(crate) executable: PathBuf,
     pub(crate) driver: PathBuf,
 }
 
@@ -74,7 +74,7 @@ pub(super) enum Lookup {
 
 impl Browser {
     /// Finds the browser and its driver, which should be installed by now.
-    pub(crate) fn found() -> Result<Self> {
+    pub(crate) fn require() -> Result<Self> {
         match find_browser_and_driver()? {
             Lookup::Ready(browser) => Ok(browser),
             _ => bail!("Couldn't find a browser with a matching WebDriver version."),
@@ -84,13 +84,13 @@ impl Browser {
     /// Finds a browser for a task that opens hundreds of pages. Unless the user has chosen one,
     /// this prefers Chromium's headless shell, which uses less CPU time.
     pub(crate) fn for_many_pages() -> Result<Self> {
-        let default_browser = Self::found()?;
+        let default_browser = Self::require()?;
         if env::var_os("CHROMIUM").is_some() {
             return Ok(default_browser);
         }
 
         let candidates = Installation::at(Path::new(HEADLESS_SHELL)).into_iter().collect();
-        let chosen_driver = env::var_os(Brand::Chrome.variable()).map(PathBuf::from);
+        let chosen_driver = env::var_os(Brand::Chrome.driver_variable()).map(PathBuf::from);
         match pair_with_driver(candidates, chosen_driver, &cache_root()?) {
             Lookup::Ready(headless_shell) => Ok(headless_shell),
             _ => Ok(default_browser),
@@ -119,7 +119,7 @@ impl Browser {
 
         // A snap's driver can start only the browser in the same snap, which it finds by itself.
         if !is_snap(&self.driver) {
-            options["binary"] = json!(sandbox::launcher(&self.chromium, folder)?);
+            options["binary"] = json!(sandbox::launcher(&self.executable, folder)?);
         }
 
         Ok(match self.brand {
@@ -130,14 +130,14 @@ impl Browser {
 
     /// Returns the browser's real executable. On Debian, the command in `/usr/bin` is only a script
     /// that starts the browser as a child process.
-    pub(crate) fn without_script(&self) -> PathBuf {
-        if let Ok(name) = self.chromium.strip_prefix("/usr/bin") {
+    pub(crate) fn real_executable(&self) -> PathBuf {
+        if let Ok(name) = self.executable.strip_prefix("/usr/bin") {
             let executable = Path::new("/usr/lib/chromium").join(name);
             if executable.is_file() {
                 return executable;
             }
         }
-        self.chromium.clone()
+        self.executable.clone()
     }
 }
 
@@ -156,7 +156,8 @@ pub(super) fn find_browser_and_driver() -> Result<Lookup> {
         Installation::find_all()
     };
 
-    let chosen_driver = browsers.first().and_then(|browser| env::var_os(browser.brand.variable()));
+    let chosen_driver =
+        browsers.first().and_then(|browser| env::var_os(browser.brand.driver_variable()));
     Ok(pair_with_driver(browsers, chosen_driver.map(PathBuf::from), &cache_root()?))
 }
 
@@ -174,7 +175,7 @@ fn pair_with_driver(
         };
         if let Some(driver) = driver {
             let chromium = browser.executable.clone();
-            return Lookup::Ready(Browser { brand: browser.brand, chromium, driver });
+            return Lookup::Ready(Browser { brand: browser.brand, executable: chromium, driver });
         }
     }
 
@@ -216,7 +217,7 @@ fn describe_mismatch(driver: &Path, browser: &Installation) -> String {
     format!(
         "{} points to {driver_description}, but {} is version {}. Unset the variable to let Kvorum \
          find or download a matching driver.",
-        browser.brand.variable(),
+        browser.brand.driver_variable(),
         browser.executable.display(),
         browser.major_version
     )
@@ -238,7 +239,7 @@ pub(super) fn install(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
     }
 
     // Fail now if there's still no browser that works.
-    Browser::found()?;
+    Browser::require()?;
     Ok(())
 }
 
@@ -246,7 +247,7 @@ pub(super) fn install(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
 fn download_driver(browser: &Installation, toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
     let Installation { brand, executable, major_version } = browser;
     let name = brand.driver_name();
-    log.say(&format!(
+    log.print(&format!(
         "{} needs {name} {major_version}, which isn't installed. Building a tool to download it \
          (about a minute, first run only).",
         executable.display()
@@ -256,7 +257,7 @@ fn download_driver(browser: &Installation, toolbox: &Toolbox, log: &PrefixedOutp
     fs::create_dir_all(file.parent().context("The driver's path has no parent folder.")?)?;
 
     let mut command = toolbox.cargo(&["run", "--locked", "--profile", "chores"])?;
-    command.args(["--package", DOWNLOADER, "--features", "download"]);
+    command.args(["--package", DRIVER_DOWNLOADER, "--features", "download"]);
     command.args(["--", name, &major_version.to_string()]).arg(file);
     log.run(&mut command, Verbosity::Progress)
 }
@@ -294,7 +295,7 @@ mod tests {
 
         assert!(matches!(pair_with_driver(both[..1].to_vec(), None, cache), Lookup::NoDriver(_)));
         let Lookup::Ready(browser) = pair_with_driver(both.to_vec(), None, cache) else { panic!() };
-        assert_eq!(browser.chromium, snap);
+        assert_eq!(browser.executable, snap);
         let capabilities = browser.capabilities(cache).unwrap();
         assert!(!capabilities["goog:chromeOptions"].as_object().unwrap().contains_key("binary"));
     }

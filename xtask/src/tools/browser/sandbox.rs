@@ -64,7 +64,7 @@ pub(super) fn write_script(file: &Path, line: &str) -> Result<()> {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::tools::output;
+    use crate::tools::capture_output;
 
     #[test]
     fn the_script_passes_on_all_other_arguments() {
@@ -80,6 +80,9 @@ mod tests {
             r#"printf '[%s]' "$@""#,
             "browser",
         ]);
-        assert_eq!(output(shell.args(["--a=b c", "--no-sandbox", "*"])).unwrap(), "[--a=b c][*]");
+        assert_eq!(
+            capture_output(shell.args(["--a=b c", "--no-sandbox", "*"])).unwrap(),
+            "[--a=b c][*]"
+        );
     }
 }

@@ -5,7 +5,10 @@ use std::path::Path;
 
 use anyhow::{Error, Result, ensure};
 use kvorum_board::Board;
-use kvorum_course::{Assignment, BadHomework, CourseFile, Part, Talk, talk_fragment, talk_in};
+use kvorum_course::{
+    Assignment, BadHomework, CourseFile, Part, Walkthrough, walkthrough_fragment,
+    walkthrough_from_link,
+};
 use kvorum_handout::{Content, is_handout, pack};
 use kvorum_playground::{Archive, Chain, Exportable};
 use kvorum_render::format::address::BoardLink;
@@ -60,7 +63,7 @@ fn parse_teaching_material(text: &str) -> Result<Option<Content>> {
         Err(BadHomework::NoLink) => {}
         Err(why) => return Err(why.into()),
     }
-    if let Some(linked_walkthrough) = talk_in(text) {
+    if let Some(linked_walkthrough) = walkthrough_from_link(text) {
         let walkthrough = linked_walkthrough.map_err(Error::msg)?;
         return course_file_content(&walkthrough).map(Some);
     }
@@ -70,12 +73,12 @@ fn parse_teaching_material(text: &str) -> Result<Option<Content>> {
         return course_file_content(text).map(Some);
     }
 
-    Ok(find_blackboard(text).map(|board| Content::of_link("Blackboard", board.to_query())))
+    Ok(find_blackboard(text).map(|board| Content::from_link("Blackboard", board.to_query())))
 }
 
 /// Finds a link to a blackboard in `text`, or makes one if the text consists of logs.
 fn find_blackboard(text: &str) -> Option<BoardLink> {
-    if let Some(link) = BoardLink::find(text) {
+    if let Some(link) = BoardLink::from_url(text) {
         return Some(link);
     }
 
@@ -91,7 +94,7 @@ fn find_blackboard(text: &str) -> Option<BoardLink> {
 fn assignment_content(assignment: Assignment) -> Content {
     let parts = assignment.parts.into_iter().map(Part::without_notes).collect();
     let public = Assignment { parts, ..assignment };
-    Content::of_link(&public.title, format!("#{}", public.to_fragment()))
+    Content::from_link(&public.title, format!("#{}", public.to_fragment()))
 }
 
 /// Prepares a challenge or a walkthrough for students.
@@ -105,8 +108,8 @@ fn course_file_content(text: &str) -> Result<Content> {
         return Ok(assignment_content(Assignment { title, parts, ..Assignment::default() }));
     }
 
-    let walkthrough = Talk::parse(text)?.without_notes();
-    Ok(Content::of_link(title, format!("#{}", talk_fragment(&walkthrough.to_string()))))
+    let walkthrough = Walkthrough::parse(text)?.without_notes();
+    Ok(Content::from_link(title, format!("#{}", walkthrough_fragment(&walkthrough.to_string()))))
 }
 
 /// Includes a run or a trace as a link if it fits in one, and as a file otherwise.
@@ -115,15 +118,15 @@ fn run_content(source: &str, end: bool) -> Result<Content> {
         OpenedRun::Run(playground) => {
             let link = format!("#{}", playground.bookmark().to_fragment());
             if playground.base().is_none() && link.len() < LIMITS.link {
-                return Ok(Content::of_link(playground.title(), link));
+                return Ok(Content::from_link(playground.title(), link));
             }
 
             let text = playground.saved_run().shown_alone().to_string();
-            Ok(Content::of_file(playground.title(), text))
+            Ok(Content::from_file(playground.title(), text))
         }
         OpenedRun::Trace(trace) => match trace.to_fragment() {
-            Some(fragment) => Ok(Content::of_link(trace.title(), format!("#{fragment}"))),
-            None => Ok(Content::of_file(trace.title(), files::read(source.as_ref())?)),
+            Some(fragment) => Ok(Content::from_link(trace.title(), format!("#{fragment}"))),
+            None => Ok(Content::from_file(trace.title(), files::read(source.as_ref())?)),
         },
     }
 }

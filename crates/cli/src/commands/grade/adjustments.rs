@@ -5,7 +5,7 @@ use std::str::FromStr;
 use anyhow::{Result, bail, ensure};
 use clap::Args;
 use kvorum_course::{
-    GradedSubmission, Identity, InvalidPoints, PointValues, Points, Task, listed_answers,
+    GradedSubmission, Identity, InvalidPoints, PointValues, Points, Task, listed_submissions,
 };
 
 #[derive(Args, Debug)]
@@ -77,7 +77,7 @@ impl Adjustments {
         graded: &mut [GradedSubmission],
         columns: &[String],
     ) -> Result<()> {
-        let flagged: Vec<(usize, Identity)> = listed_answers(graded, columns)
+        let flagged: Vec<(usize, Identity)> = listed_submissions(graded, columns)
             .into_iter()
             .filter(|answer| answer.graded.can_be_accepted())
             .map(|answer| (answer.index, answer.student))

@@ -16,7 +16,7 @@ use clap::Args;
 use kvorum_course::{
     ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, CsvStyle, Gradebook, GradedSubmission,
     Part, PointValues, SubmissionGrader, Submissions, assigned_tasks, gradescope_results,
-    listed_answers, submissions_as_csv, submissions_as_json,
+    listed_submissions, submissions_as_csv, submissions_as_json,
 };
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_process::system::interrupt;
@@ -103,7 +103,7 @@ pub(crate) fn grade(args: &GradeArgs, output_file: Option<&Path>) -> CommandResu
         return Ok(trials::run_worker());
     }
 
-    interrupt::catch().context("Couldn't set up Ctrl-C")?;
+    interrupt::install_handler().context("Couldn't set up Ctrl-C")?;
     let job = GradingJob::load(args, output_file)?;
     for (file, reason) in &job.submissions.skipped {
         warn(&format!("{file} was skipped: {reason}"));
@@ -145,7 +145,7 @@ fn grade_class(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
     };
     print(format_args!("{text}"));
 
-    let has_failures = listed_answers(&graded, columns).iter().any(|row| !row.graded.passed());
+    let has_failures = listed_submissions(&graded, columns).iter().any(|row| !row.graded.passed());
     Ok(exit_status(has_failures, false))
 }
 
@@ -190,7 +190,7 @@ fn format_grades(
         GradeArgs { csv: true, .. } => {
             submissions_as_csv(graded, columns, &job.point_values, style)
         }
-        GradeArgs { .. } => table::report(&listed_answers(graded, columns), gradebook),
+        GradeArgs { .. } => table::report(&listed_submissions(graded, columns), gradebook),
     }
 }
 

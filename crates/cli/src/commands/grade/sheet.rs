@@ -36,12 +36,12 @@ impl TargetSheet {
         for warning in &completed.warnings {
             warn(warning);
         }
-        let grades = counted(completed.filled as u64, "grade", "grades");
+        let grades = counted(completed.changed_grades as u64, "grade", "grades");
         warn(&format!("Entered {grades} under “{}”.", self.column));
         Ok(completed.text)
     }
 }
 
 fn column_advice(sheet: &GradeSheet) -> String {
-    format!("Choose one of these with --column:\n  {}", sheet.columns().join("\n  "))
+    format!("Choose one of these with --column:\n  {}", sheet.grade_column_headers().join("\n  "))
 }

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_course::{
-    Gradebook, GradedSubmission, ListedAnswer, Score, Student, StudentRecord, TRIALS_PER_EXERCISE,
-    TaskResult, cell,
+    Gradebook, GradedSubmission, ListedSubmission, Score, Student, StudentRecord,
+    TRIALS_PER_EXERCISE, TaskResult, optional_cell,
 };
 use kvorum_determinism::text::counts::counted;
-use kvorum_render::format::columns::{columns, fitted};
+use kvorum_render::format::columns::{columns, truncate_to_columns};
 
 const MAX_LINE_WIDTH: usize = 100;
 
@@ -26,7 +26,7 @@ const PATH_HEADER: &str = "submission";
 const SHRINKABLE_COLUMNS: usize = 4;
 
 /// Formats the default output: the submissions, the students, and how many submissions passed.
-pub(super) fn report(listed: &[ListedAnswer<'_>], gradebook: &Gradebook) -> String {
+pub(super) fn report(listed: &[ListedSubmission<'_>], gradebook: &Gradebook) -> String {
     let submissions = submissions_with_notes(listed);
     let students = student_lines(gradebook).concat();
     let misconceptions = common_misconceptions(gradebook);
@@ -43,7 +43,7 @@ fn common_misconceptions(gradebook: &Gradebook) -> String {
 
     let mut text = "\nCommon misconceptions:\n".to_string();
     for common in gradebook.misconceptions.iter().take(MAX_MISCONCEPTIONS) {
-        let students = counted(common.students as u64, "student", "students");
+        let students = counted(common.student_count as u64, "student", "students");
         text +=
             &wrap_note(&format!("{students} may think that {}.", common.misconception.belief()));
     }
@@ -54,7 +54,7 @@ fn common_misconceptions(gradebook: &Gradebook) -> String {
 pub(super) fn students_with_notes(gradebook: &Gradebook) -> String {
     let mut lines = student_lines(gradebook);
     for (line, record) in lines.iter_mut().skip(1).zip(&gradebook.records) {
-        line.extend(record.copies.iter().map(|note| wrap_note(note)));
+        line.extend(record.copy_notes.iter().map(|note| wrap_note(note)));
         line.extend(
             record.unreadable.iter().map(|note| wrap_note(&format!("can't be read: {note}"))),
         );
@@ -74,11 +74,11 @@ fn student_lines(gradebook: &Gradebook) -> Vec<String> {
             record.identity.id.clone(),
             scores.join(", "),
             format!("{} of {}", student.passed, gradebook.overview.tasks.len()),
-            cell(gradebook.shows_points.then_some(record.points)),
+            optional_cell(gradebook.shows_points.then_some(record.points)),
             student.hints.to_string(),
-            cell(student.minutes),
-            cell((student.others > 0).then_some(student.others)),
-            cell(record.is_late.then_some("yes")),
+            optional_cell(student.minutes),
+            optional_cell((student.others > 0).then_some(student.others)),
+            optional_cell(record.is_late.then_some("yes")),
         ]
     };
 
@@ -98,13 +98,13 @@ fn student_lines(gradebook: &Gradebook) -> Vec<String> {
 }
 
 /// Formats the table of submissions. Notes are too long for a column, so they go below their row.
-fn submissions_with_notes(listed: &[ListedAnswer<'_>]) -> String {
+fn submissions_with_notes(listed: &[ListedSubmission<'_>]) -> String {
     let mut contacts_by_name: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-    for ListedAnswer { graded, student, .. } in listed {
+    for ListedSubmission { graded, student, .. } in listed {
         contacts_by_name.entry(&graded.name).or_default().insert(student.contact());
     }
 
-    let cells = |ListedAnswer { graded, student, .. }: &ListedAnswer<'_>| {
+    let cells = |ListedSubmission { graded, student, .. }: &ListedSubmission<'_>| {
         // To leave room for the paths, IDs are only shown for students who share a name.
         let shares_name = contacts_by_name[&*graded.name].len() > 1;
         let id = if student.id.is_empty() { &student.email } else { &student.id };
@@ -112,7 +112,7 @@ fn submissions_with_notes(listed: &[ListedAnswer<'_>]) -> String {
         [
             graded.source.clone(),
             graded.name.clone(),
-            cell(shares_name.then_some(id)),
+            optional_cell(shares_name.then_some(id)),
             graded.task.clone(),
             result.to_string(),
             describe_work(graded),
@@ -148,13 +148,13 @@ fn describe_work(graded: &GradedSubmission) -> String {
         TaskResult::Challenge(challenge) => {
             let actions = counted(challenge.actions as u64, "action", "actions");
             let time = challenge.seconds.map(|seconds| format!(", {seconds:.3} s"));
-            format!("{actions} (par {}){}", cell(graded.par), cell(time))
+            format!("{actions} (par {}){}", optional_cell(graded.par), optional_cell(time))
         }
         TaskResult::Exercise(exercise) => {
             let lines = counted(exercise.lines_changed as u64, "line", "lines");
             format!("{} of {TRIALS_PER_EXERCISE} runs, {lines}", exercise.trials_passed)
         }
-        TaskResult::Practice(_) => cell(graded.score()),
+        TaskResult::Practice(_) => optional_cell(graded.score()),
         TaskResult::Ungraded(_) => String::new(),
     }
 }
@@ -188,7 +188,7 @@ fn table_lines<const N: usize>(
                 // `fitted` would show an empty cell as a pair of quotes.
                 "" => String::new(),
                 path if headers[column.index] == PATH_HEADER => short_paths[path].clone(),
-                text => fitted(text, column.width),
+                text => truncate_to_columns(text, column.width),
             };
             let padding = " ".repeat(column.width.saturating_sub(columns(&text)));
             line += &format!("{text}{padding}{GAP}");
@@ -260,7 +260,7 @@ fn common_suffix<'p>(paths: &BTreeSet<&'p str>) -> &'p str {
 
 /// Like [`fitted`], but keeps the end of the text.
 fn fitted_end(text: &str, width: usize) -> String {
-    reversed(&fitted(&reversed(text), width))
+    reversed(&truncate_to_columns(&reversed(text), width))
 }
 
 fn reversed(text: &str) -> String {
@@ -280,7 +280,7 @@ fn wrap_note(note: &str) -> String {
     for word in printable(note).split_whitespace() {
         match lines.last_mut() {
             Some(line) if columns(line) + columns(word) < width => *line += &format!(" {word}"),
-            _ => lines.push(fitted(word, width)),
+            _ => lines.push(truncate_to_columns(word, width)),
         }
     }
     lines.iter().map(|line| format!("{INDENT}{line}\n")).collect()
@@ -289,7 +289,7 @@ fn wrap_note(note: &str) -> String {
 #[cfg(test)]
 mod tests {
     use kvorum_course::{
-        ChallengeResult, PointValues, SubmissionGrader, Submissions, listed_answers,
+        ChallengeResult, PointValues, SubmissionGrader, Submissions, listed_submissions,
     };
 
     use super::*;
@@ -313,7 +313,7 @@ mod tests {
     #[test]
     fn shortened_paths_leave_namesakes_apart() {
         let rows = [row(101, "answer.txt"), row(201, "answer.txt"), row(301, "kvorum-answer.txt")];
-        let table = submissions_with_notes(&listed_answers(&rows, &[]));
+        let table = submissions_with_notes(&listed_submissions(&rows, &[]));
         let lines: Vec<&str> = table.lines().skip(1).collect();
         assert!(lines[0].contains("Kim_101…") && lines[1].contains("Kim_201…"), "{table}");
         assert!(lines[2].contains("Alex Kim  301"), "{table}");

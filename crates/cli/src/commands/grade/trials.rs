@@ -12,7 +12,7 @@ use std::{panic, thread};
 use anyhow::{Context, Result};
 use kvorum_course::{ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict};
 use kvorum_process::system::{interrupt, platform};
-use kvorum_process::worker::{self, Breach, Limits, watchdog};
+use kvorum_process::worker::{self, ExceededLimit, Limits, watchdog};
 
 use crate::output::Progress;
 use crate::output::exit::EXIT_ERROR;
@@ -69,7 +69,7 @@ pub(super) fn test_programs<'a>(
 fn test_in_worker(program: &ExerciseProgram) -> io::Result<Verdict> {
     let mut command = worker::command();
     command.args(["grade", "-"]);
-    let Some(output) = worker::ask(command, program.to_string(), KILL_TIMEOUT)? else {
+    let Some(output) = worker::run_job(command, program.to_string(), KILL_TIMEOUT)? else {
         return Ok(Verdict::too_slow());
     };
 
@@ -115,10 +115,10 @@ fn run_trials(program: &ExerciseProgram) -> Verdict {
 }
 
 /// Prints the verdict for a program that the watchdog caught exceeding a limit.
-fn report_breach(breach: Breach) {
+fn report_breach(breach: ExceededLimit) {
     print_verdict(&match breach {
-        Breach::Time { .. } => Verdict::too_slow(),
-        Breach::Memory { .. } => Verdict::not_played(TOO_MUCH_MEMORY),
+        ExceededLimit::Time { .. } => Verdict::too_slow(),
+        ExceededLimit::Memory { .. } => Verdict::not_played(TOO_MUCH_MEMORY),
     });
 }
 

@@ -81,12 +81,12 @@ impl WatchedLab {
     ) -> Result<Self> {
         // Read the files first, so that an edit during the build still counts as a change.
         let lab = if target.is_dir() { Some(Lab::find(target)?) } else { None };
-        let sources = lab.map(|lab| (lab.package().to_owned(), Ok(lab.texts())));
+        let sources = lab.map(|lab| (lab.package().to_owned(), Ok(lab.source_texts())));
 
         let LoadedLab { module, survey, .. } = LoadedLab::open(target)?;
         let program = apply_options(&survey, chosen_part, setup.node_count)?;
         if chosen_part.is_none()
-            && let Some((next_part, why)) = survey.missing
+            && let Some((next_part, why)) = survey.unstarted_part
         {
             note!("note: {next_part} hasn't been started: {why}");
         }
@@ -122,7 +122,7 @@ impl WatchedLab {
         loop {
             thread::sleep(POLL_INTERVAL);
             let lab = Lab::find(folder);
-            let texts = lab.as_ref().map(Lab::texts).map_err(ToString::to_string);
+            let texts = lab.as_ref().map(Lab::source_texts).map_err(ToString::to_string);
 
             // Editors save in several steps, so wait until the files are the same twice in a row.
             if texts != previous_texts {
@@ -148,7 +148,7 @@ impl WatchedLab {
         // Publish right away, with the previous build's settings. The survey that checks them needs
         // machine code, which takes seconds to compile, and it rarely finds a change.
         let module = kvorum_lab::build(lab)?.module;
-        self.publish(&module, ModuleRef { digest: module.program().digest, ..self.program });
+        self.publish(&module, ModuleRef { digest: module.module_ref().digest, ..self.program });
         inform!("Rebuilt your code.");
 
         kvorum_lab::load(&module)?;
@@ -174,7 +174,7 @@ impl WatchedLab {
 
 /// Stores a module in the user's cache, and returns it as a file.
 fn cache_module(module: &Module, program: ModuleRef) -> ModuleFile {
-    kvorum_lab::keep_module(module, program);
+    kvorum_lab::cache_module(module, program);
     ModuleFile { digest: program.digest, bytes: module.to_file(program) }
 }
 

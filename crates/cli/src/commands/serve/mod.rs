@@ -17,7 +17,7 @@ use kvorum_process::etcd::Endpoints;
 use kvorum_process::live::LiveStore;
 use kvorum_process::maelstrom::NodeCommand;
 use kvorum_process::system::platform;
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_server::class::addresses;
 use kvorum_server::{Audience, ClassOptions, DataFolder, Listeners, Site, Token};
 use kvorum_sim::program::module::Part;
@@ -406,7 +406,7 @@ pub(crate) async fn etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<Exit
         return existing_etcd(args, embedded_app).await;
     }
 
-    platform::check_processes()?;
+    platform::check_process_support()?;
     let data = args.data.clone().map_or_else(etcd::default_data_folder, Ok)?;
     let members = args.members;
     let settings = args.settings.with_fault_injection_latency(&args.storm);
@@ -427,7 +427,7 @@ async fn existing_etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<ExitCo
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
 
     inform!("Kvorum shows the cluster at {}", server.address);
-    for line in cluster.introduction() {
+    for line in cluster.describe_members() {
         inform!("  {line}");
     }
     let write_notice = if *write {
@@ -447,17 +447,21 @@ pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<Ex
     }
 
     lab::reject_stray_part(&args.command, args.part)?;
-    platform::check_processes()?;
+    platform::check_process_support()?;
     let program = NodeCommand::new(&args.command)?;
     let plan = args.storm.plan(System::Program, args.data.is_some())?;
 
     let mut server = PageServer::bind(&args.page, embedded_app).await?;
-    let scratch = Scratch::new()?;
+    let scratch = ScratchFolder::new()?;
     let data = args.data.as_deref().unwrap_or(scratch.path());
     let cluster = nodes::start_for_app(&program, &args.setup, data).await?;
     server.listeners.stop = Box::pin(shutdown::requested()?);
 
-    inform!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, server.address);
+    inform!(
+        "`{program}` runs as a cluster of {}, at {}",
+        cluster.options().node_count,
+        server.address
+    );
     inform!("To set a key, run: curl \"{}/set?key=1&value=2\"", server.address);
     inform!(
         "The nodes store their data in {}. Press Ctrl-C to stop all processes.",

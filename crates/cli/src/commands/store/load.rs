@@ -86,7 +86,7 @@ fn warn_if_garbled(entries: &BTreeMap<Key, Value>) {
 async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result<()> {
     // Make sure that the store is reachable before sending any writes.
     client.send(Method::GET, "/cluster", String::new()).await?;
-    interrupt::catch().context("Couldn't set up Ctrl-C")?;
+    interrupt::install_handler().context("Couldn't set up Ctrl-C")?;
 
     // After Ctrl-C, the writes in flight are allowed to finish so that the final count is exact.
     let writes = entries.iter().take_while(|_| !interrupt::is_requested()).map(|(key, value)| {

@@ -7,7 +7,7 @@ use anyhow::{Context, Error, Result, anyhow, bail};
 use clap::Args;
 use kvorum_process::simulated_time::ProcessEngine;
 use kvorum_raft::Rule;
-use kvorum_search::{Background, FaultChoice, MAX_SWARM_NODES, Search};
+use kvorum_search::{BackgroundFaults, FaultChoice, MAX_SWARM_NODES, Search};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::FaultKind;
 
@@ -178,7 +178,7 @@ pub(crate) fn choose_faults(
     choice: &FaultChoice,
     mut defaults: Vec<FaultKind>,
     has_processes: bool,
-) -> Result<(Vec<FaultKind>, Background)> {
+) -> Result<(Vec<FaultKind>, BackgroundFaults)> {
     if has_processes {
         defaults.retain(|kind| *kind != FaultKind::Ask);
     }

@@ -49,7 +49,7 @@ impl SwarmResult {
         if self.totals.remaining_seeds.is_some() {
             return Some(interrupt::missing_evidence());
         }
-        self.totals.judged.inconclusive()
+        self.totals.judged.missing_evidence()
     }
 }
 

@@ -9,7 +9,7 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Duration;
 use kvorum_process::lock;
 use kvorum_process::system::interrupt;
-use kvorum_search::{Report, SearchJudgments, play_trial};
+use kvorum_search::{Report, SearchJudgments, run_trial};
 
 use crate::bug_search::{Plan, thread_count};
 use crate::output::Progress;
@@ -48,7 +48,7 @@ pub(super) fn run_seeds(plan: &Plan, seeds: &Range<u64>, stops_at_first_finding:
                 break;
             }
 
-            let (report, _, run) = play_trial(&plan.search, plan.background, seed, &first_actions);
+            let (report, _, run) = run_trial(&plan.search, plan.background, seed, &first_actions);
             let protocol_error = plan.check_protocol().err();
             if protocol_error.is_some() || (stops_at_first_finding && report.finding.is_some()) {
                 // Use up the seeds, so that every thread stops after its current run.

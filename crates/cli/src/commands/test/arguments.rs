@@ -8,7 +8,7 @@ use anyhow::{Error, anyhow};
 use clap::error::ContextKind;
 use clap::{Args, Command, value_parser};
 use kvorum_lab::Lab;
-use kvorum_process::fault_injection::{Workload, read_duration};
+use kvorum_process::fault_injection::{Workload, parse_duration};
 use kvorum_search::{Fault, FaultChoice, MAX_SWARM_NODES};
 use kvorum_sim::check::Property;
 use kvorum_sim::program::module::Part;
@@ -41,7 +41,7 @@ pub(crate) struct TestArgs {
     target: Vec<String>,
     /// How long to search for a failure, such as 20s or 5m. The default is 60s, unless you use
     /// --runs
-    #[arg(long, value_name = "DURATION", value_parser = read_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     time_limit: Option<Duration>,
     /// Stop after this many runs in simulated time. The search uses a single core so that it gives
     /// the same result on every machine
@@ -105,7 +105,7 @@ impl TestArgs {
     pub(super) fn inputs(&self) -> Vec<PathBuf> {
         let words = self.words().into_iter().flat_map(|word| inputs_of_command(&word));
         let lab = self.lab().and_then(|folder| Lab::find(folder).ok());
-        let lab_files = lab.iter().flat_map(Lab::paths);
+        let lab_files = lab.iter().flat_map(Lab::source_paths);
         words.chain(lab_files).chain(self.setup.mapping.clone()).collect()
     }
 

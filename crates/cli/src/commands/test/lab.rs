@@ -40,7 +40,7 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     }
 
     let lab = LoadedLab::open(target)?;
-    interrupt::catch()?;
+    interrupt::install_handler()?;
     let mut program = apply_options(&lab.survey, args.part, args.setup.node_count)?;
     let last_part = program.part;
     let parts: Vec<Part> = if args.part.is_some() || last_part == Part::LinKv {
@@ -48,7 +48,7 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     } else {
         Part::OF_LAB.into_iter().filter(|part| *part <= last_part).collect()
     };
-    kvorum_lab::keep_module(&lab.module, ModuleRef { part: lab.survey.program.part, ..program });
+    kvorum_lab::cache_module(&lab.module, ModuleRef { part: lab.survey.program.part, ..program });
     simulated::announce_limits(args);
 
     let mut report = test_parts(args, &mut program, &parts)?;
@@ -61,14 +61,14 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     if !report.has_failed() && last_part != Part::LinKv {
         report.notes.push(UNCHECKED_NOTE.to_owned());
     }
-    report.notes.extend(fields_note(&lab.survey.fields, program));
+    report.notes.extend(fields_note(&lab.survey.field_names, program));
     if program.node_count.is_some() {
         let note = "the node that your program calls n0 appears as the highest-numbered node in \
             this report and in the app";
         report.notes.push(note.to_owned());
     }
 
-    if let Some((part, why)) = lab.survey.missing
+    if let Some((part, why)) = lab.survey.unstarted_part
         && report.has_passed()
         && args.part.is_none_or(|asked| asked >= part)
     {
@@ -226,8 +226,9 @@ fn too_few_runs_reason(args: &TestArgs, report: &TestReport) -> Option<String> {
 fn test_part(args: &TestArgs, program: ModuleRef, time_share: f64) -> Result<TestReport> {
     let part = program.part;
     let choice = args.faults();
-    let (faults, background) = choice.for_trials(&lab::faults(part)).map_err(Error::msg)?;
-    let mut background = background.only_with(&faults);
+    let (faults, background) =
+        choice.for_trials(&lab::faults_for_part(part)).map_err(Error::msg)?;
+    let mut background = background.limit_kills_and_pauses_to(&faults);
     if !choice.allows(Fault::Duplicate, false) {
         background = background.without_duplicates();
     }

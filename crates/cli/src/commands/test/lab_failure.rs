@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use kvorum_determinism::time::Time;
-use kvorum_go::{FailureKind, waiting_places};
+use kvorum_go::{FailureKind, describe_waiting_goroutines};
 use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_search::faults::lab;
@@ -187,7 +187,7 @@ fn withdraw_guesses(judgments: &mut Judgments, confirmed: &[Option<Property>]) {
 
 /// Describes where a node's goroutines are blocked.
 fn waiting_goroutines(node: &Server) -> Option<String> {
-    let places = waiting_places(node.program()?, node.memory()?)?;
+    let places = describe_waiting_goroutines(node.program()?, node.memory()?)?;
     Some(format!("{}'s goroutines are waiting in {places}", node.id()))
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum, value_parser};
-use kvorum_process::fault_injection::{Plan, Topology, Workload, read_duration};
+use kvorum_process::fault_injection::{Plan, Topology, Workload, parse_duration};
 use kvorum_process::maelstrom::{Conventions, LatencyDistribution, MessageLog};
 
 use crate::real_cluster::nodes::ProcessArgs;
@@ -36,7 +36,7 @@ pub(super) struct MaelstromArgs {
     #[arg(long, value_enum, value_name = "FAULT", conflicts_with = "faults")]
     nemesis: Option<Nemesis>,
     /// The average length of each partition, and of the gap between partitions. The default is 10s
-    #[arg(long, value_name = "DURATION", value_parser = read_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     nemesis_interval: Option<Duration>,
     /// The network topology to suggest to the nodes in the broadcast workload. The default is grid
     #[arg(long, value_enum, value_name = "SHAPE")]
@@ -164,8 +164,8 @@ impl MaelstromArgs {
             Some(_) => Plan {
                 rate: Some(DEFAULT_RATE),
                 concurrency: nodes,
-                recovery: RECOVERY_PERIOD,
-                convergence: 0,
+                recovery_time: RECOVERY_PERIOD,
+                convergence_timeout_beats: 0,
                 ..base
             },
             None => base,

@@ -81,7 +81,7 @@ fn test_target(args: &TestArgs, inputs: &[PathBuf]) -> CommandResult {
     let prefer_usage_error = |why| usage_error(args).unwrap_or(why);
     files::lab::reject_stray_part(&args.words(), args.part).map_err(prefer_usage_error)?;
     if let Some(file) = args.javascript_file() {
-        interrupt::catch()?;
+        interrupt::install_handler()?;
         return isolate(bug_search::thread_count(), || {
             conclude(args, test_javascript(args, file).map_err(prefer_usage_error))
         });
@@ -131,7 +131,7 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
 /// Tests etcd or a program that runs as separate processes. The test uses simulated time if the
 /// program asks for ticks and no flag requires real time.
 fn test_command(args: &TestArgs) -> Result<TestReport> {
-    platform::check_processes()?;
+    platform::check_process_support()?;
     let target = match args.words().as_slice() {
         [word] if word == "etcd" && args.maelstrom.bin.is_none() => ClusterKind::Etcd,
         words => ClusterKind::Program(NodeCommand::new(words)?),
@@ -143,7 +143,7 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
             TickSupport::Requested => {
                 let dialect = nodes::dialect(args.setup.mapping.as_deref())?;
                 let engine = ProcessEngine::new(program.clone(), dialect);
-                interrupt::catch()?;
+                interrupt::install_handler()?;
                 return simulated::test(args, engine.source(), Some(engine));
             }
             TickSupport::NotRequested => NO_TICKS.into(),
@@ -164,7 +164,7 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
 fn probe_tick_support(program: &NodeCommand) -> Result<TickSupport> {
     let progress = Progress::begin();
     progress.say(format_args!("waiting for a response to `init`"));
-    simulated_time::probe(program)
+    simulated_time::probe_tick_support(program)
 }
 
 /// Prints to stderr that the test is starting. `extent` says how long it lasts, as in `for 60s`.

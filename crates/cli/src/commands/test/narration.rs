@@ -9,7 +9,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_diagnosis::{Explanation, explain_stall};
 use kvorum_raft::{NodeId, count};
 use kvorum_script::recording::replay::step_to_instant;
-use kvorum_search::{ShrunkRun, split_votes};
+use kvorum_search::{ShrunkRun, count_split_votes};
 use kvorum_sim::check::{Evidence, Property, Run, applied_entries};
 use kvorum_sim::cluster::{
     Action, Body, Cluster, Flight, MessageAction, MessageId, MessageRef, ProgramStep, Server,
@@ -104,7 +104,7 @@ pub(super) fn narrate(shrunk: &ShrunkRun) -> Narration {
     };
     // Look for causes only if the whole cluster stalled, rather than a single node.
     if lag.is_none() {
-        stall.split_votes = split_votes(&shrunk.recording, shrunk.shown);
+        stall.split_votes = count_split_votes(&shrunk.recording, shrunk.shown);
         stall.explanation = explain_stall(&shrunk.recording, shrunk.shown.events);
     }
     Narration { actions, stall: Some(stall), lag }

@@ -7,10 +7,10 @@ use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::Contradiction;
 use kvorum_process::fault_injection::{self, Counts, Plan};
-use kvorum_process::live::{Journal, span};
+use kvorum_process::live::{Journal, to_trace_duration};
 use kvorum_process::maelstrom::{MessageLog, NodeNames};
 use kvorum_process::system::interrupt;
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_sim::check::{Judgment, Judgments, Property, judgment_of};
 use kvorum_trace::{TraceEventKind, format};
 use tokio::time::Instant;
@@ -47,7 +47,7 @@ pub(super) fn test(args: &TestArgs, target: &ClusterKind) -> Result<TestReport> 
     loop {
         let mut run = runtime()?.block_on(run_once(args, target, &plan))?;
         let is_last = passed + 1 >= args.maelstrom.test_count.unwrap_or(1);
-        if is_last || run.is_broken() || run.inconclusive.is_some() {
+        if is_last || run.has_violation() || run.inconclusive.is_some() {
             if passed > 0 {
                 let earlier = counted(passed.into(), "run", "runs");
                 run.notes.push(format!("{earlier} passed before this one."));
@@ -70,9 +70,9 @@ fn build_report(args: &TestArgs, plan: &Plan, run: fault_injection::Report) -> R
         describe_failure(violation, contradictions.unwrap_or_default(), &run)
     });
     ensure!(
-        failure.is_some() || !run.is_broken(),
+        failure.is_some() || !run.has_violation(),
         "The run violated {}, but the violation doesn't appear in its recording.",
-        run.broken.join(", ")
+        run.violated_properties.join(", ")
     );
 
     if judgment_of(&judgments, Property::Liveness).is_none() {
@@ -86,10 +86,7 @@ fn build_report(args: &TestArgs, plan: &Plan, run: fault_injection::Report) -> R
         target: args.target_name(),
         clock: Clock::Real,
         seed,
-        extent: Extent {
-            text: run.counts.requests_in_words(),
-            json: requests_to_json(&run.counts),
-        },
+        extent: Extent { text: run.counts.format_requests(), json: requests_to_json(&run.counts) },
         faults: run.counts.faults,
         performance: Some(run.performance),
         judgments,
@@ -114,7 +111,7 @@ fn describe_failure(
     let faults = listed_faults(&run.recording);
     let mut failure = Failure::with_recent_actions(violation, faults, contradictions);
     for event in &mut failure.events {
-        event.text = run.names.rename(&event.text);
+        event.text = run.names.translate_text(&event.text);
     }
 
     // The run's own checks may have found more facts about the same property.
@@ -130,10 +127,10 @@ async fn run_once(
     target: &ClusterKind,
     plan: &Plan,
 ) -> Result<fault_injection::Report> {
-    let scratch = Scratch::new()?;
+    let scratch = ScratchFolder::new()?;
     let cluster = target.start(&args.maelstrom.setup(&args.setup, plan.workload), &scratch).await?;
-    interrupt::catch()?;
-    announce(args, Clock::Real, &format!("for {}", span(plan.duration)));
+    interrupt::install_handler()?;
+    announce(args, Clock::Real, &format!("for {}", to_trace_duration(plan.duration)));
 
     let progress = Progress::begin();
     let began = Instant::now();
@@ -149,14 +146,14 @@ async fn run_once(
         if interrupt::is_requested() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
 
-    let report = fault_injection::play_observed(cluster.clone(), plan, observe).await;
-    cluster.live().end().await;
+    let report = fault_injection::run_plan_with_progress(cluster.clone(), plan, observe).await;
+    cluster.live().shut_down().await;
     report
 }
 
 /// Prints the nodes' stderr lines from the journal, starting at `offset`, and advances `offset`.
 fn print_stderr(journal: &Journal, names: NodeNames, offset: &mut usize, progress: &Progress) {
-    for event in fault_injection::events(&journal.read_from(offset), "printed") {
+    for event in fault_injection::events_of_kind(&journal.read_from(offset), "printed") {
         if let TraceEventKind::Printed { node, line } = event.what {
             // Clear the progress bar first.
             progress.say(format_args!(""));

@@ -9,9 +9,9 @@ use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::Contradiction;
 use kvorum_playground::{Archive, Bookmark, ViewSource};
-use kvorum_process::live::span;
-use kvorum_process::maelstrom::exceptions;
-use kvorum_process::maelstrom::protocol::printable;
+use kvorum_process::live::to_trace_duration;
+use kvorum_process::maelstrom::protocol::printable_excerpt;
+use kvorum_process::maelstrom::summarize_exceptions;
 use kvorum_process::simulated_time::ProcessEngine;
 use kvorum_process::system::interrupt;
 use kvorum_raft::Behavior;
@@ -74,8 +74,10 @@ pub(super) struct Budget {
 /// Announces the test with its limits, as in `for 100 runs or 60s`.
 pub(super) fn announce_limits(args: &TestArgs) {
     let runs = args.runs.map(|runs| counted(runs.into(), "run", "runs"));
-    let limits: Vec<_> =
-        runs.into_iter().chain(args.time_limit().map(|limit| span(limit).to_string())).collect();
+    let limits: Vec<_> = runs
+        .into_iter()
+        .chain(args.time_limit().map(|limit| to_trace_duration(limit).to_string()))
+        .collect();
     announce(args, Clock::Simulated, &format!("for {}", limits.join(" or ")));
 }
 
@@ -170,7 +172,7 @@ fn shrink(
     if let Some(limit) = limit
         && began.elapsed() > limit
     {
-        let limit = span(limit);
+        let limit = to_trace_duration(limit);
         notes.push(format!(
             "shrinking was stopped after {limit}. To shrink this run further, use the repeat \
              command in this report"
@@ -259,19 +261,19 @@ fn report_without_outcome(args: &TestArgs, plan: &Plan, result: &SearchResult) -
         flags.extend([("--runs", Some(found.runs)), ("--time-limit", None)]);
     }
 
-    let seconds = whole_seconds(activity.lasted);
+    let seconds = whole_seconds(activity.duration);
     let counts = json!({ "runs": runs, "events": events, "cluster_seconds": seconds });
     let quote_line = |line: &u32| {
         let text =
             plan.program.as_ref().map(|program| program.line_text(*line)).unwrap_or_default();
-        SourceLine::new(plan.program.as_ref(), *line, printable(&text, MAX_LINE_CHARS))
+        SourceLine::new(plan.program.as_ref(), *line, printable_excerpt(&text, MAX_LINE_CHARS))
     };
     let unreached = if result.finding.is_none() { result.unreached_lines.as_ref() } else { None };
     TestReport {
         target: args.target_name(),
         clock: Clock::Simulated,
         seed,
-        extent: Extent { text: format_extent(*runs, *events, activity.lasted), json: counts },
+        extent: Extent { text: format_extent(*runs, *events, activity.duration), json: counts },
         runs: *runs,
         faults: activity.faults.clone(),
         judgments: judged.judgments.clone(),
@@ -333,7 +335,7 @@ fn missing_evidence(
         });
     }
 
-    result.judged.inconclusive()
+    result.judged.missing_evidence()
 }
 
 /// Records the shrunk run as the report's failure, and updates its property's result to match.
@@ -376,7 +378,7 @@ impl RecordedRun {
     fn exceptions(&self) -> Vec<String> {
         match self {
             Self::Actions(_) => Vec::new(),
-            Self::Trace(text) => exceptions(format::read(text).unwrap_or_default()),
+            Self::Trace(text) => summarize_exceptions(format::read(text).unwrap_or_default()),
         }
     }
 

@@ -1,7 +1,7 @@
 //! The report as people read it: the verdict first, the commands for the next step last.
 
 use kvorum_determinism::text::counts::counted;
-use kvorum_process::fault_injection::faults_in_words;
+use kvorum_process::fault_injection::format_fault_counts;
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property};
 
 use super::narration::{RepeatedMessage, STALL_WINDOW, Stall};
@@ -51,7 +51,7 @@ fn verdict_and_details(report: &TestReport) -> (&'static str, String) {
     }
 
     text += &format!("\ntested in {} time: {}\n", report.clock, report.extent.text);
-    text += &format!("{}\n", faults_in_words(&report.faults));
+    text += &format!("{}\n", format_fault_counts(&report.faults));
     text.extend(report.performance.as_ref().map(ToString::to_string));
     text += &describe_checks(report);
     text.extend(report.unreached_lines.as_deref().map(describe_unreached));

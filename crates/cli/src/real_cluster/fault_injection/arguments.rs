@@ -7,7 +7,7 @@ use anyhow::{Result, anyhow};
 use clap::builder::{EnumValueParser, PossibleValue, TypedValueParser};
 use clap::error::ErrorKind;
 use clap::{Arg, Args, Command, ValueEnum};
-use kvorum_process::fault_injection::{LATENCY, Plan, Workload, read_duration};
+use kvorum_process::fault_injection::{MESSAGE_LATENCY, Plan, Workload, parse_duration};
 use kvorum_search::FaultChoice;
 use kvorum_trace::format::System;
 
@@ -20,7 +20,7 @@ const RANDOM_SEED_LIMIT: u64 = 1_000_000;
 pub(crate) struct FaultInjectionArgs {
     /// Send requests and inject random faults for this long, such as 60s or 2m, and check that the
     /// responses are correct
-    #[arg(long, value_name = "DURATION", value_parser = read_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     storm: Option<Duration>,
     /// The random seed used to generate faults. By default, Kvorum picks a new seed each time
     #[arg(long, requires = "storm")]
@@ -44,7 +44,7 @@ impl FaultInjectionArgs {
 
     /// Returns the message latency that fault injection needs, or `None` without `--storm`.
     pub(crate) fn default_latency_ms(&self) -> Option<u64> {
-        if self.is_given() { Some(LATENCY.as_millis() as u64) } else { None }
+        if self.is_given() { Some(MESSAGE_LATENCY.as_millis() as u64) } else { None }
     }
 
     /// Builds the plan for the fault-injection run, or returns `None` without `--storm`. It fails
@@ -74,7 +74,7 @@ impl TypedValueParser for WorkloadParser {
         flag: Option<&Arg>,
         value: &OsStr,
     ) -> Result<Workload, clap::Error> {
-        let is_unsupported = Workload::MISSING.iter().any(|name| value == *name);
+        let is_unsupported = Workload::UNSUPPORTED.iter().any(|name| value == *name);
         if !is_unsupported {
             return EnumValueParser::new().parse_ref(command, flag, value);
         }
@@ -86,7 +86,7 @@ impl TypedValueParser for WorkloadParser {
              Maelstrom workloads aren't supported: {}.\n",
             value.display(),
             supported.join(", "),
-            Workload::MISSING.join(", ")
+            Workload::UNSUPPORTED.join(", ")
         );
         Err(clap::Error::raw(ErrorKind::InvalidValue, message).with_cmd(command))
     }

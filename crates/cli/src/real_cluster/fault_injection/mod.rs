@@ -13,12 +13,12 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use kvorum_process::fault_injection::{
-    Counts, LATENCY, Performance, Plan, Quantiles, Target, Workload,
+    Counts, MESSAGE_LATENCY, Performance, Plan, Quantiles, Target, Workload,
 };
-use kvorum_process::live::span;
+use kvorum_process::live::to_trace_duration;
 use kvorum_process::maelstrom::{DEFAULT_PROCESS_NODES, NodeCommand};
 use kvorum_process::system::interrupt;
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_process::{etcd, fault_injection, maelstrom};
 use kvorum_sim::check::{Judgment, Judgments};
 use kvorum_trace::format::System;
@@ -60,9 +60,13 @@ impl ClusterKind {
 
     /// Starts a new cluster with its data in `folder`. Messages have some latency by default,
     /// because a fault can only hold back a message that's still in flight.
-    pub(crate) async fn start(&self, setup: &ProcessArgs, folder: &Scratch) -> Result<Target> {
+    pub(crate) async fn start(
+        &self,
+        setup: &ProcessArgs,
+        folder: &ScratchFolder,
+    ) -> Result<Target> {
         let data = folder.path().join("data");
-        let latency = setup.latency.or(Some(LATENCY.as_millis() as u64));
+        let latency = setup.latency.or(Some(MESSAGE_LATENCY.as_millis() as u64));
         let setup = ProcessArgs { latency, ..setup.clone() };
 
         match self {
@@ -100,7 +104,7 @@ pub(crate) async fn run(
         .plan(target.system(), has_old_data)?
         .context("Use --storm to specify how long to inject faults.")?;
 
-    let scratch = Scratch::new()?;
+    let scratch = ScratchFolder::new()?;
     let cluster = target.start(setup, &scratch).await?;
     if !json {
         announce(&plan);
@@ -108,7 +112,7 @@ pub(crate) async fn run(
 
     // Stop the processes even if the run ended with an error.
     let result = inject_faults(cluster.clone(), &plan, interrupt::is_requested).await;
-    cluster.live().end().await;
+    cluster.live().shut_down().await;
     let report = result?;
 
     if json { print_json(&plan, &report, save) } else { print_result(&plan, &report, save) }
@@ -149,7 +153,7 @@ pub(crate) async fn run_with_server(
     };
     let (status, ()) = tokio::try_join!(serving, injecting)?;
 
-    target.live().end().await;
+    target.live().shut_down().await;
     inform!("Stopped all processes.");
     Ok(status)
 }
@@ -163,11 +167,11 @@ async fn inject_faults(
 ) -> Result<fault_injection::Report> {
     let observe =
         |_: &Counts| if should_stop() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-    fault_injection::play_observed(target, plan, observe).await
+    fault_injection::run_plan_with_progress(target, plan, observe).await
 }
 
 fn announce(plan: &Plan) {
-    say!("injecting faults for {} with seed {}", span(plan.duration), plan.seed);
+    say!("injecting faults for {} with seed {}", to_trace_duration(plan.duration), plan.seed);
 }
 
 /// Prints the result as text, saves the recording if needed, and returns the exit status.
@@ -178,11 +182,11 @@ fn print_result(
 ) -> Result<ExitCode> {
     if let Some(trace_report) = check_recording(plan, report)? {
         let without_stores = format!("{trace_report:#}");
-        print(format_args!("{}", report.names.rename(&without_stores)));
+        print(format_args!("{}", report.names.translate_text(&without_stores)));
     }
     print(format_args!("{report}"));
 
-    if report.is_broken() {
+    if report.has_violation() {
         let command = command_with(&[("--seed", Some(plan.seed))]);
         say!("{}: to repeat the test with the same seed, run: {command}", bad("FAILED"));
     } else if let Some(missing) = &report.inconclusive {
@@ -194,7 +198,7 @@ fn print_result(
     if let Some(file) = save_recording(plan, report, save)? {
         say!("Saved the recording to {}. To watch it, drop the file onto the app.", file.display());
     }
-    Ok(checks::exit_status(report.is_broken(), report.inconclusive.is_some()))
+    Ok(checks::exit_status(report.has_violation(), report.inconclusive.is_some()))
 }
 
 /// Prints the result as a JSON object, saves the recording if needed, and returns the exit status.
@@ -219,7 +223,7 @@ fn print_json(
         "recording": recording_file.map(|file| file.display().to_string()),
     });
     say!("{object}");
-    Ok(checks::exit_status(report.is_broken(), report.inconclusive.is_some()))
+    Ok(checks::exit_status(report.has_violation(), report.inconclusive.is_some()))
 }
 
 /// Saves the recording to the file that the user chose, and returns its path. If there's no such
@@ -231,7 +235,7 @@ fn save_recording(
 ) -> Result<Option<PathBuf>> {
     let file = match chosen {
         Some(file) => file.to_path_buf(),
-        None if report.is_broken() => {
+        None if report.has_violation() => {
             let stem = format!("storm-{}", plan.seed);
             files::unused_recording_path(&report.recording, &stem, "trace")
         }
@@ -248,7 +252,7 @@ pub(crate) fn check_recording(
     plan: &Plan,
     report: &fault_injection::Report,
 ) -> Result<Option<Report>> {
-    if plan.workload != Workload::LinKv && report.broken.is_empty() {
+    if plan.workload != Workload::LinKv && report.violated_properties.is_empty() {
         return Ok(None);
     }
 
@@ -267,7 +271,7 @@ pub(crate) fn all_judgments(
     let mut judgments = recording.map(|trace| trace.judgments()).unwrap_or_default();
     for (_, judgment) in &mut judgments {
         if let Judgment::Broken { how, .. } = judgment {
-            *how = report.names.rename(how);
+            *how = report.names.translate_text(how);
         }
     }
     [judgments, report.judgments()].concat()
@@ -276,7 +280,7 @@ pub(crate) fn all_judgments(
 pub(crate) fn performance_to_json(performance: &Performance) -> Value {
     let quantiles = |Quantiles { median, p95, p99, max }| {
         let [median, p95, p99, max] =
-            [median, p95, p99, max].map(|latency| span(latency).as_micros());
+            [median, p95, p99, max].map(|latency| to_trace_duration(latency).as_micros());
         json!({ "median": median, "p95": p95, "p99": p99, "max": max })
     };
 
@@ -288,6 +292,8 @@ pub(crate) fn performance_to_json(performance: &Performance) -> Value {
     })
 }
 
-pub(crate) fn requests_to_json(Counts { answered, refused, unanswered, .. }: &Counts) -> Value {
+pub(crate) fn requests_to_json(
+    Counts { answered, rejected: refused, unanswered, .. }: &Counts,
+) -> Value {
     json!({ "answered": answered, "refused": refused, "unanswered": unanswered })
 }

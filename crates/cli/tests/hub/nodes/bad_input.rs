@@ -5,7 +5,7 @@ use std::fs;
 use std::time::Duration;
 
 use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_trace::TraceEventKind;
 use serde_json::json;
 
@@ -91,7 +91,7 @@ async fn a_flood_is_slowed_down() {
 async fn a_node_that_never_answers_init_does_not_stop_the_others() {
     let nodes = Nodes::start(|folder| {
         let program = small(folder.path(), "if me != 'n3': reply(type=kind + '_ok')");
-        Options { patience: Duration::from_secs(3), ..options(program, folder) }
+        Options { client_timeout: Duration::from_secs(3), ..options(program, folder) }
     })
     .await;
     nodes.sees(r#""node":3,"sentence":"it didn't respond to `init` (line 1 of its input"#, 1).await;
@@ -109,7 +109,7 @@ async fn a_wrong_answer_is_named() {
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
 async fn a_program_that_does_not_start_is_explained() {
-    let folder = Scratch::new().unwrap();
+    let folder = ScratchFolder::new().unwrap();
     let file = |name: &str| {
         let file = folder.path().join(name);
         fs::write(&file, "").unwrap();
@@ -127,8 +127,9 @@ async fn a_program_that_does_not_start_is_explained() {
         ("sleep 600", 100, "n1: it didn't respond to `init`"),
     ] {
         let options = options(NodeCommand::parse(command).unwrap(), &folder);
-        let patience = Duration::from_millis(patience);
-        let why = Cluster::start(Options { patience, ..options }).await.err().unwrap().to_string();
+        let client_timeout = Duration::from_millis(patience);
+        let why =
+            Cluster::start(Options { client_timeout, ..options }).await.err().unwrap().to_string();
         assert!(why.contains(wanted), "{command}: {why}");
     }
     assert!(NodeCommand::parse("python3 'raft.py").is_err() && NodeCommand::parse(" ").is_err());

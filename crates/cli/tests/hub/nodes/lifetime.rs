@@ -5,7 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::nodes::support::{Nodes, small, until};
@@ -35,7 +35,7 @@ fn state(pid: &str) -> Option<char> {
 async fn everything_ends_with_the_command() {
     // Ctrl-C, a closed terminal, and a crash.
     for signal in [Signal::INT, Signal::HUP, Signal::KILL] {
-        let folder = Scratch::new().unwrap();
+        let folder = ScratchFolder::new().unwrap();
         let script = folder.path().join("wait.kvorum");
         fs::write(&script, "cluster 2\npause n2\nwait 600s").unwrap();
         // Tests started in the background ignore the first two signals, and the command would

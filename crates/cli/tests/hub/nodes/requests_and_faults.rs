@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kvorum_determinism::time::Duration as Span;
-use kvorum_process::live::Live;
+use kvorum_process::live::LiveCluster;
 use kvorum_process::maelstrom::Options;
 use kvorum_script::{Command, parse_command};
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
@@ -15,7 +15,7 @@ use crate::nodes::support::{Nodes, example, options, small};
 
 async fn ask(nodes: &Nodes, line: &str) -> TraceAnswer {
     let Ok(Some(Command::Act { action, .. })) = parse_command(line) else { panic!("{line}") };
-    nodes.cluster.act(&action).await.expect("it is sent").expect("an answer")
+    nodes.cluster.perform_action(&action).await.expect("it is sent").expect("an answer")
 }
 
 #[tokio::test]
@@ -113,7 +113,7 @@ async fn messages_are_dropped_held_and_duplicated() {
     says(&nodes, [1, 2, 3, 4]).await;
     let handle = async |id, handling| {
         let action = Action::Mail { which: MessageRef::Numbered(MessageId(id)), handling };
-        nodes.cluster.act(&action).await.map(drop)
+        nodes.cluster.perform_action(&action).await.map(drop)
     };
     handle(1, MessageAction::Drop).await.unwrap();
     handle(3, MessageAction::Duplicate).await.unwrap();

@@ -9,9 +9,9 @@ use futures_util::future::join_all;
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
 use kvorum_process::fault_injection;
-use kvorum_process::fault_injection::{LATENCY, Plan, Report, Workload, read_duration};
+use kvorum_process::fault_injection::{MESSAGE_LATENCY, Plan, Report, Workload, parse_duration};
 use kvorum_process::maelstrom::{NodeCommand, Options};
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_search::Fault;
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::CallEvent;
@@ -27,18 +27,22 @@ const LONG: u64 = 300;
 
 fn plan(seconds: u64, workload: Workload, faults: &str) -> Plan {
     let faults = faults.parse().expect("faults");
-    Plan { faults, patience: 120, ..Plan::new(Duration::from_secs(seconds), 1, workload) }
+    Plan {
+        faults,
+        liveness_timeout_beats: 120,
+        ..Plan::new(Duration::from_secs(seconds), 1, workload)
+    }
 }
 
 /// A storm on three nodes.
 async fn play(plan: &Plan, program: impl FnOnce(&Path) -> NodeCommand) -> Report {
     let nodes = Nodes::start(|folder| Options {
-        latency: LATENCY,
-        patience: Duration::from_secs(5),
+        latency: MESSAGE_LATENCY,
+        client_timeout: Duration::from_secs(5),
         ..options(program(folder.path()), folder)
     });
     let nodes = nodes.await;
-    fault_injection::play(nodes.cluster.clone().into(), plan).await.expect("a possible plan")
+    fault_injection::run_plan(nodes.cluster.clone().into(), plan).await.expect("a possible plan")
 }
 
 /// Plays a storm that must pass and inject at least one fault. A failed storm is never retried.
@@ -48,7 +52,7 @@ async fn play(plan: &Plan, program: impl FnOnce(&Path) -> NodeCommand) -> Report
 async fn pass(mut plan: Plan, program: &NodeCommand) -> Report {
     while plan.duration.as_secs() < LONG {
         let report = play(&plan, |_| program.clone()).await;
-        assert!(!report.is_broken(), "{program}: {:?}\n{report}", report.broken);
+        assert!(!report.has_violation(), "{program}: {:?}\n{report}", report.violated_properties);
         if report.inconclusive.is_none() {
             assert!(!report.counts.faults.is_empty(), "{report}");
             return report;
@@ -71,7 +75,7 @@ fn changed_raft_js(folder: &Path, change: (&str, &str)) -> NodeCommand {
     NodeCommand::new(&["node".into(), changed(folder, "raft.js", change)]).expect("a command")
 }
 
-fn run(folder: &Scratch, words: &[&str]) -> (Option<i32>, String) {
+fn run(folder: &ScratchFolder, words: &[&str]) -> (Option<i32>, String) {
     let output = Command::new(HEADLESS).arg("run").args(words).current_dir(folder.path()).output();
     let Output { status, stdout, stderr } = output.expect("the program starts");
     (status.code(), String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned())
@@ -115,7 +119,7 @@ async fn rafts_in_three_languages_pass() {
     let plan = plan(8, Workload::LinKv, "no-wipe");
     let reports = join_all(rafts.iter().map(|raft| pass(plan.clone(), raft))).await;
     for (raft, report) in rafts.iter().zip(reports) {
-        assert_eq!(report.holding, ["program", "liveness"], "{raft}");
+        assert_eq!(report.passed_properties, ["program", "liveness"], "{raft}");
         assert!(report.counts.answered > 0, "{raft}: {report}");
         assert_eq!(undecided(&report.recording), 0, "{raft}");
         let verdicts = Observation::of_file(&report.recording).unwrap().at_end().verdicts();
@@ -128,7 +132,7 @@ async fn rafts_in_three_languages_pass() {
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_vote_that_is_not_saved_is_caught_and_recorded() {
-    let folder = Scratch::new().unwrap();
+    let folder = ScratchFolder::new().unwrap();
     changed(folder.path(), "raft.py", (r#""vote": self.voted_for,"#, r#""vote": None,"#));
     let (status, said) = run(
         &folder,
@@ -168,7 +172,7 @@ async fn a_leader_that_reads_its_own_store_is_caught() {
     );
     let plan = plan(LONG, Workload::LinKv, "partition");
     let report = play(&plan, |folder| changed_raft_js(folder, (right, &wrong))).await;
-    assert_eq!(report.broken, ["linearizability"], "{report}");
+    assert_eq!(report.violated_properties, ["linearizability"], "{report}");
     let recording = Observation::of_file(&report.recording).unwrap().at_end();
     let operations = recording.operations_without_order();
     assert!(operations.len() >= 2 && operations.iter().any(|it| it.operation.starts_with("get ")));
@@ -206,13 +210,17 @@ fn a_stale_read_is_paired_with_the_write_that_it_has_missed() {
 async fn a_candidate_that_counts_a_vote_twice_is_caught() {
     let change = ("votes.add(voter);", "votes.add(Symbol());");
     let nodes = Nodes::start(|folder| Options {
-        nodes: 5,
-        latency: LATENCY,
+        node_count: 5,
+        latency: MESSAGE_LATENCY,
         ..options(changed_raft_js(folder.path(), change), folder)
     });
     let (nodes, plan) = (nodes.await, plan(LONG, Workload::LinKv, "partition,delay,duplicate"));
-    let report = fault_injection::play(nodes.cluster.clone().into(), &plan).await.unwrap();
-    assert!(report.broken.contains(&"election-safety"), "{:?}\n{report}", report.broken);
+    let report = fault_injection::run_plan(nodes.cluster.clone().into(), &plan).await.unwrap();
+    assert!(
+        report.violated_properties.contains(&"election-safety"),
+        "{:?}\n{report}",
+        report.violated_properties
+    );
 }
 
 #[tokio::test]
@@ -220,7 +228,7 @@ async fn a_candidate_that_counts_a_vote_twice_is_caught() {
 async fn a_program_without_a_disk_is_told_how_to_leave_kills_out() {
     let plan = plan(LONG, Workload::LinKv, "kill");
     let report = play(&plan, |folder| changed_raft_js(folder, ("  load();", ""))).await;
-    assert!(report.is_broken());
+    assert!(report.has_violation());
     assert!(report.to_string().contains("--faults no-kill"), "{report}");
 }
 
@@ -234,8 +242,8 @@ async fn the_examples_of_the_small_workloads_pass() {
         (Workload::GCounter, example("node", "g_counter.js"), "kill", "g-counter"),
     ];
     let passes = examples.map(async |(workload, program, faults, property)| {
-        let plan = Plan { convergence: 120, ..plan(2, workload, faults) };
-        assert_eq!(pass(plan, &program).await.holding, ["program", "liveness", property]);
+        let plan = Plan { convergence_timeout_beats: 120, ..plan(2, workload, faults) };
+        assert_eq!(pass(plan, &program).await.passed_properties, ["program", "liveness", property]);
     });
     join_all(passes).await;
 }
@@ -255,12 +263,15 @@ async fn each_judge_rejects_a_wrong_program() {
         (GCounter, acknowledges("value=10**9"), "g-counter", "have added at most", 1),
     ];
     let rejected = wrong.map(async |(workload, lines, property, words, facts)| {
-        let plan = Plan { convergence: 1, ..plan(1, workload, "none") };
+        let plan = Plan { convergence_timeout_beats: 1, ..plan(1, workload, "none") };
         let report = play(&plan, |folder| small(folder, &lines)).await;
         let failure = report.failure.as_ref().unwrap_or_else(|| panic!("{lines} passes"));
         assert_eq!(failure.property, property, "{report}");
-        assert!(failure.sentence.contains(words) && failure.facts.len() >= facts, "{report}");
-        assert!(report.is_broken() && !report.holding.contains(&property), "{report}");
+        assert!(failure.message.contains(words) && failure.facts.len() >= facts, "{report}");
+        assert!(
+            report.has_violation() && !report.passed_properties.contains(&property),
+            "{report}"
+        );
         assert!(report.recording.contains(&words.replace('"', "\\\"")), "{lines}");
         let verdicts = Observation::of_file(&report.recording).unwrap().at_end().verdicts();
         let broken = verdicts.iter().find(|it| it.broken.is_some()).map(|it| it.property);
@@ -278,10 +289,10 @@ async fn a_program_that_serves_nobody_or_crashes_fails() {
         ("else: reply(type='error', code=11)", "no write succeeded before the first fault", 1),
         ("else: sys.exit(3)", "exited unexpectedly: exit status 3", 120),
     ];
-    let failed = wrong.map(async |(line, words, patience)| {
-        let plan = Plan { patience, ..plan(LONG, Workload::LinKv, "none") };
+    let failed = wrong.map(async |(line, words, liveness_timeout_beats)| {
+        let plan = Plan { liveness_timeout_beats, ..plan(LONG, Workload::LinKv, "none") };
         let report = play(&plan, |folder| small(folder, &format!("{starts}\n{line}"))).await;
-        assert!(report.is_broken() && report.to_string().contains(words), "{report}");
+        assert!(report.has_violation() && report.to_string().contains(words), "{report}");
     });
     join_all(failed).await;
 }
@@ -295,7 +306,7 @@ async fn final_reads_find_lost_writes() {
 if kind in ('init', 'write'): reply(type=kind + '_ok')
 else: reply(type='error', code=20 if time.time() > written + 2 else 11)";
     let report = play(&plan(1, Workload::LinKv, "none"), |folder| small(folder, lines)).await;
-    assert_eq!(report.broken, ["linearizability"], "{report}");
+    assert_eq!(report.violated_properties, ["linearizability"], "{report}");
 }
 
 /// The votes have Raft's usual names, but the writes travel in a `pulse`. A node that has missed
@@ -318,7 +329,7 @@ else:
     reply(type='write_ok')
     pulses += 1
     for peer in ['n2', 'n3'] * (me == 'n1'): send(peer, type='pulse', number=pulses)";
-    let folder = Scratch::new().unwrap();
+    let folder = ScratchFolder::new().unwrap();
     let on = small(folder.path(), lines).to_string();
     let storm = ["--storm", "23s", "--nodes", "3", "--faults", "partition", "--seed", "1"];
     let (status, said) = run(&folder, &[&["--on", &on], &storm[..]].concat());
@@ -335,7 +346,7 @@ number += 1
 if 1 < number <= 9: reply(type='error', code=str(20 + number % 3))
 elif kind in ('init', 'write'): reply(type=kind + '_ok')
 else: reply(type='error', code=20)";
-    let folder = Scratch::new().unwrap();
+    let folder = ScratchFolder::new().unwrap();
     let on = small(folder.path(), lines).to_string();
     let storm = ["--storm", "0.1", "--nodes", "1", "--faults", "none", "--patience", "60000"];
     let (_, said) = run(&folder, &[&["--on", &on], &storm[..]].concat());
@@ -360,10 +371,10 @@ async fn a_seed_decides_the_faults() {
 #[test]
 fn durations_and_faults_are_read_as_people_write_them() {
     for (text, millis) in [("60s", 60_000), ("2m", 120_000), ("60", 60_000), ("1.5", 1_500)] {
-        assert_eq!(read_duration(text).ok(), Some(Duration::from_millis(millis)), "{text}");
+        assert_eq!(parse_duration(text).ok(), Some(Duration::from_millis(millis)), "{text}");
     }
     for text in ["", "0", "soon", "-5", "leader"] {
-        assert!(read_duration(text).is_err(), "{text}");
+        assert!(parse_duration(text).is_err(), "{text}");
     }
     let allowed = |workload, faults| {
         let plan = plan(1, workload, faults);
@@ -379,7 +390,7 @@ fn durations_and_faults_are_read_as_people_write_them() {
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn the_exit_status_tells_a_pass_from_a_command_that_is_not_possible() {
-    let folder = Scratch::new().unwrap();
+    let folder = ScratchFolder::new().unwrap();
     let echo = example("python3", "echo.py").to_string();
     let words = ["--on", &echo, "--storm", "0.2", "--workload", "echo", "--nodes", "1"];
     let (status, said) = run(&folder, &[&words[..], &["--save", "echo.trace"]].concat());

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kvorum_process::live::{Live, run_script};
+use kvorum_process::live::{LiveCluster, run_script};
 use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_trace::{TraceEventKind, format};
 
 /// How long a test waits for something that must happen.
@@ -30,7 +30,7 @@ for line in sys.stdin:
 /// A cluster with its folder.
 pub(crate) struct Nodes {
     pub(crate) cluster: Arc<Cluster>,
-    pub(crate) folder: Scratch,
+    pub(crate) folder: ScratchFolder,
 }
 
 /// An example of `content/programs/nodes`, such as `example("python3", "raft.py")`.
@@ -50,13 +50,17 @@ pub(crate) fn small(folder: &Path, lines: &str) -> NodeCommand {
 }
 
 /// Three nodes with patient clients.
-pub(crate) fn options(program: NodeCommand, folder: &Scratch) -> Options {
-    Options { nodes: 3, patience: LIMIT, ..Options::new(program, folder.path().to_path_buf()) }
+pub(crate) fn options(program: NodeCommand, folder: &ScratchFolder) -> Options {
+    Options {
+        node_count: 3,
+        client_timeout: LIMIT,
+        ..Options::new(program, folder.path().to_path_buf())
+    }
 }
 
 impl Nodes {
-    pub(crate) async fn start(options: impl FnOnce(&Scratch) -> Options) -> Self {
-        let folder = Scratch::new().expect("a folder");
+    pub(crate) async fn start(options: impl FnOnce(&ScratchFolder) -> Options) -> Self {
+        let folder = ScratchFolder::new().expect("a folder");
         let cluster = Cluster::start(options(&folder)).await.expect("the nodes start");
         Self { cluster, folder }
     }

@@ -4,7 +4,7 @@ use std::fs;
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use kvorum_trace::{Cluster, TraceEventKind, format};
 use rustix::process::{Pid, test_kill_process};
 
@@ -19,11 +19,11 @@ static ON: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// A folder with a program, in which commands run.
-struct Workspace(Scratch);
+struct Workspace(ScratchFolder);
 
 impl Workspace {
     fn new(program: &str) -> Self {
-        let dir = Self(Scratch::new().expect("a folder"));
+        let dir = Self(ScratchFolder::new().expect("a folder"));
         dir.write("node.py", program);
         dir
     }

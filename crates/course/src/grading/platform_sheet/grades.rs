@@ -111,7 +111,7 @@ impl<'a> NewGrades<'a> {
             "The maximum grade in {} is {maximum}, but the tasks add up to {}. Grades aren't \
              scaled, so you may want to change the points for each task.",
             self.sheet.platform(),
-            self.style.number(total)
+            self.style.format_number(total)
         ));
     }
 
@@ -151,7 +151,7 @@ impl<'a> NewGrades<'a> {
             return;
         }
 
-        let grade = self.style.number(record.points);
+        let grade = self.style.format_number(record.points);
         let mut by_outcome: BTreeMap<Outcome, Vec<&SheetStudent>> = BTreeMap::new();
         for &student in students {
             let outcome = self.outcome(student, record.points);
@@ -288,7 +288,8 @@ impl Outcome<'_> {
 /// Explains an uncertain or failed search for the submitter's row. A clear match needs no warning.
 fn match_warning(record: &StudentRecord, found: &RowMatch, style: CsvStyle) -> Option<String> {
     let submitter = submitter_label(record);
-    let not_entered = format!("so their grade of {} wasn't entered", style.number(record.points));
+    let not_entered =
+        format!("so their grade of {} wasn't entered", style.format_number(record.points));
     let describe =
         |student: &SheetStudent| format!("“{}” in row {}", student.name, student.row_number);
 

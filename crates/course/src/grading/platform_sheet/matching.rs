@@ -9,7 +9,7 @@ use super::layout::{Layout, SheetStudent};
 use crate::grading::gradebook::StudentRecord;
 use crate::grading::submissions::account::Account;
 use crate::grading::submissions::identity::Identity;
-use crate::homework::names::{NameMatch, joined_key, names_fit, unordered_key};
+use crate::homework::names::{NameMatch, could_be_same_person, joined_key, unordered_key};
 
 /// Moodle's group is in one of the last two columns before the grade, because only the marker can
 /// come between them.
@@ -139,7 +139,7 @@ impl<'a> RowFinder<'a> {
 
         let with_id = look_up(&self.by_platform_id, &account.id);
         let &[student] = with_id else { return RowMatch::from_candidates(with_id.to_vec()) };
-        if names_fit(&student.name, &account.name) {
+        if could_be_same_person(&student.name, &account.name) {
             return RowMatch::Found(vec![student]);
         }
 
@@ -186,7 +186,8 @@ impl<'a> RowFinder<'a> {
         let has_no_name = identity.name == identity.id;
         let mut with_id =
             [look_up(&self.by_detail, &id), look_up(&self.by_platform_id, &id)].concat();
-        with_id.retain(|student| has_no_name || names_fit(&identity.name, &student.name));
+        with_id
+            .retain(|student| has_no_name || could_be_same_person(&identity.name, &student.name));
         if !with_id.is_empty() {
             return RowMatch::from_candidates(with_id);
         }
@@ -204,8 +205,8 @@ impl<'a> RowFinder<'a> {
 fn could_own(student: &SheetStudent, account: &Account) -> bool {
     account.is_anonymous
         || student.name.is_empty()
-        || NameMatch::of(&student.name, &account.name) == NameMatch::Whole
-        || NameMatch::of(&account.name, &student.name) == NameMatch::Whole
+        || NameMatch::compare(&student.name, &account.name) == NameMatch::Whole
+        || NameMatch::compare(&account.name, &student.name) == NameMatch::Whole
 }
 
 /// Lists the names that a group's files can have. Moodle may escape the name as HTML first.

@@ -25,7 +25,7 @@ use self::numbers::{decimal_separator, is_number};
 use self::rows::Row;
 use crate::csv_table::escape_formula;
 use crate::grading::gradebook::Gradebook;
-use crate::grading::submissions::identity::words;
+use crate::grading::submissions::identity::lowercase_words;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
@@ -128,7 +128,7 @@ pub struct GradeSheet {
 pub struct FilledSheet {
     pub text: String,
     /// The number of grades that uploading the sheet will add or change.
-    pub filled: usize,
+    pub changed_grades: usize,
     /// What the teacher should check before uploading the sheet.
     pub warnings: Vec<String>,
 }
@@ -181,7 +181,7 @@ impl GradeSheet {
     }
 
     /// Lists the headers of the columns that can take grades.
-    pub fn columns(&self) -> Vec<&str> {
+    pub fn grade_column_headers(&self) -> Vec<&str> {
         self.layout.grade_columns.iter().map(|column| &*column.header).collect()
     }
 
@@ -211,7 +211,7 @@ impl GradeSheet {
 
         let rows = self.rows_to_upload(column, &grades);
         let text = self.write(&rows, &columns);
-        Ok(FilledSheet { text, filled: grades.new_cells.len(), warnings: grades.warnings })
+        Ok(FilledSheet { text, changed_grades: grades.new_cells.len(), warnings: grades.warnings })
     }
 
     /// Copies the headings and the students' rows, with the new grades entered in `column`.
@@ -239,7 +239,9 @@ impl GradeSheet {
         let columns = || self.layout.grade_columns.iter();
         let mut found: Vec<_> = columns().filter(|column| column.header == name).collect();
         if found.is_empty() {
-            found.extend(columns().filter(|column| words(column.title()) == words(name)));
+            found.extend(
+                columns().filter(|column| lowercase_words(column.title()) == lowercase_words(name)),
+            );
         }
 
         match found[..] {

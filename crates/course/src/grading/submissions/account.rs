@@ -38,7 +38,7 @@ pub(crate) struct Account {
 
 impl Account {
     /// Finds the account that Moodle or Canvas put in a submission's path.
-    pub(super) fn of(path: &str, is_table: bool) -> Option<Self> {
+    pub(super) fn from_path(path: &str, is_table: bool) -> Option<Self> {
         if let Some(account) = moodle_account(path) {
             return Some(account);
         }
@@ -93,7 +93,7 @@ pub(super) fn anonymous_downloads(submissions: &[Submission]) -> BTreeSet<String
         // We require a full name so that typing "Participant" can't affect the rest of the class.
         if let Ok(answer) = &submission.answer
             && account.name.contains(' ')
-            && NameMatch::of(&account.name, &answer.name) == NameMatch::Whole
+            && NameMatch::compare(&account.name, &answer.name) == NameMatch::Whole
         {
             download.has_real_name = true;
         }

@@ -6,7 +6,7 @@
 //! is your email address?" For a name, one word is enough unless another word contradicts it.
 
 use crate::grading::submissions::account::Account;
-use crate::grading::submissions::identity::{Identity, words};
+use crate::grading::submissions::identity::{Identity, lowercase_words};
 use crate::homework::names::{NameMatch, joined_key};
 
 /// Parts of words that mark a column of names, in a few languages.
@@ -69,7 +69,7 @@ enum HeaderKind {
 
 impl HeaderKind {
     fn of(header: &str) -> Self {
-        let words = words(header);
+        let words = lowercase_words(header);
         let has = |list: &str| has_any(&words, list);
         let is_known = are_all_known(&words);
 
@@ -104,7 +104,8 @@ impl Columns {
     pub(super) fn new(headers: &[String]) -> Self {
         let status = headers.iter().position(|header| header == "Status");
         let mut columns = Self { status, ..Self::default() };
-        let is_ms_form = headers.iter().any(|header| words(header) == ["completion", "time"]);
+        let is_ms_form =
+            headers.iter().any(|header| lowercase_words(header) == ["completion", "time"]);
 
         for (column, header) in headers.iter().enumerate() {
             if is_score_column(header, headers) {
@@ -179,8 +180,9 @@ impl Columns {
         let mut name = String::new();
         for cell in filled_cells(columns, cells) {
             // A form that records the student's full name may also ask for it.
-            let known = words(&name);
-            let is_repeat = known.len() >= 2 && words(cell).iter().any(|word| known.contains(word));
+            let known = lowercase_words(&name);
+            let is_repeat =
+                known.len() >= 2 && lowercase_words(cell).iter().any(|word| known.contains(word));
             if !is_repeat {
                 name = format!("{name} {cell}");
             }
@@ -194,7 +196,7 @@ impl Columns {
         let resembles_name = |cell: &&str| {
             let mailbox = cell.split('@').next().unwrap_or_default();
             let mut parts = mailbox.split(|c: char| !c.is_alphabetic());
-            parts.any(|part| NameMatch::of(name, &joined_key(part)) != NameMatch::None)
+            parts.any(|part| NameMatch::compare(name, &joined_key(part)) != NameMatch::None)
         };
 
         let others = filled_cells(&self.others, cells).filter(resembles_name);
@@ -222,7 +224,7 @@ impl Columns {
 
 /// Returns a header's words without the explanation in a header like `Name (as on your card)`.
 fn main_words(header: &str) -> Vec<String> {
-    words(header.split(['(', '[']).next().unwrap_or_default())
+    lowercase_words(header.split(['(', '[']).next().unwrap_or_default())
 }
 
 /// Whether a name column's header clearly means all or part of the student's own name.

@@ -150,7 +150,7 @@ impl GradeRow {
     }
 
     fn account(&self) -> Option<Account> {
-        let account = Account::of(&self.from, !self.cells.is_empty())?;
+        let account = Account::from_path(&self.from, !self.cells.is_empty())?;
 
         // One file name may not reveal anonymous marking, but the name that the grader chose does.
         let anonymous = account.clone().into_anonymous();
@@ -242,14 +242,14 @@ fn non_empty(text: &str) -> Option<String> {
     if text.is_empty() { None } else { Some(text.to_string()) }
 }
 
-pub(crate) fn from_rows(rows: &[GradeRow]) -> Vec<GradedSubmission> {
+pub(crate) fn graded_from_rows(rows: &[GradeRow]) -> Vec<GradedSubmission> {
     rows.iter().map(GradeRow::to_graded).collect()
 }
 
 /// Writes the grades as CSV with a byte order mark. The columns of the class's tables come first.
 pub fn grades_as_csv(rows: &[GradeRow], of: &Submissions) -> String {
     let style = CsvStyle { delimiter: of.delimiter, decimal_comma: false };
-    write_csv(&from_rows(rows), rows, &of.columns, &PointValues::default(), style)
+    write_csv(&graded_from_rows(rows), rows, &of.columns, &PointValues::default(), style)
 }
 
 /// The library's released wrapper around [`SubmissionGrader`]. It grades a class in the same way,
@@ -291,7 +291,7 @@ impl ClassGrader {
 
     /// Returns a row for each assigned task that a student in `rows` hasn't handed in.
     pub fn missing(&self, rows: &[GradeRow]) -> Vec<GradeRow> {
-        self.0.missing(&from_rows(rows)).iter().map(GradeRow::from).collect()
+        self.0.missing(&graded_from_rows(rows)).iter().map(GradeRow::from).collect()
     }
 }
 

@@ -54,7 +54,7 @@ impl Originals {
         let users = self.name_users.entry(joined_key(&answer.name)).or_default();
         users.insert(joined_key(listed_name));
 
-        if NameMatch::of(&answer.name, listed_name) == NameMatch::Whole {
+        if NameMatch::compare(&answer.name, listed_name) == NameMatch::Whole {
             let signed = self.signed.entry(answer.name.clone()).or_default();
             signed.push((answer.clone(), source.to_string()));
         }
@@ -63,8 +63,8 @@ impl Originals {
     /// Detects a link that was copied from a classmate and still contains the classmate's name.
     /// Returns the source of the original.
     pub(super) fn original_of_link(&self, answer: &Answer, listed_name: &str) -> Option<String> {
-        let has_other_name =
-            !listed_name.is_empty() && NameMatch::of(&answer.name, listed_name) == NameMatch::None;
+        let has_other_name = !listed_name.is_empty()
+            && NameMatch::compare(&answer.name, listed_name) == NameMatch::None;
         if !has_other_name {
             return None;
         }

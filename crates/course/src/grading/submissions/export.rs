@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
-use crate::csv_table::{CsvStyle, CsvTable, cell};
+use crate::csv_table::{CsvStyle, CsvTable, optional_cell};
 use crate::grading::submissions::compat::GradeRow;
 use crate::grading::submissions::graded::GradedSubmission;
 use crate::grading::submissions::identity::Identity;
@@ -16,7 +16,7 @@ use crate::grading::submissions::score::PointValues;
 
 /// A row in the table of submissions.
 #[derive(Clone, Debug)]
-pub struct ListedAnswer<'a> {
+pub struct ListedSubmission<'a> {
     /// The submission's index among all the graded submissions.
     pub index: usize,
     pub graded: &'a GradedSubmission,
@@ -30,19 +30,19 @@ pub struct ListedAnswer<'a> {
 ///
 /// A class list has no links, so its row for a student is merged into that student's submissions
 /// instead of being reported as "nothing was handed in".
-pub fn listed_answers<'a>(
+pub fn listed_submissions<'a>(
     graded: &'a [GradedSubmission],
     columns: &[String],
-) -> Vec<ListedAnswer<'a>> {
+) -> Vec<ListedSubmission<'a>> {
     let mut listed = BTreeMap::new();
     for student in roster(graded, columns) {
         let is_class_list_row = |row: &GradedSubmission| {
             row.is_blank()
                 && student
-                    .work(graded)
+                    .submissions_in(graded)
                     .any(|other| !other.is_blank() && source_file(other) != source_file(row))
         };
-        let class_list_row = student.work(graded).find(|row| is_class_list_row(row));
+        let class_list_row = student.submissions_in(graded).find(|row| is_class_list_row(row));
 
         for &index in &student.submissions {
             let submission = &graded[index];
@@ -54,7 +54,7 @@ pub fn listed_answers<'a>(
                 Some(row) if submission.cells.is_empty() => row,
                 _ => submission,
             };
-            let answer = ListedAnswer {
+            let answer = ListedSubmission {
                 index,
                 graded: submission,
                 student: student.identity.clone(),
@@ -92,35 +92,43 @@ pub(super) fn write_csv(
     values: &PointValues,
     style: CsvStyle,
 ) -> String {
-    let listed = listed_answers(graded, columns);
+    let listed = listed_submissions(graded, columns);
     let mut table = CsvTable::new(&listed);
     for (index, header) in columns.iter().enumerate() {
-        table.add(header, |answer| cell(answer.cells.get(index)));
+        table.add_column(header, |answer| optional_cell(answer.cells.get(index)));
     }
     add_row_fields(&mut table, rows, style);
 
     if has_scores(graded) {
-        table.add("correct", |answer| cell(answer.graded.score().map(|score| score.correct)));
-        table.add("problems", |answer| cell(answer.graded.score().map(|score| score.problems)));
+        table.add_column("correct", |answer| {
+            optional_cell(answer.graded.score().map(|score| score.correct))
+        });
+        table.add_column("problems", |answer| {
+            optional_cell(answer.graded.score().map(|score| score.problems))
+        });
     }
     if shows_points(graded, values) {
-        table.add("points", |answer| style.number(answer.graded.points(values)));
+        table.add_column("points", |answer| style.format_number(answer.graded.points(values)));
     }
 
     if listed.iter().any(|answer| answer.student.is_unique()) {
-        table.add("email", |answer| answer.student.email.clone());
-        table.add("id", |answer| answer.student.id.clone());
+        table.add_column("email", |answer| answer.student.email.clone());
+        table.add_column("id", |answer| answer.student.id.clone());
     }
-    table.add_flag("late", |answer| answer.is_late);
-    table.add_flag("accepted", |answer| answer.graded.is_accepted());
+    table.add_flag_column("late", |answer| answer.is_late);
+    table.add_flag_column("accepted", |answer| answer.graded.is_accepted());
 
     table.finish(style.delimiter)
 }
 
 /// Adds the fields of [`GradeRow`] as columns. The exercise fields appear only if they're used.
-fn add_row_fields(table: &mut CsvTable<'_, ListedAnswer<'_>>, rows: &[GradeRow], style: CsvStyle) {
+fn add_row_fields(
+    table: &mut CsvTable<'_, ListedSubmission<'_>>,
+    rows: &[GradeRow],
+    style: CsvStyle,
+) {
     let mut add = |header: &str, field: &dyn Fn(&GradeRow) -> String| {
-        table.add(header, |answer| field(&rows[answer.index]));
+        table.add_column(header, |answer| field(&rows[answer.index]));
     };
 
     add("from", &|row| row.from.clone());
@@ -128,18 +136,18 @@ fn add_row_fields(table: &mut CsvTable<'_, ListedAnswer<'_>>, rows: &[GradeRow],
     add("challenge", &|row| row.challenge.clone());
     add("passed", &|row| row.passed.to_string());
     add("why", &|row| row.why.clone());
-    add("actions", &|row| cell(row.actions));
-    add("par", &|row| cell(row.par));
-    add("hints", &|row| cell(row.hints));
-    add("seconds", &|row| style.number(cell(row.seconds)));
+    add("actions", &|row| optional_cell(row.actions));
+    add("par", &|row| optional_cell(row.par));
+    add("hints", &|row| optional_cell(row.hints));
+    add("seconds", &|row| style.format_number(optional_cell(row.seconds)));
     add("same_as", &|row| row.same_as.clone());
     add("watched", &|row| row.watched.to_string());
-    add("minutes", &|row| cell(row.minutes));
+    add("minutes", &|row| optional_cell(row.minutes));
 
     if rows.iter().any(|row| row.stage.is_some()) {
-        add("stage", &|row| cell(row.stage));
-        add("storms", &|row| cell(row.trials_passed()));
-        add("lines", &|row| cell(row.lines));
+        add("stage", &|row| optional_cell(row.stage));
+        add("storms", &|row| optional_cell(row.trials_passed()));
+        add("lines", &|row| optional_cell(row.lines));
     }
 }
 
@@ -152,7 +160,7 @@ pub fn submissions_as_json(
     let shows_points = shows_points(graded, values);
 
     let mut objects = Vec::new();
-    for answer in listed_answers(graded, columns) {
+    for answer in listed_submissions(graded, columns) {
         let mut object = result_as_json(answer.graded);
         if shows_points {
             object["points"] = answer.graded.points(values).to_json();
@@ -178,7 +186,7 @@ fn result_as_json(graded: &GradedSubmission) -> Value {
     object
 }
 
-fn add_student_details(object: &mut Value, answer: &ListedAnswer<'_>, columns: &[String]) {
+fn add_student_details(object: &mut Value, answer: &ListedSubmission<'_>, columns: &[String]) {
     let cells: Map<_, _> = columns
         .iter()
         .zip(answer.cells)

@@ -17,11 +17,11 @@ use crate::grading::submissions::graded::{
     ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
 };
 use crate::grading::submissions::identity::Identity;
-use crate::grading::submissions::pending::{Job, PendingGrade, Replay};
-use crate::grading::submissions::practice::{Authorship, Flag, PracticeGrading};
+use crate::grading::submissions::pending::{Job, PendingChallengeGrade, PendingGrade};
+use crate::grading::submissions::practice::{Authorship, Flag, PendingPracticeGrade};
 use crate::grading::submissions::roster::roster_with_columns;
 use crate::grading::submissions::{NoAnswer, Submission, Submissions};
-use crate::homework::names::{NameMatch, names_fit, use_different_scripts};
+use crate::homework::names::{NameMatch, could_be_same_person, use_different_scripts};
 use crate::homework::practice::{AssignedSet, PracticeSubmission};
 use crate::homework::{Answer, Assignment, BadHomework};
 
@@ -60,7 +60,7 @@ impl SubmissionGrader {
         for part in &assignment.parts {
             if let Some(exercise) = part.stage() {
                 grader.exercises.push(exercise);
-            } else if let Some(set) = AssignedSet::of(part) {
+            } else if let Some(set) = AssignedSet::from_part(part) {
                 grader.sets.push(set);
             } else if let CourseFile::Challenge(challenge) = part.file()? {
                 grader.challenges.push(challenge);
@@ -147,11 +147,12 @@ impl SubmissionGrader {
 
         let mut missing = Vec::new();
         for student in roster {
-            let readable = student.work(graded).find(|submission| !submission.task.is_empty());
+            let readable =
+                student.submissions_in(graded).find(|submission| !submission.task.is_empty());
             let Some(readable) = readable else { continue };
 
             for task in self.task_ids() {
-                if student.work(graded).all(|submission| submission.task != task) {
+                if student.submissions_in(graded).all(|submission| submission.task != task) {
                     missing.push(placeholder(task, &student.identity, readable));
                 }
             }
@@ -199,7 +200,7 @@ impl SubmissionGrader {
             student.name.clone_from(name);
         }
 
-        if let Some(practice) = PracticeSubmission::of(answer) {
+        if let Some(practice) = PracticeSubmission::from_answer(answer) {
             return self.begin_practice(practice?, &listed.name, &student, graded);
         }
 
@@ -235,19 +236,21 @@ impl SubmissionGrader {
             self.mark_shared_variant(&practice, student, graded);
             self.check_name(&practice.name, listed_name, graded.account.as_ref())
         };
-        Ok(Job::Practice(PracticeGrading::new(practice, authorship)))
+        Ok(Job::Practice(PendingPracticeGrade::new(practice, authorship)))
     }
 
     /// Decides whether the name `typed` into a practice set fits the student who is `listed`.
     fn check_name(&self, typed: &str, listed: &str, account: Option<&Account>) -> Authorship {
         if !self.uploaders.is_empty() {
-            if self.uploaders.iter().any(|uploader| names_fit(typed, &uploader.name)) {
+            if self.uploaders.iter().any(|uploader| could_be_same_person(typed, &uploader.name)) {
                 return Authorship::Plausible;
             }
             return Authorship::Flagged(Flag::OtherName);
         }
 
-        if account.is_some_and(|account| account.is_anonymous) || names_fit(typed, listed) {
+        if account.is_some_and(|account| account.is_anonymous)
+            || could_be_same_person(typed, listed)
+        {
             return Authorship::Plausible;
         }
 
@@ -269,7 +272,7 @@ impl SubmissionGrader {
         let original = self.record_work(Work::Variant(practice.seed), graded, student);
 
         // Students who have the same name can get the same variant through no fault of their own.
-        let is_own_name = NameMatch::of(&practice.name, &student.name) == NameMatch::Whole;
+        let is_own_name = NameMatch::compare(&practice.name, &student.name) == NameMatch::Whole;
         if graded.same_as.is_none() && !is_own_name {
             graded.same_as =
                 self.originals.source_of_name_owner(&practice.name, &graded.task).or(original);
@@ -290,7 +293,7 @@ impl SubmissionGrader {
             return Err(BadHomework::NotAssigned);
         }
 
-        if exercise.is_example(code) {
+        if exercise.is_example_program(code) {
             graded.same_as = Some("the example raft.js".to_string());
         } else {
             let work = Work::Program(exercise.number, CodeFingerprint::of(code));
@@ -318,7 +321,7 @@ impl SubmissionGrader {
         answer: &Answer,
         student: &Identity,
         graded: &mut GradedSubmission,
-    ) -> Result<Replay, BadHomework> {
+    ) -> Result<PendingChallengeGrade, BadHomework> {
         let same_run = self.record_work(Work::Run(answer.run.to_fragment()), graded, student);
 
         let known = self.challenges.iter().find(|challenge| *challenge.id() == answer.challenge);
@@ -333,7 +336,7 @@ impl SubmissionGrader {
         graded.par = Some(challenge.par);
 
         let grading = answer.grading(&challenge)?;
-        Ok(Replay { answer: answer.clone(), challenge, grading, same_run })
+        Ok(PendingChallengeGrade { answer: answer.clone(), challenge, grading, same_run })
     }
 
     /// Remembers the work. If another student handed it in earlier, returns that source.

@@ -29,7 +29,7 @@ impl Handouts {
 
     /// Adds a saved web page or a file with a link. If it's a student's, it goes to `class`.
     pub fn add(&mut self, name: &str, text: &str, class: &mut Submissions) {
-        if Account::of(name, false).is_some() {
+        if Account::from_path(name, false).is_some() {
             return class.add(name, text.as_bytes());
         }
         match Assignment::parse(text) {

@@ -38,7 +38,7 @@ impl Identity {
 }
 
 /// Splits a text into lowercase words, dropping the punctuation.
-pub(crate) fn words(text: &str) -> Vec<String> {
+pub(crate) fn lowercase_words(text: &str) -> Vec<String> {
     let words = text.split(|c: char| !c.is_alphanumeric());
     words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }

@@ -88,7 +88,7 @@ impl Submission {
 
     fn account(&self) -> Option<Account> {
         let is_table = !self.cells.is_empty();
-        Account::of(&self.from, is_table)
+        Account::from_path(&self.from, is_table)
     }
 
     /// Whether this is a table row that has the URL of an uploaded file instead of a link.
@@ -221,7 +221,7 @@ impl Submissions {
         if is_system_file(path, bytes) {
             return self.skip(path, SkipReason::SystemFile.message());
         }
-        if Account::of(path, false).is_some_and(|account| account.is_test_student()) {
+        if Account::from_path(path, false).is_some_and(|account| account.is_test_student()) {
             return self.skip(path, SkipReason::TestStudent.message());
         }
         if bytes.len() as u64 > MAX_SUBMISSION_BYTES {
@@ -273,7 +273,7 @@ impl Submissions {
 
     /// Adds a submission without cells. A name that a platform put in the path replaces `beside`.
     fn push(&mut self, from: String, beside: String, answer: Result<Answer, NoAnswer>) {
-        let beside = Account::of(&from, false).map_or(beside, |account| account.name);
+        let beside = Account::from_path(&from, false).map_or(beside, |account| account.name);
         self.answers.push(Submission { from, beside, cells: Vec::new(), answer });
     }
 

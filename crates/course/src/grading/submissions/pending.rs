@@ -5,7 +5,7 @@ use std::rc::Rc;
 use crate::challenge::grading::{Grade, Grading};
 use crate::course_file::challenge::Challenge;
 use crate::grading::submissions::graded::{ChallengeResult, Failure, GradedSubmission, TaskResult};
-use crate::grading::submissions::practice::PracticeGrading;
+use crate::grading::submissions::practice::PendingPracticeGrade;
 use crate::homework::{Answer, BadHomework};
 
 /// One submission of any kind that is being graded, as returned by
@@ -24,15 +24,15 @@ pub struct PendingGrade {
 /// The work that remains before a submission has a result.
 #[derive(Debug)]
 pub(super) enum Job {
-    Replay(Box<Replay>),
-    Practice(PracticeGrading),
+    Replay(Box<PendingChallengeGrade>),
+    Practice(PendingPracticeGrade),
     Done(TaskResult),
 }
 
 /// The job for a challenge. It adds two checks to a [`Grading`]: that the replay confirms the
 /// student's answer, and that the run isn't a copy.
 #[derive(Debug)]
-pub(super) struct Replay {
+pub(super) struct PendingChallengeGrade {
     pub(super) answer: Answer,
     pub(super) challenge: Rc<Challenge>,
     pub(super) grading: Grading,
@@ -63,7 +63,7 @@ impl PendingGrade {
     }
 }
 
-impl Replay {
+impl PendingChallengeGrade {
     /// Returns the result once the run has ended, and marks `graded` if the run is a copy.
     fn advance(&mut self, events: u32, graded: &mut GradedSubmission) -> Option<TaskResult> {
         let replayed = self.grading.go_on(events).transpose()?.map_err(BadHomework::Ungradable);
@@ -72,7 +72,7 @@ impl Replay {
             Err(error) => return Some(TaskResult::Ungraded(error.into())),
         };
 
-        if self.same_run.is_some() && self.grading.is_distinctive() {
+        if self.same_run.is_some() && self.grading.has_distinctive_timing() {
             graded.same_as = self.same_run.take();
         }
         Some(TaskResult::Challenge(self.result(&grade)))

@@ -93,14 +93,14 @@ impl From<Error> for Ungraded {
 /// The job that a `PendingGrade` runs for a practice set. Unlike a challenge's `Grading`, it has no
 /// run to replay, so it checks the student's responses a few problems at a time.
 #[derive(Debug)]
-pub(super) struct PracticeGrading {
+pub(super) struct PendingPracticeGrade {
     submission: PracticeSubmission,
     authorship: Authorship,
     problems: Vec<ProblemId>,
     checked: Vec<CheckedAnswer>,
 }
 
-impl PracticeGrading {
+impl PendingPracticeGrade {
     pub(super) fn new(submission: PracticeSubmission, authorship: Authorship) -> Self {
         let problems = submission.variant().problem_ids();
         Self { submission, authorship, problems, checked: Vec::new() }
@@ -160,7 +160,7 @@ impl PracticeGrading {
             wrong.filter(|answer| answer.problem.kind == kind).count()
         };
         let hardest = Kind::ALL.into_iter().min_by_key(|kind| Reverse(wrong_count(*kind)));
-        let is_mixed = self.submission.variant().kinds().only().is_none();
+        let is_mixed = self.submission.variant().kinds().single_kind().is_none();
 
         match hardest {
             Some(kind) if is_mixed && wrong_count(kind) > 1 => {

@@ -9,7 +9,7 @@ use crate::grading::submissions::account::Account;
 use crate::grading::submissions::columns::Columns;
 use crate::grading::submissions::graded::GradedSubmission;
 use crate::grading::submissions::identity::Identity;
-use crate::homework::names::{NameKeys, names_fit, normalize};
+use crate::homework::names::{NameKeys, could_be_same_person, normalize};
 
 #[derive(Debug, Default)]
 pub(crate) struct RosterEntry {
@@ -20,7 +20,7 @@ pub(crate) struct RosterEntry {
 
 impl RosterEntry {
     /// Picks this student's submissions out of the whole class's.
-    pub(crate) fn work<'a>(
+    pub(crate) fn submissions_in<'a>(
         &self,
         graded: &'a [GradedSubmission],
     ) -> impl Iterator<Item = &'a GradedSubmission> {
@@ -139,7 +139,8 @@ impl Roster {
         self.by_id.get(&identity.id).into_iter().flatten().copied().filter(|student| {
             let known = &self.students[*student].identity;
             let has_other_email = !known.email.is_empty() && !identity.email.is_empty();
-            !has_other_email && (lacks_name(known) || names_fit(&known.name, &identity.name))
+            !has_other_email
+                && (lacks_name(known) || could_be_same_person(&known.name, &identity.name))
         })
     }
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 pub const PASSING_PERCENT: u32 = 75;
 
 /// Tells a student what it takes to pass a set with this many problems.
-pub fn pass_mark(problems: u32) -> String {
+pub fn pass_mark_message(problems: u32) -> String {
     let needed = (problems * PASSING_PERCENT).div_ceil(100);
     format!("To pass, you need at least {PASSING_PERCENT}% correct ({needed} of {problems}).")
 }
@@ -34,7 +34,7 @@ impl Score {
         if self.has_passed() {
             "This attempt passes.".to_string()
         } else {
-            format!("This attempt doesn't pass. {}", pass_mark(self.problems))
+            format!("This attempt doesn't pass. {}", pass_mark_message(self.problems))
         }
     }
 

@@ -51,13 +51,14 @@ impl Submissions {
 
         // A picture or PDF becomes the student's row if they sent nothing else.
         for (name, message) in std::mem::take(&mut self.skipped) {
-            let needs_row = match (SkipReason::from_message(&message), Account::of(&name, false)) {
-                (Some(SkipReason::NotText), Some(account)) => {
-                    accounts_with_row.insert(key(account))
-                }
-                (Some(SkipReason::NotText), None) => !self.has_submission_in_same_folder(&name),
-                _ => false,
-            };
+            let needs_row =
+                match (SkipReason::from_message(&message), Account::from_path(&name, false)) {
+                    (Some(SkipReason::NotText), Some(account)) => {
+                        accounts_with_row.insert(key(account))
+                    }
+                    (Some(SkipReason::NotText), None) => !self.has_submission_in_same_folder(&name),
+                    _ => false,
+                };
             if needs_row {
                 self.push(name, String::new(), Err(NoAnswer::NoText));
             } else {
@@ -88,7 +89,7 @@ fn uploader(path: &str, reason: Option<SkipReason>) -> Option<Account> {
     if is_generated || path.contains(MACOS_METADATA_FOLDER) {
         return None;
     }
-    Account::of(path, false).filter(|account| !account.is_test_student())
+    Account::from_path(path, false).filter(|account| !account.is_test_student())
 }
 
 /// Whether a decoded file is a PDF or has a null character near its start.

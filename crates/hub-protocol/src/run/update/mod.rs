@@ -135,11 +135,11 @@ impl UpdateTracker {
     /// Returns the changes since the last call. Returns `None` if there aren't any, or while
     /// another run is being opened.
     pub fn news(&mut self, playground: &Playground) -> Option<RunUpdate> {
-        self.change(playground).map(|change| change.to_update())
+        self.next_change(playground).map(|change| change.to_update())
     }
 
     /// Like [`Self::news`], but doesn't convert the run to text.
-    pub(crate) fn change(&mut self, playground: &Playground) -> Option<RunChange> {
+    pub(crate) fn next_change(&mut self, playground: &Playground) -> Option<RunChange> {
         if playground.opening_id().is_some() {
             return None;
         }

@@ -20,7 +20,7 @@ use boa_engine::{
 
 use super::conversions::{self as convert, Call, Conversion};
 use super::costs::{self, Cost, ELEMENT_COST, charge_work};
-use crate::analysis::JOINED;
+use crate::analysis::CONCATENATION_SETTER;
 use crate::machine::failure::Limit;
 use crate::machine::memory::{SizeLimit, address};
 use crate::machine::node_api::StepState;
@@ -136,7 +136,10 @@ pub(super) fn install_concatenation_guard(engine: &mut Engine) -> JsResult<()> {
         Ok(JsValue::undefined())
     });
     let setter = PropertyDescriptor::builder().set(measure.to_js_function(engine.realm()));
-    engine.global_object().define_property_or_throw(js_string!(JOINED), setter, engine).map(drop)
+    engine
+        .global_object()
+        .define_property_or_throw(js_string!(CONCATENATION_SETTER), setter, engine)
+        .map(drop)
 }
 
 /// Replaces the method `key` of `object` with a function that applies `guard` and then calls the

@@ -22,7 +22,7 @@ use boa_engine::{
     NativeFunction, Source, js_string,
 };
 
-use crate::analysis::{NOTE, Outline, Probe};
+use crate::analysis::{AnalyzedProgram, PROBE_FUNCTION, Probe};
 use crate::machine::node_api;
 use crate::machine::tracing::steps;
 
@@ -99,7 +99,7 @@ pub(crate) fn register_probe(engine: &mut Engine) -> JsResult<()> {
     });
 
     engine.insert_data(PassedProbes(Vec::new()));
-    engine.register_global_callable(js_string!(NOTE), 2, function)
+    engine.register_global_callable(js_string!(PROBE_FUNCTION), 2, function)
 }
 
 pub(crate) fn last_probe(engine: &Engine) -> Option<usize> {
@@ -112,7 +112,7 @@ pub(crate) fn take_passed_probes(engine: &mut Engine) -> Vec<usize> {
 }
 
 /// Returns an array with the values of the program's top-level constants.
-pub(crate) fn constants(engine: &mut Engine, analyzed: &Outline) -> JsResult<JsValue> {
+pub(crate) fn constants(engine: &mut Engine, analyzed: &AnalyzedProgram) -> JsResult<JsValue> {
     let names = analyzed.constants.join(", ");
     engine.eval(Source::from_bytes(&format!("[{names}]")))
 }

@@ -7,7 +7,7 @@ use boa_engine::property::PropertyDescriptor;
 use boa_engine::{Context as Engine, JsArgs, JsResult, JsValue, NativeFunction, js_string};
 use kvorum_program::{Evaluation, Site, SiteKind};
 
-use crate::analysis::{BEGIN, END};
+use crate::analysis::{BEGIN_FUNCTION, END_SETTER};
 
 /// The maximum number of evaluations that are recorded for one step.
 const MAX_EVALUATIONS: usize = 20_000;
@@ -47,9 +47,12 @@ pub(crate) fn register(engine: &mut Engine) -> JsResult<()> {
         Ok(JsValue::undefined())
     });
 
-    engine.register_global_callable(js_string!(BEGIN), 1, enter_site)?;
+    engine.register_global_callable(js_string!(BEGIN_FUNCTION), 1, enter_site)?;
     let setter = PropertyDescriptor::builder().set(leave_site.to_js_function(engine.realm()));
-    engine.global_object().define_property_or_throw(js_string!(END), setter, engine).map(drop)
+    engine
+        .global_object()
+        .define_property_or_throw(js_string!(END_SETTER), setter, engine)
+        .map(drop)
 }
 
 /// Returns the recorder, unless recording is off or it's full.

@@ -5,7 +5,7 @@
 
 use kvorum_program::{LineCount, StepOutput};
 
-use crate::analysis::{self, InstrumentedSource, Outline};
+use crate::analysis::{self, AnalyzedProgram, InstrumentedSource};
 use crate::machine::{Budget, Machine, Step};
 
 pub(crate) struct LineCounter {
@@ -22,8 +22,9 @@ pub(crate) struct LineCounter {
 
 impl LineCounter {
     /// Creates a counter, or returns `None` if the program can't be loaded with probes.
-    pub(crate) fn new(analyzed: &Outline, budget: Budget) -> Option<Self> {
-        let InstrumentedSource { text, probes } = analysis::trace_branches(&analyzed.text)?;
+    pub(crate) fn new(analyzed: &AnalyzedProgram, budget: Budget) -> Option<Self> {
+        let InstrumentedSource { text, probes } =
+            analysis::add_probes_with_branches(&analyzed.text)?;
         let counts =
             probes.iter().map(|probe| LineCount { line: probe.place.0, count: 0 }).collect();
         let mut counter =
@@ -33,7 +34,7 @@ impl LineCounter {
     }
 
     /// Loads the program into a new machine, and records which probes its top-level code passes.
-    fn start_machine(&mut self, analyzed: &Outline) -> Option<Machine> {
+    fn start_machine(&mut self, analyzed: &AnalyzedProgram) -> Option<Machine> {
         // A machine without a list of probes applies the limits of an ordinary step.
         let source = InstrumentedSource { text: self.text.clone(), probes: Vec::new() };
         let mut machine = Machine::new(analyzed, Some(source), self.budget).ok()?;
@@ -43,7 +44,7 @@ impl LineCounter {
 
     /// Runs a step and counts its lines. If the step fails, this returns `None` and discards the
     /// machine.
-    pub(crate) fn step(&mut self, analyzed: &Outline, step: &Step) -> Option<StepOutput> {
+    pub(crate) fn step(&mut self, analyzed: &AnalyzedProgram, step: &Step) -> Option<StepOutput> {
         let reusable = self
             .machine
             .take()

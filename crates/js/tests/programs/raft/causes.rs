@@ -37,7 +37,7 @@ fn an_early_return_that_was_not_taken_is_named_in_a_pure_helper() {
     let (step, why) = explained_edit("pure-helpers", ("ayes.length * 2", "(ayes.length + 1) * 2"));
     assert_eq!((step.lines[0].0, &lines(&why)[..2]), (172, &[81, 83][..]), "{why:?}");
     assert_eq!(why.causes[1].part, "this condition was false");
-    assert!(why.shown_stack(&step).len() + why.causes.len() <= 4, "{why:?}");
+    assert!(why.stack_lines_to_show(&step).len() + why.causes.len() <= 4, "{why:?}");
 }
 
 #[test]

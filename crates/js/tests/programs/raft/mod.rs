@@ -24,7 +24,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::Word;
 use kvorum_script::examples::Example;
 use kvorum_script::{Runner, Verbosity};
-use kvorum_search::{Background, Effort, Finding, Report, Search, SteeredSearch, shrink};
+use kvorum_search::{BackgroundFaults, Effort, Finding, Report, Search, SteeredSearch, shrink};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::{Source, install};
@@ -56,7 +56,7 @@ fn storm_count(default: u64) -> u64 {
 /// A steered search that has played about this many events.
 fn searched(program: &str, seed: u64, events: u64) -> SteeredSearch {
     let mut search =
-        SteeredSearch::new(Search::for_programs(), Background::ALL, source(program), seed);
+        SteeredSearch::new(Search::for_programs(), BackgroundFaults::ALL, source(program), seed);
     search.run_while(|progress| progress.events < events);
     search
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use kvorum_course::EXERCISES;
 use kvorum_js::JavaScript;
-use kvorum_search::{Background, Search, SearchJudgments, play_trial};
+use kvorum_search::{BackgroundFaults, Search, SearchJudgments, run_trial};
 use kvorum_sim::check::Judgment;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::{Engine, Source, install};
@@ -33,7 +33,7 @@ fn no_independent_raft_is_accused_and_each_is_judged() {
         let first = [Action::Program { nodes: Vec::new(), source: Source::new(*program) }];
         let mut judged = SearchJudgments::default();
         for seed in 0..2 {
-            let (report, _, run) = play_trial(&search, Background::ALL, seed, &first);
+            let (report, _, run) = run_trial(&search, BackgroundFaults::ALL, seed, &first);
             assert_eq!((report.finding, report.wrong_step), (None, None), "{name}, seed {seed}");
             judged.add(&run, None);
         }

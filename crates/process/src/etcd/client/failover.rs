@@ -99,12 +99,12 @@ impl Client {
         let read_time_limit = time_left.min(self.timeout * 3 / 5);
         let time_limit = if access == Access::Write { self.timeout } else { read_time_limit };
 
-        self.journal.look(|cluster| {
+        self.journal.with_cluster(|cluster| {
             let leader = members::leader(cluster);
-            let candidates = members::all(cluster).filter(|member| {
+            let candidates = members::member_states(cluster).filter(|member| {
                 let leads_or_follows =
                     leader.is_some() && (member.leader == leader || leader == Some(member.node));
-                member.answers
+                member.is_reachable
                     && !cluster.is_learner(member.node)
                     && !tried.contains(&member.node)
                     && (leads_or_follows || access == Access::LocalRead)
@@ -125,7 +125,9 @@ impl Client {
 
     /// Returns a member's client URL, if it's one that Kvorum may contact.
     pub(in crate::etcd) fn url(&self, node: NodeId) -> Option<String> {
-        self.journal.look(|cluster| Some(members::one(cluster, node)?.endpoint()?.to_string()))
+        self.journal.with_cluster(|cluster| {
+            Some(members::member_state(cluster, node)?.endpoint()?.to_string())
+        })
     }
 
     /// Checks that the member reaches a majority, as `etcdctl endpoint health` does.
@@ -200,9 +202,10 @@ impl Client {
 
         let is_current = |cluster: &kvorum_trace::Cluster| {
             members::leader(cluster) == target.leader
-                && members::one(cluster, target.node).is_some_and(|member| member.answers)
+                && members::member_state(cluster, target.node)
+                    .is_some_and(|member| member.is_reachable)
         };
-        while self.journal.look(is_current) {
+        while self.journal.with_cluster(is_current) {
             sleep(CHECK_INTERVAL).await;
         }
         sleep(GRACE_PERIOD).await;

@@ -24,12 +24,12 @@ use tokio::sync::RwLock;
 pub(super) use self::error::ClientError;
 use self::failover::Access;
 use super::api::Api;
-use crate::live::{Journal, Requests, unanswered};
+use crate::live::{Journal, RequestRecorder, outcome_without_response};
 
 pub(super) struct Client {
     pub(super) api: Api,
     journal: Arc<Journal>,
-    requests: Requests,
+    requests: RequestRecorder,
     /// The time limit for a request, including all of its attempts.
     timeout: Duration,
     /// Listings share this lock, so that a compaction can't drop the revision that they read.
@@ -43,7 +43,7 @@ impl Client {
         latency: Duration,
         timeout: Duration,
     ) -> Self {
-        let requests = Requests::new(Arc::clone(&journal), latency);
+        let requests = RequestRecorder::new(Arc::clone(&journal), latency);
         Self { api, journal, requests, timeout, compaction_lock: RwLock::default() }
     }
 
@@ -102,18 +102,18 @@ impl Client {
         let Some(client) = client else { return self.send_operation(operation, &target).await };
 
         let node = target.node.0;
-        let request = self.requests.begin(client, operation, via, node);
-        self.requests.travel().await;
+        let request = self.requests.record_request(client, operation, via, node);
+        self.requests.wait_for_latency().await;
         let result = self.send_operation(operation, &target).await;
         if let Err(error @ ClientError::Full(_)) = &result {
             self.journal.record(TraceEventKind::Problem { node, sentence: error.to_string() });
         }
 
         let answer = self.to_trace_answer(operation, result.clone());
-        if answer != unanswered(operation) {
-            self.requests.reply(request).await;
+        if answer != outcome_without_response(operation) {
+            self.requests.record_and_delay_reply(request).await;
         }
-        self.requests.end(request, &answer);
+        self.requests.record_outcome(request, &answer);
         result
     }
 
@@ -125,10 +125,14 @@ impl Client {
     ) -> TraceAnswer {
         let is_checked = self.is_checked();
         result.unwrap_or_else(|error| match error {
-            ClientError::UnknownOutcome(_) | ClientError::NoResponse(_) => unanswered(operation),
+            ClientError::UnknownOutcome(_) | ClientError::NoResponse(_) => {
+                outcome_without_response(operation)
+            }
             // The checker assumes that a failed request had no effect, but the write that fills the
             // database is stored. An unreachable member is silent, like a crashed simulated node.
-            ClientError::Full(_) | ClientError::NotSent(_) if is_checked => unanswered(operation),
+            ClientError::Full(_) | ClientError::NotSent(_) if is_checked => {
+                outcome_without_response(operation)
+            }
             error => TraceAnswer::Failed(error.to_string()),
         })
     }

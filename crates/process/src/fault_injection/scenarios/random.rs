@@ -13,7 +13,7 @@ use kvorum_trace::format::Mail;
 use crate::fault_injection::Workload;
 use crate::fault_injection::nemesis::Nemesis;
 use crate::fault_injection::watch::MessageWatcher;
-use crate::live::span;
+use crate::live::to_trace_duration;
 
 /// How long a scenario lasts, in tenths of a beat. The range covers times both shorter and longer
 /// than an election timeout.
@@ -66,7 +66,7 @@ async fn inject_and_wait(
     nemesis.perform_all(faults).await;
 
     let mut message_faults: Vec<_> =
-        Fault::OF_MESSAGES.into_iter().filter(|fault| nemesis.can_inject(*fault)).collect();
+        Fault::MESSAGE_FAULTS.into_iter().filter(|fault| nemesis.can_inject(*fault)).collect();
     if nemesis.draw(0..=1) == 0 {
         message_faults.clear();
     }
@@ -101,7 +101,7 @@ async fn disturb_message(
     fault: Fault,
     rng: &mut Rng,
 ) -> Option<()> {
-    let delay = span(nemesis.run.beat) * rng.range(1..=15) / 10;
+    let delay = to_trace_duration(nemesis.run.beat) * rng.range(1..=15) / 10;
     if fault == Fault::Drop {
         return nemesis.handle_message(mail.id, MessageAction::Drop).await;
     }

@@ -9,7 +9,7 @@ use kvorum_determinism::time::Time;
 use serde_json::{Value, json};
 
 use super::Topology;
-use super::checker::{Call, Judge, WrongResponse, excerpt};
+use super::checker::{Call, Checker, WrongResponse, excerpt};
 
 /// The messages are consecutive numbers starting at 0, so each is also its own index in `sent`.
 pub(super) struct Broadcast {
@@ -29,7 +29,7 @@ struct Visibility {
     last_absent: Option<Time>,
 }
 
-impl Judge for Broadcast {
+impl Checker for Broadcast {
     fn setup_request(&self, names: &[String]) -> Option<Value> {
         Some(json!({ "type": "topology", "topology": self.topology.to_json(names) }))
     }
@@ -146,7 +146,7 @@ mod tests {
             (50, 120, read(), json!({ "messages": [] })),
             (200, 210, read(), json!({ "messages": [1, 0] })),
         ] {
-            let response = Reply { written: to_raw_value(&body).unwrap(), body };
+            let response = Reply { raw_body: to_raw_value(&body).unwrap(), body };
             let [began, ended] = [began, ended].map(Time::from_micros);
             assert!(
                 checker

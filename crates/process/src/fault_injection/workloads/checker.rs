@@ -17,10 +17,10 @@ use tokio::time::{Instant, sleep};
 use crate::fault_injection::clients::{ClientRoute, Clients, Outcome};
 use crate::fault_injection::{Failure, Run, Workload};
 use crate::maelstrom::lossless_json;
-use crate::maelstrom::protocol::{Reply, is_definite_error, printable};
+use crate::maelstrom::protocol::{Reply, is_definite_error, printable_excerpt};
 
 /// Generates a workload's requests and checks the responses.
-pub(in crate::fault_injection) trait Judge {
+pub(in crate::fault_injection) trait Checker {
     /// Returns the request that each node gets after `init`, if the workload needs one.
     fn setup_request(&self, _names: &[String]) -> Option<Value> {
         None
@@ -76,13 +76,13 @@ impl From<String> for WrongResponse {
 
 /// Formats a program's JSON so that it's short enough to quote in a message.
 pub(super) fn excerpt(value: &impl fmt::Display) -> String {
-    printable(&value.to_string(), 120)
+    printable_excerpt(&value.to_string(), 120)
 }
 
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let request = excerpt(&self.request);
-        let response = excerpt(&lossless_json::canonical(&self.response.written));
+        let response = excerpt(&lossless_json::canonical(&self.response.raw_body));
         write!(f, "at {}, {} responded to {request} with {response}", self.ended, self.node)
     }
 }
@@ -91,7 +91,7 @@ impl fmt::Display for Call {
 /// it, records a problem in the journal and returns an error message.
 pub(in crate::fault_injection) async fn set_up_node(
     run: &Run,
-    checker: &RefCell<dyn Judge>,
+    checker: &RefCell<dyn Checker>,
     node: NodeId,
 ) -> Result<(), String> {
     let Some(cluster) = run.maelstrom_cluster() else { return Ok(()) };
@@ -115,7 +115,7 @@ pub(in crate::fault_injection) async fn set_up_node(
 /// failed in a way that the workload tolerates.
 pub(in crate::fault_injection) async fn call(
     clients: &Clients<'_>,
-    checker: &RefCell<dyn Judge>,
+    checker: &RefCell<dyn Checker>,
     ClientRoute { client, node }: ClientRoute,
     request: Value,
 ) -> Result<Option<Call>, Failure> {
@@ -143,14 +143,14 @@ pub(in crate::fault_injection) async fn call(
     };
     clients.count(request_type, began, Outcome::Succeeded, request_type != "read");
 
-    let began = run.journal().time_of(began);
+    let began = run.journal().trace_time_at(began);
     let call = Call { node, request, response, began, ended: run.now() };
     check_call(checker, &call).map_err(|wrong| to_failure(run, &call, wrong))?;
     Ok(Some(call))
 }
 
 /// Checks that the response has the expected type, and then passes it to the workload's checker.
-fn check_call(checker: &RefCell<dyn Judge>, call: &Call) -> Result<(), WrongResponse> {
+fn check_call(checker: &RefCell<dyn Checker>, call: &Call) -> Result<(), WrongResponse> {
     if !is_success(&call.request, &call.response.body) {
         let kind = excerpt(&call.response.body["type"]);
         return Err(format!("{} responded with the unexpected type {kind}", call.node).into());
@@ -179,14 +179,14 @@ fn requires_every_response(run: &Run) -> bool {
 /// node doesn't respond or converge in time.
 pub(in crate::fault_injection) async fn read_all_nodes(
     clients: &Clients<'_>,
-    checker: &RefCell<dyn Judge>,
+    checker: &RefCell<dyn Checker>,
 ) -> Result<(), Failure> {
     let run = clients.run;
     if run.plan.workload.is_eventually_consistent() {
-        sleep(run.plan.recovery).await;
+        sleep(run.plan.recovery_time).await;
     }
 
-    let deadline = Instant::now() + run.beat * run.plan.convergence;
+    let deadline = Instant::now() + run.beat * run.plan.convergence_timeout_beats;
     let readers = (0..run.nodes.len()).map(async |index| {
         let route = clients.route(index);
         let timeout_message =
@@ -211,7 +211,7 @@ pub(in crate::fault_injection) async fn read_all_nodes(
 /// Sends the workload's final request until it succeeds. The caller must apply a timeout.
 async fn retry_final_request(
     clients: &Clients<'_>,
-    checker: &RefCell<dyn Judge>,
+    checker: &RefCell<dyn Checker>,
     route: ClientRoute,
 ) -> Result<Call, Failure> {
     let mut rng = Rng::new(clients.run.plan.seed, route.client.into());

@@ -3,11 +3,11 @@
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::checker::{Call, Judge, WrongResponse, excerpt};
+use super::checker::{Call, Checker, WrongResponse, excerpt};
 
 pub(super) struct Echo;
 
-impl Judge for Echo {
+impl Checker for Echo {
     fn next_request(&mut self, rng: &mut Rng) -> Value {
         json!({ "type": "echo", "echo": format!("hello {}", rng.range(0..=999_999)) })
     }

@@ -4,7 +4,7 @@
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::checker::{Call, Judge, WrongResponse};
+use super::checker::{Call, Checker, WrongResponse};
 
 #[derive(Default)]
 pub(super) struct Counter {
@@ -16,7 +16,7 @@ pub(super) struct Counter {
     last_addition: Option<Box<Call>>,
 }
 
-impl Judge for Counter {
+impl Checker for Counter {
     fn next_request(&mut self, rng: &mut Rng) -> Value {
         // As in Maelstrom, two of three requests are reads.
         if rng.range(0..=2) > 0 {

@@ -189,7 +189,8 @@ async fn send(
     let began = Instant::now();
     // A separate task lets the request finish, and appear finished in the app, even if the run ends
     // first.
-    let response = tokio::spawn(async move { live.act(&action).await }).await.ok()?.ok()??;
+    let response =
+        tokio::spawn(async move { live.perform_action(&action).await }).await.ok()?.ok()??;
 
     let outcome = match response {
         TraceAnswer::Unknown | TraceAnswer::Unread => Outcome::Unknown,

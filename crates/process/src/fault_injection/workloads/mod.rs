@@ -12,7 +12,7 @@ use std::cell::RefCell;
 
 use clap::ValueEnum;
 
-use self::checker::Judge;
+use self::checker::Checker;
 use super::Plan;
 
 pub use self::topology::Topology;
@@ -35,7 +35,7 @@ pub enum Workload {
 
 impl Workload {
     /// The Maelstrom workloads that Kvorum doesn't support.
-    pub const MISSING: [&str; 5] =
+    pub const UNSUPPORTED: [&str; 5] =
         ["g-set", "pn-counter", "kafka", "txn-list-append", "txn-rw-register"];
 
     /// Whether the nodes may disagree for a while, and must agree in the final reads.
@@ -68,12 +68,12 @@ pub(super) enum WorkloadState {
     /// The requests of lin-kv are recorded in the journal, whose checkers verify them.
     LinKv(RefCell<lin_kv::Keys>),
     /// Every other workload has its own checker.
-    Checked(Box<RefCell<dyn Judge>>),
+    Checked(Box<RefCell<dyn Checker>>),
 }
 
 impl WorkloadState {
     pub(super) fn new(plan: &Plan, first_key: u64) -> Self {
-        let checker: Box<RefCell<dyn Judge>> = match plan.workload {
+        let checker: Box<RefCell<dyn Checker>> = match plan.workload {
             Workload::LinKv => return Self::LinKv(RefCell::new(lin_kv::Keys::new(first_key))),
             Workload::Echo => Box::new(RefCell::new(echo::Echo)),
             Workload::UniqueIds => Box::<RefCell<unique_ids::UniqueIds>>::default(),

@@ -5,20 +5,20 @@ use std::collections::BTreeMap;
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::checker::{Call, Judge, WrongResponse, excerpt};
+use super::checker::{Call, Checker, WrongResponse, excerpt};
 use crate::maelstrom::lossless_json;
 
 /// The call that generated each ID, keyed by the ID's JSON text.
 #[derive(Default)]
 pub(super) struct UniqueIds(BTreeMap<String, Call>);
 
-impl Judge for UniqueIds {
+impl Checker for UniqueIds {
     fn next_request(&mut self, _: &mut Rng) -> Value {
         json!({ "type": "generate" })
     }
 
     fn check_response(&mut self, call: &Call) -> Result<(), WrongResponse> {
-        let id = lossless_json::fields(&call.response.written)
+        let id = lossless_json::fields(&call.response.raw_body)
             .remove("id")
             .ok_or_else(|| format!("{} responded without an `id`", call.node))?;
         if let Some(earlier) = self.0.insert(id.clone(), call.clone()) {

@@ -28,12 +28,12 @@ pub fn parent_id() -> Option<u32> {
 }
 
 /// Sets the program name that the command's process sees in `argv[0]`.
-pub fn set_name(command: &mut Command, name: &OsStr) {
+pub fn set_program_name(command: &mut Command, name: &OsStr) {
     command.arg0(name);
 }
 
 /// Waits until the parent process has exited, which changes our parent ID.
-pub async fn parent_ended() {
+pub async fn wait_for_parent_exit() {
     let original_parent = parent_id();
     while parent_id() == original_parent {
         tokio::time::sleep(PARENT_POLL_INTERVAL).await;
@@ -42,7 +42,7 @@ pub async fn parent_ended() {
 
 /// Catches SIGTERM from now on, and also SIGHUP unless it's ignored, as it is under `nohup`. The
 /// future ends when either arrives.
-pub fn termination() -> io::Result<impl Future<Output = ()>> {
+pub fn catch_termination() -> io::Result<impl Future<Output = ()>> {
     let mut terminate = signal(SignalKind::terminate())?;
     let hangup = if is_hangup_fatal() { Some(signal(SignalKind::hangup())?) } else { None };
 
@@ -66,7 +66,7 @@ fn is_hangup_fatal() -> bool {
 }
 
 /// Returns a builder for temporary folders that other users can't read.
-pub fn private_folder() -> tempfile::Builder<'static, 'static> {
+pub fn private_folder_builder() -> tempfile::Builder<'static, 'static> {
     let mut builder = tempfile::Builder::new();
     builder.permissions(Permissions::from_mode(0o700));
     builder
@@ -78,7 +78,7 @@ pub fn is_device_name(_stem: &str) -> bool {
 }
 
 /// Checks that Kvorum can control child processes, which is always true on Unix.
-pub fn check_processes() -> io::Result<()> {
+pub fn check_process_support() -> io::Result<()> {
     Ok(())
 }
 
@@ -94,12 +94,12 @@ pub fn signal_group(group_id: u32, signal: Signal) -> io::Result<()> {
 }
 
 /// Sends SIGINT to one process, as if Ctrl-C had been pressed.
-pub fn interrupt(id: u32) -> io::Result<()> {
+pub fn send_interrupt(id: u32) -> io::Result<()> {
     Ok(process::kill_process(pid(id)?, process::Signal::INT)?)
 }
 
 /// Returns the number of the signal that killed a process, if one did.
-pub fn ending_signal(status: ExitStatus) -> Option<i32> {
+pub fn terminating_signal(status: ExitStatus) -> Option<i32> {
     status.signal()
 }
 

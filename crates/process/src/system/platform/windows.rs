@@ -30,22 +30,22 @@ pub fn parent_id() -> Option<u32> {
 }
 
 /// Does nothing, because a Windows process is always named after its executable.
-pub fn set_name(_: &mut Command, _: &OsStr) {}
+pub fn set_program_name(_: &mut Command, _: &OsStr) {}
 
 /// Never returns. Ctrl-C and closing the window affect every process in a console, so the parent
 /// and child exit together.
-pub async fn parent_ended() {
+pub async fn wait_for_parent_exit() {
     future::pending().await
 }
 
 /// Windows has no SIGTERM, so the future never ends.
-pub fn termination() -> io::Result<impl Future<Output = ()>> {
+pub fn catch_termination() -> io::Result<impl Future<Output = ()>> {
     Ok(future::pending())
 }
 
 /// The default permissions are already private, because a new folder inherits them from the user's
 /// own temporary folder.
-pub fn private_folder() -> tempfile::Builder<'static, 'static> {
+pub fn private_folder_builder() -> tempfile::Builder<'static, 'static> {
     tempfile::Builder::new()
 }
 
@@ -63,7 +63,7 @@ pub fn is_device_name(stem: &str) -> bool {
     )
 }
 
-pub fn check_processes() -> io::Result<()> {
+pub fn check_process_support() -> io::Result<()> {
     Err(wsl_required_error())
 }
 
@@ -76,12 +76,12 @@ pub fn signal_group(_: u32, _: Signal) -> io::Result<()> {
 }
 
 /// Does nothing, because Ctrl-C already reaches every process in the console.
-pub fn interrupt(_: u32) -> io::Result<()> {
+pub fn send_interrupt(_: u32) -> io::Result<()> {
     Ok(())
 }
 
 /// Returns `None`, because Windows has no signals.
-pub fn ending_signal(_: ExitStatus) -> Option<i32> {
+pub fn terminating_signal(_: ExitStatus) -> Option<i32> {
     None
 }
 

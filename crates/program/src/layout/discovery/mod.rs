@@ -25,7 +25,7 @@
 //!
 //! A wrong guess would blame a correct program, so a field has to behave like Raft's in every
 //! observation. If several do, we prefer the paper's name, and if none does, we fall back on that
-//! name. A program can also declare its fields in [`STATEMENT`], which rules out all others.
+//! name. A program can also declare its fields in [`DECLARATION_FIELD`], which rules out all others.
 //!
 //! The programs that most need checking have bugs, so many of the special cases in these modules
 //! keep a bug from hiding the very field that would reveal it.
@@ -45,7 +45,7 @@ use self::messages::MessageSamples;
 use self::sandbox::{N1, Sandbox};
 use super::path::Path;
 use super::state::parse_node_name;
-use super::{Layout, STATEMENT, StateField, StateLayout};
+use super::{DECLARATION_FIELD, Layout, StateField, StateLayout};
 use crate::{ProgramValue, Source};
 
 /// The step budget. The compaction experiment gets this many steps, and all the others share the
@@ -72,7 +72,8 @@ pub(crate) fn discover(source: &Source) -> Layout {
     };
     discovery.apply_declared_paths();
 
-    let declares_no_raft = discovery.initial_memory.get(STATEMENT) == Some(&ProgramValue::Null);
+    let declares_no_raft =
+        discovery.initial_memory.get(DECLARATION_FIELD) == Some(&ProgramValue::Null);
     if declares_no_raft {
         discovery.layout.messages.formats.clear();
     } else if discovery.observe_election(&mut cluster).is_some() {
@@ -86,7 +87,7 @@ impl Discovery {
     /// Returns the path that the program declares for `field`. The result is `Some(None)` if the
     /// program declares that it has no such field, and `None` if it doesn't mention the field.
     fn declared_path(&self, field: StateField) -> Option<Option<Path>> {
-        match self.initial_memory.get(STATEMENT)? {
+        match self.initial_memory.get(DECLARATION_FIELD)? {
             ProgramValue::Null => Some(None),
             declaration => Some(declaration.get(field.paper_name())?.as_str().map(Path::new)),
         }

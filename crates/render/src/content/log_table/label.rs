@@ -5,7 +5,7 @@ use kvorum_playground::view::{EntryText, EntryView, NodeView};
 use kvorum_raft::{Config, NodeId, Payload};
 
 use crate::content::write::Write;
-use crate::format::columns::{self, fitted, has_right_to_left, with_ellipsis};
+use crate::format::columns::{self, has_right_to_left, truncate_to_columns, with_ellipsis};
 
 /// As a percentage of the font size.
 const MAX_LABEL_WIDTH: usize = 1_100;
@@ -65,7 +65,7 @@ fn operand(text: &str) -> String {
     const LEFT_TO_RIGHT_MARK: char = '\u{200e}';
 
     // Without the mark, two Arabic words would swap places, and the arrow would point backward.
-    let mut operand = fitted(text, MAX_OPERAND_CHARS);
+    let mut operand = truncate_to_columns(text, MAX_OPERAND_CHARS);
     if has_right_to_left(&operand) {
         operand.push(LEFT_TO_RIGHT_MARK);
     }

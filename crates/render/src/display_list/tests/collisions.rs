@@ -10,7 +10,7 @@ use test_support::sweep;
 
 use crate::content::label_messages;
 use crate::display_list::callouts::TimerCallout;
-use crate::display_list::messages::{FlyingMessage, Viewing, messages};
+use crate::display_list::messages::{FlyingMessage, MessageDisplayOptions, messages};
 use crate::geometry::clients::{ClientNeeds, with_large_clients};
 use crate::geometry::layout::{Layout, Rect, readable_layout};
 use crate::geometry::message_path::stop_at_cracks;
@@ -69,11 +69,11 @@ fn check_run(seed: u64) -> usize {
     label_count
 }
 
-fn random_viewing(rng: &mut Rng) -> Viewing<'static> {
+fn random_viewing(rng: &mut Rng) -> MessageDisplayOptions<'static> {
     let kinds = [None, None, Some(MessageKind::AppendEntries), Some(MessageKind::RequestVote)];
     let spelled_out_kind = *rng.pick(&kinds).unwrap();
-    Viewing {
-        is_still: rng.range(0..=3) == 0,
+    MessageDisplayOptions {
+        prefers_reduced_motion: rng.range(0..=3) == 0,
         is_paused: rng.range(0..=3) == 0,
         has_request: rng.range(0..=3) == 0,
         spelled_out: spelled_out_kind.map(|kind| MessageFilter { kind, from: None, to: None }),
@@ -99,16 +99,26 @@ impl Screen {
     }
 
     /// Returns the number of labels and callouts in the frame.
-    fn check_frame(&self, playground: &Playground, viewing: Viewing, case: &str) -> usize {
+    fn check_frame(
+        &self,
+        playground: &Playground,
+        viewing: MessageDisplayOptions,
+        case: &str,
+    ) -> usize {
         let Self { layout, grounds } = self;
         let mut traffic = playground.traffic();
         label_messages(&mut traffic.messages, layout);
         stop_at_cracks(traffic.messages.iter_mut().map(|it| &mut it.view), layout, &grounds.cracks);
 
-        let timer_callout = traffic.first_timer.and_then(|node| TimerCallout::of(node, layout));
+        let timer_callout =
+            traffic.first_timer.and_then(|node| TimerCallout::place_beside(node, layout));
         let mut labels = Vec::from_iter(timer_callout.map(|callout| callout.place));
         let reserved = [labels.clone(), grounds.names.clone()].concat();
-        let drawn = messages(&traffic.messages, layout, Viewing { reserved: &reserved, ..viewing });
+        let drawn = messages(
+            &traffic.messages,
+            layout,
+            MessageDisplayOptions { reserved: &reserved, ..viewing },
+        );
 
         for flying in &drawn {
             assert_eq!(is_pill(flying), !flying.label.is_empty(), "{case}: {flying:?}");

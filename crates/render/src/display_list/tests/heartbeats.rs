@@ -7,7 +7,7 @@ use kvorum_raft::NodeId;
 
 use super::{LAPTOP, Run};
 use crate::content::label_messages;
-use crate::display_list::messages::{Viewing, messages};
+use crate::display_list::messages::{MessageDisplayOptions, messages};
 use crate::display_list::pulse;
 use crate::geometry::layout::Layout;
 use crate::geometry::signs;
@@ -24,7 +24,7 @@ fn shows_pulse_or_message(playground: &Playground, layout: &Layout) -> bool {
     let bands = pulse::bands(&traffic.pulses, layout, None);
 
     bands.iter().any(|band| band.opacity >= MIN_VISIBLE_OPACITY)
-        || !messages(&traffic.messages, layout, Viewing::default()).is_empty()
+        || !messages(&traffic.messages, layout, MessageDisplayOptions::default()).is_empty()
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn the_reply_to_a_heartbeat_is_a_dot_without_a_tail() {
     run.until(|run| run.0.traffic().messages.iter().any(|it| it.view.shape == Shape::AppendOk));
 
     let (all, layout) = run.labeled(LAPTOP);
-    let drawn = messages(&all, &layout, Viewing::default());
+    let drawn = messages(&all, &layout, MessageDisplayOptions::default());
     let reply = drawn.iter().find(|flying| flying.message.shape == Shape::AppendOk).unwrap();
 
     assert_eq!(reply.sign, signs::HEARTBEAT_REPLY);

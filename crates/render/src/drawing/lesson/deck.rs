@@ -58,7 +58,7 @@ pub fn deck(lesson: &Lesson, feedback: &Feedback, played: &[PlayedStep]) -> Stri
         for content in step_slides(step, played) {
             slides += &slide(&content, &progress);
         }
-        if let Some(content) = mistakes_slide(step, feedback.of_step(number), played) {
+        if let Some(content) = mistakes_slide(step, feedback.for_step(number), played) {
             slides += &slide(&content, &progress);
         }
     }
@@ -81,7 +81,8 @@ fn step_slides(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
         format!("<p class=\"caption\" dir=\"auto\">{}</p>", sentence_html(&step.sentence));
     let after =
         stage_of_facts(&played.view, &played.facts, PICTURE_SIZE, "The cluster after this step");
-    let Some((choices, (view, facts))) = step.choices.as_ref().zip(played.asked.as_ref()) else {
+    let Some((choices, (view, facts))) = step.choices.as_ref().zip(played.question_view.as_ref())
+    else {
         return vec![after + &caption];
     };
 
@@ -99,7 +100,7 @@ fn step_slides(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
     let explanation = paragraphs(&step.because);
 
     let question_slide = before + &caption + &choice_list(None);
-    let answer_slide = after + &caption + &choice_list(played.right) + &explanation;
+    let answer_slide = after + &caption + &choice_list(played.right_choice) + &explanation;
     vec![question_slide, answer_slide]
 }
 
@@ -111,7 +112,7 @@ fn mistakes_slide(
 ) -> Option<String> {
     let choices = step.choices.iter().flatten().zip(feedback).enumerate();
     let items: String = choices
-        .filter(|(index, _)| Some(*index) != played.right)
+        .filter(|(index, _)| Some(*index) != played.right_choice)
         .filter_map(|(_, (choice, text))| {
             let text = sentence_html(text.as_ref()?);
             let label = sentence_html(&choice.label);

@@ -22,8 +22,11 @@ const FONT_SIZES: [(f64, usize); 3] = [(48.0, 2), (58.0, 4), (72.0, usize::MAX)]
 /// The caption of a step that has finished: its sentence, or its question with the right answer and
 /// the reason.
 pub fn caption_of(step: &LessonStep, played: &PlayedStep) -> String {
-    let right_choice =
-        step.choices.as_ref().zip(played.right).and_then(|(choices, index)| choices.get(index));
+    let right_choice = step
+        .choices
+        .as_ref()
+        .zip(played.right_choice)
+        .and_then(|(choices, index)| choices.get(index));
     let answer = right_choice.map(|choice| format!("✓ {}.", choice.label.trim_end_matches('.')));
     let parts = [Some(&step.sentence), answer.as_ref(), step.because.as_ref()];
     parts.into_iter().flatten().cloned().collect::<Vec<_>>().join(" ")

@@ -44,10 +44,10 @@ impl Episode {
     pub(super) fn new(subject: &Subject, cluster_config: ClusterConfig) -> Self {
         let mut trial = Trial::new(cluster_config, subject.search.wanted, subject.background);
         let histories = trial.cluster().servers().map(|_| NodeHistory::default()).collect();
-        trial.attempt(subject.load_program_action());
+        trial.try_action(subject.load_program_action());
         if subject.background.delay {
             let latency = Some((LATENCY, LATENCY));
-            trial.attempt(Action::Network(LinkChange { latency, ..LinkChange::default() }));
+            trial.try_action(Action::Network(LinkChange { latency, ..LinkChange::default() }));
         }
 
         let finding = trial.check().err();
@@ -67,7 +67,7 @@ impl Episode {
     }
 
     pub(super) fn activity(&self) -> Activity {
-        Activity::of(&self.trial.recording, self.run())
+        Activity::from_run(&self.trial.recording, self.run())
     }
 
     pub(super) fn moves(&self) -> &[Move] {

@@ -100,7 +100,7 @@ impl MoveRunner<'_> {
             Move::Wait(duration) => self.run_until(self.cluster().now() + *duration),
             Move::ReadBack => {
                 self.apply(Action::Heal)?;
-                self.episode.finding = self.episode.trial.read_back(KEY_COUNT).err();
+                self.episode.finding = self.episode.trial.read_back_keys(KEY_COUNT).err();
                 None
             }
             Move::ReadAmong { node, peers } => self.read_and_write_among(*node, peers),
@@ -145,12 +145,12 @@ impl MoveRunner<'_> {
     /// Checks that `node` and its `peers` can serve reads and a write without the other nodes.
     fn read_and_write_among(&mut self, node: NodeId, peers: &[NodeId]) -> UnlessMoveEnded {
         self.isolate_group(node, peers)?;
-        self.episode.finding = self.episode.trial.read_back(KEY_COUNT).err();
+        self.episode.finding = self.episode.trial.read_back_keys(KEY_COUNT).err();
 
         // Reads that bypass the log succeed even if replication is stuck, so try a write too.
         let write = requests::set(1, self.episode.request_count + 1)?;
         if self.episode.finding.is_none() {
-            self.episode.finding = self.episode.trial.insist(write).err();
+            self.episode.finding = self.episode.trial.request_with_retries(write).err();
         }
         None
     }
@@ -389,7 +389,7 @@ impl MoveRunner<'_> {
 
     /// Applies an action if the cluster accepts it, and observes the steps that it caused.
     fn apply(&mut self, action: Action) -> UnlessMoveEnded {
-        self.episode.trial.attempt(action);
+        self.episode.trial.try_action(action);
         self.observe_steps()?;
         Some(())
     }

@@ -174,7 +174,7 @@ impl DemoRun {
     fn submit_to_own_cluster(&mut self, ticket: u64, request: &LiveRequest) -> Option<CurlAnswer> {
         let Runner::Server(playground) = &mut self.runner else { return None };
         let actions_before = playground.recording().actions.len();
-        let response = self.requests.gateway.ask(ticket, request, playground);
+        let response = self.requests.gateway.start_request(ticket, request, playground);
 
         // If the request changed the run, we can no longer go back to where the last host left it.
         if playground.recording().actions.len() > actions_before {
@@ -188,7 +188,7 @@ impl DemoRun {
     /// Delivers the responses that the server's own cluster has produced.
     pub(super) fn collect_responses(&mut self) {
         let Runner::Server(playground) = &mut self.runner else { return };
-        for (ticket, response) in self.requests.gateway.take_answers(playground) {
+        for (ticket, response) in self.requests.gateway.take_responses(playground) {
             if let Some(pending) = self.requests.pending.remove(&ticket) {
                 self.finish(pending, response);
             }

@@ -334,7 +334,7 @@ impl StoreRun {
         };
 
         // Catch up with the open tabs, so that the read sees any write they've already shown.
-        self.feed.overtake_pages(&mut self.playground);
+        self.feed.advance_past_tabs(&mut self.playground);
         Some(look_up(&self.playground, &key))
     }
 

@@ -91,7 +91,7 @@ impl LiveRun for StoreRun {
         }
 
         // Catch up with the open tabs, so that the dump includes any write they've already shown.
-        self.feed.overtake_pages(&mut self.playground);
+        self.feed.advance_past_tabs(&mut self.playground);
         self.durable_store().map(Dump::new)
     }
 
@@ -260,7 +260,7 @@ impl StoreRun {
 
         // The backup has to include every write that a client or a tab sees succeed.
         self.finish_requests();
-        self.feed.overtake_pages(&mut self.playground);
+        self.feed.advance_past_tabs(&mut self.playground);
         let old_run = self.saved_run();
         let had_data = self.may_have_data();
 

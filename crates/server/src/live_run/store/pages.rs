@@ -144,7 +144,7 @@ impl StoreRun {
             FromFollower::Next(cursor) => page.awaiting = Some(Awaiting::Update(cursor)),
             FromFollower::Pace(seen) => {
                 // Advance the cluster to the moment that the tab is showing.
-                self.feed.pace(id.0, seen, &mut self.playground);
+                self.feed.keep_pace_with_tab(id.0, seen, &mut self.playground);
                 self.resume_and_trim_history();
             }
             FromFollower::Act(seen, lines) => {
@@ -192,7 +192,7 @@ impl StoreRun {
         self.retry_failed_sync().map_err(|error| error.to_string())?;
 
         self.resume_and_trim_history();
-        let cursor = self.feed.act(id.0, seen, lines, &mut self.playground)?;
+        let cursor = self.feed.perform_actions(id.0, seen, lines, &mut self.playground)?;
         self.durability.require_sync();
         Ok(cursor)
     }
@@ -211,11 +211,11 @@ impl StoreRun {
             && !self.is_disk_healthy()
         {
             let stored_run = data.run().cloned().unwrap_or_else(|| new_cluster(None).saved_run());
-            return Feed::detached(stored_run);
+            return Feed::detached_run(stored_run);
         }
 
         let can_undo = self.previous.is_some();
-        self.feed.whole(self.saved_run(), can_undo)
+        self.feed.whole_run(self.saved_run(), can_undo)
     }
 
     /// Sends each tab the results of its actions, followed by the run or update that it has asked
@@ -250,7 +250,7 @@ impl StoreRun {
                 if !self.is_disk_healthy() || self.unplayable.is_some() {
                     return None;
                 }
-                self.feed.update(cursor, &self.playground).map(Outgoing::from)
+                self.feed.update_since(cursor, &self.playground).map(Outgoing::from)
             }
         }
     }

@@ -94,13 +94,15 @@ impl StoreRun {
         self.awake_for = AWAKE_AFTER_REQUEST;
 
         // Catch up with the open tabs, so that the request doesn't change what they've shown.
-        self.feed.overtake_pages(&mut self.playground);
+        self.feed.advance_past_tabs(&mut self.playground);
         skip_first_election(&mut self.playground);
         self.resume_and_trim_history();
 
         self.requests.last_ticket += 1;
         let ticket = self.requests.last_ticket;
-        if let Some(answer) = self.requests.gateway.ask(ticket, &request, &mut self.playground) {
+        if let Some(answer) =
+            self.requests.gateway.start_request(ticket, &request, &mut self.playground)
+        {
             self.send_or_hold_answer(request, requester, answer);
         } else {
             self.requests.pending.insert(ticket, (request, requester));

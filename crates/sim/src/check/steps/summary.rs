@@ -2,7 +2,7 @@
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::text::shortened;
-use kvorum_program::layout::{STATEMENT, StateField, StateLayout};
+use kvorum_program::layout::{DECLARATION_FIELD, StateField, StateLayout};
 use kvorum_program::{ClientOp, Event, ProgramValue};
 use kvorum_raft::NodeId;
 
@@ -23,7 +23,7 @@ pub(super) fn summarize_memory(step: &ProgramStep) -> Vec<(String, String)> {
 
     // Skip the two fields that are instructions to Kvorum rather than part of the node's state.
     let mut top_level_fields = summarize_fields(state, layout);
-    top_level_fields.retain(|(name, _)| name != "card" && name != STATEMENT);
+    top_level_fields.retain(|(name, _)| name != "card" && name != DECLARATION_FIELD);
 
     // List nested Raft fields separately, since the summary of their parent may cut them off.
     let nested_fields = StateField::ALL.into_iter().filter_map(|field| {

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use kvorum_program::ProgramValue;
 pub use kvorum_program::layout::RoleKind;
 use kvorum_program::layout::{StateField, StateLayout};
-use kvorum_program::module::{APPLIED, HIDDEN, MISTAKE, SNAPSHOT_END, STALE};
+use kvorum_program::module::{
+    APPLIED_FIELD, HIDDEN_FIELD, MISTAKE_FIELD, SNAPSHOT_END_FIELD, STALE_FIELD,
+};
 use kvorum_raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
 
 use super::translation::entry_to_builtin;
@@ -54,12 +56,12 @@ pub(crate) struct EngineReport {
 impl EngineReport {
     /// Reads the report from the hidden part of a module's memory.
     pub(in crate::cluster) fn of(memory: &ProgramValue) -> Self {
-        let field = |name| memory.get(HIDDEN)?.get(name);
+        let field = |name| memory.get(HIDDEN_FIELD)?.get(name);
         Self {
-            applied: field(APPLIED).cloned().unwrap_or_default(),
-            is_stale: field(STALE) == Some(&ProgramValue::Bool(true)),
-            mistake: field(MISTAKE).and_then(parse_mistake),
-            snapshot_end: field(SNAPSHOT_END).and_then(|value| Index::new(value.as_whole()?)),
+            applied: field(APPLIED_FIELD).cloned().unwrap_or_default(),
+            is_stale: field(STALE_FIELD) == Some(&ProgramValue::Bool(true)),
+            mistake: field(MISTAKE_FIELD).and_then(parse_mistake),
+            snapshot_end: field(SNAPSHOT_END_FIELD).and_then(|value| Index::new(value.as_whole()?)),
         }
     }
 }

@@ -127,7 +127,8 @@ impl Inference<'_> {
         let was_leader = old_role == Some(Role::Leader);
         if was_leader || gave_up_election {
             let why = source.map_or(StepDown::NewTerm, |from| StepDown::HigherTerm { from });
-            self.event_facts.note(node, Note::SteppedDown { led: was_leader, term: Term(term), why });
+            self.event_facts
+                .note(node, Note::SteppedDown { led: was_leader, term: Term(term), why });
         }
     }
 

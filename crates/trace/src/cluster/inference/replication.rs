@@ -49,7 +49,7 @@ impl Inference<'_> {
     /// the leader's own term, this also reports it as a new proposal.
     fn record_leader_entry(&mut self, leader: NodeId, entry: &Arc<Entry>) {
         let Some(member) = self.members.get_mut(&leader) else { return };
-        let is_new_proposal = entry.index > member.log.last() && entry.term == member.term;
+        let is_new_proposal = entry.index > member.log.last_index() && entry.term == member.term;
         member.log.insert(entry);
 
         if is_new_proposal && let Some(position) = EntryId::of(entry).position() {
@@ -132,7 +132,7 @@ impl Inference<'_> {
         let last_known_index = if message.kind == Kind::App {
             message.index + message.entries.len() as u64
         } else {
-            member.log.last()
+            member.log.last_index()
         };
         let commit_index = message.commit.min(last_known_index);
         if commit_index <= member.commit_index {
@@ -211,7 +211,7 @@ impl Inference<'_> {
         let new_entries = self.entries_missing_from(follower, leader, match_index);
         let Some(member) = self.members.get_mut(&follower) else { return };
 
-        let old_last_index = member.log.last();
+        let old_last_index = member.log.last_index();
         let mut first_truncation = None;
         for entry in &new_entries {
             let truncation = member.log.insert(entry);
@@ -230,7 +230,8 @@ impl Inference<'_> {
         let snapshot_end = EntryId { term: response.term, index: member.snapshot };
         let used_snapshot = old_last_index < member.snapshot && member.snapshot <= match_index;
         if used_snapshot && let Some(last) = snapshot_end.position() {
-            self.event_facts.note(follower, Note::InstalledSnapshot { from: leader, last, kept: 0 });
+            self.event_facts
+                .note(follower, Note::InstalledSnapshot { from: leader, last, kept: 0 });
             return;
         }
 
@@ -273,6 +274,6 @@ fn log_appears_to_match(follower: &Member, message: &RaftMessage) -> bool {
         Some(prev_entry) => prev_entry.term == message.log_term,
         // We can't compare terms, so assume a match unless the message names a previous entry
         // beyond the end of the follower's log.
-        None => message.log_term == 0 || follower.log.last() >= message.index,
+        None => message.log_term == 0 || follower.log.last_index() >= message.index,
     }
 }

@@ -6,15 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::false_leaders;
-use super::groups::{Group, has_shared_id, mark_mixed_writers, process};
+use super::groups::{Group, has_shared_id, host_or_container, mark_mixed_writers};
 use super::node_attribution::Writers;
 use super::pattern::{Line, PatternMatch, Placeholder};
 use super::table::{Meaning, Patterns};
 use super::table_facts::FactBuilder;
 use crate::format::symptom::SymptomKind;
-use crate::import::line_notes::Treatment;
-use crate::import::lines::{origin, printable, stem};
-use crate::import::statement::{Name, ParsedLogs, Run, SourceLine};
+use crate::import::line_notes::LineCorrection;
+use crate::import::lines::{file_stem, host_in_prefix, printable};
+use crate::import::statement::{NameId, ParsedLogs, Run, SourceLine};
 use crate::import::{LogFile, lines};
 
 /// A hexadecimal ID with more digits than this is distinctive enough to identify a line as etcd's.
@@ -58,7 +58,8 @@ pub(super) fn read_etcd<'a>(table: &Patterns, files: &[LogFile<'a>], logs: &mut 
         read_groups(table, files, logs, |place| Group::find(place.text));
     } else if has_shared_id(logs) {
         logs.clear();
-        let name = |place: SourceLine<'a>| process(place).unwrap_or(files[place.file].title());
+        let name =
+            |place: SourceLine<'a>| host_or_container(place).unwrap_or(files[place.file].title());
         read_groups(table, files, logs, |place| Some(Group::of_process(name(place))));
     } else {
         mark_mixed_writers(logs);
@@ -82,7 +83,7 @@ fn read_groups<'a>(
         }
         match group_of(place) {
             Some(group) => groups.entry(group).or_default().push(place),
-            None => logs.leave_out(Treatment::NoGroup, place),
+            None => logs.skip_line(LineCorrection::UnknownGroup, place),
         }
     }
 
@@ -115,9 +116,11 @@ impl<'a, 'b> TableReader<'a, 'b> {
         lines: impl Iterator<Item = SourceLine<'a>>,
     ) -> BTreeSet<Group<'a>> {
         let is_etcd = self.facts.is_etcd;
-        let names_nodes = table.names_nodes();
-        let cut_first: Vec<_> = files.iter().map(|file| lines::cut_first(file.text)).collect();
-        let cut_last: Vec<_> = files.iter().map(|file| lines::cut_last(file.text)).collect();
+        let names_nodes = table.has_node_placeholder();
+        let cut_first: Vec<_> =
+            files.iter().map(|file| lines::truncated_first_line(file.text)).collect();
+        let cut_last: Vec<_> =
+            files.iter().map(|file| lines::truncated_last_line(file.text)).collect();
 
         let mut line = Line::default();
         let mut file = 0;
@@ -145,7 +148,7 @@ impl<'a, 'b> TableReader<'a, 'b> {
                     || (is_json && is_cut_json(&line, &found))
                     || self.has_cut_term(&found, place, files[file].text));
             if is_cut {
-                self.facts.logs.leave_out(Treatment::Cut, place);
+                self.facts.logs.skip_line(LineCorrection::Truncated, place);
                 continue;
             }
 
@@ -156,11 +159,12 @@ impl<'a, 'b> TableReader<'a, 'b> {
                 }
                 Meaning::Failed => self.facts.logs.run_at(place).has_failed = true,
                 _ => {
-                    let host_or_file = || origin(&line.text).unwrap_or(stem(files[file].name));
+                    let host_or_file =
+                        || host_in_prefix(&line.text).unwrap_or(file_stem(files[file].name));
                     let name = found.get(Placeholder::Node).or((!names_nodes).then(host_or_file));
                     let at = table.time(&line);
                     let Some(writer) = self.writer(place, at, name, meaning) else {
-                        self.facts.logs.leave_out(Treatment::NoWriter, place);
+                        self.facts.logs.skip_line(LineCorrection::UnknownNode, place);
                         continue;
                     };
                     let facts = self.facts.build(writer, meaning, &found, is_json);
@@ -185,8 +189,8 @@ impl<'a, 'b> TableReader<'a, 'b> {
         at: Option<u64>,
         name: Option<&str>,
         meaning: Meaning,
-    ) -> Option<Name> {
-        let named = name.map(|name| self.facts.logs.name(name));
+    ) -> Option<NameId> {
+        let named = name.map(|name| self.facts.logs.intern_name(name));
         let guess = self.writers.add_line(place, at, named);
         if named.is_some() {
             return named;

@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 
 use super::fatal_lines::{Author, FatalLine, process_name};
-use crate::import::line_notes::Treatment;
-use crate::import::statement::{Fact, Name, ParsedLogs, SourceLine, Statement};
+use crate::import::line_notes::LineCorrection;
+use crate::import::statement::{Fact, NameId, ParsedLogs, SourceLine, Statement};
 use crate::import::timestamp::{self, SECOND};
 use crate::import::{LogFile, lines};
 
@@ -21,7 +21,7 @@ struct Source<'a> {
 
 impl<'a> Source<'a> {
     fn new(place: SourceLine<'a>, process: Option<&'a str>) -> Self {
-        Self { file: place.file, host: lines::source(place.text), process }
+        Self { file: place.file, host: lines::source_in_prefix(place.text), process }
     }
 }
 
@@ -32,7 +32,7 @@ struct Neighbor<'a> {
     run: usize,
     /// Its index among the statements of its run.
     index: usize,
-    speaker: Name,
+    speaker: NameId,
     /// Whether its node is the only one in the source since the time last jumped back. Such a jump
     /// is where the next log starts in a concatenated file.
     is_alone: bool,
@@ -65,11 +65,11 @@ pub(super) fn add<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
         // A journal also has the crashes of unrelated programs.
         let Some(neighbors) = sources.get(&source) else { continue };
 
-        let rank = logs.rank_in_file(*place);
-        let count = neighbors.partition_point(|it| logs.rank_in_file(it.place) <= rank);
+        let rank = logs.chronological_rank(*place);
+        let count = neighbors.partition_point(|it| logs.chronological_rank(it.place) <= rank);
         let (earlier, later) = neighbors.split_at(count);
         let Some(node) = crashed_node(*place, line, earlier, later) else {
-            logs.leave_out(Treatment::NoWriter, *place);
+            logs.skip_line(LineCorrection::UnknownNode, *place);
             continue;
         };
         logs.mark_understood(*place);
@@ -87,14 +87,14 @@ pub(super) fn add<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
         let restart =
             later.first().filter(|next| next.has_same_node(node)).and_then(|next| next.at);
         let at = time_of(*place, line, node, restart).or_else(|| {
-            logs.line_notes.add(Treatment::Dated, *place);
+            logs.line_notes.add(LineCorrection::DateInferred, *place);
             restart.or(after_all_lines)
         });
 
         let index = if earlier.is_empty() { node.index } else { node.index + 1 };
-        let facts = [Fact::symptom(line.symptom(), None, &line.words), Fact::Ends];
+        let facts = [Fact::symptom(line.symptom(), None, &line.words), Fact::Stops];
         let statements =
-            facts.map(|fact| Statement { place: *place, at, speaker: node.speaker, fact });
+            facts.map(|fact| Statement { source_line: *place, at, speaker: node.speaker, fact });
         insertions.entry((node.run, index)).or_default().extend(statements);
     }
 
@@ -105,14 +105,16 @@ pub(super) fn add<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
 fn neighbors_by_source<'a>(logs: &ParsedLogs<'a>) -> BTreeMap<Source<'a>, Vec<Neighbor<'a>>> {
     let mut sources = BTreeMap::<_, Vec<_>>::new();
     for (run, statements) in logs.runs.iter().map(|run| &run.statements).enumerate() {
-        for (index, &Statement { place, at, speaker, .. }) in statements.iter().enumerate() {
+        for (index, &Statement { source_line: place, at, speaker, .. }) in
+            statements.iter().enumerate()
+        {
             let neighbor = Neighbor { place, at, run, index, speaker, is_alone: true };
             sources.entry(Source::new(place, process_name(place.text))).or_default().push(neighbor);
         }
     }
 
     for neighbors in sources.values_mut() {
-        neighbors.sort_by_key(|neighbor| logs.rank_in_file(neighbor.place));
+        neighbors.sort_by_key(|neighbor| logs.chronological_rank(neighbor.place));
         for index in 1..neighbors.len() {
             let (previous, current) = (&neighbors[index - 1], &neighbors[index]);
             neighbors[index].is_alone = jumps_back(previous.at, current.at)
@@ -140,7 +142,7 @@ fn crashed_node<'n, 'a>(
     };
 
     let starts_another_log = matches!(line.author, Author::Logger)
-        && jumps_back(previous.at, timestamp::of_line(place.text));
+        && jumps_back(previous.at, timestamp::from_line(place.text));
     (previous.is_alone && !starts_another_log).then_some(previous)
 }
 
@@ -151,13 +153,13 @@ fn time_of(
     neighbor: &Neighbor<'_>,
     restart: Option<u64>,
 ) -> Option<u64> {
-    let Author::Outside { prefix } = &line.author else { return timestamp::of_line(place.text) };
+    let Author::Outside { prefix } = &line.author else { return timestamp::from_line(place.text) };
 
     // A journal's times lack the year and the zone, so only the difference between two is usable.
     let neighbor_text = neighbor.place.text;
     let neighbor_prefix = &neighbor_text[..neighbor_text.floor_char_boundary(prefix.len())];
-    let collected_at = timestamp::of_line(prefix)?;
-    let neighbor_collected_at = timestamp::of_line(neighbor_prefix)?;
+    let collected_at = timestamp::from_line(prefix)?;
+    let neighbor_collected_at = timestamp::from_line(neighbor_prefix)?;
     let at = neighbor.at?.saturating_add(collected_at).checked_sub(neighbor_collected_at)?;
 
     // Those times have whole seconds, and rounding mustn't put the crash after the restart.

@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 
 use crate::format::symptom::SymptomKind;
-use crate::import::statement::{Fact, Name, ParsedLogs};
+use crate::import::statement::{Fact, NameId, ParsedLogs};
 
 /// The last response with a higher term that a node has received.
 struct HigherTermResponse {
-    sender: Option<Name>,
+    sender: Option<NameId>,
     term: Option<u64>,
     /// The line in which the node then lost its leader. A leader in a later line is real.
     lost_in_line: Option<usize>,
@@ -24,11 +24,11 @@ pub(super) fn retract(logs: &mut ParsedLogs<'_>) {
     let mut responses = BTreeMap::new();
     for statement in logs.runs.iter_mut().flat_map(|run| &mut run.statements) {
         let node = statement.speaker;
-        let line = statement.place.line;
+        let line = statement.source_line.line;
         match (&mut statement.fact, responses.get_mut(&node)) {
             (Fact::Symptom(symptom), _)
                 if symptom.kind == SymptomKind::HigherTerm
-                    && symptom.words.contains("Resp message") =>
+                    && symptom.text.contains("Resp message") =>
             {
                 let response = HigherTermResponse {
                     sender: symptom.peer,

@@ -48,7 +48,7 @@ impl FatalLine {
         }
 
         let mut line = String::new();
-        lines::tidy(text, &mut line);
+        lines::normalize_into(text, &mut line);
         Self::from_runtime(&line)
             .or_else(|| Self::from_systemd(&line))
             .or_else(|| Self::from_logger(&line))
@@ -128,7 +128,8 @@ fn is_collector_prefix(prefix: &str) -> bool {
         // These come from `kubectl logs --timestamps` and from a container runtime's own files.
         [time] | [time, "stderr", "F"] if timestamp::has_time(time) => true,
         [ref earlier @ .., _] => {
-            lines::origin(prefix).is_some() && lines::origin(&earlier.join(" ")).is_none()
+            lines::host_in_prefix(prefix).is_some()
+                && lines::host_in_prefix(&earlier.join(" ")).is_none()
         }
     }
 }

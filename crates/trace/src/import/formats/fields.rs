@@ -34,8 +34,7 @@ impl StructuredLine {
 
         let mut take_string = |key: &str| fields.remove(key)?.as_str().map(str::to_string);
         // zap's console format puts the message before the JSON object.
-        let before_json =
-            || line.split_once(" {\"").map(|(text, _)| text.to_string());
+        let before_json = || line.split_once(" {\"").map(|(text, _)| text.to_string());
         let message = MESSAGE_KEYS.into_iter().find_map(&mut take_string).or_else(before_json)?;
 
         let loggers: Vec<_> = LOGGER_KEYS.into_iter().filter_map(take_string).collect();
@@ -51,7 +50,7 @@ impl StructuredLine {
         }
         let mut text = text.strip_prefix("raft ").unwrap_or(text).to_string();
 
-        let at = TIME_KEYS.into_iter().find_map(|key| timestamp::of_json(&fields.remove(key)?));
+        let at = TIME_KEYS.into_iter().find_map(|key| timestamp::from_json(&fields.remove(key)?));
         fields.retain(|key, _| !IGNORED_KEY_PREFIXES.iter().any(|prefix| key.starts_with(prefix)));
         append_fields(&mut text, &fields);
         Some(Self { logger, text, at })

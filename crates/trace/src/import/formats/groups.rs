@@ -11,7 +11,7 @@ use std::fmt;
 use crate::format::Role;
 use crate::format::symptom::SymptomKind;
 use crate::import::lines;
-use crate::import::statement::{Fact, Name, ParsedLogs, SourceLine, Statement};
+use crate::import::statement::{Fact, NameId, ParsedLogs, SourceLine, Statement};
 use crate::import::timestamp::SECOND;
 
 /// The keys that name a group, and whether the value must be a number. For example, a `region` that
@@ -88,15 +88,15 @@ impl<'a> Group<'a> {
 
 /// Returns a line's container or host. A time or a level may be in the same column, so the name
 /// must contain a lowercase letter.
-pub(super) fn process(place: SourceLine<'_>) -> Option<&str> {
-    lines::source(place.text).filter(|name| name.contains(char::is_lowercase))
+pub(super) fn host_or_container(place: SourceLine<'_>) -> Option<&str> {
+    lines::source_in_prefix(place.text).filter(|name| name.contains(char::is_lowercase))
 }
 
 /// Whether two processes write under the same small ID, as members of different groups do.
 pub(super) fn has_shared_id(logs: &ParsedLogs<'_>) -> bool {
     let mut last_terms = BTreeMap::new();
     for statement in logs.runs.iter().flat_map(|run| &run.statements) {
-        let Statement { speaker, place, .. } = *statement;
+        let Statement { speaker, source_line: place, .. } = *statement;
         if !has_small_id(speaker, logs) {
             continue;
         }
@@ -105,8 +105,9 @@ pub(super) fn has_shared_id(logs: &ParsedLogs<'_>) -> bool {
             continue;
         };
 
-        let is_other_process =
-            process(last_place).zip(process(place)).is_some_and(|(last, this)| last != this);
+        let is_other_process = host_or_container(last_place)
+            .zip(host_or_container(place))
+            .is_some_and(|(last, this)| last != this);
         // One node may have several files, so a new file counts only if the term goes back.
         if is_other_process || (last_place.file != place.file && term < last_term) {
             return true;
@@ -137,13 +138,13 @@ pub(super) fn mark_mixed_writers(logs: &mut ParsedLogs<'_>) {
     for statement in statements.filter(|statement| mixed.contains(&statement.speaker)) {
         statement.fact = match &statement.fact {
             Fact::Prints(words) => Fact::symptom(SymptomKind::UnclearWriter, None, words),
-            Fact::Symptom(line) => Fact::symptom(SymptomKind::UnclearWriter, None, &line.words),
-            _ => Fact::Nothing,
+            Fact::Symptom(line) => Fact::symptom(SymptomKind::UnclearWriter, None, &line.text),
+            _ => Fact::Retracted,
         };
     }
 }
 
-fn has_small_id(node: Name, logs: &ParsedLogs<'_>) -> bool {
+fn has_small_id(node: NameId, logs: &ParsedLogs<'_>) -> bool {
     logs.names[node as usize].parse::<u8>().is_ok()
 }
 

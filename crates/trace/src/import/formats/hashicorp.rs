@@ -23,8 +23,8 @@ use crate::draining::draining;
 use crate::format::message::Kind;
 use crate::format::symptom::SymptomKind;
 use crate::format::{Report, Role};
-use crate::import::line_notes::Treatment;
-use crate::import::statement::{Fact, MemberStatus, Name, ParsedLogs, Run, message};
+use crate::import::line_notes::LineCorrection;
+use crate::import::statement::{Fact, MemberStatus, NameId, ParsedLogs, Run, message};
 use crate::import::{LogFile, lines, timestamp};
 
 const NO_PRE_VOTE_LINE: &str = "pre-vote is disabled";
@@ -34,14 +34,15 @@ const MAX_ELECTION_MICROS: u64 = 30 * timestamp::SECOND;
 
 /// Reads the files into `logs`. If they mix several products, each product's cluster becomes a run.
 pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
-    let cut_lines: Vec<_> = files.iter().map(|file| lines::cut_last(file.text)).collect();
+    let cut_lines: Vec<_> =
+        files.iter().map(|file| lines::truncated_last_line(file.text)).collect();
     let mut records = Vec::new();
     for record in logs.lines(files).filter_map(Record::parse) {
         // An agent's full name is often a prefix of its address, so it only looks cut off.
         let is_cut = cut_lines[record.place.file] == Some(record.place.line)
             && record.announced_leader().is_none();
         if is_cut || record.is_cut_in_name() {
-            logs.leave_out(Treatment::Cut, record.place);
+            logs.skip_line(LineCorrection::Truncated, record.place);
         } else {
             records.push(record);
         }
@@ -78,7 +79,7 @@ fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], logs: &mut 
     for (record, source) in draining(records).zip(sources) {
         let record = &record;
         let Some(speaker) = reader.writer(record, source) else {
-            reader.logs.leave_out(Treatment::NoWriter, record.place);
+            reader.logs.skip_line(LineCorrection::UnknownNode, record.place);
             continue;
         };
 
@@ -103,7 +104,7 @@ struct HashicorpReader<'a, 'b> {
     identities: Identities,
     /// Since version 1.7, a node that logs that it's a candidate first runs a PreVote round.
     has_pre_vote: bool,
-    nodes: BTreeMap<Name, NodeHistory>,
+    nodes: BTreeMap<NameId, NodeHistory>,
 }
 
 /// What a node's earlier lines have shown.
@@ -124,12 +125,12 @@ struct Candidacy {
 }
 
 impl HashicorpReader<'_, '_> {
-    fn history(&mut self, node: Name) -> &mut NodeHistory {
+    fn history(&mut self, node: NameId) -> &mut NodeHistory {
         self.nodes.entry(node).or_default()
     }
 
     /// Returns everything that a line shows, including its text for the event log.
-    fn read_record(&mut self, node: Name, record: &Record<'_>) -> Vec<Fact> {
+    fn read_record(&mut self, node: NameId, record: &Record<'_>) -> Vec<Fact> {
         let printed = || Fact::Prints(lines::printable(&record.text));
 
         // An agent reports role changes late, so prefer the library's own lines if there are any.
@@ -156,36 +157,36 @@ impl HashicorpReader<'_, '_> {
         facts
     }
 
-    fn writer(&mut self, record: &Record<'_>, source: SourceIndex) -> Option<Name> {
-        Some(self.logs.name(self.identities.writer(record, source)?))
+    fn writer(&mut self, record: &Record<'_>, source: SourceIndex) -> Option<NameId> {
+        Some(self.logs.intern_name(self.identities.writer(record, source)?))
     }
 
     /// Returns the node with this ID or address, if we can tell which one it is.
-    fn node(&mut self, name: &str) -> Option<Name> {
-        Some(self.logs.name(self.identities.node(name)?))
+    fn node(&mut self, name: &str) -> Option<NameId> {
+        Some(self.logs.intern_name(self.identities.resolve_node(name)?))
     }
 
     /// Returns the node that is named after the first of `keys` that has a value.
-    fn node_after(&mut self, record: &Record<'_>, keys: &[&str]) -> Option<Name> {
-        self.node(keys.iter().find_map(|key| record.after(key))?)
+    fn node_after(&mut self, record: &Record<'_>, keys: &[&str]) -> Option<NameId> {
+        self.node(keys.iter().find_map(|key| record.word_after(key))?)
     }
 
     /// Returns the members that a line lists, except for those that we can't identify.
-    fn members(&mut self, record: &Record<'_>) -> Vec<(Name, MemberStatus)> {
+    fn members(&mut self, record: &Record<'_>) -> Vec<(NameId, MemberStatus)> {
         servers(&record.text)
             .filter_map(|server| Some((self.node(server.id)?, server.status)))
             .collect()
     }
 
     /// Like [`Self::node`], for a node that is only mentioned and may be left out to save room.
-    fn mentioned(&mut self, name: &str) -> Option<Name> {
-        self.logs.mentioned(self.identities.node(name)?)
+    fn mentioned(&mut self, name: &str) -> Option<NameId> {
+        self.logs.intern_mentioned_name(self.identities.resolve_node(name)?)
     }
 
     /// Reports that `node` is the leader if it writes a leader's line before its role is known, as
     /// happens when an excerpt begins after the election. Later lines of that kind prove nothing,
     /// because a former leader's requests may still fail.
-    fn infer_earlier_leadership(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
+    fn infer_earlier_leadership(&mut self, node: NameId, record: &Record<'_>) -> Option<Fact> {
         let history = self.history(node);
         let is_leader = !history.is_role_known && record.is_written_by(WriterRole::Leader);
         if is_leader || record.entered_role().is_some() || record.begins_with(LOST_LINE) {
@@ -195,7 +196,7 @@ impl HashicorpReader<'_, '_> {
     }
 
     /// Reports, only once, that `node` had started an election before the excerpt begins.
-    fn infer_earlier_candidacy(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
+    fn infer_earlier_candidacy(&mut self, node: NameId, record: &Record<'_>) -> Option<Fact> {
         let history = self.history(node);
         let is_first_sign = !history.is_role_known && !history.has_asked_for_votes;
         if !is_first_sign || !record.is_written_by(WriterRole::Candidate) {
@@ -207,10 +208,10 @@ impl HashicorpReader<'_, '_> {
     }
 
     /// Returns what a line contributes to explaining a leader change, such as an unreachable peer.
-    fn symptom(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
+    fn symptom(&mut self, node: NameId, record: &Record<'_>) -> Option<Fact> {
         if let Some(name) = record.announced_leader() {
-            let leader = self.identities.agent(name);
-            let peer = leader.and_then(|leader| self.logs.mentioned(leader));
+            let leader = self.identities.resolve_agent(name);
+            let peer = leader.and_then(|leader| self.logs.intern_mentioned_name(leader));
             let words = format!("{ANNOUNCEMENT_LINE}{name}");
             return Some(Fact::symptom(SymptomKind::NewLeader, peer, &words));
         }
@@ -230,7 +231,7 @@ impl HashicorpReader<'_, '_> {
             return None;
         }
 
-        let after_key = || known.peer_keys.iter().find_map(|key| record.after(key));
+        let after_key = || known.peer_keys.iter().find_map(|key| record.word_after(key));
         let name = servers(&record.text).next().map(|server| server.id).or_else(after_key);
         let peer = name.and_then(|name| self.mentioned(name.trim_end_matches(':')));
         // If a line is about its supposed writer, another node may have written it.
@@ -238,27 +239,27 @@ impl HashicorpReader<'_, '_> {
     }
 
     /// Returns what a line shows about the node's process, its state, and the cluster membership.
-    fn facts(&mut self, node: Name, record: &Record<'_>) -> Vec<Fact> {
+    fn facts(&mut self, node: NameId, record: &Record<'_>) -> Vec<Fact> {
         let member = |(name, status)| Fact::Member(name, status);
         // A list is incomplete if we couldn't identify some of its members.
-        let mark_if_complete = |members: &[(Name, MemberStatus)]| {
+        let mark_if_complete = |members: &[(NameId, MemberStatus)]| {
             (!members.is_empty() && members.len() == servers(&record.text).count())
                 .then_some(Fact::ListsVoters)
         };
-        let is_blank = |key: &&str| record.text.contains(key) && record.after(key).is_none();
+        let is_blank = |key: &&str| record.text.contains(key) && record.word_after(key).is_none();
 
         if record.text == SHUTDOWN_LINE {
-            vec![Fact::Ends]
+            vec![Fact::Stops]
         } else if record.begins_with("heartbeat timeout") && LAST_LEADER_KEYS.iter().any(is_blank) {
             vec![Fact::symptom(SymptomKind::NoLeader, None, &record.text)]
-        } else if let Some(votes) = record.number([" needed=", "otes needed: "]) {
+        } else if let Some(votes) = record.number_after([" needed=", "otes needed: "]) {
             vec![Fact::Quorum(votes)]
         } else if record.begins_with(NO_PRE_VOTE_LINE) {
             self.history(node).lacks_pre_vote = true;
             Vec::new()
         } else if record.begins_with("initial configuration") {
             self.history(node).candidacy = None;
-            let start = Fact::Starts { is_empty: record.after("index=") == Some("0") };
+            let start = Fact::Starts { is_empty: record.word_after("index=") == Some("0") };
             let members = self.members(record);
             let complete = mark_if_complete(&members);
             [start].into_iter().chain(members.into_iter().map(member)).chain(complete).collect()
@@ -267,7 +268,8 @@ impl HashicorpReader<'_, '_> {
             mark_if_complete(&members).into_iter().chain([Fact::Members(members)]).collect()
         } else if record.begins_with("pipelining replication") {
             self.members(record).into_iter().map(member).collect()
-        } else if let Some(index) = record.number(["complete up to: index=", "Snapshot to "]) {
+        } else if let Some(index) = record.number_after(["complete up to: index=", "Snapshot to "])
+        {
             // A snapshot contains only entries that are committed and applied.
             let index = Some(index);
             let report = Report { commit_index: index, last_applied: index, ..Report::default() };
@@ -278,8 +280,8 @@ impl HashicorpReader<'_, '_> {
     }
 
     /// Returns what a line shows about the node's role, term, vote, or leader.
-    fn election_fact(&mut self, node: Name, record: &Record<'_>) -> Option<Fact> {
-        let term = record.number([" term=", " in term "]);
+    fn election_fact(&mut self, node: NameId, record: &Record<'_>) -> Option<Fact> {
+        let term = record.number_after([" term=", " in term "]);
         let role = record.entered_role();
         let has_won = record.begins_with("election won");
         let becomes = |role, term| Report { role: Some(role), term, ..Report::default() };
@@ -309,8 +311,9 @@ impl HashicorpReader<'_, '_> {
         } else if record.text.starts_with("voting for self") {
             Report { vote: Some(node), ..becomes(Role::Candidate, Some(term?)) }
         } else if record.begins_with("rejecting *since we have a leader") {
-            let in_sentence = || record.after(" a leader: ").filter(|word| !word.contains('='));
-            let leader = record.after(" leader=").or_else(in_sentence)?;
+            let in_sentence =
+                || record.word_after(" a leader: ").filter(|word| !word.contains('='));
+            let leader = record.word_after(" leader=").or_else(in_sentence)?;
             Report { leader: Some(self.mentioned(leader)?), ..Report::default() }
         } else if record.begins_with("duplicate requestVote for same term") {
             Report { term: Some(term?), ..Report::default() }
@@ -322,7 +325,7 @@ impl HashicorpReader<'_, '_> {
 
     /// Returns the vote request that `node` sent, or the vote that it received. These lines appear
     /// only at the `debug` level.
-    fn vote_message(&mut self, node: Name, record: &Record<'_>, term: u64) -> Option<Fact> {
+    fn vote_message(&mut self, node: NameId, record: &Record<'_>, term: u64) -> Option<Fact> {
         // Skip the first letter, which may be capitalized.
         let is_granted = record.text.get(1..).is_some_and(|rest| rest.starts_with("ote granted"));
         if !is_granted && !record.text.starts_with("asking for vote") {

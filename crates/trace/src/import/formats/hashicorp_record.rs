@@ -77,7 +77,7 @@ impl<'a> Record<'a> {
         }
 
         let mut line = String::new();
-        lines::tidy(place.text, &mut line);
+        lines::normalize_into(place.text, &mut line);
         let is_debug = DEBUG_LEVELS.iter().any(|level| line.contains(level));
         let structured = StructuredLine::parse(&line);
         let at = time_of(&line, structured.as_ref());
@@ -126,21 +126,22 @@ impl<'a> Record<'a> {
         if !self.text.starts_with(ANNOUNCEMENT_LINE) {
             return None;
         }
-        self.after("payload=").or_else(|| self.after(ANNOUNCEMENT_LINE))
+        self.word_after("payload=").or_else(|| self.word_after(ANNOUNCEMENT_LINE))
     }
 
     /// Returns the ID of the member that a leader is adding. `added peer` is no use here, because a
     /// new leader logs it for every member.
     pub(super) fn added_member(&self) -> Option<&str> {
         if self.begins_with("updating configuration with Add") {
-            return self.after(" (");
+            return self.word_after(" (");
         }
-        self.begins_with("updating configuration*command=Add").then(|| self.after(" server-id="))?
+        self.begins_with("updating configuration*command=Add")
+            .then(|| self.word_after(" server-id="))?
     }
 
     /// Returns the word that follows `key`, without the quotes or punctuation around it. For
     /// example, `after(" term=")` finds `4` in `election won: term=4 tally=2`.
-    pub(super) fn after(&self, key: &str) -> Option<&str> {
+    pub(super) fn word_after(&self, key: &str) -> Option<&str> {
         let rest = self.text.split_once(key)?.1.trim_start_matches(['"', '\\']);
         let word = rest.split([' ', ',', ')']).next()?.trim_end_matches(['.', '"', '\\']);
         // A part of an address may be quoted: `east."node-1".east`.
@@ -149,8 +150,8 @@ impl<'a> Record<'a> {
     }
 
     /// Returns the number after the first of `keys` that is followed by one.
-    pub(super) fn number(&self, keys: [&str; 2]) -> Option<u64> {
-        keys.into_iter().find_map(|key| self.after(key)?.parse().ok())
+    pub(super) fn number_after(&self, keys: [&str; 2]) -> Option<u64> {
+        keys.into_iter().find_map(|key| self.word_after(key)?.parse().ok())
     }
 }
 
@@ -208,10 +209,10 @@ impl Message {
 
 /// Returns the most precise time in a line.
 fn time_of(line: &str, structured: Option<&StructuredLine>) -> Option<u64> {
-    let outer = structured.and_then(|fields| fields.at).or_else(|| timestamp::of_line(line))?;
+    let outer = structured.and_then(|fields| fields.at).or_else(|| timestamp::from_line(line))?;
 
     // A logger with whole seconds may wrap a line that has a more precise time.
-    match line.split_once(" msg=\"").and_then(|(_, message)| timestamp::of_line(message)) {
+    match line.split_once(" msg=\"").and_then(|(_, message)| timestamp::from_line(message)) {
         Some(inner) if outer.abs_diff(inner) < timestamp::SECOND => Some(inner),
         _ => Some(outer),
     }

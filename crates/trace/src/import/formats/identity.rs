@@ -16,7 +16,7 @@ use kvorum_sim::cluster::MAX_NODES;
 use super::hashicorp_lines::WriterRole;
 use super::hashicorp_record::{Record, Server, servers};
 use super::identity_clues::{
-    Clues, PEER_ADDRESS_KEYS, SourceIndex, gather, is_wildcard, only, own_name,
+    Clues, PEER_ADDRESS_KEYS, SourceIndex, gather_clues, is_wildcard, only_item, own_name,
 };
 use crate::format::Role;
 use crate::import::statement::MemberStatus;
@@ -60,11 +60,11 @@ impl Identities {
         identities.link_ids_to_addresses(records);
         identities.find_portless_addresses(records);
 
-        let (mut clues, mut sources) = gather(records, files, &identities);
+        let (mut clues, mut sources) = gather_clues(records, files, &identities);
         let has_new_links = identities.link_unlisted_addresses(&clues);
         if has_new_links {
             // The clues contain resolved names, some of which have just changed.
-            (clues, sources) = gather(records, files, &identities);
+            (clues, sources) = gather_clues(records, files, &identities);
         }
 
         identities.writers = clues.iter().map(Clues::self_declared_writer).collect();
@@ -96,7 +96,7 @@ impl Identities {
     fn find_portless_addresses(&mut self, records: &[Record<'_>]) {
         for record in records {
             let keys = ADDRESS_KEYS.iter().chain(&PEER_ADDRESS_KEYS);
-            for name in keys.filter_map(|key| record.after(key)) {
+            for name in keys.filter_map(|key| record.word_after(key)) {
                 // `leader="Node at ..."` starts with a word that isn't an address.
                 if name != "Node" && !name.contains([':', '=', '[', '<', '{']) {
                     self.portless_addresses.insert(name.to_string());
@@ -108,7 +108,7 @@ impl Identities {
     /// Returns a writer's own address if the writer is a member but that address isn't listed.
     /// Members may be listed by host name, or by the addresses that they had before a restart.
     fn unlisted_address<'a>(&self, clues: &'a Clues) -> Option<&'a String> {
-        let address = only(clues.own_addresses.iter())?;
+        let address = only_item(clues.own_addresses.iter())?;
         let is_member = (clues.lists_members && !clues.is_outsider) || clues.own_names.len() > 1;
         (is_member && !self.addresses.contains_key(address)).then_some(address)
     }
@@ -126,16 +126,16 @@ impl Identities {
             for clues in all_clues {
                 let Some(address) = self.unlisted_address(clues) else { continue };
 
-                let by_id = only(clues.own_names.intersection(&members));
+                let by_id = only_item(clues.own_names.intersection(&members));
                 let by_label = || {
                     let labeled = self.addresses.get(&clues.label);
-                    only(members.iter().filter(|member| {
+                    only_item(members.iter().filter(|member| {
                         labeled == Some(*member) || host_name(member) == Some(&clues.label)
                     }))
                 };
                 let free =
                     members.difference(&clues.peers).filter(|member| !taken.contains(member));
-                if let Some(member) = by_id.or_else(by_label).or_else(|| only(free)) {
+                if let Some(member) = by_id.or_else(by_label).or_else(|| only_item(free)) {
                     self.addresses.insert(address.clone(), member.clone());
                     taken.insert(member);
                 }
@@ -172,7 +172,7 @@ impl Identities {
                 let free = members
                     .iter()
                     .filter(|member| !clues.peers.contains(**member) && !taken.contains(**member));
-                let Some(member) = only(free) else { continue };
+                let Some(member) = only_item(free) else { continue };
                 *writer = Some(member.to_string());
                 if excludes_writers {
                     break;
@@ -244,7 +244,10 @@ impl Identities {
                         last_role == Role::Leader && role != Role::Follower
                     }
                     // The time jumped back, and only the file's name connects the two parts.
-                    Some(_) => *writer == clues.label && lines::source(record.place.text).is_none(),
+                    Some(_) => {
+                        *writer == clues.label
+                            && lines::source_in_prefix(record.place.text).is_none()
+                    }
                     None => false,
                 };
                 // If another writer won with an identical line, one log repeats the other.
@@ -281,8 +284,8 @@ impl Identities {
         let mut just_elected = BTreeSet::new();
         for (record, source) in records.iter().zip(sources) {
             if record.begins_with("heartbeat timeout")
-                && let Some(id) = record.after(" last-leader-id=")
-                && let Some(address) = record.after(" last-leader-addr=")
+                && let Some(id) = record.word_after(" last-leader-id=")
+                && let Some(address) = record.word_after(" last-leader-addr=")
             {
                 self.aliases.insert(id.to_string(), address.to_string());
             }
@@ -309,7 +312,7 @@ impl Identities {
     }
 
     /// Returns the node with this ID or address, or `None` if it could be one of several nodes.
-    pub(super) fn node<'a>(&'a self, name: &'a str) -> Option<&'a str> {
+    pub(super) fn resolve_node<'a>(&'a self, name: &'a str) -> Option<&'a str> {
         let has_port = name.contains(':') && !name.starts_with('{') && !is_wildcard(name);
         let address = if let Some(address) = self.addresses.get(name) {
             address.as_str()
@@ -326,9 +329,9 @@ impl Identities {
     }
 
     /// Returns the node whose Consul agent has this name.
-    pub(super) fn agent<'a>(&'a self, name: &'a str) -> Option<&'a str> {
+    pub(super) fn resolve_agent<'a>(&'a self, name: &'a str) -> Option<&'a str> {
         let writer = self.agents.get(name).map(String::as_str).filter(|writer| !writer.is_empty());
-        writer.or_else(|| self.node(name))
+        writer.or_else(|| self.resolve_node(name))
     }
 
     /// Returns the other nodes that a source names. Later calls return an empty set.
@@ -342,7 +345,7 @@ impl Identities {
         record: &'a Record<'_>,
         source: SourceIndex,
     ) -> Option<&'a str> {
-        self.writers[source].as_deref().or_else(|| self.node(own_name(record)?))
+        self.writers[source].as_deref().or_else(|| self.resolve_node(own_name(record)?))
     }
 }
 
@@ -357,8 +360,8 @@ fn server_in_fields<'a>(record: &'a Record<'_>) -> Option<Server<'a>> {
     ];
 
     KEYS.into_iter().find_map(|(id_key, address_key)| {
-        let address = record.after(address_key)?;
-        let id = record.after(id_key)?;
+        let address = record.word_after(address_key)?;
+        let id = record.word_after(id_key)?;
         let server = Server { id, address, status: MemberStatus::Listed };
         (id != address && id.contains(':')).then_some(server)
     })

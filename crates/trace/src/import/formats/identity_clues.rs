@@ -67,12 +67,12 @@ impl Clues {
     /// Returns the writer if the source claims to be exactly one node. A node doesn't send itself
     /// messages, so if it's among the contacts, another node must have written some of the lines.
     pub(super) fn self_declared_writer(&self) -> Option<String> {
-        only(self.own_names.iter()).filter(|name| !self.contacts.contains(*name)).cloned()
+        only_item(self.own_names.iter()).filter(|name| !self.contacts.contains(*name)).cloned()
     }
 
     /// Adds the clues in one line, using `identities` to resolve the names in it.
     fn add(&mut self, record: &Record<'_>, identities: &Identities) {
-        let resolve = |name: &str| identities.node(name).map(str::to_string);
+        let resolve = |name: &str| identities.resolve_node(name).map(str::to_string);
 
         if let Some(name) = own_name(record).and_then(resolve) {
             if !record.text.contains(SELF_VOTE) {
@@ -93,7 +93,8 @@ impl Clues {
         }
 
         let keys = PEER_KEYS.iter().chain(&PEER_ADDRESS_KEYS);
-        let named = keys.filter_map(|key| record.after(key)).map(|name| name.trim_end_matches(':'));
+        let named =
+            keys.filter_map(|key| record.word_after(key)).map(|name| name.trim_end_matches(':'));
         let listed = servers(&record.text).filter(|server| server.status == MemberStatus::Listed);
         let peers: Vec<_> =
             named.chain(listed.map(|server| server.id)).filter_map(resolve).collect();
@@ -114,7 +115,7 @@ struct OpenSource {
 }
 
 /// Returns the clues for each source, and the source of each record.
-pub(super) fn gather(
+pub(super) fn gather_clues(
     records: &[Record<'_>],
     files: &[LogFile<'_>],
     identities: &Identities,
@@ -133,7 +134,7 @@ pub(super) fn gather(
     let mut open_sources = BTreeMap::new();
     for record in records {
         let file = record.place.file;
-        let host = lines::source(record.place.text);
+        let host = lines::source_in_prefix(record.place.text);
         let headings = if host.is_none() { headings_by_file.get(&file) } else { None };
         let section = headings.map(|lines| lines.partition_point(|line| *line < record.place.line));
 
@@ -163,8 +164,11 @@ pub(super) fn gather(
 
 /// Returns the address or ID by which a line's writer refers to itself.
 pub(super) fn own_name<'a>(record: &'a Record<'_>) -> Option<&'a str> {
-    let own_id = || if record.text.contains(SELF_VOTE) { record.after(" id=") } else { None };
-    let name = record.after("Node at ").or_else(own_id).or_else(|| record.after(" local-address="));
+    let own_id = || if record.text.contains(SELF_VOTE) { record.word_after(" id=") } else { None };
+    let name = record
+        .word_after("Node at ")
+        .or_else(own_id)
+        .or_else(|| record.word_after(" local-address="));
     name.filter(|name| !is_wildcard(name))
 }
 
@@ -174,7 +178,7 @@ pub(super) fn is_wildcard(address: &str) -> bool {
 }
 
 /// Returns the item if there is exactly one.
-pub(super) fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
+pub(super) fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     let first = items.next()?;
     items.next().is_none().then_some(first)
 }

@@ -47,7 +47,7 @@ pub(super) enum Format {
 
 impl Format {
     /// Returns the format of the first recognizable line, skipping any unrelated lines before it.
-    pub(super) fn of(text: &str) -> Option<Self> {
+    pub(super) fn detect(text: &str) -> Option<Self> {
         let etcd = Patterns::parse(ETCD_PATTERNS).ok()?;
         let course = Patterns::parse(COURSE_PATTERNS).ok()?;
 
@@ -76,7 +76,7 @@ impl Format {
             return logs;
         }
 
-        let newest_first = chronology::newest_first(&logs, self.is_server());
+        let newest_first = chronology::newest_first(&logs, self.is_server_log());
         if !newest_first.contains(&true) {
             return logs;
         }
@@ -102,7 +102,7 @@ impl Format {
             Self::Etcd(table) => by_table::read_etcd(table, files, &mut logs),
             Self::Course(table) | Self::Table(table) => by_table::read(table, files, &mut logs),
         }
-        if self.is_server() {
+        if self.is_server_log() {
             crashes::add(files, &mut logs);
             chronology::complete_dates(&mut logs);
         }
@@ -110,7 +110,7 @@ impl Format {
     }
 
     /// Names for the files and for the software that wrote them, for use in a sentence.
-    pub(super) const fn names(&self) -> (&'static str, &'static str) {
+    pub(super) const fn display_names(&self) -> (&'static str, &'static str) {
         match self {
             Self::Simple => ("a simple trace", "a program"),
             Self::RaftTrace => ("a trace from etcd's raft library", "etcd's raft library"),
@@ -131,13 +131,13 @@ impl Format {
 
     /// Whether these logs come from production servers. Such logs may be excerpts from only some of
     /// the nodes, and may mix clusters. A test's output covers all nodes of one cluster.
-    pub(super) const fn is_server(&self) -> bool {
+    pub(super) const fn is_server_log(&self) -> bool {
         matches!(self, Self::Etcd(_) | Self::Hashicorp)
     }
 
     /// Whether every start of a node is logged, and every line shows the current state. Only then
     /// is a decreasing term the node's fault.
-    pub(super) const fn is_exact(&self) -> bool {
+    pub(super) const fn logs_every_restart(&self) -> bool {
         matches!(self, Self::Simple | Self::RaftTrace | Self::Etcd(_))
     }
 }

@@ -11,19 +11,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_sim::cluster::MAX_NODES;
 
-use crate::import::line_notes::Treatment;
-use crate::import::statement::{Name, ParsedLogs, SourceLine};
+use crate::import::line_notes::LineCorrection;
+use crate::import::statement::{NameId, ParsedLogs, SourceLine};
 use crate::import::timestamp::{SECOND, has_fraction, has_time};
 use crate::import::{LogFile, lines};
 
 /// Names from this number on are placeholders for the writer of each section.
-const FIRST_PLACEHOLDER: Name = MAX_NODES as Name + 1;
+const FIRST_PLACEHOLDER: NameId = MAX_NODES as NameId + 1;
 
 /// How far out of order the threads of one process may log.
 const MAX_DISORDER_MICROS: u64 = SECOND / 10;
 
 /// Lines that stand for omitted lines of the same log.
-const ELISIONS: [&str; 6] = ["...", "…", "[...]", "(...)", "--", lines::PADDING];
+const ELISIONS: [&str; 6] = ["...", "…", "[...]", "(...)", "--", lines::PLACEHOLDER_LINE];
 
 /// A file's index, and the host or pod if the line names one.
 type SourceKey<'a> = (usize, Option<&'a str>);
@@ -35,8 +35,8 @@ struct Source {
     /// The number of headings above its last line.
     headings: usize,
     last_at: Option<u64>,
-    last_writer: Option<Name>,
-    writers: BTreeSet<Name>,
+    last_writer: Option<NameId>,
+    writers: BTreeSet<NameId>,
 }
 
 #[derive(Default)]
@@ -49,17 +49,17 @@ pub(super) struct Writers<'a> {
 
 struct Section<'a> {
     source: SourceKey<'a>,
-    writers: BTreeSet<Name>,
+    writers: BTreeSet<NameId>,
 }
 
 /// The possible writers of a line, as known when the line is read.
 pub(super) struct WriterGuess {
     /// The last node that named itself in the line's source.
-    pub(super) last_writer: Option<Name>,
+    pub(super) last_writer: Option<NameId>,
     /// Whether exactly one node has named itself there so far.
     pub(super) has_one_writer: bool,
     /// The name that [`Writers::resolve`] replaces with the section's writer.
-    pub(super) placeholder: Name,
+    pub(super) placeholder: NameId,
 }
 
 impl<'a> Writers<'a> {
@@ -74,9 +74,9 @@ impl<'a> Writers<'a> {
         &mut self,
         place: SourceLine<'a>,
         at: Option<u64>,
-        writer: Option<Name>,
+        writer: Option<NameId>,
     ) -> WriterGuess {
-        let host = lines::source(place.text);
+        let host = lines::source_in_prefix(place.text);
         let key = (place.file, host);
         let next_section = self.sections.len();
         let source = self
@@ -109,7 +109,7 @@ impl<'a> Writers<'a> {
         WriterGuess {
             last_writer: source.last_writer,
             has_one_writer: source.writers.len() == 1,
-            placeholder: FIRST_PLACEHOLDER + source.section as Name,
+            placeholder: FIRST_PLACEHOLDER + source.section as NameId,
         }
     }
 
@@ -123,7 +123,7 @@ impl<'a> Writers<'a> {
         for (number, Section { source: (file, host), writers }) in (1..).zip(&mut self.sections) {
             let part = if has_several { format!(" (part {number})") } else { String::new() };
             let label = host.map_or(format!("{}{part}", files[*file].title()), str::to_string);
-            writers.extend(logs.mentioned(&label));
+            writers.extend(logs.intern_mentioned_name(&label));
         }
 
         let note = "None of the imported lines say which node wrote them, so one node may appear \
@@ -145,19 +145,19 @@ impl<'a> Writers<'a> {
                 let writer = self.section_writer(&self.sections[section as usize]);
                 match writer {
                     Some(writer) => statement.speaker = writer,
-                    None => left_out.push(statement.place),
+                    None => left_out.push(statement.source_line),
                 }
                 writer.is_some()
             });
         }
 
         for place in left_out {
-            logs.leave_out(Treatment::NoWriter, place);
+            logs.skip_line(LineCorrection::UnknownNode, place);
         }
     }
 
     /// Returns the only node that names itself in a section, or else on the section's host.
-    fn section_writer(&self, section: &Section<'a>) -> Option<Name> {
+    fn section_writer(&self, section: &Section<'a>) -> Option<NameId> {
         let (_, host) = section.source;
         let writers = if section.writers.is_empty() && host.is_some() {
             &self.sources[&section.source].writers

@@ -9,7 +9,7 @@
 
 use std::cmp::Reverse;
 
-use crate::import::lines::tidy;
+use crate::import::lines::normalize_into;
 
 /// The longest value that a placeholder can match, in bytes.
 const MAX_VALUE_LEN: usize = 100;
@@ -112,7 +112,7 @@ const fn hash_pair(first: u8, second: u8) -> usize {
 impl Line {
     /// Prepares `text` for matching, reusing the previous line's buffers.
     pub(super) fn set(&mut self, text: &str) {
-        tidy(text, &mut self.text);
+        normalize_into(text, &mut self.text);
         self.lower.clone_from(&self.text);
         self.lower.make_ascii_lowercase();
         self.pairs.clear();

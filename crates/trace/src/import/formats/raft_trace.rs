@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::format::message::{Entry, Kind, RaftMessage};
 use crate::format::{Report, Role};
-use crate::import::statement::{Fact, MemberStatus, Name, ParsedLogs, message};
+use crate::import::statement::{Fact, MemberStatus, NameId, ParsedLogs, message};
 use crate::import::{LogFile, lines, timestamp};
 
 /// The most entries that we reconstruct for one message.
@@ -67,7 +67,7 @@ struct Message {
 
 /// Whether a line looks like a trace event, even if its JSON is invalid.
 pub(super) fn recognizes(line: &str) -> bool {
-    (line.starts_with('{') || lines::origin(line).is_some())
+    (line.starts_with('{') || lines::host_in_prefix(line).is_some())
         && ["\"event\"", "\"nid\"", "\"role\""].iter().all(|name| line.contains(name))
 }
 
@@ -80,13 +80,13 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
         let json = &place.text[place.text.find('{').unwrap_or_default()..];
         match serde_json::from_str(json) {
             Ok(Line { ts, event: Some(event) }) => {
-                let node = reader.logs.name(&event.nid);
+                let node = reader.logs.intern_name(&event.nid);
                 let facts = reader.facts(node, &event);
-                let at = ts.as_ref().and_then(timestamp::of_json);
+                let at = ts.as_ref().and_then(timestamp::from_json);
                 reader.logs.add_facts((place, at), node, facts);
             }
             Err(error) if !lines::is_last(place, files) => {
-                return reader.logs.refuse(place, error.to_string());
+                return reader.logs.record_error(place, error.to_string());
             }
             _ => {}
         }
@@ -96,9 +96,9 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
 struct RaftTraceReader<'a, 'b> {
     logs: &'b mut ParsedLogs<'a>,
     /// The voters in each node's last line.
-    voters: BTreeMap<Name, Vec<Name>>,
+    voters: BTreeMap<NameId, Vec<NameId>>,
     /// Each candidate's last entry, by election term. The key without a name holds the winner's.
-    last_entries: BTreeMap<(u64, Option<Name>), LastEntry>,
+    last_entries: BTreeMap<(u64, Option<NameId>), LastEntry>,
 }
 
 #[derive(Clone, Copy)]
@@ -111,7 +111,7 @@ struct LastEntry {
 impl RaftTraceReader<'_, '_> {
     /// Returns the state that an event reports, along with any start, membership change, or
     /// message.
-    fn facts(&mut self, node: Name, event: &Event) -> Vec<Fact> {
+    fn facts(&mut self, node: NameId, event: &Event) -> Vec<Fact> {
         let State { term, vote, commit } = &event.state;
         let mut facts = Vec::new();
         if event.name == "InitState" {
@@ -137,7 +137,7 @@ impl RaftTraceReader<'_, '_> {
         facts.push(Fact::state(Report {
             role: Some(role),
             term: Some(*term),
-            vote: (!matches!(vote.as_str(), "" | "0")).then(|| self.logs.name(vote)),
+            vote: (!matches!(vote.as_str(), "" | "0")).then(|| self.logs.intern_name(vote)),
             commit_index: Some(*commit),
             // After startup, the node's messages show which entries it appends.
             last_index: (event.name == "InitState").then_some(event.log),
@@ -152,17 +152,18 @@ impl RaftTraceReader<'_, '_> {
             let message = self.message(node, traced);
             // Put the message before the state, since it shows more: which entries were appended,
             // and why the node votes.
-            facts.insert(facts.len() - 1, Fact::sends(self.logs.name(&traced.to), message));
+            facts.insert(facts.len() - 1, Fact::sends(self.logs.intern_name(&traced.to), message));
         } else {
-            let from = self.logs.name(&traced.from);
+            let from = self.logs.intern_name(&traced.from);
             facts.push(Fact::receives(from, self.message(from, traced), false));
         }
         facts
     }
 
     /// Returns the voters that were added or removed since the node's last event.
-    fn voter_changes(&mut self, node: Name, event: &Event) -> Vec<Fact> {
-        let current: Vec<_> = event.conf.iter().flatten().map(|id| self.logs.name(id)).collect();
+    fn voter_changes(&mut self, node: NameId, event: &Event) -> Vec<Fact> {
+        let current: Vec<_> =
+            event.conf.iter().flatten().map(|id| self.logs.intern_name(id)).collect();
         let previous = self.voters.insert(node, current.clone()).unwrap_or_default();
         let added = current
             .iter()
@@ -177,7 +178,7 @@ impl RaftTraceReader<'_, '_> {
 
     /// Converts a traced message. The trace only counts its entries, so we reconstruct them for as
     /// long as their terms can be inferred.
-    fn message(&mut self, from: Name, traced: &Message) -> RaftMessage {
+    fn message(&mut self, from: NameId, traced: &Message) -> RaftMessage {
         let kind = match traced.r#type.as_str() {
             "MsgApp" => Kind::App,
             "MsgAppResp" => Kind::AppResp,

@@ -7,9 +7,9 @@ use kvorum_raft::store::Command;
 use kvorum_sim::cluster::{Action, Operation};
 use serde_json::{Map, Value};
 
-use crate::cluster::events::action_of;
+use crate::cluster::events::parse_action;
 use crate::format::{Fate, Report, Role, TraceAnswer};
-use crate::import::statement::{Fact, Name, ParsedLogs, SourceLine};
+use crate::import::statement::{Fact, NameId, ParsedLogs, SourceLine};
 use crate::import::{LogFile, lines, timestamp};
 
 /// Numeric times below this are plain seconds. Larger ones are Unix times, in any unit.
@@ -58,7 +58,8 @@ fn parse_object(line: &str) -> Option<serde_json::Result<Object>> {
 /// Whether this line is enough to identify its file as a simple trace.
 pub(super) fn recognizes(place: SourceLine<'_>) -> bool {
     // Scripts and saved runs can contain similar JSON, but their lines begin with a word.
-    let has_no_other_prefix = place.text.starts_with('{') || lines::origin(place.text).is_some();
+    let has_no_other_prefix =
+        place.text.starts_with('{') || lines::host_in_prefix(place.text).is_some();
     if !has_no_other_prefix {
         return false;
     }
@@ -83,7 +84,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
             Some(Err(error)) if error.is_eof() && lines::is_last(place, files) => continue,
             Some(Err(error)) => format!("invalid JSON at column {}", error.column()),
         };
-        return reader.logs.refuse(place, why);
+        return reader.logs.record_error(place, why);
     }
 }
 
@@ -100,7 +101,7 @@ struct Client {
 
 struct PendingRequest {
     id: u64,
-    node: Name,
+    node: NameId,
     operation: Operation,
 }
 
@@ -108,8 +109,8 @@ impl<'a> SimpleReader<'a, '_> {
     /// Adds the facts in a line, which describes a client operation, a message, or a node's state.
     fn read_line(&mut self, place: SourceLine<'a>, line: &Object) -> Result<(), String> {
         let at = field(line, &["time", "ts"]).map(|time| match time.as_f64() {
-            Some(seconds) if seconds < MIN_UNIX_TIME => timestamp::scaled(seconds, 1e6),
-            _ => timestamp::of_json(time),
+            Some(seconds) if seconds < MIN_UNIX_TIME => timestamp::to_micros(seconds, 1e6),
+            _ => timestamp::from_json(time),
         });
         let at =
             at.map(|at| at.ok_or("`time` must be a number of seconds or a date")).transpose()?;
@@ -119,15 +120,15 @@ impl<'a> SimpleReader<'a, '_> {
             (Some(client), _, None, _) => self.client_facts(client, line)?,
             (_, _, Some(from), Some(to)) if is_client(&from) || is_client(&to) => return Ok(()),
             (_, _, Some(from), Some(to)) => {
-                let from = self.logs.name(&from);
-                let to = self.logs.name(&to);
+                let from = self.logs.intern_name(&from);
+                let to = self.logs.intern_name(&to);
                 let whole_line = || Value::Object(line.clone()).to_string();
                 let body = line.get("body").map_or_else(whole_line, Value::to_string);
                 let is_lost = line.get("lost") == Some(&Value::Bool(true));
                 let fate = if is_lost { Fate::Dropped } else { Fate::Arrived };
-                (from, vec![Fact::Writes { to, body, fate }])
+                (from, vec![Fact::SendsJson { to, body, fate }])
             }
-            (_, Some(node), ..) => (self.logs.name(&node), self.state_facts(line)?),
+            (_, Some(node), ..) => (self.logs.intern_name(&node), self.state_facts(line)?),
             _ if line.contains_key("body") => return Err("a message needs `from` and `to`".into()),
             _ => return Ok(()),
         };
@@ -140,7 +141,8 @@ impl<'a> SimpleReader<'a, '_> {
         // An empty name or -1 means that there is no vote or no leader.
         let mut name = |names: &[&str]| {
             let name = field(line, names).and_then(scalar_text);
-            name.filter(|name| !name.is_empty() && name != "-1").map(|name| self.logs.name(&name))
+            name.filter(|name| !name.is_empty() && name != "-1")
+                .map(|name| self.logs.intern_name(&name))
         };
         let mut report = Report {
             term: whole_number(line, &["term", "currentterm"], "term")?,
@@ -162,7 +164,7 @@ impl<'a> SimpleReader<'a, '_> {
             Some("candidate") => report.role = Some(Role::Candidate),
             Some("leader") => report.role = Some(Role::Leader),
             Some("started") => facts.push(Fact::Starts { is_empty: false }),
-            Some("stopped") => return Ok(vec![Fact::Ends]),
+            Some("stopped") => return Ok(vec![Fact::Stops]),
             Some(_) => {
                 let all = "follower, pre-candidate, candidate, leader, started, or stopped";
                 return Err(format!("`state` must be {all}"));
@@ -182,7 +184,7 @@ impl<'a> SimpleReader<'a, '_> {
 
     /// Reads a client's request, or the response to its pending one. Returns the node that the
     /// client asked, along with the facts.
-    fn client_facts(&mut self, name: String, line: &Object) -> Result<(Name, Vec<Fact>), String> {
+    fn client_facts(&mut self, name: String, line: &Object) -> Result<(NameId, Vec<Fact>), String> {
         let number = self.clients.len() + 1;
         let client = self.clients.entry(name).or_insert(Client { number, pending: None });
         if let Some(answer) = line.get("answer") {
@@ -202,11 +204,11 @@ impl<'a> SimpleReader<'a, '_> {
             );
         };
         let action = format!("as c{} {request}", client.number);
-        let Some(Action::Request { operation, .. }) = action_of(&action) else {
+        let Some(Action::Request { operation, .. }) = parse_action(&action) else {
             return Err(INVALID_REQUEST.to_string());
         };
 
-        let node = self.logs.name(&node);
+        let node = self.logs.intern_name(&node);
         self.request_count += 1;
         client.pending = Some(PendingRequest { id: self.request_count, node, operation });
         Ok((node, vec![Fact::Asked { request: self.request_count, action }]))

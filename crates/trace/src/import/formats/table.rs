@@ -131,7 +131,7 @@ impl Patterns {
     }
 
     /// Whether any pattern has `{node}`. If none does, a node is named after its host or file.
-    pub(super) fn names_nodes(&self) -> bool {
+    pub(super) fn has_node_placeholder(&self) -> bool {
         self.rows.iter().any(|(_, pattern)| pattern.has(Placeholder::Node))
     }
 
@@ -140,9 +140,9 @@ impl Patterns {
     pub(super) fn time(&self, line: &Line) -> Option<u64> {
         let from_counter = || {
             let first = line.text.split(' ').next()?.trim_matches(['[', ']', ':']);
-            timestamp::scaled(first.parse().ok()?, self.unit?)
+            timestamp::to_micros(first.parse().ok()?, self.unit?)
         };
-        from_counter().or_else(|| timestamp::of_line(&line.text))
+        from_counter().or_else(|| timestamp::from_line(&line.text))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::format::message::{Entry, Kind, RaftMessage};
 use crate::format::symptom::SymptomKind;
 use crate::format::{Report, Role};
 use crate::import::lines::printable;
-use crate::import::statement::{Fact, MemberStatus, Name, ParsedLogs, SymptomLine, message};
+use crate::import::statement::{Fact, MemberStatus, NameId, ParsedLogs, SymptomLine, message};
 
 /// The most entries that we put in a message built from a log line.
 const MAX_ENTRIES: u64 = 16;
@@ -26,11 +26,11 @@ pub(super) struct FactBuilder<'a, 'b> {
     pub(super) logs: &'b mut ParsedLogs<'a>,
     pub(super) is_etcd: bool,
     /// The last role that each node logged, along with its term, or 0 if that's unknown.
-    roles: BTreeMap<Name, (Role, u64)>,
+    roles: BTreeMap<NameId, (Role, u64)>,
     /// The last term that each node logged.
-    terms: BTreeMap<Name, u64>,
+    terms: BTreeMap<NameId, u64>,
     /// The nodes that have just become candidates, and whether each has asked for a vote since.
-    has_asked: BTreeMap<Name, bool>,
+    has_asked: BTreeMap<NameId, bool>,
 }
 
 impl<'a, 'b> FactBuilder<'a, 'b> {
@@ -51,13 +51,13 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
     /// Returns the last term that the node with this name logged.
     pub(super) fn last_term(&self, name: &str) -> Option<u64> {
         let node = self.logs.names.iter().position(|known| known == name)?;
-        self.terms.get(&(node as Name)).copied()
+        self.terms.get(&(node as NameId)).copied()
     }
 
     /// Returns everything that one of `node`'s lines shows, including its text for the event log.
     pub(super) fn build(
         &mut self,
-        node: Name,
+        node: NameId,
         meaning: Meaning,
         found: &PatternMatch<'_>,
         is_json: bool,
@@ -76,7 +76,7 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
     /// change. Routine lines aren't shown.
     fn event_log_text(
         &mut self,
-        node: Name,
+        node: NameId,
         meaning: Meaning,
         found: &PatternMatch<'_>,
         is_json: bool,
@@ -117,17 +117,18 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
         let kind = if was_leader_itself { SymptomKind::StepDown } else { kind };
         let peer_term =
             if kind == SymptomKind::HigherTerm { found.number(Placeholder::Term) } else { None };
-        Some(Fact::Symptom(Box::new(SymptomLine { kind, peer, peer_term, words })))
+        Some(Fact::Symptom(Box::new(SymptomLine { kind, peer, peer_term, text: words })))
     }
 
     /// Returns `{peer}` as a node that is only mentioned, and so may be left out to save room.
-    fn mentioned_peer(&mut self, found: &PatternMatch<'_>) -> Option<Name> {
-        self.logs.mentioned(found.get(Placeholder::Peer).filter(|name| is_somebody(name))?)
+    fn mentioned_peer(&mut self, found: &PatternMatch<'_>) -> Option<NameId> {
+        self.logs
+            .intern_mentioned_name(found.get(Placeholder::Peer).filter(|name| is_somebody(name))?)
     }
 
     /// Returns [`Fact::ListsVoters`] once a candidate has finished sending its vote requests. It
     /// asks all voters at once, so we know them all by its next line of another kind.
-    fn track_vote_requests(&mut self, node: Name, meaning: Meaning) -> Option<Fact> {
+    fn track_vote_requests(&mut self, node: NameId, meaning: Meaning) -> Option<Fact> {
         let had_asked = match meaning {
             Meaning::Becomes(Role::Candidate | Role::PreCandidate) => {
                 self.has_asked.insert(node, false)
@@ -150,18 +151,21 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
         &mut self,
         found: &PatternMatch<'_>,
         placeholder: Placeholder,
-    ) -> Option<Name> {
-        found.get(placeholder).filter(|name| is_somebody(name)).map(|name| self.logs.name(name))
+    ) -> Option<NameId> {
+        found
+            .get(placeholder)
+            .filter(|name| is_somebody(name))
+            .map(|name| self.logs.intern_name(name))
     }
 
     /// Returns the node's term if it's known and the node currently has this role.
-    fn term_as(&self, node: Name, role: Role) -> Option<u64> {
+    fn term_as(&self, node: NameId, role: Role) -> Option<u64> {
         let &(last_role, term) = self.roles.get(&node)?;
         (last_role == role && term > 0).then_some(term)
     }
 
     /// Returns the state that a line reports, and forgets the node's role if its term has grown.
-    fn read_state(&mut self, node: Name, meaning: Meaning, found: &PatternMatch<'_>) -> Report {
+    fn read_state(&mut self, node: NameId, meaning: Meaning, found: &PatternMatch<'_>) -> Report {
         // A higher term is the peer's, unless the peer is a leader that the node now follows.
         let is_peers_term = meaning == Meaning::Symptom(SymptomKind::HigherTerm)
             && found.get(Placeholder::Leader).is_none();
@@ -184,7 +188,12 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
     }
 
     /// Returns what a line shows about the node's state, its messages, and the cluster membership.
-    fn raft_facts(&mut self, node: Name, meaning: Meaning, found: &PatternMatch<'_>) -> Vec<Fact> {
+    fn raft_facts(
+        &mut self,
+        node: NameId,
+        meaning: Meaning,
+        found: &PatternMatch<'_>,
+    ) -> Vec<Fact> {
         let state = self.read_state(node, meaning, found);
         let is_first_term = state.term.is_some_and(|term| self.terms.insert(node, term).is_none());
         let peer = match meaning {
@@ -210,7 +219,7 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
                 let start = [Fact::Starts { is_empty }, Fact::state(state)];
                 start.into_iter().chain(self.initial_members(found.text)).collect()
             }
-            (Meaning::Stop, _) => vec![Fact::Ends],
+            (Meaning::Stop, _) => vec![Fact::Stops],
             (Meaning::Quorum, _) => {
                 Vec::from_iter(found.number(Placeholder::Count).map(Fact::Quorum))
             }
@@ -233,7 +242,7 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
 
     /// Records a role change, and fills in what the line leaves out. A new leader is still in the
     /// term in which it was a candidate, and it has voted for itself. Term 0 means unknown.
-    fn enter_role(&mut self, node: Name, role: Role, state: Report) -> Report {
+    fn enter_role(&mut self, node: NameId, role: Role, state: Report) -> Report {
         let term = match role {
             Role::Follower | Role::PreCandidate => state.term,
             Role::Candidate => state.term.or(Some(0)),
@@ -251,8 +260,8 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
     /// Reconstructs the vote request or response that `node` exchanged with `peer`.
     fn vote_messages(
         &self,
-        node: Name,
-        peer: Name,
+        node: NameId,
+        peer: NameId,
         meaning: Meaning,
         found: &PatternMatch<'_>,
         state: Report,
@@ -284,7 +293,7 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
 
     /// Reconstructs an AppendEntries request. A line without a term may have been logged late, so
     /// we use only the details that fit the leader's term.
-    fn append_entries(&self, node: Name, found: &PatternMatch<'_>) -> Option<RaftMessage> {
+    fn append_entries(&self, node: NameId, found: &PatternMatch<'_>) -> Option<RaftMessage> {
         let logged_term = found.number(Placeholder::Term);
         let term = logged_term.or(self.term_as(node, Role::Leader))?;
 
@@ -316,7 +325,9 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
         for (key, status) in lists {
             let list = words.split_once(key).and_then(|(_, rest)| rest.split(')').next());
             let ids = list.unwrap_or_default().split(' ').filter_map(|id| id.parse::<u64>().ok());
-            facts.extend(ids.map(|id| Fact::Member(self.logs.name(&format!("{id:x}")), status)));
+            facts.extend(
+                ids.map(|id| Fact::Member(self.logs.intern_name(&format!("{id:x}")), status)),
+            );
         }
         if !facts.is_empty() {
             facts.push(Fact::ListsVoters);
@@ -329,7 +340,7 @@ impl<'a, 'b> FactBuilder<'a, 'b> {
         let list = words.split_once(" [peers: [").and_then(|(_, rest)| rest.split_once(']'));
         let ids = list.unwrap_or_default().0.split(',').filter(|id| !id.is_empty());
         let mut facts: Vec<_> =
-            ids.map(|id| Fact::Member(self.logs.name(id), MemberStatus::Listed)).collect();
+            ids.map(|id| Fact::Member(self.logs.intern_name(id), MemberStatus::Listed)).collect();
         if !facts.is_empty() {
             facts.push(Fact::ListsVoters);
         }

@@ -18,7 +18,7 @@ use crate::draining::draining;
 use crate::format::message::{Kind, RaftMessage};
 use crate::format::symptom::{Symptom, SymptomKind};
 use crate::format::{Fate, Mail, Report, Role, System, TraceEvent, TraceEventKind};
-use crate::import::statement::{Fact, Name, PeerMessage, SourceLine, SymptomLine};
+use crate::import::statement::{Fact, NameId, PeerMessage, SourceLine, SymptomLine};
 use crate::import::timestamp::{SECOND, has_fraction};
 use crate::import::{LogFile, lines};
 
@@ -73,9 +73,9 @@ pub(super) struct EventEmitter<'a> {
     events: Vec<TraceEvent>,
     /// The microseconds since the trace began.
     now: u64,
-    nodes: BTreeMap<Name, NodeState>,
+    nodes: BTreeMap<NameId, NodeState>,
     /// The term and leader of each leadership that has been reported.
-    leaders: BTreeSet<(u64, Name)>,
+    leaders: BTreeSet<(u64, NameId)>,
     /// The outcomes of the messages whose arrival isn't logged, by due time and message ID.
     pending_outcomes: BTreeMap<(u64, u64), Fate>,
 }
@@ -85,7 +85,7 @@ impl<'a> EventEmitter<'a> {
         Self {
             roster,
             system: merger.format.system(),
-            is_exact: merger.format.is_exact(),
+            is_exact: merger.format.logs_every_restart(),
             files: merger.files,
             interpreter: Interpreter::new(merger.dialect.clone()),
             events: Vec::new(),
@@ -146,7 +146,7 @@ impl<'a> EventEmitter<'a> {
         self.events.push(TraceEvent { at: Time::from_micros(self.now), what });
     }
 
-    fn state_of(&mut self, name: Name) -> &mut NodeState {
+    fn state_of(&mut self, name: NameId) -> &mut NodeState {
         self.nodes.entry(name).or_default()
     }
 
@@ -157,7 +157,7 @@ impl<'a> EventEmitter<'a> {
 
         match &step.statement.fact {
             Fact::Starts { is_empty } => self.start_node(speaker, *is_empty),
-            Fact::Ends => self.stop_node(speaker, ""),
+            Fact::Stops => self.stop_node(speaker, ""),
             Fact::Gap => self.state_of(speaker).after_gap = true,
             Fact::State(report) => {
                 self.report_state(speaker, report);
@@ -165,7 +165,7 @@ impl<'a> EventEmitter<'a> {
             }
 
             Fact::Sends(packet, fate) => self.on_send(speaker, packet, *fate, delivery),
-            Fact::Writes { to, body, fate } => {
+            Fact::SendsJson { to, body, fate } => {
                 self.mark_running(speaker);
                 let to = self.roster.number(*to);
                 let body = body.parse().unwrap_or_default();
@@ -199,16 +199,18 @@ impl<'a> EventEmitter<'a> {
                 self.emit(TraceEventKind::Answered { request: *request, answer: answer.clone() });
             }
 
-            Fact::Prints(text) => self.print_unless_repeated(speaker, text, step.statement.place),
-            Fact::Symptom(line) => self.print_symptom(speaker, line, step.statement.place),
+            Fact::Prints(text) => {
+                self.print_unless_repeated(speaker, text, step.statement.source_line)
+            }
+            Fact::Symptom(line) => self.print_symptom(speaker, line, step.statement.source_line),
 
-            Fact::Receives { .. } | Fact::Mentions(_) | Fact::Nothing => {}
+            Fact::Receives { .. } | Fact::Mentions(_) | Fact::Retracted => {}
             Fact::ListsVoters | Fact::Quorum(_) => {}
         }
     }
 
     /// Emits a message that its sender logged, unless it would make the trace misleading.
-    fn on_send(&mut self, sender: Name, packet: &PeerMessage, fate: Fate, delivery: Delivery) {
+    fn on_send(&mut self, sender: NameId, packet: &PeerMessage, fate: Fate, delivery: Delivery) {
         // A message would bring a removed node back into the cluster view.
         if self.roster.is_removed(sender) {
             return;
@@ -239,7 +241,7 @@ impl<'a> EventEmitter<'a> {
     }
 
     /// Whether replaying a logged message would make Kvorum infer more than the line really says.
-    fn is_misleading(&mut self, sender: Name, message: &RaftMessage, is_paired: bool) -> bool {
+    fn is_misleading(&mut self, sender: NameId, message: &RaftMessage, is_paired: bool) -> bool {
         let state = self.state_of(sender);
         match message.kind {
             // Another thread may log a vote request after the election is over, which would make
@@ -261,7 +263,7 @@ impl<'a> EventEmitter<'a> {
     }
 
     /// Handles the start of a node's process. `is_empty` says whether its disk is empty.
-    fn start_node(&mut self, name: Name, is_empty: bool) {
+    fn start_node(&mut self, name: NameId, is_empty: bool) {
         if self.state_of(name).has_run {
             // A killed process logs nothing, so this may be the first sign that it had stopped.
             self.stop_node(name, "Kvorum can't tell when, but it starts again now");
@@ -279,7 +281,7 @@ impl<'a> EventEmitter<'a> {
     }
 
     /// Reports that a node has stopped and forgets its state, unless it's already down.
-    fn stop_node(&mut self, name: Name, explanation: &str) {
+    fn stop_node(&mut self, name: NameId, explanation: &str) {
         let state = self.state_of(name);
         if state.is_down {
             return;
@@ -292,7 +294,7 @@ impl<'a> EventEmitter<'a> {
 
     /// Records that a node is running. If it was down, this emits its start, unless it has been
     /// removed from the cluster.
-    fn mark_running(&mut self, name: Name) {
+    fn mark_running(&mut self, name: NameId) {
         let state = self.state_of(name);
         let was_down = state.is_down;
         state.is_down = false;
@@ -304,7 +306,7 @@ impl<'a> EventEmitter<'a> {
     }
 
     /// Updates a node's state, and emits the report unless it repeats the previous one.
-    fn report_state(&mut self, name: Name, report: &Report) {
+    fn report_state(&mut self, name: NameId, report: &Report) {
         self.mark_running(name);
         if let (Some(Role::Leader), Some(term)) = (report.role, report.term) {
             self.leaders.insert((term, name));
@@ -335,7 +337,7 @@ impl<'a> EventEmitter<'a> {
     }
 
     /// Infers leader changes from a `witness`'s report, if the leaders' own logs don't show them.
-    fn infer_leadership(&mut self, witness: Name, report: &Report) {
+    fn infer_leadership(&mut self, witness: NameId, report: &Report) {
         if self.system != System::Logs {
             return;
         }
@@ -367,12 +369,12 @@ impl<'a> EventEmitter<'a> {
     /// Resets the state of each leader from before `current_term` that has no log of its own. No
     /// line will ever show it stepping down, so it would otherwise stay the leader forever.
     fn retire_silent_leaders(&mut self, current_term: u64) {
-        let is_outdated = |(name, state): &(&Name, &NodeState)| {
+        let is_outdated = |(name, state): &(&NameId, &NodeState)| {
             state.role == Some(Role::Leader)
                 && state.term < current_term
                 && self.roster.is_silent(**name)
         };
-        let outdated: Vec<Name> =
+        let outdated: Vec<NameId> =
             self.nodes.iter().filter(is_outdated).map(|(name, _)| *name).collect();
 
         let unknown_state = Report { term: Some(0), ..Report::default() };
@@ -382,7 +384,7 @@ impl<'a> EventEmitter<'a> {
     }
 
     /// Adds a line to the event log, unless it's the same as the node's previous line there.
-    fn print_unless_repeated(&mut self, name: Name, text: &str, place: SourceLine<'_>) {
+    fn print_unless_repeated(&mut self, name: NameId, text: &str, place: SourceLine<'_>) {
         let state = self.state_of(name);
         if state.last_printed != text {
             text.clone_into(&mut state.last_printed);
@@ -392,14 +394,14 @@ impl<'a> EventEmitter<'a> {
 
     /// Adds a line to the event log, labeled with its symptom. If a recent symptom already accounts
     /// for the line, it's printed without a label.
-    fn print_symptom(&mut self, name: Name, line: &SymptomLine, place: SourceLine<'_>) {
+    fn print_symptom(&mut self, name: NameId, line: &SymptomLine, place: SourceLine<'_>) {
         let peer = line.peer.map(|peer| self.roster.number(peer)).filter(|number| *number > 0);
         let symptom = Symptom { kind: line.kind, peer: peer.map(NodeId) };
         let now = self.now;
 
         let state = self.state_of(name);
         if state.is_redundant(symptom, now) {
-            self.print_unless_repeated(name, &line.words, place);
+            self.print_unless_repeated(name, &line.text, place);
             return;
         }
 
@@ -408,12 +410,12 @@ impl<'a> EventEmitter<'a> {
             // If the node finds the same leader again, that report must not count as a repeat.
             state.last_report.leader = None;
         }
-        state.last_printed.clone_from(&line.words);
-        self.print(name, &format!("{symptom}: {}", line.words), place);
+        state.last_printed.clone_from(&line.text);
+        self.print(name, &format!("{symptom}: {}", line.text), place);
     }
 
     /// Adds a line to the event log with its location, as in `some text (etcd.log, line 3)`.
-    fn print(&mut self, name: Name, text: &str, place: SourceLine<'_>) {
+    fn print(&mut self, name: NameId, text: &str, place: SourceLine<'_>) {
         let file = lines::printable(lines::file_name(self.files[place.file].name));
         let comma = if file.is_empty() { "" } else { ", " };
         let line = [text, " (", &file, comma, "line ", &place.line.to_string(), ")"].concat();
@@ -445,7 +447,7 @@ fn trace_times(steps: &[Step<'_>], time_zero: u64, spacing: u64, system: System)
     let mut now = 0;
     let mut previous_line = None;
     for step in steps {
-        let SourceLine { file, line, text } = step.statement.place;
+        let SourceLine { file, line, text } = step.statement.source_line;
         let is_new_line = previous_line.is_some_and(|previous| previous != (file, line));
         previous_line = Some((file, line));
 
@@ -465,7 +467,7 @@ fn trace_times(steps: &[Step<'_>], time_zero: u64, spacing: u64, system: System)
 fn arrival_times(steps: &[Step<'_>], first_index: usize, times: &[u64], latency: u64) -> Vec<u64> {
     // A message must arrive by its receiver's next line, because that line may be the response.
     let mut arrivals = vec![0; steps.len()];
-    let mut next_line_at: BTreeMap<Name, u64> = BTreeMap::new();
+    let mut next_line_at: BTreeMap<NameId, u64> = BTreeMap::new();
     for (index, step) in steps.iter().enumerate().rev() {
         let receiver = step.statement.fact.mentioned_nodes().first().copied();
         let deadline = receiver.and_then(|receiver| next_line_at.get(&receiver).copied());

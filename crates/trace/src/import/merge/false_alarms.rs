@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::order::Step;
 use crate::format::message::Kind;
-use crate::import::statement::{Fact, Name};
+use crate::import::statement::{Fact, NameId};
 
 /// Returns the indexes of the steps at which a new cluster begins. From such a step on, every node
 /// starts with an empty disk before it does anything else, and a leader is elected.
@@ -52,7 +52,7 @@ pub(super) fn new_cluster_starts(steps: &[Step<'_>]) -> Vec<usize> {
 /// old cluster's leader, so a follower's report counts only if it names the first leader in the
 /// logs, or one that can't be a successor of the previous leader.
 fn find_elections(steps: &[Step<'_>]) -> Vec<bool> {
-    let mut last_leadership: Option<(u64, Name)> = None;
+    let mut last_leadership: Option<(u64, NameId)> = None;
     let shows_election = |Step { statement, .. }: &Step<'_>| {
         if let Some(term) = statement.fact.leader_term() {
             last_leadership = Some((term, statement.speaker));
@@ -72,7 +72,7 @@ fn find_elections(steps: &[Step<'_>]) -> Vec<bool> {
 /// A node's vote in one term.
 #[derive(Default)]
 struct Vote {
-    candidate: Name,
+    candidate: NameId,
     /// How many starts, stops, and gaps the node's log had shown when it last mentioned the vote.
     interruptions: usize,
     /// Whether the vote had an effect, because it was received or the node became the leader.
@@ -84,14 +84,14 @@ struct Vote {
 /// Retracts each vote that a node may have lost in a crash before it could save and send it. That's
 /// assumed if the vote had no effect, and the node voted differently in that term after a restart.
 pub(super) fn retract_unsent_votes(steps: &mut [Step<'_>]) {
-    let mut interruptions_by_node: BTreeMap<Name, usize> = BTreeMap::new();
-    let mut votes: BTreeMap<(Name, u64), Vote> = BTreeMap::new();
+    let mut interruptions_by_node: BTreeMap<NameId, usize> = BTreeMap::new();
+    let mut votes: BTreeMap<(NameId, u64), Vote> = BTreeMap::new();
     let mut steps_to_retract = Vec::new();
     for (index, Step { statement, send_index, .. }) in steps.iter().enumerate() {
         let node = statement.speaker;
         let fact = &statement.fact;
         let interruptions = interruptions_by_node.entry(node).or_default();
-        if matches!(fact, Fact::Starts { .. } | Fact::Gap | Fact::Ends) {
+        if matches!(fact, Fact::Starts { .. } | Fact::Gap | Fact::Stops) {
             *interruptions += 1;
         }
 
@@ -118,14 +118,14 @@ pub(super) fn retract_unsent_votes(steps: &mut [Step<'_>]) {
     for index in steps_to_retract {
         match &mut steps[index].statement.fact {
             Fact::State(report) => report.vote = None,
-            fact => *fact = Fact::Nothing,
+            fact => *fact = Fact::Retracted,
         }
     }
 }
 
 /// Returns the term and the candidate if `fact` shows that `speaker` has voted. Requesting a vote
 /// implies a vote for itself.
-fn vote_in(speaker: Name, fact: &Fact) -> Option<(u64, Name)> {
+fn vote_in(speaker: NameId, fact: &Fact) -> Option<(u64, NameId)> {
     match fact {
         Fact::State(report) => report.term.zip(report.vote),
         Fact::Sends(packet, _) => match packet.message.kind {

@@ -27,7 +27,7 @@ use super::timestamp::{SECOND, lacks_year};
 use super::{LogFile, lines};
 use crate::dialect::Dialect;
 use crate::draining::draining;
-use crate::format::time_precision::Resolution;
+use crate::format::time_precision::TimePrecision;
 use crate::format::{System, SystemInfo, TraceEvent, TraceEventKind};
 
 /// September 2001, in microseconds since 1970. Earlier timestamps aren't treated as full dates.
@@ -66,7 +66,7 @@ impl TraceMerger<'_> {
     pub(super) fn merge<'a>(&self, run: Run<'a>, notes: &mut LineNotes<'a>) -> Vec<MergedTrace> {
         let streams = streams::split_by_node(run.statements, self.format, notes);
         // Each cluster is a list of periods, separated by restores from a snapshot.
-        let clusters = if self.format.is_server() {
+        let clusters = if self.format.is_server_log() {
             let clusters = clusters::split_by_membership(streams);
             clusters.into_iter().map(clusters::split_at_restores).collect()
         } else {
@@ -112,7 +112,9 @@ impl TraceMerger<'_> {
         let mut start = 0;
         for end in ends {
             let mut steps: Vec<_> = remaining.by_ref().take(end - start).collect();
-            let Some(first_line) = steps.first().map(|step| step.statement.place) else { break };
+            let Some(first_line) = steps.first().map(|step| step.statement.source_line) else {
+                break;
+            };
             if system != System::Program {
                 false_alarms::retract_unsent_votes(&mut steps);
             }
@@ -130,11 +132,11 @@ impl TraceMerger<'_> {
         first_index: usize,
         clock_shifts: &[ClockShift],
     ) -> MergedTrace {
-        let roster = Roster::new(&steps, self.names, self.format.is_server());
+        let roster = Roster::new(&steps, self.names, self.format.is_server_log());
         let nodes = roster.numbered_names(self.names);
 
         let mut notes = clock_shift_notes(clock_shifts, &roster);
-        if self.format.is_server() {
+        if self.format.is_server_log() {
             notes.extend(time_zone_note(&steps));
         }
         if !roster.knows_all_members() {
@@ -142,10 +144,10 @@ impl TraceMerger<'_> {
         }
 
         let system = self.format.system();
-        let (_, software) = self.format.names();
+        let (_, software) = self.format.display_names();
         let mut engine = software.to_string();
         if system == System::Logs && steps.iter().all(|step| step.statement.at.is_none()) {
-            engine += Resolution::NoTimes.suffix();
+            engine += TimePrecision::NoTimes.engine_suffix();
             notes.push(NO_TIMES.to_string());
         }
 
@@ -153,7 +155,7 @@ impl TraceMerger<'_> {
         // count from that exact millisecond.
         let first_at = steps.first().map_or(0, |step| step.at);
         let is_date =
-            first_at > MIN_DATE_MICROS || (self.format.is_server() && lacks_year(first_at));
+            first_at > MIN_DATE_MICROS || (self.format.is_server_log() && lacks_year(first_at));
         let began_ms = if is_date { first_at / 1_000 } else { 0 };
         let time_zero = if is_date && system == System::Logs { began_ms * 1_000 } else { first_at };
 

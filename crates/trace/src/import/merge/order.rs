@@ -15,20 +15,20 @@ use super::streams::Stream;
 use crate::draining::draining;
 use crate::format::Role;
 use crate::format::message::{Kind, RaftMessage};
-use crate::import::statement::{Fact, Name, Statement};
+use crate::import::statement::{Fact, NameId, Statement};
 use crate::import::timestamp::SECOND;
 
 /// Something that happens in one node's log and has an effect in another's.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
-    Message { from: Name, to: Name, kind: u8, reject: bool, term: u64, index: u64 },
-    BecameLeader { node: Name, term: u64 },
-    EnteredTerm { node: Name, term: u64 },
+    Message { from: NameId, to: NameId, kind: u8, reject: bool, term: u64, index: u64 },
+    BecameLeader { node: NameId, term: u64 },
+    EnteredTerm { node: NameId, term: u64 },
 }
 
 impl Cause {
     /// Identifies a message by the fields that are used to match its sending with its arrival.
-    fn message(from: Name, to: Name, message: &RaftMessage) -> Self {
+    fn message(from: NameId, to: NameId, message: &RaftMessage) -> Self {
         let index = if message.kind == Kind::Vote { 0 } else { message.index };
         let kind = message.kind as u8;
         Self::Message { from, to, kind, reject: message.reject, term: message.term, index }
@@ -61,7 +61,7 @@ pub(super) struct Step<'a> {
 
 /// The amount that was added to a node's timestamps because its clock is behind.
 pub(super) struct ClockShift {
-    pub(super) node: Name,
+    pub(super) node: NameId,
     pub(super) micros: u64,
 }
 
@@ -154,7 +154,7 @@ impl Linker {
             let previous = &stream[index - 1];
             if let Link::Consumes(cause) | Link::Awaits(cause) = links[index]
                 && matches!(previous.fact, Fact::Prints(_) | Fact::Symptom(_))
-                && previous.place.line == stream[index].place.line
+                && previous.source_line.line == stream[index].source_line.line
             {
                 links[index - 1] = Link::Awaits(cause);
             }
@@ -283,7 +283,7 @@ impl Scheduler<'_, '_> {
                 Link::None | Link::Provides(_) => false,
             };
             let at = statement.at.unwrap_or_default().saturating_add(self.shifts[stream]);
-            Some((is_waiting, at, statement.place.line, stream))
+            Some((is_waiting, at, statement.source_line.line, stream))
         };
 
         let (_, at, _, stream) = (0..self.streams.len()).filter_map(sort_key).min()?;

@@ -8,12 +8,12 @@
 use std::collections::BTreeSet;
 
 use super::streams::Stream;
-use crate::import::line_notes::{LineNotes, Treatment};
+use crate::import::line_notes::{LineCorrection, LineNotes};
 use crate::import::statement::Statement;
 use crate::import::timestamp::{Precision, SECOND, is_before};
 
 /// Removes overlaps from one node's statements in one file, and puts the excerpts in order. Lines
-/// without a timestamp can count as duplicates only if the format `is_exact`.
+/// without a timestamp can count as duplicates only if the format `logs_every_restart`.
 pub(super) fn repair<'a>(
     mut stream: Stream<'a>,
     is_exact: bool,
@@ -26,9 +26,9 @@ pub(super) fn repair<'a>(
 
     let duplicates = duplicate_lines(&stream, is_exact);
     stream.retain(|statement| {
-        let is_duplicate = duplicates.contains(&statement.place.line);
+        let is_duplicate = duplicates.contains(&statement.source_line.line);
         if is_duplicate {
-            notes.add(Treatment::Repeated, statement.place);
+            notes.add(LineCorrection::Duplicate, statement.source_line);
         }
         !is_duplicate
     });
@@ -50,8 +50,8 @@ fn duplicate_lines(statements: &[Statement<'_>], is_exact: bool) -> BTreeSet<usi
     let mut last_term = None;
     let mut is_in_overlap = false;
 
-    for line in statements.chunk_by(|one, next| one.place.line == next.place.line) {
-        let Statement { at, place, .. } = line[0];
+    for line in statements.chunk_by(|one, next| one.source_line.line == next.source_line.line) {
+        let Statement { at, source_line: place, .. } = line[0];
         let term = terms(line).next();
 
         let is_repeat = (at.is_some() || is_exact) && !seen.insert((at, place.text));
@@ -96,7 +96,7 @@ fn sort_excerpts<'a>(mut excerpts: Vec<Stream<'a>>, notes: &mut LineNotes<'a>) -
         if terms_at_seam.is_some_and(|(before, after)| after < before) {
             needs_sorting = true;
             for statement in excerpt {
-                notes.add(Treatment::Moved, statement.place);
+                notes.add(LineCorrection::Moved, statement.source_line);
             }
         }
     }

@@ -9,7 +9,7 @@ use kvorum_sim::cluster::MAX_NODES;
 
 use super::order::Step;
 use crate::format::TraceEventKind;
-use crate::import::statement::{Fact, MemberStatus, Name, Statement};
+use crate::import::statement::{Fact, MemberStatus, NameId, Statement};
 
 /// What the logs as a whole reveal about a node.
 #[derive(Default)]
@@ -28,10 +28,10 @@ struct NodeSummary {
 
 /// The nodes of a trace, and their membership at the current step.
 pub(super) struct Roster {
-    numbers: BTreeMap<Name, u32>,
+    numbers: BTreeMap<NameId, u32>,
     /// The nodes that are known only from other nodes' lines.
-    silent: BTreeSet<Name>,
-    members: BTreeMap<Name, MemberStatus>,
+    silent: BTreeSet<NameId>,
+    members: BTreeMap<NameId, MemberStatus>,
     /// Whether a complete member list has been applied. After that, single changes are ignored,
     /// because nodes may be replaying old ones from their disks.
     has_applied_list: bool,
@@ -75,7 +75,7 @@ impl Roster {
     }
 
     /// Returns a node's number in the trace, or 0 if it isn't part of the trace.
-    pub(super) fn number(&self, name: Name) -> u32 {
+    pub(super) fn number(&self, name: NameId) -> u32 {
         self.numbers.get(&name).copied().unwrap_or_default()
     }
 
@@ -86,15 +86,15 @@ impl Roster {
     }
 
     /// Whether a node has no lines of its own.
-    pub(super) fn is_silent(&self, name: Name) -> bool {
+    pub(super) fn is_silent(&self, name: NameId) -> bool {
         self.silent.contains(&name)
     }
 
-    pub(super) fn is_member(&self, name: Name) -> bool {
+    pub(super) fn is_member(&self, name: NameId) -> bool {
         self.members.get(&name).is_some_and(|status| *status != MemberStatus::Removed)
     }
 
-    pub(super) fn is_removed(&self, name: Name) -> bool {
+    pub(super) fn is_removed(&self, name: NameId) -> bool {
         self.members.get(&name) == Some(&MemberStatus::Removed)
     }
 
@@ -149,12 +149,12 @@ impl Roster {
 }
 
 /// Summarizes each node that writes a line or is mentioned in anything more than a remark.
-fn summarize_nodes(steps: &[Step<'_>]) -> BTreeMap<Name, NodeSummary> {
+fn summarize_nodes(steps: &[Step<'_>]) -> BTreeMap<NameId, NodeSummary> {
     let mut nodes = BTreeMap::new();
     let mut leader = None;
     let mut has_run = BTreeSet::new();
     for step in steps {
-        let Statement { speaker, ref fact, place, .. } = step.statement;
+        let Statement { speaker, ref fact, source_line: place, .. } = step.statement;
         let adds_members = matches!(
             fact,
             Fact::Member(_, MemberStatus::Learner | MemberStatus::Voter) | Fact::Members(_)
@@ -204,22 +204,25 @@ fn summarize_nodes(steps: &[Step<'_>]) -> BTreeMap<Name, NodeSummary> {
 
 /// Numbers the nodes. If every name ends in a different valid number, as `node3` does, the nodes
 /// keep those numbers. Otherwise, they're numbered in order of file and then name.
-fn assign_numbers(nodes: &BTreeMap<Name, NodeSummary>, names: &[String]) -> BTreeMap<Name, u32> {
-    let text_of = |name: Name| names[name as usize].as_str();
+fn assign_numbers(
+    nodes: &BTreeMap<NameId, NodeSummary>,
+    names: &[String],
+) -> BTreeMap<NameId, u32> {
+    let text_of = |name: NameId| names[name as usize].as_str();
 
-    let with_own_number = |name: &Name| {
+    let with_own_number = |name: &NameId| {
         let digits = text_of(*name).trim_start_matches(|c: char| !c.is_ascii_digit());
         let number: u32 = digits.parse().ok()?;
         (1..=MAX_NODES as u32).contains(&number).then_some((*name, number))
     };
-    let own_numbers: BTreeMap<Name, u32> = nodes.keys().filter_map(with_own_number).collect();
+    let own_numbers: BTreeMap<NameId, u32> = nodes.keys().filter_map(with_own_number).collect();
     let distinct_numbers: BTreeSet<_> = own_numbers.values().collect();
     if distinct_numbers.len() == nodes.len() {
         return own_numbers;
     }
 
     // Nodes without a file come last. Comparing lengths first puts `a9` before `a10`.
-    let sort_key = |(name, node): (&Name, &NodeSummary)| {
+    let sort_key = |(name, node): (&NameId, &NodeSummary)| {
         (node.file.unwrap_or(usize::MAX), text_of(*name).len(), text_of(*name), *name)
     };
     let sorted: BTreeSet<_> = nodes.iter().map(sort_key).collect();

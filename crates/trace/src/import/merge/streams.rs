@@ -10,8 +10,8 @@ use super::overlapping_excerpts;
 use crate::draining::draining;
 use crate::format::{Role, System};
 use crate::import::formats::Format;
-use crate::import::line_notes::{LineNotes, Treatment};
-use crate::import::statement::{Fact, Name, Statement};
+use crate::import::line_notes::{LineCorrection, LineNotes};
+use crate::import::statement::{Fact, NameId, Statement};
 use crate::import::timestamp::{DAY, SECOND};
 
 /// The statements of one node, in order.
@@ -24,10 +24,10 @@ pub(super) fn split_by_node<'a>(
     notes: &mut LineNotes<'a>,
 ) -> Vec<Stream<'a>> {
     let run_start = statements.iter().find_map(|statement| statement.at);
-    let mut by_node_and_file: BTreeMap<Name, BTreeMap<usize, Stream<'a>>> = BTreeMap::new();
+    let mut by_node_and_file: BTreeMap<NameId, BTreeMap<usize, Stream<'a>>> = BTreeMap::new();
     for statement in draining(statements) {
         let by_file = by_node_and_file.entry(statement.speaker).or_default();
-        by_file.entry(statement.place.file).or_default().push(statement);
+        by_file.entry(statement.source_line.file).or_default().push(statement);
     }
 
     let mut streams = Vec::new();
@@ -35,14 +35,14 @@ pub(super) fn split_by_node<'a>(
         let mut files = Vec::new();
         for mut file in by_file.into_values() {
             if format.system() == System::Logs {
-                file = overlapping_excerpts::repair(file, format.is_exact(), notes);
+                file = overlapping_excerpts::repair(file, format.logs_every_restart(), notes);
             }
             files.push(make_time_monotonic(file, run_start));
         }
 
         let mut stream = join_files(files, notes);
         retract_states_before_starts(&mut stream);
-        if !format.is_exact() {
+        if !format.logs_every_restart() {
             stream = mark_unlogged_restarts(stream);
         }
         streams.push(stream);
@@ -87,11 +87,11 @@ fn join_files<'a>(mut files: Vec<Stream<'a>>, notes: &mut LineNotes<'a>) -> Stre
     // If several files have a line with the same time and text, keep only the first file's copy.
     let mut first_file_by_line = BTreeMap::new();
     stream.retain(|statement| {
-        let place = statement.place;
+        let place = statement.source_line;
         let first_file = first_file_by_line.entry((statement.at, place.text)).or_insert(place.file);
         let is_duplicate = *first_file != place.file;
         if is_duplicate {
-            notes.add(Treatment::Repeated, place);
+            notes.add(LineCorrection::Duplicate, place);
         }
         !is_duplicate
     });
@@ -110,7 +110,7 @@ fn retract_states_before_starts(stream: &mut [Statement<'_>]) {
             && matches!(&previous.fact, Fact::State(state) if state.role == Some(Role::Follower))
             && current.at <= previous.at.map(|at| at.saturating_add(SECOND))
         {
-            stream[index - 1].fact = Fact::Nothing;
+            stream[index - 1].fact = Fact::Retracted;
         }
     }
 }

@@ -15,7 +15,7 @@ impl PlayedImport {
         let mut sentences = Vec::new();
         for (node, phases) in LeaderHistory::of(&self.opened()).phases {
             for phase in phases {
-                let kinds = phase.clues.iter().map(|clue| format!(" {}", clue.kind()));
+                let kinds = phase.clues.iter().map(|clue| format!(" {}", clue.kind_name()));
                 sentences.push(format!("{node} {phase}{}", kinds.collect::<String>()));
             }
         }

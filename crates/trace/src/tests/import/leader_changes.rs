@@ -12,9 +12,9 @@ impl PlayedImport {
     /// Each change, with the nodes and kinds of its causes, and what is unknown.
     pub(super) fn changes(&self) -> Vec<String> {
         let words = |change: &LeaderChange| {
-            let causes = change.causes.iter().map(|it| format!("{} {}", it.node, it.kind()));
+            let causes = change.causes.iter().map(|it| format!("{} {}", it.node, it.kind_name()));
             let causes: Vec<_> =
-                causes.chain(change.unknown().map(|it| format!("? {it}"))).collect();
+                causes.chain(change.open_question().map(|it| format!("? {it}"))).collect();
             format!("{change} {}", causes.join(", "))
         };
         LeaderHistory::of(&self.opened()).changes.iter().map(words).collect()
@@ -304,7 +304,7 @@ fn the_main_cause_is_the_leaders_stop_and_not_an_earlier_one_of_a_follower() {
     let change = LeaderHistory::of(&read(&logs("etcd-json")).opened()).changes.remove(1);
     assert_ne!(Some(change.causes[0].node), change.from);
     let main = change.main_cause().expect("a cause");
-    assert_eq!((Some(main.node), main.kind()), (change.from, "stop"));
+    assert_eq!((Some(main.node), main.kind_name()), (change.from, "stop"));
 }
 
 #[test]

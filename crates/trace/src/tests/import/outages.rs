@@ -3,7 +3,7 @@
 use super::hashicorp::log as hashicorp;
 use super::{excerpt, read};
 use crate::LeaderHistory;
-use crate::import::date;
+use crate::import::format_date;
 
 const ANNOUNCEMENT: &str = "[INFO]  agent.server: New leader elected: payload=birch";
 
@@ -101,7 +101,10 @@ fn lines_without_times_show_no_duration() {
         read.assert_note("The lines have no timestamps");
     }
     let timed = hashicorp("", &["Node at 192.0.2.1:8300 [Leader] entering Leader state"]);
-    assert_ne!(LeaderHistory::of(&read(&[timed]).opened()).resolution, crate::Resolution::NoTimes);
+    assert_ne!(
+        LeaderHistory::of(&read(&[timed]).opened()).resolution,
+        crate::TimePrecision::NoTimes
+    );
 }
 
 #[test]
@@ -110,6 +113,6 @@ fn a_change_has_the_millisecond_of_its_line() {
         let log = excerpt("microseconds.log").replace("000900", first);
         let history = LeaderHistory::of(&read(&[log]).opened());
         let at = history.began_ms + history.changes[0].at.as_millis();
-        assert_eq!(date(at), "2025-05-06 09:00:02.000", "{first}");
+        assert_eq!(format_date(at), "2025-05-06 09:00:02.000", "{first}");
     }
 }

@@ -21,7 +21,7 @@ use yew::{
 };
 
 use crate::browser::focus;
-use crate::features::course::answer_files::collect;
+use crate::features::course::answer_files::read_submission_files;
 use crate::features::course::homework::grading::gradebook::GradebookView;
 use crate::features::course::homework::state::HomeworkEvent;
 use crate::model::Event;
@@ -29,9 +29,9 @@ use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::RunSource;
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_now, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_now};
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::fields::{area, file_button};
+use crate::ui::widgets::fields::{file_button, text_area};
 use crate::ui::widgets::text::marked_text::problem_text;
 
 /// The number of events to replay before yielding, so that the app stays responsive.
@@ -87,7 +87,7 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
             id="grade-title"
             title="Grade submissions"
             opening={props.opening}
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             if let Some(collected) = &props.collected {
                 <GradebookView
@@ -96,10 +96,13 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
                     assignment={props.assignment.clone()}
                 />
             }
-            <div class="stack" role="status">
+            <div
+                class="stack"
+                role="status"
+            >
                 if !has_class { { grading_status(&state) } }
             </div>
-            { area("Submission link", &props.link, link_field_rows, on_link_input) }
+            { text_area("Submission link", &props.link, link_field_rows, on_link_input) }
             { footer(&props.session, has_class, &state) }
         </Dialog>
     }
@@ -202,7 +205,8 @@ fn footer(session: &Session, has_class: bool, state: &GradingState) -> Html {
         focus::set(".homework[open] input[multiple]");
         HomeworkEvent::ClearSubmissions
     });
-    let on_files = callback(session.clone(), |session, files| collect(session.clone(), files));
+    let on_files =
+        callback(session.clone(), |session, files| read_submission_files(session.clone(), files));
     let on_watch = match state {
         GradingState::Graded(graded) if !has_class => {
             Some(on_watch_run(session, graded.submission.to_watch()))

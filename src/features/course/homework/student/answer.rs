@@ -4,7 +4,7 @@ use kvorum_course::{Answer, ExerciseProgram};
 use kvorum_determinism::text::counts::counted;
 
 use crate::browser::storage;
-use crate::features::course::homework::student::work::{SetAttempt, practice_in};
+use crate::features::course::homework::student::work::{SetAttempt, as_practice_submission};
 
 /// The local storage key for the digest of the last program that passed this exercise.
 fn pass_storage_key(program: &ExerciseProgram) -> String {
@@ -13,14 +13,14 @@ fn pass_storage_key(program: &ExerciseProgram) -> String {
 
 /// Records that a program has passed, so that the dialog can warn before another version is handed
 /// in.
-pub(crate) fn note_pass(program: &ExerciseProgram) {
+pub(crate) fn record_pass(program: &ExerciseProgram) {
     // A failure is harmless, because the record only affects that warning.
     storage::local_set(&pass_storage_key(program), &program.source.digest().to_string());
 }
 
 /// Tells the student what a submission contains and whether it passes.
-pub(crate) fn answer_status(submission: &Answer) -> String {
-    if let Some(practice) = practice_in(submission) {
+pub(crate) fn submission_status(submission: &Answer) -> String {
+    if let Some(practice) = as_practice_submission(submission) {
         return practice_status(&SetAttempt::grade(practice));
     }
     if let Some(program) = submission.trial() {
@@ -40,7 +40,7 @@ pub(crate) fn answer_status(submission: &Answer) -> String {
 }
 
 fn practice_status(attempt: &SetAttempt) -> String {
-    let subject = if attempt.submission.variant().has_attempts() {
+    let subject = if attempt.submission.variant().allows_retakes() {
         "Your best attempt at the practice set"
     } else {
         "Your practice set"
@@ -69,7 +69,7 @@ pub(crate) fn task_title(submission: &Answer) -> String {
     if let Some(exercise) = submission.stage() {
         return exercise.heading();
     }
-    if let Some(practice) = practice_in(submission) {
+    if let Some(practice) = as_practice_submission(submission) {
         return practice.set.title();
     }
     match submission.challenge() {

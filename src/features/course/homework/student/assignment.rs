@@ -22,7 +22,7 @@ use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::practice_responses::{RESPONSES, StoredResponses};
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};
+use crate::ui::widgets::dialog::{Dialog, close_callback, close_now, close_then_send};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::problem_alert;
 
@@ -46,7 +46,12 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
     };
 
     html! {
-        <Dialog class="dialog homework" id="given-title" {title} on_close={closer(session)}>
+        <Dialog
+            class="dialog homework"
+            id="given-title"
+            {title}
+            on_close={close_callback(session)}
+        >
             if let Some(assignment) = assignment {
                 if is_sandboxed() {
                     <p class="message-box" data-tone="warning">
@@ -95,7 +100,7 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
 
     let name = work.name().to_string();
     let on_action = callback(student.clone(), move |student, action| match action {
-        PartAction::Guide(request) => close_then(&student.session).emit(request),
+        PartAction::Guide(request) => close_then_send(&student.session).emit(request),
         PartAction::StartAttempt(_) if name.is_empty() => {
             tried_without_name.set(true);
             focus_name_field();
@@ -134,7 +139,7 @@ fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) ->
 }
 
 fn part_rows(assignment: &Assignment, work: &StudentWork) -> Vec<PartRow> {
-    assignment.parts.iter().filter_map(|part| PartRow::of(part, work)).collect()
+    assignment.parts.iter().filter_map(|part| PartRow::for_part(part, work)).collect()
 }
 
 /// Saves a new attempt at a practice set and opens it. The name and the attempt number select its
@@ -194,22 +199,22 @@ fn progress_summary(rows: &[PartRow]) -> String {
 #[derive(Properties, PartialEq)]
 pub(crate) struct NextPartProps {
     /// The part that has just been finished.
-    pub(crate) after: Slug,
+    pub(crate) finished_part: Slug,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<GuideRequest>,
+    pub(crate) on_request: Callback<GuideRequest>,
 }
 
 /// A button that opens the assignment's next unfinished part. Once all parts are done, it offers to
 /// hand them in.
 #[component]
-pub(crate) fn NextPart(props: &NextPartProps) -> Html {
-    let next = use_memo(props.after.clone(), |after| next_step(after, &props.session));
+pub(crate) fn NextPartButton(props: &NextPartProps) -> Html {
+    let next = use_memo(props.finished_part.clone(), |after| next_step(after, &props.session));
     let Some(NextStep { caption, title, action }) = Option::clone(&next) else {
         return html! { <span hidden=true /> };
     };
 
     let onclick = match action {
-        PartAction::Guide(request) => props.on_ask.reform(move |_| request.clone()),
+        PartAction::Guide(request) => props.on_request.reform(move |_| request.clone()),
         // A practice set needs the student's name, which the assignment's dialog asks for.
         _ => props.session.on_click(Shortcut::Homework(HomeworkDialog::Assignment)),
     };
@@ -220,7 +225,7 @@ pub(crate) fn NextPart(props: &NextPartProps) -> Html {
     }
 }
 
-/// The label and the action of the [`NextPart`] button.
+/// The label and the action of the [`NextPartButton`] button.
 #[derive(Clone)]
 struct NextStep {
     caption: &'static str,

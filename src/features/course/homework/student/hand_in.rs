@@ -7,19 +7,19 @@ use yew::{
 
 use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::public_address;
-use crate::features::course::homework::form::{choice, file_name};
+use crate::features::course::homework::form::{file_name, select_field};
 use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::student::StudentProps;
-use crate::features::course::homework::student::answer::{answer_status, task_title};
+use crate::features::course::homework::student::answer::{submission_status, task_title};
 use crate::features::course::homework::student::name::use_name_field;
 use crate::features::course::homework::student::part_row::{PartKind, PartRow};
-use crate::features::course::homework::student::work::{StudentWork, practice_in};
+use crate::features::course::homework::student::work::{StudentWork, as_practice_submission};
 use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::keys::Shortcut;
-use crate::ui::widgets::dialog::{Dialog, closer, status_line};
+use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, set_state};
-use crate::ui::widgets::link::{Audience, Link, copy, select_all};
+use crate::ui::widgets::link::{Audience, Link, copy_to_clipboard, select_all_on_focus};
 
 /// Submissions that can be handed in together.
 struct Bundle {
@@ -52,11 +52,11 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
             class="dialog homework"
             id="hand-in-title"
             title="Hand in a solution"
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             { name_field.view(&work) }
             if bundles.len() > 1 {
-                { choice("What to hand in", &labels, index, set_state(&selected)) }
+                { select_field("What to hand in", &labels, index, set_state(&selected)) }
             }
             if let Some(assignment) = &*assignment {
                 { missing_tasks_warning(assignment, &submissions, &work) }
@@ -116,7 +116,7 @@ fn signed_submissions(work: &StudentWork, unsolved: Option<&Answer>) -> Vec<Answ
 
     for submission in &mut submissions {
         // A practice submission is valid only under the name that selected its problems.
-        if practice_in(submission).is_none() {
+        if as_practice_submission(submission).is_none() {
             submission.name = work.name().to_string();
         }
     }
@@ -172,7 +172,7 @@ fn missing_tasks_warning(
     let titles: Vec<String> = assignment
         .parts
         .iter()
-        .filter_map(|part| PartRow::of(part, work))
+        .filter_map(|part| PartRow::for_part(part, work))
         .filter(|row| row.kind != PartKind::Lesson)
         .filter(|row| submissions.iter().all(|submission| submission.challenge != row.id))
         .map(|row| format!("“{}”", row.title))
@@ -190,7 +190,7 @@ fn missing_tasks_warning(
 
 /// Describes each submission in a bundle, and offers the links to copy or save.
 fn bundle_view(submissions: &[Answer], name: &str) -> Html {
-    let status_item = |submission: &Answer| html! { <li>{ answer_status(submission) }</li> };
+    let status_item = |submission: &Answer| html! { <li>{ submission_status(submission) }</li> };
 
     html! {
         <>
@@ -203,7 +203,12 @@ fn bundle_view(submissions: &[Answer], name: &str) -> Html {
                        hand them in as text or in a text file." }
                 </p>
             }
-            <p class="problem" role="status">{ name_mismatch_warning(submissions, name) }</p>
+            <p
+                class="problem"
+                role="status"
+            >
+                { name_mismatch_warning(submissions, name) }
+            </p>
             { submission_links(submissions, name) }
             <small>
                 { "Your submission contains your name and your work. For a challenge or an \
@@ -238,8 +243,10 @@ fn submission_links(submissions: &[Answer], name: &str) -> Html {
 
 /// Warns if a practice set was started under a different name, which its submission has to keep.
 fn name_mismatch_warning(submissions: &[Answer], name: &str) -> Option<String> {
-    let practice =
-        submissions.iter().filter_map(practice_in).find(|set| !same_name(&set.name, name))?;
+    let practice = submissions
+        .iter()
+        .filter_map(as_practice_submission)
+        .find(|set| !same_name(&set.name, name))?;
     Some(format!(
         "Your practice answers will be handed in as “{}” because the problems were chosen for that \
          name. Let your teacher know that both names are yours.",
@@ -273,7 +280,7 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
     let on_copy = callback(
         (links.clone(), textarea.clone(), status.setter()),
         |(links, textarea, status), _| {
-            copy("list of links", links.clone(), textarea.clone(), status.clone());
+            copy_to_clipboard("list of links", links.clone(), textarea.clone(), status.clone());
         },
     );
 
@@ -295,7 +302,7 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
                     readonly=true
                     spellcheck="false"
                     value={links.clone()}
-                    onfocus={select_all()}
+                    onfocus={select_all_on_focus()}
                 />
             </label>
             { status_line(&status) }

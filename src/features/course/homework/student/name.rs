@@ -4,9 +4,9 @@ use kvorum_course::Solutions;
 use yew::{Callback, Html, UseStateHandle, hook, html, use_state};
 
 use crate::browser::{focus, storage};
-use crate::features::course::homework::form::field;
+use crate::features::course::homework::form::text_field;
 use crate::features::course::homework::student::StudentProps;
-use crate::features::course::homework::student::work::{StudentWork, practice_in};
+use crate::features::course::homework::student::work::{StudentWork, as_practice_submission};
 use crate::model::Event;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
@@ -40,7 +40,7 @@ fn saved_name(solutions: &Solutions) -> String {
     }
 
     // Earlier releases kept the name only with a practice set, or in the key that classes use too.
-    match solutions.answers().iter().find_map(practice_in) {
+    match solutions.answers().iter().find_map(as_practice_submission) {
         Some(practice) => practice.name,
         None => storage::local_get(StorageKey::Name.name()).unwrap_or_default(),
     }
@@ -68,7 +68,7 @@ impl NameField {
 
         html! {
             <div class="homework-name" {onchange}>
-                { field("Your name", &self.name, "As it appears on the class list", on_input) }
+                { text_field("Your name", &self.name, "As it appears on the class list", on_input) }
                 <div role="status">
                     { work.other_student().map(|other| self.other_student_notice(&other)) }
                 </div>

@@ -3,7 +3,8 @@
 use std::rc::Rc;
 
 use kvorum_course::{
-    AssignedSet, CourseFile, Effort, Exercise, Lesson, Part, PracticeSubmission, Slug, pass_mark,
+    AssignedSet, CourseFile, Effort, Exercise, Lesson, Part, PracticeSubmission, Slug,
+    pass_mark_message,
 };
 use kvorum_determinism::text::counts::counted;
 use kvorum_practice::{Kind, Kinds};
@@ -64,9 +65,9 @@ pub(crate) enum Status {
 
 impl PartRow {
     /// Builds the row for a part, or returns `None` if the part can't be loaded.
-    pub(crate) fn of(part: &Part, work: &StudentWork) -> Option<Self> {
+    pub(crate) fn for_part(part: &Part, work: &StudentWork) -> Option<Self> {
         let effort = part.effort()?;
-        if let Some(set) = AssignedSet::of(part) {
+        if let Some(set) = AssignedSet::from_part(part) {
             return Some(Self::for_practice_set(&set, effort, work));
         }
         if let Some(exercise) = part.stage() {
@@ -121,7 +122,7 @@ impl PartRow {
             Some(last) if !last.is_finished() => {
                 PartAction::ContinueAttempt(last.submission.clone())
             }
-            Some(last) if !set.problems().has_attempts() => {
+            Some(last) if !set.problems().allows_retakes() => {
                 PartAction::Review(last.submission.clone())
             }
             _ => PartAction::StartAttempt(set.clone()),
@@ -286,7 +287,7 @@ fn practice_set_status(attempts: &[SetAttempt]) -> Status {
     }
 
     let verdict = if has_passed { "Passed" } else { "Not passed" };
-    let prefix = if best.submission.variant().has_attempts() { "Best attempt: " } else { "" };
+    let prefix = if best.submission.variant().allows_retakes() { "Best attempt: " } else { "" };
     Status::Done(format!("{verdict}. {prefix}{}", best.summary()))
 }
 
@@ -295,10 +296,10 @@ fn practice_set_description(set: &AssignedSet) -> String {
         Kinds::MIXED => "The set mixes all kinds of problem.".to_string(),
         kinds => kinds.iter().map(Kind::description).collect::<Vec<_>>().join(" "),
     };
-    let scoring = if set.problems().has_attempts() {
+    let scoring = if set.problems().allows_retakes() {
         "Once you finish, you can try again with new problems. Your best attempt counts."
     } else {
         "Only your first answer to each problem counts."
     };
-    format!("{kinds} {} {scoring}", pass_mark(set.problems().count()))
+    format!("{kinds} {} {scoring}", pass_mark_message(set.problems().count()))
 }

@@ -6,15 +6,15 @@ use yew::{Callback, Html, MouseEvent, component, html, use_state, use_state_eq};
 
 use crate::browser::download::{download, saved_status};
 use crate::browser::storage;
-use crate::features::course::contents::finished_lessons;
+use crate::features::course::contents::count_finished_lessons;
 use crate::features::course::homework::student::StudentProps;
 use crate::features::course::storage::StoredProgress;
 use crate::features::practice::state::PracticeEvent;
 use crate::model::startup::StorageKey;
 use crate::ui::practice_responses::PracticeResponses;
-use crate::ui::widgets::dialog::{Dialog, closer, status_line};
+use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, toggle};
-use crate::ui::widgets::fields::open_file;
+use crate::ui::widgets::fields::text_file_button;
 
 const FILE_NAME: &str = "kvorum-progress.json";
 
@@ -22,7 +22,7 @@ const MAX_FILE_BYTES: usize = 300_000;
 
 /// Lets students save their progress as a file, merge such a file into it, or start over.
 #[component]
-pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
+pub(crate) fn ProgressDialog(props: &StudentProps) -> Html {
     let status = use_state(String::new);
     let is_confirming = use_state_eq(|| false);
 
@@ -52,7 +52,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             class="dialog small homework"
             id="progress-title"
             title="Your progress"
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             <p>{ format!("{summary} Your progress is saved only in this browser.") }</p>
             <div class="row">
@@ -68,7 +68,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             if *is_confirming { { delete_confirmation(on_delete, toggle(&is_confirming)) } }
             { status_line(&status) }
             <div class="dialog-foot">
-                { open_file("Load from a file…", MAX_FILE_BYTES, on_file) }
+                { text_file_button("Load from a file…", MAX_FILE_BYTES, on_file) }
                 <button type="button" class="button primary" onclick={on_save}>
                     { "Save progress as a file" }
                 </button>
@@ -113,7 +113,7 @@ fn merge_file(progress: &StoredProgress, text: &str) -> String {
 }
 
 fn progress_summary(progress: &Progress) -> String {
-    let lessons = counted(finished_lessons(progress) as u64, "lesson", "lessons");
+    let lessons = counted(count_finished_lessons(progress) as u64, "lesson", "lessons");
 
     let (challenges, exercises) = progress.solved_and_built();
     let mut solved = counted(challenges as u64, "challenge", "challenges");

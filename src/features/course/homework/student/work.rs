@@ -26,14 +26,14 @@ impl StudentWork {
         let started = self.solutions.attempts(set.id());
         started
             .iter()
-            .filter_map(practice_in)
+            .filter_map(as_practice_submission)
             .map(|attempt| SetAttempt::grade(self.with_responses(attempt)))
             .collect()
     }
 
     /// Fills in an attempt's responses, which the Practice screen saves separately.
     pub(crate) fn with_responses(&self, attempt: PracticeSubmission) -> PracticeSubmission {
-        let responses = self.responses.of(&attempt.variant()).to_vec();
+        let responses = self.responses.for_variant(&attempt.variant()).to_vec();
         PracticeSubmission { responses, ..attempt }
     }
 
@@ -41,7 +41,7 @@ impl StudentWork {
     /// practice set, this is the best attempt.
     pub(crate) fn submissions(&self) -> Vec<Answer> {
         let to_submission = |saved: Answer| {
-            let Some(practice) = practice_in(&saved) else { return Some(saved) };
+            let Some(practice) = as_practice_submission(&saved) else { return Some(saved) };
             let attempts = self.attempts(&practice.set);
             Some(best_attempt(&attempts)?.submission.to_answer())
         };
@@ -54,8 +54,8 @@ impl StudentWork {
         let own_submissions = self.solutions.answers();
         let is_new_task =
             |other: &Answer| own_submissions.iter().all(|own| own.challenge != other.challenge);
-        let has_content = |other: &Answer| match practice_in(other) {
-            Some(attempt) => self.with_responses(attempt).answered() > 0,
+        let has_content = |other: &Answer| match as_practice_submission(other) {
+            Some(attempt) => self.with_responses(attempt).response_count() > 0,
             None => true,
         };
 
@@ -65,8 +65,8 @@ impl StudentWork {
 }
 
 /// Reads a submission as a practice set. Returns `None` if it isn't one or is damaged.
-pub(crate) fn practice_in(submission: &Answer) -> Option<PracticeSubmission> {
-    PracticeSubmission::of(submission)?.ok()
+pub(crate) fn as_practice_submission(submission: &Answer) -> Option<PracticeSubmission> {
+    PracticeSubmission::from_answer(submission)?.ok()
 }
 
 /// One attempt at a practice set, with its score so far.
@@ -83,11 +83,11 @@ impl SetAttempt {
     }
 
     pub(crate) fn has_responses(&self) -> bool {
-        self.submission.answered() > 0
+        self.submission.response_count() > 0
     }
 
     pub(crate) fn is_finished(&self) -> bool {
-        self.submission.answered() == self.submission.variant().count() as usize
+        self.submission.response_count() == self.submission.variant().count() as usize
     }
 
     /// The score that the teacher would see. Unanswered problems count as wrong.
@@ -97,7 +97,7 @@ impl SetAttempt {
 
     /// Describes the progress so far, as in `3 of 8 answered, 2 correct`.
     pub(crate) fn summary(&self) -> String {
-        let answered = self.submission.answered();
+        let answered = self.submission.response_count();
         let total = self.submission.variant().count();
         format!("{answered} of {total} answered, {} correct", self.correct)
     }
@@ -108,5 +108,5 @@ pub(crate) fn best_attempt(attempts: &[SetAttempt]) -> Option<&SetAttempt> {
     attempts
         .iter()
         .filter(|attempt| attempt.has_responses())
-        .max_by_key(|attempt| (attempt.correct, attempt.submission.answered()))
+        .max_by_key(|attempt| (attempt.correct, attempt.submission.response_count()))
 }

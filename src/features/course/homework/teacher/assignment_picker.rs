@@ -5,7 +5,7 @@ use kvorum_render::format::sentences::sentence;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
 
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::fields::{area, open_file};
+use crate::ui::widgets::fields::{text_area, text_file_button};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
@@ -35,8 +35,8 @@ pub(crate) fn AssignmentPicker(Props { label, link, on_link }: &Props) -> Html {
     html! {
         <>
             <div class="row field-row">
-                { area(label, link, 1, on_input) }
-                { open_file("Open your assignment file…", MAX_SUBMISSION_BYTES as usize, on_file) }
+                { text_area(label, link, 1, on_input) }
+                { text_file_button("Open your assignment file…", MAX_SUBMISSION_BYTES as usize, on_file) }
             </div>
             { problem_alert(file_error.as_deref().or(link_error.as_deref())) }
         </>

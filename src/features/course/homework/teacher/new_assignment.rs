@@ -2,7 +2,7 @@
 
 use kvorum_course::{
     AssignedSet, Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, Exercise, LESSONS,
-    MAX_ASSIGNMENT_PARTS, Part, Slug, Talk,
+    MAX_ASSIGNMENT_PARTS, Part, Slug, Walkthrough,
 };
 use kvorum_determinism::text::counts::counted;
 use kvorum_render::format::sentences::sentence;
@@ -10,16 +10,18 @@ use yew::{
     Callback, Html, Properties, UseStateHandle, component, html, use_memo, use_state, use_state_eq,
 };
 
-use crate::features::course::homework::form::{MAX_FILE_BYTES, field, file_name, group};
+use crate::features::course::homework::form::{
+    MAX_FILE_BYTES, dialog_section, file_name, text_field,
+};
 use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
 use crate::features::course::homework::teacher::practice_offer::{
     PracticeSetForm, existing_sets_section, new_set_section,
 };
 use crate::features::course::walkthrough::stored;
 use crate::ui::widgets::choices::checkbox;
-use crate::ui::widgets::dialog::{Dialog, StayingProps, closer};
+use crate::ui::widgets::dialog::{Dialog, PersistentDialogProps, close_callback};
 use crate::ui::widgets::events::{callback, set_state, toggle};
-use crate::ui::widgets::fields::open_file;
+use crate::ui::widgets::fields::text_file_button;
 use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
@@ -28,7 +30,7 @@ const LOCK_HELP: &str = "Students can see a solution only after they've solved t
 
 /// Shows the form for an assignment next to its link, which updates with every change.
 #[component]
-pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
+pub(crate) fn NewAssignmentDialog(props: &PersistentDialogProps) -> Html {
     let form = Form {
         title: use_state_eq(String::new),
         note: use_state_eq(String::new),
@@ -37,7 +39,8 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
         locks_solutions: use_state_eq(|| false),
     };
     let walkthroughs = use_memo(props.opening, |opening| {
-        let saved = if opening.is_some() { stored::all(&props.session) } else { Vec::new() };
+        let saved =
+            if opening.is_some() { stored::saved_walkthroughs(&props.session) } else { Vec::new() };
         saved.into_iter().filter_map(PartOption::for_walkthrough).collect::<Vec<PartOption>>()
     });
 
@@ -47,13 +50,10 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             id="give-title"
             title="Make an assignment"
             opening={props.opening}
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             <div class="assignment-form">
-                <div>
-                    { title_section(&form) }
-                    { part_sections(&form, &walkthroughs) }
-                </div>
+                <div>{ title_section(&form) }{ part_sections(&form, &walkthroughs) }</div>
                 <div class="panel group assignment-sharing">
                     <h3>{ "Share with your students" }</h3>
                     { share_panel(&form) }
@@ -68,8 +68,8 @@ fn title_section(form: &Form) -> Html {
     html! {
         <div class="group">
             <div class="field-grid">
-                { field("Assignment title", title, "Week 3: elections", set_state(title)) }
-                { field("Note", note, "Due Friday. Email me your links.", set_state(note)) }
+                { text_field("Assignment title", title, "Week 3: elections", set_state(title)) }
+                { text_field("Note", note, "Due Friday. Email me your links.", set_state(note)) }
             </div>
             <EditExisting on_load={callback(form.clone(), Form::load)} />
         </div>
@@ -94,7 +94,10 @@ fn part_sections(form: &Form, walkthroughs: &[PartOption]) -> Html {
             { checklist("Challenges", challenges, parts) }
             { checklist("Build it", exercises, parts) }
             { practice_section }
-            <OwnFiles parts={parts.to_vec()} on_change={set_state(parts)} />
+            <OwnFiles
+                parts={parts.to_vec()}
+                on_change={set_state(parts)}
+            />
         </>
     }
 }
@@ -242,7 +245,7 @@ impl PartOption {
     }
 
     /// The option for one of the teacher's walkthroughs, whose private notes are left out.
-    fn for_walkthrough(walkthrough: Talk) -> Option<Self> {
+    fn for_walkthrough(walkthrough: Walkthrough) -> Option<Self> {
         let part = Part::Own(walkthrough.clone().without_notes().to_string());
         Some(Self { title: walkthrough.title, effort: part.effort()?, part })
     }
@@ -254,7 +257,7 @@ fn checklist(
     parts: &UseStateHandle<Vec<Part>>,
 ) -> Html {
     let checkboxes = options.enumerate().map(|(index, option)| part_checkbox(index, option, parts));
-    group(title, html! { <div class="checkbox-grid">{ for checkboxes }</div> })
+    dialog_section(title, html! { <div class="checkbox-grid">{ for checkboxes }</div> })
 }
 
 /// A checkbox that appends its part to the assignment's `parts`, or removes it.
@@ -311,7 +314,11 @@ fn OwnFiles(props: &OwnFilesProps) -> Html {
             if !rows.is_empty() {
                 <ul role="list" class="lined-list" aria-label="Your own files">{ for rows }</ul>
             }
-            <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
+            <div
+                class="row"
+            >
+                { text_file_button("Add your own file…", MAX_FILE_BYTES, on_file) }
+            </div>
             { problem_alert(error.as_deref()) }
         </div>
     }

@@ -6,7 +6,7 @@ use yew::{Html, UseStateHandle, html};
 
 use crate::browser::download::download;
 use crate::browser::{focus, random};
-use crate::features::course::homework::form::{file_name, group};
+use crate::features::course::homework::form::{dialog_section, file_name};
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::text::marked_text::problem_alert;
@@ -60,13 +60,13 @@ impl PracticeSetForm {
 
 /// Shows the sets that came with an assignment that is being edited, if there are any.
 pub(crate) fn existing_sets_section(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
-    let sets: Vec<AssignedSet> = parts.iter().filter_map(AssignedSet::of).collect();
+    let sets: Vec<AssignedSet> = parts.iter().filter_map(AssignedSet::from_part).collect();
     if sets.is_empty() {
         return None;
     }
 
     let on_remove = callback(parts.clone(), |parts, _| {
-        let other_parts = parts.iter().filter(|part| AssignedSet::of(part).is_none());
+        let other_parts = parts.iter().filter(|part| AssignedSet::from_part(part).is_none());
         parts.set(other_parts.cloned().collect());
 
         // The button disappears, so move the focus to the checkbox that replaces it.
@@ -87,7 +87,7 @@ pub(crate) fn existing_sets_section(parts: &UseStateHandle<Vec<Part>>) -> Option
             </small>
         </>
     };
-    Some(group("Practice", contents))
+    Some(dialog_section("Practice", contents))
 }
 
 /// The checkbox that adds a practice set, followed by the set's settings while it's checked.
@@ -107,7 +107,7 @@ pub(crate) fn new_set_section(
             if form.is_included { { set_settings(form, assignment_title) } }
         </>
     };
-    group("Practice", contents)
+    dialog_section("Practice", contents)
 }
 
 /// The controls for a new set's kinds and number of problems, and for saving it as a worksheet.

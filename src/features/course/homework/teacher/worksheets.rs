@@ -7,13 +7,13 @@ use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, Html, UseStateSetter, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::{download, saved_status};
-use crate::features::course::homework::form::{MAX_FILE_BYTES, choice, file_name};
+use crate::features::course::homework::form::{MAX_FILE_BYTES, file_name, select_field};
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::program_loader::await_engine;
 use crate::ui::session::{Session, SessionProps};
-use crate::ui::widgets::dialog::{Dialog, closer, status_line};
+use crate::ui::widgets::dialog::{Dialog, close_callback, status_line};
 use crate::ui::widgets::events::{callback, set_state};
-use crate::ui::widgets::fields::open_file;
+use crate::ui::widgets::fields::text_file_button;
 
 /// A lesson and its feedback, which are parsed from the same file.
 #[derive(Clone, PartialEq)]
@@ -24,7 +24,7 @@ struct ParsedLesson {
 
 impl ParsedLesson {
     fn parse(text: &str) -> Result<Self, CourseError> {
-        Ok(Self { lesson: Lesson::parse(text)?, feedback: Feedback::of(text) })
+        Ok(Self { lesson: Lesson::parse(text)?, feedback: Feedback::parse(text) })
     }
 }
 
@@ -67,15 +67,15 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
             class="dialog homework"
             id="sheets-title"
             title="Printable worksheets"
-            on_close={closer(&props.session)}
+            on_close={close_callback(&props.session)}
         >
             <p>
                 { "A worksheet contains a lesson's questions, each with a picture of the cluster. \
                    The answer key starts on a separate page." }
             </p>
             <div class="row field-row">
-                { choice("Lesson", &titles, *selected, set_state(&selected)) }
-                { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
+                { select_field("Lesson", &titles, *selected, set_state(&selected)) }
+                { text_file_button("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
             <small>
                 { "To print practice problems instead, choose “Make an assignment”, add a practice \
@@ -96,7 +96,7 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
 
 /// The teacher's own lessons: the file that they opened, if any, followed by their walkthroughs.
 fn own_lessons(session: &Session, opened: Option<&ParsedLesson>) -> Vec<ParsedLesson> {
-    let walkthroughs = stored::all(session);
+    let walkthroughs = stored::saved_walkthroughs(session);
     let walkthrough_lessons = walkthroughs
         .iter()
         .filter_map(|walkthrough| ParsedLesson::parse(&walkthrough.to_string()).ok());

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use kvorum_process::system::scratch::Scratch;
+use kvorum_process::system::scratch::ScratchFolder;
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 use thirtyfour::{
@@ -59,7 +59,7 @@ const FOR_A_DRIVER: [&str; 14] = [
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// The pool of unused browsers. They exit with the test process, and the next `Scratch` removes
+/// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder` removes
 /// their folders.
 static IDLE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
@@ -72,13 +72,13 @@ pub(crate) struct Browser {
     _processes: [Process; 2],
     /// The folder for all that both processes write. It is declared last, so that they end before
     /// it is removed.
-    _folder: Scratch,
+    _folder: ScratchFolder,
 }
 
 impl Browser {
     pub(crate) async fn start() -> Self {
         let [chromium, driver] = ["CHROMIUM", "CHROMEDRIVER"].map(program);
-        let scratch = Scratch::new().expect("a folder for the browser");
+        let scratch = ScratchFolder::new().expect("a folder for the browser");
         let folder = scratch.path();
         let profile = folder.join("profile");
         let mut command = Command::new(chromium);

@@ -146,7 +146,7 @@ fn screen() -> (Process, String) {
     command.args(["-displayfd", "1", "-screen", "0", "1600x1200x24", "-nolisten", "tcp"]);
     let mut screen = process::start(command.stdout(Stdio::piped()).stderr(Stdio::null()));
     let mut number = String::new();
-    let output = screen.child().stdout.take().expect("stdout is piped");
+    let output = screen.child_mut().stdout.take().expect("stdout is piped");
     let read = BufReader::new(output).read_line(&mut number);
     assert!(read.is_ok_and(|bytes| bytes > 0), "the screen does not start");
     (screen, number.trim().to_owned())

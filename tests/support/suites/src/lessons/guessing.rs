@@ -1,7 +1,7 @@
 //! A student who guesses by the position, the length, or the wording of a choice does no better
 //! than chance, and learns why a wrong choice is wrong.
 
-use kvorum_course::{Entry, Feedback, Lesson, Rehearsal};
+use kvorum_course::{Entry, Feedback, Lesson, LessonTranscript};
 
 use super::counterexample_stories;
 
@@ -47,10 +47,12 @@ impl PlayedQuestion {
 fn questions(entries: &[Entry]) -> Vec<PlayedQuestion> {
     let mut questions = Vec::new();
     for entry in entries {
-        let (lesson, feedback) = (Lesson::parse(entry.text).unwrap(), Feedback::of(entry.text));
-        let played = Rehearsal::of(&lesson).whole().unwrap();
+        let (lesson, feedback) = (Lesson::parse(entry.text).unwrap(), Feedback::parse(entry.text));
+        let played = LessonTranscript::run(&lesson).into_all_steps().unwrap();
         for (number, (step, played)) in (1..).zip(lesson.steps.iter().zip(played)) {
-            let Some((choices, right)) = step.choices.as_ref().zip(played.right) else { continue };
+            let Some((choices, right)) = step.choices.as_ref().zip(played.right_choice) else {
+                continue;
+            };
             let previous_step = lesson.steps[..number - 1].last();
             questions.push(PlayedQuestion {
                 name: format!("{}, step {number}", entry.id),
@@ -58,7 +60,7 @@ fn questions(entries: &[Entry]) -> Vec<PlayedQuestion> {
                 previous_sentence: previous_step.map(|it| it.sentence.clone()).unwrap_or_default(),
                 text: step.sentence.clone(),
                 labels: choices.iter().map(|choice| choice.label.clone()).collect(),
-                has_feedback: feedback.of_step(number).iter().map(Option::is_some).collect(),
+                has_feedback: feedback.for_step(number).iter().map(Option::is_some).collect(),
                 right,
             });
         }

@@ -73,7 +73,7 @@ fn a_misconception_counts_once_for_each_student() {
     let (_, graded) = grade_links(&[links.clone(), links].concat());
     let common = Gradebook::new(&graded, &[], None, &PointValues::default()).misconceptions[0];
     assert_eq!(common.misconception, Misconception::DenialKeepsTheTerm);
-    assert_eq!(common.students, names.into_iter().filter(is_affected).count());
+    assert_eq!(common.student_count, names.into_iter().filter(is_affected).count());
 
     let answers = &graded[common.example_submission].practice().unwrap().answers;
     assert_eq!(answers[common.example_problem].misconception, Some(common.misconception));

@@ -75,12 +75,12 @@ fn correct(row: &GradedSubmission) -> Option<u32> {
 #[test]
 fn an_assignment_and_a_submission_survive_their_links() {
     assert_eq!(Assignment::parse(&assignment().to_fragment()), Ok(assignment()));
-    assert_eq!(AssignedSet::of(&assignment().parts[1]), Some(set()));
+    assert_eq!(AssignedSet::from_part(&assignment().parts[1]), Some(set()));
     let mut work = work(&AssignedSet::new(Kinds::MIXED, 12, "").unwrap(), "Zoë", 11, 0);
     work.responses[2] = None;
     let answer = Answer::parse(&link_to(&work)).unwrap();
     assert_eq!(answer, work.to_answer());
-    assert_eq!(PracticeSubmission::of(&answer), Some(Ok(work)));
+    assert_eq!(PracticeSubmission::from_answer(&answer), Some(Ok(work)));
 
     let mut solutions = Solutions::default();
     solutions.replace(&answer);

@@ -112,7 +112,7 @@ fn answer_section(number: usize, question: &WorksheetQuestion, feedback: &Feedba
         notes.iter().map(|note| format!("<p><i>Note: {}</i></p>", sentence_html(note))).collect();
 
     let mut mistakes = String::new();
-    for (index, reason) in feedback.of_question(number).iter().enumerate() {
+    for (index, reason) in feedback.for_question(number).iter().enumerate() {
         if let Some(reason) = reason
             && index != *right
         {

@@ -13,7 +13,7 @@ use super::choices::OpenedSheet;
 use super::{Class, warning_box};
 use crate::browser::download::download;
 use crate::browser::files::{UNREADABLE, read_bytes};
-use crate::features::course::homework::form::{choice, file_name};
+use crate::features::course::homework::form::{file_name, select_field};
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::fields::file_button;
@@ -139,7 +139,7 @@ fn sheet_panel(class: &Class, gradebook: &Gradebook, assignment_title: &str) -> 
 fn column_select(class: &Class, sheet: &GradeSheet, selected: Option<&str>) -> Html {
     // The first option stands for no choice, so that the browser doesn't preselect a column.
     let mut options = vec![None];
-    options.extend(sheet.columns().into_iter().map(|column| Some(column.to_string())));
+    options.extend(sheet.grade_column_headers().into_iter().map(|column| Some(column.to_string())));
 
     let labels: Vec<&str> =
         options.iter().map(|option| option.as_deref().unwrap_or("Choose a column")).collect();
@@ -149,12 +149,12 @@ fn column_select(class: &Class, sheet: &GradeSheet, selected: Option<&str>) -> H
     let columns = options.clone();
     let on_select =
         class.on_choice(move |choices, index: usize| choices.column = columns[index].clone());
-    choice("Column for the grades", &labels, selected_index, on_select)
+    select_field("Column for the grades", &labels, selected_index, on_select)
 }
 
 /// Reports how many grades were filled in, and offers to save the sheet.
 fn filled_sheet_view(
-    FilledSheet { text, filled, warnings }: FilledSheet,
+    FilledSheet { text, changed_grades: filled, warnings }: FilledSheet,
     original_name: &str,
 ) -> Html {
     // A different name keeps the browser from offering to replace the original.

@@ -96,7 +96,7 @@ impl GradingJob {
         grader.identify(&self.collected);
         match self.test_programs(&mut grader).await {
             Ok(()) => {}
-            Err(GradingError::GivenUp) => return,
+            Err(GradingError::Canceled) => return,
             Err(GradingError::NoEngine) => return self.publish(GradingProgress::NoEngine),
         }
 
@@ -124,7 +124,7 @@ impl GradingJob {
             !self.is_canceled.get()
         };
 
-        trials::learn(
+        trials::grade_programs(
             grader,
             (&self.collected.answers, &*self.verdicts),
             &self.session,

@@ -16,7 +16,7 @@ use std::rc::Rc;
 
 use kvorum_course::{
     Assignment, Gradebook, GradedSubmission, PracticeSubmission, Submissions, Task, assigned_tasks,
-    listed_answers, task_title,
+    listed_submissions, task_title,
 };
 use kvorum_determinism::text::counts::counted;
 use yew::{
@@ -30,7 +30,7 @@ use self::grading::{GradingProgress, use_grading};
 use crate::browser::load_failure;
 use crate::features::course::homework::grading::dialog::on_watch_run;
 use crate::features::course::homework::review::open_review;
-use crate::features::course::homework::student::work::practice_in;
+use crate::features::course::homework::student::work::as_practice_submission;
 use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
 use crate::features::practice::state::review::Reviewer;
 use crate::rc_by_pointer::RcByPointer;
@@ -145,7 +145,7 @@ fn status_text(progress: &GradingProgress, class: &Class) -> String {
         }
         GradingProgress::Graded(_) => {
             let passed = class.graded.iter().filter(|graded| graded.passed()).count();
-            let total = listed_answers(&class.graded, &class.collected.columns).len();
+            let total = listed_submissions(&class.graded, &class.collected.columns).len();
             format!("{passed} of {} passed", counted(total as u64, "submission", "submissions"))
         }
     }
@@ -220,7 +220,7 @@ impl Class {
     /// test that its program failed. Returns `None` if there's nothing to show.
     fn on_open(&self, index: usize) -> Option<Callback<MouseEvent>> {
         let submission = self.collected.answers[index].answer.as_ref().ok()?;
-        if PracticeSubmission::of(submission).is_some() {
+        if PracticeSubmission::from_answer(submission).is_some() {
             let first_problem = 0;
             return self.on_review(index, first_problem);
         }
@@ -234,8 +234,9 @@ impl Class {
     /// `position`. Returns `None` if it has no answers to show.
     fn on_review(&self, index: usize, position: usize) -> Option<Callback<MouseEvent>> {
         let graded = &self.graded[index];
-        let submission = practice_in(self.collected.answers[index].answer.as_ref().ok()?)?;
-        if graded.practice().is_none() || submission.answered() == 0 {
+        let submission =
+            as_practice_submission(self.collected.answers[index].answer.as_ref().ok()?)?;
+        if graded.practice().is_none() || submission.response_count() == 0 {
             return None;
         }
 

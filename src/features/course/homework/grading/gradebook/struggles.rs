@@ -5,7 +5,7 @@ use kvorum_determinism::text::counts::counted;
 use yew::{Html, html};
 
 use super::{Class, item_button};
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// Each list is short enough to go over at the start of the next lecture.
 const MAX_ITEMS: usize = 3;
@@ -47,7 +47,7 @@ fn hard_task_card(class: &Class, overview: &Overview, hard_task: &HardTask) -> H
             if let (Some((_, count)), Some(example)) = (&hard_task.mistake, hard_task.example) {
                 <p>
                     { format!("Most common mistake ({}): ", student_count(*count)) }
-                    { text_with_marks(&class.graded[example].reason()) }
+                    { formatted_text(&class.graded[example].reason()) }
                     { "." }
                 </p>
             }
@@ -63,7 +63,9 @@ fn misconception_card(class: &Class, common: &CommonMisconception) -> Html {
     html! {
         <li key={common.misconception.id()} class="panel">
             <b>{ common.misconception.kind().title() }</b>
-            <p>{ format!("{} may be assuming that {belief}.", student_count(common.students)) }</p>
+            <p>
+                { format!("{} may be assuming that {belief}.", student_count(common.student_count)) }
+            </p>
             { item_button("Show an example", format!("Show an example: {belief}"), on_review) }
         </li>
     }

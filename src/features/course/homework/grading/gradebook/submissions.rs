@@ -1,7 +1,7 @@
 //! The table with a row for each submission.
 
 use kvorum_course::{
-    GradedSubmission, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_answers,
+    GradedSubmission, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_submissions,
     submissions_as_csv,
 };
 use kvorum_determinism::text::counts::counted;
@@ -11,11 +11,11 @@ use yew::{Html, html};
 use super::{Class, item_button};
 use crate::browser::download::download;
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::text::marked_text::text_with_marks;
+use crate::ui::widgets::text::marked_text::formatted_text;
 
 /// The *All submissions* table, which fills up during grading, and the button that saves it.
 pub(super) fn section(class: &Class) -> Html {
-    let listings = listed_answers(&class.graded, &class.collected.columns);
+    let listings = listed_submissions(&class.graded, &class.collected.columns);
 
     let has_valid_points =
         class.graded.iter().all(|graded| class.points.error(&graded.task).is_none());
@@ -73,7 +73,7 @@ fn row(class: &Class, index: usize) -> Html {
             <th scope="row">{ name }<small>{ &graded.source }</small></th>
             <td>{ class.task_title(&graded.task) }</td>
             <td>
-                { text_with_marks(&verdict(graded)) }
+                { formatted_text(&verdict(graded)) }
                 for detail in details(graded) { <small>{ detail }</small> }
             </td>
             <td>{ graded.actions().map(|actions| actions.to_string()) }</td>

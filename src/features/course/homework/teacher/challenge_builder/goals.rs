@@ -6,7 +6,7 @@ use kvorum_render::format::sentences::sentence;
 use web_sys::KeyboardEvent;
 use yew::{Html, html};
 
-use crate::features::course::homework::form::{choice, field};
+use crate::features::course::homework::form::{select_field, text_field};
 use crate::features::course::homework::teacher::challenge_builder::{Form, FormUpdater, edit};
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::checkbox;
@@ -162,8 +162,8 @@ fn condition_row(index: usize, goal: &DraftGoal, updater: &FormUpdater) -> Html 
                 </button>
             </div>
             <div class="field-grid">
-                { field(&text_label, &goal.told, "What the student will see", on_text) }
-                { choice(&timing_label, &timing_options, timing_index, on_timing) }
+                { text_field(&text_label, &goal.told, "What the student will see", on_text) }
+                { select_field(&timing_label, &timing_options, timing_index, on_timing) }
             </div>
         </li>
     }

@@ -23,13 +23,15 @@ use yew::{
 use self::goals::{condition_field, condition_list, suggested_conditions};
 use crate::browser::dom;
 use crate::browser::download::download;
-use crate::features::course::homework::form::{choice, field, file_name, group};
+use crate::features::course::homework::form::{
+    dialog_section, file_name, select_field, text_field,
+};
 use crate::features::course::storage::{DRAFT, StoredDraft};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, StayingProps, close_then, closer};
+use crate::ui::widgets::dialog::{Dialog, PersistentDialogProps, close_callback, close_then_send};
 use crate::ui::widgets::events::callback;
-use crate::ui::widgets::fields::area;
+use crate::ui::widgets::fields::text_area;
 use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::other_versions::{VersionChoice, other_versions};
 use crate::ui::widgets::text::marked_text::{problem_alert, problem_text};
@@ -165,7 +167,7 @@ fn other_versions_notice(stored: &Rc<StoredDraft>, updater: &FormUpdater) -> Htm
 
 /// Guides a teacher through drafting a challenge, checking it, and sharing it.
 #[component]
-pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
+pub(crate) fn ChallengeBuilder(props: &PersistentDialogProps) -> Html {
     let session = &props.session;
     let FormHandle { form, updater, versions_notice } = use_form(session, props.opening.is_some());
 
@@ -183,7 +185,7 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
             id="build-title"
             title="Build a challenge"
             opening={props.opening}
-            on_close={closer(session)}
+            on_close={close_callback(session)}
         >
             <p class="quiet">
                 { "Set the starting point, close this dialog, and get the cluster into the goal \
@@ -266,7 +268,7 @@ fn start_section(session: &Session, form: &Form, updater: &FormUpdater) -> Html 
             <span role="status">{ summary }</span>
         </div>
     };
-    group("1. Starting point", contents)
+    dialog_section("1. Starting point", contents)
 }
 
 /// Makes the current moment the starting point, unless replaying up to it would take too long.
@@ -306,7 +308,7 @@ fn goal_section(session: &Session, form: &Form, updater: &FormUpdater) -> Html {
             { condition_list(form, updater) }
         </>
     };
-    group("2. Goal", contents)
+    dialog_section("2. Goal", contents)
 }
 
 /// Suggests the current facts as conditions, and records the actions since the starting point as
@@ -341,13 +343,13 @@ fn text_section(draft: &Draft, updater: &FormUpdater) -> Html {
 
     let contents = html! {
         <>
-            { field("Title", &draft.title, "Two leaders", on_title) }
-            { field("Task", &draft.task, example_task, on_task) }
-            { area("Hints (one per line, gentlest first)", &draft.hints, 2, on_hints) }
-            { field("Takeaway (shown once it's solved)", &draft.after, "", on_takeaway) }
+            { text_field("Title", &draft.title, "Two leaders", on_title) }
+            { text_field("Task", &draft.task, example_task, on_task) }
+            { text_area("Hints (one per line, gentlest first)", &draft.hints, 2, on_hints) }
+            { text_field("Takeaway (shown once it's solved)", &draft.after, "", on_takeaway) }
         </>
     };
-    group("3. Text", contents)
+    dialog_section("3. Text", contents)
 }
 
 /// The fields that limit what the student may do, followed by the teacher's solution.
@@ -360,13 +362,13 @@ fn limits_section(draft: &Draft, updater: &FormUpdater) -> Html {
         <>
             { command_fields(&draft.commands, updater) }
             <div class="field-grid">
-                { field("Maximum number of actions", &draft.limit, "no limit", on_max_actions) }
-                { field("Maximum cluster time", &draft.within, "10s", on_max_time) }
+                { text_field("Maximum number of actions", &draft.limit, "no limit", on_max_actions) }
+                { text_field("Maximum cluster time", &draft.within, "10s", on_max_time) }
             </div>
-            { area("Solution", &draft.solution, 4, on_solution) }
+            { text_area("Solution", &draft.solution, 4, on_solution) }
         </>
     };
-    group("4. Limits and solution", contents)
+    dialog_section("4. Limits and solution", contents)
 }
 
 /// Lets the teacher choose a command policy and, if it needs them, type the commands' names.
@@ -387,9 +389,9 @@ fn command_fields(commands: &Commands, updater: &FormUpdater) -> Html {
 
     html! {
         <>
-            { choice("Commands", &COMMAND_POLICIES, policy, on_policy) }
+            { select_field("Commands", &COMMAND_POLICIES, policy, on_policy) }
             if policy != ALLOW_ALL {
-                { field("Which commands", names, "kill restart partition", on_names) }
+                { text_field("Which commands", names, "kill restart partition", on_names) }
             }
         </>
     }
@@ -437,7 +439,7 @@ fn finished_challenge(session: &Session, challenge: &Rc<Challenge>) -> Html {
     let on_save = Callback::from(move |_| download(&file, &text));
 
     let request = GuideRequest::BeginChallenge(Rc::clone(challenge));
-    let on_try = close_then(session).reform(move |_| request.clone());
+    let on_try = close_then_send(session).reform(move |_| request.clone());
 
     html! {
         <>

@@ -16,7 +16,10 @@ fn other_columns_and_students_are_left_out() {
         \"Okafor, Ada\",11,A,\"- one\r\n- two\",EX,,50.00\r\n\
         \"Okafor, Ada\",12,A,,-1.00,1.00,0\r\n\
         \"Li, Ben\",13,A,,,,0\r\n";
-    assert_eq!(GradeSheet::parse(sheet).unwrap().columns(), ["Week 2 (76)", "Week 3 (77)"]);
+    assert_eq!(
+        GradeSheet::parse(sheet).unwrap().grade_column_headers(),
+        ["Week 2 (76)", "Week 3 (77)"]
+    );
 
     let filled = fill(sheet, &[(CANVAS_FILE, &ada())]);
 
@@ -73,7 +76,7 @@ fn a_doubtful_row_is_named_and_gets_no_grade() {
     ] {
         let filled = fill(&format!("{CANVAS_HEADER}{rows}"), files);
 
-        assert_eq!((&*filled.text, filled.filled), (CANVAS_HEADER, 0), "{rows}");
+        assert_eq!((&*filled.text, filled.changed_grades), (CANVAS_HEADER, 0), "{rows}");
         assert_warns(&filled, warning);
     }
 }

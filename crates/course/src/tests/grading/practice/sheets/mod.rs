@@ -49,7 +49,7 @@ fn an_unclear_column_is_left_to_the_teacher() {
         let sheet = GradeSheet::parse(text).unwrap();
         assert_eq!(sheet.default_column("Week 3"), None, "{text}");
         assert!(sheet.fill(&gradebook_of(&[]), "Week 3").is_err(), "{text}");
-        assert!(sheet.fill(&gradebook_of(&[]), sheet.columns()[0]).is_ok(), "{text}");
+        assert!(sheet.fill(&gradebook_of(&[]), sheet.grade_column_headers()[0]).is_ok(), "{text}");
     }
 }
 

@@ -131,7 +131,7 @@ fn a_grade_that_moodle_would_skip_is_not_counted() {
 
         let filled = assert_fills(&sheet, &[(MOODLE_FILE, &ada())], "");
 
-        assert_eq!(filled.filled, 0, "{cells}");
+        assert_eq!(filled.changed_grades, 0, "{cells}");
         assert_warns(&filled, warning);
     }
 }

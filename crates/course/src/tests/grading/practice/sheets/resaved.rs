@@ -21,7 +21,7 @@ fn a_spreadsheets_additions_are_removed() {
     for (sheet, file) in [(CANVAS, CANVAS_FILE), (MOODLE, MOODLE_FILE)] {
         let files = [(file, &*ada())];
         let expected = fill(sheet, &files);
-        assert_eq!(expected.filled, 1);
+        assert_eq!(expected.changed_grades, 1);
 
         for resaved in [
             format!("sep=,\n{sheet}"),
