@@ -55,7 +55,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 /// Builds a release of the app in `dist/`.
 pub fn build_release(toolbox: &Toolbox) -> Result<()> {
     let mut compile = compile_command(toolbox, RELEASE_PROFILE)?;
-    PrefixedOutput::new("page").run(&mut compile, Verbosity::Progress)?;
+    PrefixedOutput::new("app").run(&mut compile, Verbosity::Progress)?;
     assemble_release(toolbox, &toolbox.root().join("dist"), &[])
 }
 

@@ -44,7 +44,7 @@ impl BackgroundBuilder {
                 }
 
                 if let Err(error) = builder.optimize() {
-                    PrefixedOutput::new("page").print(&format!("{error:#} {TRY_AGAIN}"));
+                    PrefixedOutput::new("app").print(&format!("{error:#} {TRY_AGAIN}"));
                 }
 
                 has_lazy_assets = build_lazy_assets(&toolbox, &server, has_lazy_assets);
@@ -98,7 +98,7 @@ impl Backend {
     /// Builds the native JavaScript engine and sends its path to the backend, which can then run
     /// custom programs even when no browser tab is running them.
     fn add_engine(&mut self, toolbox: &Toolbox) {
-        let output = PrefixedOutput::new("hub");
+        let output = PrefixedOutput::new("server");
         output.print(
             "building the server's JavaScript engine (until it's ready, custom programs only run \
              while their browser tab is visible)",
@@ -112,7 +112,7 @@ impl Backend {
 
         self.has_engine = result.is_ok();
         match result {
-            Ok(()) => output.print("runs programs too"),
+            Ok(()) => output.print("the JavaScript engine is ready"),
             Err(error) => output.print(&format!("{error:#} {TRY_AGAIN}")),
         }
     }
@@ -121,7 +121,7 @@ impl Backend {
 /// Builds and starts the backend, keeping both the user and `server` informed. Returns `None` if
 /// that fails.
 fn launch_backend(toolbox: &Toolbox, server: &Server, app_url: &str) -> Option<Backend> {
-    let output = PrefixedOutput::new("hub");
+    let output = PrefixedOutput::new("server");
     output.print("building the Kvorum server, which handles requests from `curl`");
     server.set_backend(BackendState::Building);
 

@@ -59,7 +59,7 @@ impl Builder {
         }
 
         let mut cache = self.lock_cache();
-        let output = PrefixedOutput::new("page");
+        let output = PrefixedOutput::new("app");
         output.print("optimizing the app (searches and rebuilds will be slow until this finishes)");
 
         let toolbox = self.toolbox.with_low_priority().without_drafts();
@@ -67,9 +67,8 @@ impl Builder {
         self.server.replace_module(self.bound_module(&toolbox, &mut cache)?);
         draft::disable(&toolbox)?;
 
-        output.print(
-            "optimized. Searches are now faster. Reload the page to speed up rewinding too.",
-        );
+        output
+            .print("optimized. Searches are now faster. Reload the app to speed up rewinding too.");
         Ok(())
     }
 
@@ -86,7 +85,7 @@ impl Builder {
             scope.spawn(|| WorkspaceTool::Wasm.build(&toolbox.with_low_priority()));
 
             let mut command = compile_command(toolbox, &self.profile)?;
-            PrefixedOutput::new("page").run_with_progress(
+            PrefixedOutput::new("app").run_with_progress(
                 &mut command,
                 Verbosity::Progress,
                 report_progress,

@@ -96,7 +96,7 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
         )
     })?;
 
-    println!("\nThe page is ready: {url}\n");
+    println!("\nThe app is ready: {url}\n");
     if options.open && open::that_detached(&url).is_err() {
         println!("Couldn't launch a browser. Open the address above manually.");
     }
@@ -133,7 +133,7 @@ fn build_binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf>
     // Use the same profile and library features as the tests, so that the two share their builds.
     let mut build = toolbox.cargo(&["build", "--locked", "--package", "workspace-hack"])?;
     build.args(["--package", package, "--bin", name, "--no-default-features"]);
-    PrefixedOutput::new("hub").run(&mut build, Verbosity::Progress)?;
+    PrefixedOutput::new("server").run(&mut build, Verbosity::Progress)?;
 
     // Run a copy, because on Windows, Cargo can't replace a binary that's running.
     let target = toolbox.target_folder()?;

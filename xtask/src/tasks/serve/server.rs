@@ -50,7 +50,7 @@ const TEXT: &str = "text/plain; charset=utf-8";
 const ENGINE_NOT_READY: &str = "The JavaScript engine is still being built.\n";
 const BACKEND_NOT_READY: &str = "\
     Kvorum is still building the server that handles this request. Try again when `cargo xtask \
-    serve` prints `hub: ready`.\n";
+    serve` prints `server: ready`.\n";
 const BACKEND_FAILED: &str = "\
     The server that handles this request has exited or failed to build. See the output of `cargo \
     xtask serve` for details.\n";

@@ -21,7 +21,7 @@ use crate::engine::ProcessEngine;
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-    println!("the hub listens on http://{}", listener.local_addr()?);
+    println!("the server is listening on http://{}", listener.local_addr()?);
     thread::spawn(|| {
         for executable in io::stdin().lines().map_while(Result::ok) {
             install(Box::leak(Box::new(ProcessEngine::new(executable.into()))));
