@@ -14,7 +14,7 @@ use anyhow::{Context, Result};
 use crate::app::bundle::{BoundModule, bundle};
 use crate::app::postprocess;
 use crate::app::watcher::last_change;
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, WASM_TARGET, draft, prerequisites, run as run_command};
 
@@ -55,7 +55,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 /// Builds a release of the app in `dist/`.
 pub fn build_release(toolbox: &Toolbox) -> Result<()> {
     let mut compile = compile_command(toolbox, RELEASE_PROFILE)?;
-    PrefixedOutput::new("app").run(&mut compile, Verbosity::Progress)?;
+    PrefixedOutput::new("app").run(&mut compile)?;
     assemble_release(toolbox, &toolbox.root().join("dist"), &[])
 }
 

@@ -9,14 +9,6 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
-/// How much of a command's output to show.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Verbosity {
-    All,
-    /// Only Cargo's progress, plus the last lines of output if the command fails.
-    Progress,
-}
-
 /// The most progress lines to print during one build.
 const MAX_PROGRESS_REPORTS: usize = 10;
 /// The most lines to show from the end of a failed command's output.
@@ -39,21 +31,19 @@ impl PrefixedOutput {
         println!("{}: {line}", self.name);
     }
 
-    /// Runs a command to completion, printing as much of its output as `verbosity` asks for.
-    pub(crate) fn run(&self, command: &mut Command, verbosity: Verbosity) -> Result<()> {
-        self.run_with_progress(command, verbosity, |_, _| {})
+    /// Runs a command to completion, printing only Cargo's progress. If the command fails, this
+    /// also prints the last lines of its output.
+    pub(crate) fn run(&self, command: &mut Command) -> Result<()> {
+        self.run_with_progress(command, |_, _| {})
     }
 
     /// Like [`Self::run`], but also calls `on_progress(compiled, total)` as Cargo's build advances.
     pub(crate) fn run_with_progress(
         &self,
         command: &mut Command,
-        verbosity: Verbosity,
         on_progress: impl Fn(usize, usize),
     ) -> Result<()> {
-        if verbosity == Verbosity::Progress {
-            force_progress_bar(command);
-        }
+        force_progress_bar(command);
 
         let mut tail = VecDeque::new();
         let mut last_milestone = 0;
@@ -67,18 +57,14 @@ impl PrefixedOutput {
                 }
             }
 
-            let line = visible_text(line);
-            if verbosity == Verbosity::All {
-                self.print(line);
-            }
             if tail.len() == MAX_TAIL_LINES {
                 tail.pop_front();
             }
-            tail.push_back(line.to_owned());
+            tail.push_back(visible_text(line).to_owned());
         });
 
         // The output was hidden, but the user needs its last lines to see what went wrong.
-        if result.is_err() && verbosity == Verbosity::Progress {
+        if result.is_err() {
             for line in &tail {
                 self.print(line);
             }
@@ -209,8 +195,7 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn a_failure_names_the_command() {
-        let error =
-            PrefixedOutput::new("test").run(&mut shell("exit 3"), Verbosity::Progress).unwrap_err();
+        let error = PrefixedOutput::new("test").run(&mut shell("exit 3")).unwrap_err();
         assert!(error.to_string().contains("`sh -c exit 3` failed"), "{error}");
     }
 }

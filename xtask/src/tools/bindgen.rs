@@ -9,7 +9,7 @@ use std::process::Command;
 use anyhow::{Context, Result};
 
 use super::{Toolbox, output_words, workspace_tools};
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 
 const PROGRAMS: [&str; 2] = ["wasm-bindgen", "wasm-bindgen-test-runner"];
 
@@ -23,7 +23,7 @@ pub(super) fn is_on_path(root: &Path) -> Result<bool> {
 
 /// Builds both executables, unless they're up to date.
 pub(super) fn build(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
-    log.run(&mut build_command(toolbox)?, Verbosity::Progress)
+    log.run(&mut build_command(toolbox)?)
 }
 
 /// Creates the Cargo command that builds both executables.

@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use anyhow::{Result, ensure};
 
 use super::{capture_output, output_words};
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 
 pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub(crate) const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";
@@ -48,7 +48,7 @@ impl ToolchainComponent {
         let _guard = RUSTUP.lock().unwrap_or_else(PoisonError::into_inner);
 
         log.print("installing with rustup (first run only)");
-        log.run(Command::new("rustup").args(self.rustup_arguments()), Verbosity::Progress)?;
+        log.run(Command::new("rustup").args(self.rustup_arguments()))?;
 
         // If the part is still missing, rustup added it to a toolchain that we aren't using.
         ensure!(self.is_installed()?, "The Rust toolchain on your PATH isn't managed by rustup.");

@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::Result;
 
 use super::{Toolbox, draft};
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 
 /// The packages that are built with the `chores` profile.
 pub(crate) const PACKAGES: [&str; 4] = ["xtask", "xtask-wasm", "xtask-release", "bindgen-tools"];
@@ -41,7 +41,7 @@ impl WorkspaceTool {
     /// Builds the tool, unless it's up to date.
     pub(crate) fn build(self, toolbox: &Toolbox) -> Result<()> {
         let mut command = cargo(toolbox, "build")?;
-        PrefixedOutput::new("tools").run(command.args(["--bin", self.name()]), Verbosity::Progress)
+        PrefixedOutput::new("tools").run(command.args(["--bin", self.name()]))
     }
 
     /// Builds the tool and returns a command that runs it.

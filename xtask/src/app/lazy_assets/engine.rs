@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, WASM_TARGET, run};
 
@@ -54,6 +54,6 @@ fn compile(toolbox: &Toolbox, library: &str) -> Result<PathBuf> {
     // This variable overrides all other sources of flags, which are meant for the app's module.
     command.env("CARGO_ENCODED_RUSTFLAGS", RUSTFLAGS.join("\x1f"));
 
-    PrefixedOutput::new("engine").run(&mut command, Verbosity::Progress)?;
+    PrefixedOutput::new("engine").run(&mut command)?;
     Ok(toolbox.target_folder()?.join(WASM_TARGET).join(format!("engine/{library}.wasm")))
 }

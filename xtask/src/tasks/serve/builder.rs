@@ -11,7 +11,7 @@ use crate::app::build::{RELEASE_PROFILE, compile_command, compiled_module_path, 
 use crate::app::bundle::{BoundModule, bundle};
 use crate::app::watcher::last_change;
 use crate::app::{lazy_assets, postprocess};
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 use crate::tools::workspace_tools::WorkspaceTool;
 use crate::tools::{Toolbox, draft, run};
 
@@ -85,11 +85,7 @@ impl Builder {
             scope.spawn(|| WorkspaceTool::Wasm.build(&toolbox.with_low_priority()));
 
             let mut command = compile_command(toolbox, &self.profile)?;
-            PrefixedOutput::new("app").run_with_progress(
-                &mut command,
-                Verbosity::Progress,
-                report_progress,
-            )?;
+            PrefixedOutput::new("app").run_with_progress(&mut command, report_progress)?;
             self.server.set_status("Almost done. Generating the JavaScript bindings.");
             Ok(())
         })

@@ -30,7 +30,7 @@ use self::background::BackgroundBuilder;
 use self::builder::Builder;
 use self::server::Server;
 use crate::app::watcher::Watcher;
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 use crate::tools::{Toolbox, prerequisites};
 
 // Both defaults must match `Trunk.toml`.
@@ -133,7 +133,7 @@ fn build_binary(toolbox: &Toolbox, package: &str, name: &str) -> Result<PathBuf>
     // Use the same profile and library features as the tests, so that the two share their builds.
     let mut build = toolbox.cargo(&["build", "--locked", "--package", "workspace-hack"])?;
     build.args(["--package", package, "--bin", name, "--no-default-features"]);
-    PrefixedOutput::new("server").run(&mut build, Verbosity::Progress)?;
+    PrefixedOutput::new("server").run(&mut build)?;
 
     // Run a copy, because on Windows, Cargo can't replace a binary that's running.
     let target = toolbox.target_folder()?;

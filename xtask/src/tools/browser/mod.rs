@@ -14,7 +14,7 @@ use self::installations::{HEADLESS_SHELL, Installation, is_snap, query_major_ver
 use super::install::install_system_package;
 use super::tool::cache_root;
 use super::{Toolbox, system};
-use crate::output::prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::PrefixedOutput;
 
 /// The name of the package in `xtask/chromedriver`, and of its binary.
 pub(crate) const DRIVER_DOWNLOADER: &str = "fetch-driver";
@@ -259,7 +259,7 @@ fn download_driver(browser: &Installation, toolbox: &Toolbox, log: &PrefixedOutp
     let mut command = toolbox.cargo(&["run", "--locked", "--profile", "chores"])?;
     command.args(["--package", DRIVER_DOWNLOADER, "--features", "download"]);
     command.args(["--", name, &major_version.to_string()]).arg(file);
-    log.run(&mut command, Verbosity::Progress)
+    log.run(&mut command)
 }
 
 #[cfg(test)]
