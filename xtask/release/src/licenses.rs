@@ -279,7 +279,7 @@ mod tests {
     #[test]
     fn the_page_names_its_libraries_and_their_authors() {
         let root = xtask::repository().unwrap();
-        let toolbox = Toolbox::with_tools(&root, [].iter()).unwrap();
+        let toolbox = Toolbox::without_tools(&root);
         let page = generate_html(&toolbox, &["page"], xtask::tools::WASM_TARGET).unwrap();
         for part in
             ["Justin Starry", ">slab ", "Copyright (c) 2019 Carl Lerche", "Boost Software License"]

@@ -62,7 +62,7 @@ pub fn build_release(toolbox: &Toolbox) -> Result<()> {
 /// Builds a release of the app using only Rust, and zips it. The root package's `build.rs` runs
 /// this to embed the app in the binary.
 pub(crate) fn build_release_zip(root: &Path, zip_path: &Path) -> Result<()> {
-    let toolbox = Toolbox::with_tools(root, [].iter())?;
+    let toolbox = Toolbox::without_tools(root);
     run_command(&mut compile_command(&toolbox, RELEASE_PROFILE)?)?;
 
     let folder = toolbox.target_folder()?.join("packed");

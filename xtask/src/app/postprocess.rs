@@ -52,7 +52,7 @@ fn edit_index_html(folder: &Path, edit: fn(&str) -> Result<String>) -> Result<()
 
 /// Turns the bundled app in `folder` into a release, which is minified if the tools are available.
 fn run_release_tool(root: &Path, folder: &Path, has_backend: bool) -> Result<()> {
-    let mut command = WorkspaceTool::Release.command(&Toolbox::with_tools(root, [].iter())?)?;
+    let mut command = WorkspaceTool::Release.command(&Toolbox::without_tools(root))?;
     command.arg("page").arg(folder);
 
     if let Err(error) = prerequisites::install_for_build(root) {

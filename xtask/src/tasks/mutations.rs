@@ -9,7 +9,7 @@ use crate::tasks::test::commands::test_extended;
 use crate::tools::{Toolbox, run as run_command};
 
 pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
-    let toolbox = Toolbox::with_tools(root, [].iter())?;
+    let toolbox = Toolbox::without_tools(root);
     // Use `cargo test` rather than `cargo bench`. The test profile also optimizes the simulator and
     // the JavaScript engine, and the tests have often compiled them already.
     run_command(test_extended(&toolbox)?.args(["--bench", "mutations", "--"]).args(arguments))

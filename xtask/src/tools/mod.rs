@@ -62,7 +62,7 @@ impl Toolbox {
     }
 
     /// Creates a toolbox that uses only the programs on the user's own `PATH`.
-    pub(crate) fn without_tools(root: &Path) -> Self {
+    pub fn without_tools(root: &Path) -> Self {
         Self {
             root: root.to_owned(),
             path: env::var_os("PATH").unwrap_or_default(),

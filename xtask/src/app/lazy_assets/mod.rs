@@ -115,7 +115,7 @@ pub(crate) fn build_for_trunk(root: &Path) -> Result<()> {
     let staging_folder = PathBuf::from(trunk_variable("TRUNK_STAGING_DIR")?);
     let dist_folder = PathBuf::from(trunk_variable("TRUNK_DIST_DIR")?);
 
-    let toolbox = Toolbox::with_tools(root, [].iter())?.with_low_priority();
+    let toolbox = Toolbox::without_tools(root).with_low_priority();
     let files = build_for_development(&toolbox)?;
 
     // After its hook finishes, Trunk empties the served folder and moves the staged files into it.

@@ -193,7 +193,7 @@ pub(crate) fn run_first_serve(root: &Path) -> Result<()> {
 /// Times only `cargo xtask test`, and updates those results in the saved report. It skips the usual
 /// tool setup, because it needs only Git and whatever that command needs.
 pub(crate) fn first_test(root: &Path) -> Result<()> {
-    let results = first_test::measure(&Toolbox::with_tools(root, [].iter())?)?;
+    let results = first_test::measure(&Toolbox::without_tools(root))?;
     print_and_save(root, &mut load_report(root), results)
 }
 

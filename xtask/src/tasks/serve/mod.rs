@@ -181,7 +181,7 @@ mod tests {
     /// of the page's libraries.
     #[test]
     fn trunk_compiles_the_same_libraries() {
-        let toolbox = Toolbox::with_tools(&crate::repository().unwrap(), [].iter()).unwrap();
+        let toolbox = Toolbox::without_tools(&crate::repository().unwrap());
         let tree = |packages: &[&str]| {
             let page = ["--features=page", "--edges=no-dev", "--target", WASM_TARGET];
             toolbox.dependency_tree(page.iter().chain(packages)).unwrap()

@@ -103,7 +103,7 @@ fn rust_files(folder: &Path) -> Vec<PathBuf> {
 #[test]
 fn every_test_in_the_workspace_belongs_to_a_set() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let metadata = Toolbox::with_tools(root, [].iter()).unwrap().cargo_metadata().unwrap();
+    let metadata = Toolbox::without_tools(root).cargo_metadata().unwrap();
 
     let files = left_out_files(root, &serde_json::from_str(&metadata).unwrap());
 

@@ -103,7 +103,7 @@ impl TestRun {
     /// Selects the steps and installs their tools. If a step's tools aren't available, it goes
     /// straight into the summary as not run.
     fn prepare(root: &Path, words: &[String], skipped_steps: &[String]) -> Result<Self> {
-        let rust_only = Toolbox::with_tools(root, [].iter())?;
+        let rust_only = Toolbox::without_tools(root);
         let targets = targets::from_metadata(&rust_only.cargo_metadata()?)?;
         let mut selection = Selection::new(words, &targets)?;
         selection.skip(skipped_steps)?;

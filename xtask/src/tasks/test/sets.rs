@@ -66,10 +66,7 @@ mod tests {
     use crate::tools::Toolbox;
 
     fn tree(arguments: &[String]) -> BTreeSet<String> {
-        Toolbox::with_tools(&crate::repository().unwrap(), [].iter())
-            .unwrap()
-            .dependency_tree(arguments)
-            .unwrap()
+        Toolbox::without_tools(&crate::repository().unwrap()).dependency_tree(arguments).unwrap()
     }
 
     fn package(line: &str) -> &str {
