@@ -4,13 +4,14 @@
 //! them from 0, as in Maelstrom. To bridge the gap, Kvorum's last node is the program's `n0`. That
 //! way, all other names mean the same thing everywhere, even inside messages and logs.
 
-/// The flag that gives a program the node `n0`.
-const NODE_COUNT_FLAG: &str = "--node-count";
+/// Tells the user how to give a program the node `n0`. The number of nodes follows it.
+const N0_ADVICE: &str = "To number them from n0 as Maelstrom does, use --node-count";
 
 /// Whether a problem is about a message to `n0` in a cluster that has no such node. Problems are
-/// recorded as text, so this looks for the flag that [`NodeNames::hint_for_unknown_name`] suggests.
+/// recorded as text, so this looks for the advice from [`NodeNames::hint_for_unknown_name`]. The
+/// flag alone wouldn't be enough, because a problem can quote a program's own usage text.
 pub(super) fn is_about_missing_n0(problem: &str) -> bool {
-    problem.contains(NODE_COUNT_FLAG)
+    problem.contains(N0_ADVICE)
 }
 
 /// The program's names for the nodes of a cluster.
@@ -58,9 +59,7 @@ impl NodeNames {
         let nodes = format!("The nodes are n{first} to n{}.", first + count - 1);
 
         match name {
-            "n0" => format!(
-                "{nodes} To number them from n0 as Maelstrom does, use {NODE_COUNT_FLAG} {count}."
-            ),
+            "n0" => format!("{nodes} {N0_ADVICE} {count}."),
             _ => nodes,
         }
     }
@@ -113,5 +112,15 @@ mod tests {
         let renamed = "n0 votes for n1, n0's `get 1 from n0`; not n21, run2 or `n2`: n0";
         assert_eq!(names.translate_text(text), renamed);
         assert_eq!(NodeNames::starting_at_n1(2).translate_text(text), text);
+    }
+
+    #[test]
+    fn a_problem_that_quotes_the_node_count_flag_is_not_about_n0() {
+        let hint = NodeNames::starting_at_n1(3).hint_for_unknown_name("n0");
+        let message_to_n0 = format!("line 1 of its output is a message to `n0`. {hint}");
+        let usage = "line 1 of its output is not a message: `usage: raft --node-count N`.";
+
+        assert!(is_about_missing_n0(&message_to_n0));
+        assert!(!is_about_missing_n0(usage));
     }
 }
