@@ -128,13 +128,13 @@ impl MemberProxy {
     async fn relay_message(&self, request: Request, link: Link) -> Response {
         let (parts, body) = request.into_parts();
         let Ok(body) = to_bytes(body, MAX_MESSAGE_BYTES).await else { return cut_link_response() };
+        if self.network.is_cut(link) {
+            return cut_link_response();
+        }
         let Some(message) = decode_single_message(&body) else {
             self.network.record_undecoded(link);
             return self.forward(Request::from_parts(parts, body.into())).await;
         };
-        if self.network.is_cut(link) {
-            return cut_link_response();
-        }
 
         let id = self.network.send(link, message, self.network.latency);
         let fate = self.wait_for_delivery(id, link).await;
@@ -367,7 +367,9 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use axum::routing::get;
-    use kvorum_trace::format::SystemInfo;
+    use kvorum_raft::NodeId;
+    use kvorum_sim::cluster::Action;
+    use kvorum_trace::format::{SystemInfo, TraceEventKind};
 
     use super::*;
     use crate::live::Journal;
@@ -407,5 +409,28 @@ mod tests {
         assert!(BYTES.starts_with(&received) && count + 64 > all, "{count} of {all}");
         let seen = journal.trace();
         assert!(seen.contains("set color blue") && !seen.contains("undecoded"), "{seen}");
+    }
+
+    #[tokio::test]
+    async fn a_cut_link_blocks_an_undecodable_message() {
+        let folder = tempfile::tempdir().unwrap();
+        let addresses = Arc::new(Addresses::load_or_create(folder.path(), 2).unwrap());
+        let peer_port = addresses.ports_of(1).unwrap().peer;
+        let member = TcpListener::bind((Ipv4Addr::LOCALHOST, peer_port)).await.unwrap();
+        let accept_everything = Router::new().fallback(|| async { StatusCode::NO_CONTENT });
+        tokio::spawn(async move { axum::serve(member, accept_everything).await });
+
+        let journal = Arc::new(Journal::new(SystemInfo::default()));
+        journal.record(TraceEventKind::Members { voters: vec![1, 2], learners: Vec::new() });
+        journal.record(TraceEventKind::Started { node: 1 });
+        journal.record(TraceEventKind::Started { node: 2 });
+        let network = Arc::new(Network::new(journal, Duration::ZERO));
+        network.change_links(&Action::Cut { from: NodeId(2), to: NodeId(1) }).unwrap();
+
+        let proxy = MemberProxy { node: 1, network, addresses, http: http_client() };
+        let request = Request::post("/raft").body(Body::from(vec![0xff_u8])).unwrap();
+        let response = proxy.relay_message(request, (2, 1)).await;
+
+        assert_eq!(response.status(), StatusCode::BAD_GATEWAY);
     }
 }
