@@ -109,7 +109,10 @@ impl Cluster {
         let number = node.0;
         ensure!((1..=MAX_NODES as u32).contains(&number), "nodes are named n1 to n{MAX_NODES}");
         let ports = self.addresses.add(number)?;
-        self.start_proxy(number, ports).await?;
+        if let Err(error) = self.start_proxy(number, ports).await {
+            self.release_ports(number)?;
+            return Err(error);
+        }
 
         let body = json!({ "peerURLs": [local_url(ports.proxy)], "isLearner": as_learner });
         if let Err(error) = self.call_leader("cluster/member/add", &body).await {
