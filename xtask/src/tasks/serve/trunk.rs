@@ -54,7 +54,7 @@ fn trunk_command(toolbox: &Toolbox, arguments: &[String]) -> Result<Command> {
     if !arguments.iter().any(|argument| argument.starts_with("--dist") || argument == "-d") {
         trunk.args(["--dist", "target/trunk"]);
     }
-    if has_argument(arguments, "--release") || has_argument(arguments, RELEASE_PROFILE) {
+    if needs_release_flags(arguments) {
         set_release_flags(&mut trunk);
     }
 
@@ -65,6 +65,10 @@ fn trunk_command(toolbox: &Toolbox, arguments: &[String]) -> Result<Command> {
         trunk.env("NO_COLOR", "true");
     }
     Ok(trunk)
+}
+
+fn needs_release_flags(arguments: &[String]) -> bool {
+    has_argument(arguments, "--release") || has_argument(arguments, RELEASE_PROFILE)
 }
 
 fn has_argument(arguments: &[String], wanted: &str) -> bool {
