@@ -68,7 +68,8 @@ fn trunk_command(toolbox: &Toolbox, arguments: &[String]) -> Result<Command> {
 }
 
 fn needs_release_flags(arguments: &[String]) -> bool {
-    has_argument(arguments, "--release") || has_argument(arguments, RELEASE_PROFILE)
+    has_argument(arguments, "--release")
+        || option_values(arguments, "--cargo-profile", None).contains(&RELEASE_PROFILE)
 }
 
 fn has_argument(arguments: &[String], wanted: &str) -> bool {
@@ -77,7 +78,7 @@ fn has_argument(arguments: &[String], wanted: &str) -> bool {
 
 /// Returns the port that Trunk will serve the app on.
 fn port(arguments: &[String]) -> Result<u16> {
-    match option_values(arguments, "--port", "-p").first() {
+    match option_values(arguments, "--port", Some("-p")).first() {
         Some(value) => {
             value.parse().with_context(|| format!("`{value}` isn't a valid port number."))
         }
@@ -86,22 +87,22 @@ fn port(arguments: &[String]) -> Result<u16> {
 }
 
 fn addresses(arguments: &[String]) -> Result<Vec<IpAddr>> {
-    option_values(arguments, "--address", "-a")
+    option_values(arguments, "--address", Some("-a"))
         .into_iter()
         .map(|value| value.parse().with_context(|| format!("`{value}` isn't a valid IP address.")))
         .collect()
 }
 
 /// Picks one option out of Trunk's arguments. Clap would need to know all of the others.
-fn option_values<'a>(arguments: &'a [String], long: &str, short: &str) -> Vec<&'a str> {
+fn option_values<'a>(arguments: &'a [String], long: &str, short: Option<&str>) -> Vec<&'a str> {
     let mut values = Vec::new();
     let mut words = arguments.iter().map(String::as_str);
     while let Some(word) = words.next() {
-        if word == long || word == short {
+        if word == long || Some(word) == short {
             values.extend(words.next());
         } else if let Some(value) = word.strip_prefix(&format!("{long}=")) {
             values.push(value);
-        } else if let Some(value) = word.strip_prefix(short) {
+        } else if let Some(value) = short.and_then(|short| word.strip_prefix(short)) {
             values.push(value.trim_start_matches('='));
         }
     }
@@ -138,6 +139,20 @@ mod tests {
         let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
         for line in text.lines().filter(|line| line.starts_with("backend")) {
             assert!(line.contains(&format!("://127.0.0.1:{BACKEND_PORT}/")), "{line}");
+        }
+    }
+
+    #[test]
+    fn only_a_release_or_the_web_profile_needs_the_release_flags() {
+        for (line, expected) in [
+            ("--release", true),
+            ("--cargo-profile web", true),
+            ("--cargo-profile=web", true),
+            ("--cargo-profile=serve", false),
+            ("--dist web", false),
+        ] {
+            let arguments: Vec<_> = line.split(' ').map(String::from).collect();
+            assert_eq!(needs_release_flags(&arguments), expected, "{line}");
         }
     }
 }
