@@ -157,8 +157,12 @@ fn is_supported_go_version(word: &str) -> bool {
 /// Returns the folder where Kvorum installs tools, which is `$KVORUM_TOOLS` if that's set, or else
 /// `kvorum/tools` in the user's cache folder.
 pub(crate) fn cache_root() -> Result<PathBuf> {
-    if let Some(folder) = env::var_os("KVORUM_TOOLS") {
-        return Ok(folder.into());
+    resolve_cache_root(env::var_os("KVORUM_TOOLS").map(PathBuf::from))
+}
+
+fn resolve_cache_root(chosen_folder: Option<PathBuf>) -> Result<PathBuf> {
+    if let Some(folder) = chosen_folder {
+        return Ok(folder);
     }
     if let Some(user_cache) = env::var_os("XDG_CACHE_HOME") {
         return Ok(PathBuf::from(user_cache).join("kvorum/tools"));
