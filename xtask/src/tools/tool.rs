@@ -162,14 +162,31 @@ pub(crate) fn cache_root() -> Result<PathBuf> {
 
 fn resolve_cache_root(chosen_folder: Option<PathBuf>) -> Result<PathBuf> {
     if let Some(folder) = chosen_folder {
-        return Ok(folder);
+        // Installers run in other folders, where a relative path would mean something else.
+        return Ok(crate::repository()?.join(folder));
     }
-    if let Some(user_cache) = env::var_os("XDG_CACHE_HOME") {
-        return Ok(PathBuf::from(user_cache).join("kvorum/tools"));
+
+    // The XDG specification says to ignore a relative path.
+    if let Some(user_cache) = env::var_os("XDG_CACHE_HOME").map(PathBuf::from)
+        && user_cache.is_absolute()
+    {
+        return Ok(user_cache.join("kvorum/tools"));
     }
 
     let home = env::home_dir().context(
         "Couldn't find your home folder. Set KVORUM_TOOLS to choose where tools are installed.",
     )?;
     Ok(home.join(".cache").join("kvorum/tools"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_relative_tools_folder_starts_at_the_repository() {
+        let folder = resolve_cache_root(Some("tools".into())).unwrap();
+
+        assert_eq!(folder, crate::repository().unwrap().join("tools"));
+    }
 }
