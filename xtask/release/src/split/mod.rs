@@ -267,7 +267,9 @@ fn write_module(
 fn optimize(toolbox: &Toolbox, stem: &str, wasm: &[u8]) -> Result<Vec<u8>> {
     let cache = toolbox.intermediate_folder()?.join("small");
     fs::create_dir_all(&cache)?;
-    let cached = cache.join(format!("{}-{}.wasm", fingerprint(wasm), wasm_opt().version));
+    let flags = [FEATURE_FLAGS.as_slice(), OPTIMIZATION_FLAGS.as_slice()].concat();
+    let settings = format!("{}-{}", wasm_opt().version, fingerprint(flags.join(" ").as_bytes()));
+    let cached = cache.join(format!("{}-{settings}.wasm", fingerprint(wasm)));
     if cached.exists() {
         return Ok(fs::read(&cached)?);
     }
@@ -279,7 +281,7 @@ fn optimize(toolbox: &Toolbox, stem: &str, wasm: &[u8]) -> Result<Vec<u8>> {
 
     // wasm-opt uses every core, which could disturb tests that are running real processes.
     let mut command = toolbox.with_low_priority().command("wasm-opt")?;
-    command.args(FEATURE_FLAGS).args(OPTIMIZATION_FLAGS).arg("-o").args([&output, &input]);
+    command.args(flags).arg("-o").args([&output, &input]);
     run_command(&mut command)?;
 
     fs::remove_file(&input)?;
