@@ -107,16 +107,19 @@ impl Linearizability {
     }
 }
 
-/// Formats the result as `holds (41 elections)`, `BROKEN at 140000 us: ...`, or `not judged: no
-/// election was seen`.
+/// Formats the result as `holds (41 elections)`, `VIOLATED at 0.140000 s: ...`, or `not checked:
+/// no election was seen`.
 impl fmt::Display for Judgment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Holds { count, unit } => {
                 write!(f, "holds ({})", unit.counted(*count))
             }
-            Self::Broken { at, how } => write!(f, "BROKEN at {} us: {how}", at.as_micros()),
-            Self::NotJudged(missing) => write!(f, "not judged: {}", missing.reason),
+            Self::Broken { at, how } => {
+                let micros = at.as_micros();
+                write!(f, "VIOLATED at {}.{:06} s: {how}", micros / 1_000_000, micros % 1_000_000)
+            }
+            Self::NotJudged(missing) => write!(f, "not checked: {}", missing.reason),
         }
     }
 }

@@ -126,7 +126,7 @@ fn unchecked_suffix(report: &TestReport) -> String {
     if unchecked.is_empty() {
         String::new()
     } else {
-        format!("; not judged: {}", unchecked.join(", "))
+        format!("; not checked: {}", unchecked.join(", "))
     }
 }
 
@@ -201,7 +201,7 @@ fn describe_unchecked(judgments: &Judgments) -> String {
 
     let mut text = String::new();
     for (index, (MissingEvidence { reason, advice }, properties)) in groups.iter().enumerate() {
-        text += &format!("not judged: {}: {reason}\n", properties.join(", "));
+        text += &format!("not checked: {}: {reason}\n", properties.join(", "));
         if groups[index + 1..].iter().all(|(later, _)| later.advice != *advice) {
             text += &format!("  {advice}\n");
         }
@@ -214,7 +214,7 @@ fn describe_unchecked(judgments: &Judgments) -> String {
 fn list_unchecked(judgments: &Judgments) -> String {
     match unchecked_properties(judgments).collect::<Vec<_>>().join(", ").as_str() {
         "" => String::new(),
-        properties => format!("not judged before the failure: {properties}\n"),
+        properties => format!("not checked before the failure: {properties}\n"),
     }
 }
 

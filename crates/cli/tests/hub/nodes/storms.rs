@@ -90,7 +90,7 @@ fn actions(recording: &str) -> Vec<String> {
     events.filter_map(|event| action(event.what)).collect()
 }
 
-/// The number of keys that had too many open operations to be judged.
+/// The number of keys that had too many open operations to be checked.
 fn undecided(recording: &str) -> u64 {
     let (mut cluster, mut judge) = (Cluster::default(), <Linearizability>::default());
     for event in format::read(recording).expect("a trace") {
@@ -140,7 +140,7 @@ fn a_vote_that_is_not_saved_is_caught_and_recorded() {
     );
     assert_eq!(status, Some(1), "{said}");
     assert!(
-        said.contains("one-vote: BROKEN") && said.matches(" votes for ").count() >= 2,
+        said.contains("one-vote: VIOLATED") && said.matches(" votes for ").count() >= 2,
         "{said}"
     );
     assert!(!said.contains("KVORUM_DATA") && !said.contains("liveness"), "{said}");
@@ -333,7 +333,7 @@ else:
     let on = small(folder.path(), lines).to_string();
     let storm = ["--storm", "23s", "--nodes", "3", "--faults", "partition", "--seed", "1"];
     let (status, said) = run(&folder, &[&["--on", &on], &storm[..]].concat());
-    assert!(status == Some(1) && said.contains("linearizability: BROKEN"), "{said}");
+    assert!(status == Some(1) && said.contains("linearizability: VIOLATED"), "{said}");
     assert!(said.contains("faults: partition "), "{said}");
     assert!(said.contains("were not recognized: `pulse` ("), "{said}");
 }
