@@ -1,7 +1,8 @@
 //! Advances the run one event at a time.
 
 use kvorum_determinism::time::Time;
-use kvorum_sim::cluster::RequestTrace;
+use kvorum_raft::Note;
+use kvorum_sim::cluster::{FactKind, Hop, RequestTrace};
 
 use super::remarks::describe_trigger;
 use crate::{Playground, Problem};
@@ -73,9 +74,27 @@ impl Playground {
             return Ok(());
         }
 
-        let sentences = self.sentences(first_new_sentence).map(|sentence| sentence.text).collect();
+        let sentences = self.sentences_for_step(first_new_sentence);
         self.remarks.on_step(sentences, trigger);
         Ok(())
+    }
+
+    /// Returns the event log's sentences from `first_id` on, to be read as one paragraph.
+    fn sentences_for_step(&self, first_id: u64) -> Vec<String> {
+        // A leader's new entry is logged twice, as a step of the request and as Raft's own note.
+        let has_proposal = self.lines(first_id).any(|line| {
+            matches!(line.fact(), Some(FactKind::Server(_, Note::Proposed { noop: false, .. })))
+        });
+
+        let mut sentences = Vec::new();
+        for line in self.lines(first_id) {
+            let is_append =
+                matches!(line.fact(), Some(FactKind::Request { hop: Hop::Appended { .. }, .. }));
+            if !(has_proposal && is_append) {
+                sentences.push(line.sentence().text);
+            }
+        }
+        sentences
     }
 
     /// Handles exactly one event, if there is one, along with any recorded actions that come before

@@ -48,6 +48,21 @@ fn a_heartbeat_that_changes_nothing_is_told_too() {
 }
 
 #[test]
+fn a_step_mentions_the_leaders_new_entry_only_once() {
+    let mut playground = played(900);
+    act(&mut playground, "set taste sweet");
+
+    let mut remarks = (0..100).map(|_| {
+        playground.apply(Input::Step).unwrap();
+        remark(&playground).1
+    });
+    let text = remarks.find(|text| text.contains("sends it to its followers")).unwrap();
+
+    assert!(text.contains("receives `set taste sweet`"), "{text}");
+    assert_eq!(text.matches(" appends ").count(), 1, "{text}");
+}
+
+#[test]
 fn undo_reports_the_branch_that_keeps_the_action_but_offers_no_comparison() {
     let mut playground = played(500);
     playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
