@@ -114,7 +114,7 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
             if let Some(command) = report.open_command() {
                 note += &format!(". To watch that run, use: {command}");
             }
-            earlier.notes.push(note);
+            earlier.notes.push(EarlierNote::Other(note));
             numbering = Numbering::without_log();
             if report.wrong_step.is_some() {
                 earlier.keep_warning(report);
@@ -126,7 +126,7 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
 
         let is_last_part = index + 1 == parts.len();
         if !report.has_passed() || is_last_part {
-            return Ok(earlier.merge_into(report, args, part, parts));
+            return Ok(earlier.merge_into(report, args, part));
         }
         earlier.add_passed_part(args, part, report);
         index += 1;
@@ -136,11 +136,29 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
 /// What the searches before the final one contribute to the report.
 #[derive(Default)]
 struct EarlierSearches {
-    notes: Vec<String>,
+    notes: Vec<EarlierNote>,
     /// The search that failed because of a busy loop.
     busy_loop: Option<TestReport>,
     /// The first search that found a wrong step without failing.
     warning: Option<TestReport>,
+}
+
+/// A note from one of the searches before the final one.
+enum EarlierNote {
+    /// Says that `part` passed, which a later search can disprove.
+    Passed {
+        part: Part,
+        text: String,
+    },
+    Other(String),
+}
+
+impl EarlierNote {
+    fn text(&self) -> &str {
+        match self {
+            Self::Passed { text, .. } | Self::Other(text) => text,
+        }
+    }
 }
 
 impl EarlierSearches {
@@ -148,11 +166,17 @@ impl EarlierSearches {
     fn add_passed_part(&mut self, args: &TestArgs, part: Part, report: TestReport) {
         // A busy loop fails its own part and all later ones, so they don't count as passed.
         if self.busy_loop.is_none() {
-            let verdict = too_few_runs_reason(args, &report)
-                .unwrap_or_else(|| format!("{part}: no violation in {}", report.extent.text));
-            note!("{verdict}");
+            let verdict = if let Some(reason) = too_few_runs_reason(args, &report) {
+                EarlierNote::Other(reason)
+            } else {
+                let text = format!("{part}: no violation in {}", report.extent.text);
+                EarlierNote::Passed { part, text }
+            };
+            note!("{}", verdict.text());
             self.notes.push(verdict);
-            self.notes.extend(report.notes.iter().map(|note| format!("{part}: {note}")));
+            for note in &report.notes {
+                self.notes.push(EarlierNote::Other(format!("{part}: {note}")));
+            }
         }
         self.keep_warning(report);
     }
@@ -160,30 +184,26 @@ impl EarlierSearches {
     /// Adds a note if the search found a wrong step, and keeps the first such report.
     fn keep_warning(&mut self, report: TestReport) {
         if let Some((part, step)) = report.part.zip(report.wrong_step.as_ref()) {
-            self.notes.push(format!("{part} has a wrong step: {}", step.to_line()));
+            let text = format!("{part} has a wrong step: {}", step.to_line());
+            self.notes.push(EarlierNote::Other(text));
             self.warning.get_or_insert(report);
         }
     }
 
     /// Combines these results with the report of the final search, which tested `last_tested`. An
     /// earlier busy loop or wrong step takes over only if the final search found nothing worse.
-    fn merge_into(
-        self,
-        mut report: TestReport,
-        args: &TestArgs,
-        last_tested: Part,
-        parts: &[Part],
-    ) -> TestReport {
+    fn merge_into(self, mut report: TestReport, args: &TestArgs, last_tested: Part) -> TestReport {
         let Self { mut notes, busy_loop, warning } = self;
 
         if let Some(busy_loop) = busy_loop {
             if report.failure.is_some() {
-                notes.extend(busy_loop.failure.map(|failure| format!("also: {}", failure.how)));
+                let text = busy_loop.failure.map(|failure| format!("also: {}", failure.how));
+                notes.extend(text.map(EarlierNote::Other));
             } else {
-                notes.push(format!(
+                notes.push(EarlierNote::Other(format!(
                     "after making that loop sleep, Kvorum found no other failures through \
                      {last_tested}"
-                ));
+                )));
                 report = busy_loop;
             }
         }
@@ -202,11 +222,12 @@ impl EarlierSearches {
 
         // A failure may belong to a part that passed its own search, so retract that verdict.
         if report.has_failed() {
-            for part in parts.iter().filter(|part| Some(**part) >= report.part) {
-                notes.retain(|note| !note.starts_with(&format!("{part}: no violation")));
-            }
+            notes.retain(|note| match note {
+                EarlierNote::Passed { part, .. } => Some(*part) < report.part,
+                EarlierNote::Other(_) => true,
+            });
         }
-        report.notes.splice(0..0, notes);
+        report.notes.splice(0..0, notes.iter().map(|note| note.text().to_owned()));
         report
     }
 }
