@@ -212,8 +212,8 @@ fn recall_history(line: &UseStateHandle<InputLine>, history_offset: usize) {
 /// Completes the last word to the candidates' common prefix. Also returns the candidates if several
 /// remain.
 pub(crate) fn complete_last_word(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
-    let word = line.rfind(char::is_whitespace).map_or(line, |space| &line[space + 1..]);
-    let head = &line[..line.len() - word.len()];
+    let head = line.trim_end_matches(|c: char| !c.is_whitespace());
+    let word = &line[head.len()..];
 
     match candidates.as_slice() {
         [] => (line.to_string(), Vec::new()),

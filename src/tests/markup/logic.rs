@@ -278,6 +278,13 @@ fn completion_goes_as_far_as_all_candidates_agree() {
 }
 
 #[test]
+fn completion_keeps_a_multibyte_space_before_the_last_word() {
+    let (line, _) = complete_last_word("kill\u{a0}n", vec!["n1".to_string()]);
+
+    assert_eq!(line, "kill\u{a0}n1 ");
+}
+
+#[test]
 fn the_address_sets_the_initial_cluster() {
     let begin = |query| StartOptions::asked_for(query, || 77);
     let asked = begin("?seed=42&nodes=7&speed=1000&paused");

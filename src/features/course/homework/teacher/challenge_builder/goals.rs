@@ -100,7 +100,7 @@ fn completion_options(session: &Session, typed: &str) -> Html {
     let last_words = session.playground().completions(&format!("{EXPECT_PREFIX}{typed}"));
 
     // Picking an option replaces the field's whole text, so it has to repeat the earlier words.
-    let earlier_words = typed.rfind(char::is_whitespace).map_or("", |space| &typed[..=space]);
+    let earlier_words = typed.trim_end_matches(|c: char| !c.is_whitespace());
     let option = |last_word: String| {
         let text = format!("{earlier_words}{last_word}");
         html! { <option key={text.clone()} value={text.clone()} /> }
