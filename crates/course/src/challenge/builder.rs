@@ -310,7 +310,11 @@ impl DraftGoal {
         let claim = one_line(&self.claim);
 
         // `::` separates the description from the claim, so the description can't contain it.
-        let description = one_line(&self.told).replace("::", ":");
+        let mut description = one_line(&self.told);
+        while description.contains("::") {
+            description = description.replace("::", ":");
+        }
+
         if description.is_empty() {
             format!("{when} {claim}")
         } else {

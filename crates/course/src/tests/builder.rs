@@ -77,6 +77,16 @@ fn the_file_says_what_the_draft_says() {
 }
 
 #[test]
+fn a_run_of_colons_in_a_goal_description_becomes_one_colon() {
+    let (mut draft, _) = draft();
+    draft.goals = vec![goal("a ::: b :::: c", GoalTiming::Now, "n2 leads")];
+
+    let challenge = Challenge::parse(&draft.file_text()).unwrap();
+
+    assert_eq!(&*challenge.goals[0].told, "a : b : c");
+}
+
+#[test]
 fn a_finished_draft_is_given_out_and_solved_by_what_was_played() {
     let (draft, playground) = draft();
     let challenge = draft.finish().unwrap();
