@@ -295,7 +295,7 @@ fn merge_notes(notes: &mut Vec<(String, String)>, later: Vec<(String, String)>) 
 /// Parses a submission link, and recognizes the other links that students hand in by mistake.
 fn parse_link(link: &str) -> Result<Answer, NoAnswer> {
     Answer::parse(link).map_err(|error| match error {
-        BadHomework::NoLink if link.starts_with(RUN_MARK.trim_end_matches('=')) => NoAnswer::Run,
+        BadHomework::NoLink if places(link, RUN_MARK).next().is_some() => NoAnswer::Run,
         BadHomework::NoLink if link.contains(ASSIGNMENT_MARK) => NoAnswer::Assignment,
         error => NoAnswer::Bad(error),
     })

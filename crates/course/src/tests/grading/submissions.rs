@@ -8,8 +8,8 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use crate::{
-    Answer, Assignment, CHALLENGES, Challenge, ClassGrader, GradeRow, GradedSubmission, Part,
-    SubmissionGrader, Submissions, grades_as_csv, try_solution,
+    Answer, Assignment, BadHomework, CHALLENGES, Challenge, ClassGrader, GradeRow,
+    GradedSubmission, NoAnswer, Part, SubmissionGrader, Submissions, grades_as_csv, try_solution,
 };
 
 /// The links of a few persons: the solution of a challenge each.
@@ -370,4 +370,20 @@ fn a_row_that_sums_up_a_table_is_nobody() {
     assert_eq!(summaries(&class), ["a.csv:2 Total: passed", "a.csv:3 Sum: nothing was handed in"]);
     let skipped: Vec<_> = class.skipped.iter().map(|(row, why)| format!("{row}: {why}")).collect();
     assert_eq!(skipped, ["a.csv:4: it's a summary row", "a.csv:5: it's a summary row"]);
+}
+
+#[test]
+fn text_that_starts_with_run_is_not_a_run_link() {
+    let class = of_text("ada.txt", "running late, sorry");
+
+    assert_eq!(class.answers[0].answer, Err(NoAnswer::Bad(BadHomework::NoLink)));
+}
+
+#[test]
+fn a_pasted_run_url_is_reported_as_a_run() {
+    let mut class = Submissions::default();
+
+    class.paste("http://127.0.0.1:8080/#run=1.AAAA");
+
+    assert_eq!(class.answers[0].answer, Err(NoAnswer::Run));
 }
