@@ -255,7 +255,10 @@ fn grade_view(graded: &GradedRun) -> Html {
     } else {
         (format!("Not passed: {}", failure_reason(challenge, grade)), "fault")
     };
-    let is_in_course = Entry::named(challenge.id().as_str()).is_some();
+
+    // The ID isn't enough, because a submission's own challenge can reuse a built-in ID.
+    let is_in_course =
+        Entry::named(challenge.id().as_str()).is_some_and(|entry| entry.text == challenge.text);
 
     html! {
         <>
@@ -331,4 +334,43 @@ pub(super) fn on_watch_run(session: &Session, run: Bookmark) -> Callback<MouseEv
             session.send(notice);
         }
     })
+}
+
+#[cfg(test)]
+#[cfg(not(target_arch = "wasm32"))]
+mod tests {
+    use kvorum_course::{CHALLENGES, try_solution};
+    use yew::LocalServerRenderer;
+
+    use super::*;
+
+    #[derive(Properties, PartialEq)]
+    struct FragmentProps {
+        html: Html,
+    }
+
+    #[component]
+    fn Fragment(props: &FragmentProps) -> Html {
+        props.html.clone()
+    }
+
+    /// Renders the grade of a submission that solves the challenge in `text`.
+    async fn grade_markup(text: &str) -> String {
+        let challenge = Rc::new(Challenge::parse(text).unwrap());
+        let (grade, recording, _) = try_solution(&challenge).unwrap();
+        let submission = Answer::new(&challenge, &recording, grade.solved.unwrap(), 0);
+
+        let html = grade_view(&GradedRun { submission, challenge, grade });
+        LocalServerRenderer::<Fragment>::with_props(FragmentProps { html }).render().await
+    }
+
+    #[tokio::test]
+    async fn an_edited_copy_of_a_built_in_challenge_is_pointed_out() {
+        let note = "This challenge came with the submission";
+        let built_in = CHALLENGES[0].text;
+        let edited = built_in.replacen(CHALLENGES[0].title(), "An easier task", 1);
+
+        assert!(!grade_markup(built_in).await.contains(note));
+        assert!(grade_markup(&edited).await.contains(note));
+    }
 }
