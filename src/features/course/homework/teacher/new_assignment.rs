@@ -299,7 +299,7 @@ fn OwnFiles(props: &OwnFilesProps) -> Html {
         |(parts, on_change, error), contents| match part_in_file(contents) {
             Ok(part) => {
                 error.set(None);
-                on_change.emit(parts.iter().cloned().chain([part]).collect());
+                on_change.emit(with_part(parts, part));
             }
             Err(message) => error.set(Some(message)),
         },
@@ -322,6 +322,10 @@ fn OwnFiles(props: &OwnFilesProps) -> Html {
             { problem_alert(error.as_deref()) }
         </div>
     }
+}
+
+fn with_part(parts: &[Part], part: Part) -> Vec<Part> {
+    parts.iter().cloned().chain([part]).collect()
 }
 
 /// Parses a file that the teacher opened, or passes on the error from reading it.
