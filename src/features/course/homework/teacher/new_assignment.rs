@@ -324,8 +324,13 @@ fn OwnFiles(props: &OwnFilesProps) -> Html {
     }
 }
 
+/// Appends `part` unless it's already there, because students would see the same task twice.
 fn with_part(parts: &[Part], part: Part) -> Vec<Part> {
-    parts.iter().cloned().chain([part]).collect()
+    let mut parts = parts.to_vec();
+    if !parts.contains(&part) {
+        parts.push(part);
+    }
+    parts
 }
 
 /// Parses a file that the teacher opened, or passes on the error from reading it.
@@ -362,4 +367,19 @@ fn own_file_row(props: &OwnFilesProps, index: usize) -> Option<Html> {
             </button>
         </li>
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn adding_the_same_file_twice_adds_one_part() {
+        let file = Part::Own("# Stale read".to_string());
+
+        let once = with_part(&[], file.clone());
+        let twice = with_part(&once, file.clone());
+
+        assert_eq!(twice, [file]);
+    }
 }
