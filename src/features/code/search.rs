@@ -18,7 +18,7 @@ const TARGETS: [(&str, Option<Property>); 5] = [
     ("any violation", None),
     ("two leaders", Some(Property::ElectionSafety)),
     ("a lost entry", Some(Property::LeaderCompleteness)),
-    ("a wrong answer", Some(Property::Linearizability)),
+    ("a wrong response", Some(Property::Linearizability)),
     ("no progress", Some(Property::Liveness)),
 ];
 

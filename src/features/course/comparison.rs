@@ -68,7 +68,7 @@ pub(crate) fn ProtocolComparison(props: &PersistentDialogProps) -> Html {
                        stable Paxos leader could skip phase 1 (Multi-Paxos), which would make it \
                        as cheap as Raft. " }
                     { "Here, Raft and Paxos both handle reads the same way as writes. “Wrong \
-                       answers” are responses that a single copy of the store could never have \
+                       responses” are ones that a single copy of the store could never have \
                        returned." }
                 </p>
                 <p class="quiet" role="status">{ status_text(&results) }</p>

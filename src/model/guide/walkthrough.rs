@@ -18,7 +18,8 @@ impl AppState {
     /// Carries out a request to record, edit, or share a walkthrough, and shows any error.
     #[inline(never)]
     pub(super) fn on_walkthrough_request(&mut self, request: WalkthroughRequest) {
-        let new_id = Slug::new(&format!("talk-{}", self.random_id())).expect("digits fit a name");
+        let new_id =
+            Slug::new(&format!("talk-{}", self.random_id())).expect("digits are valid in an ID");
         let config = self.playground.recording().cluster_config;
 
         let result = match request {

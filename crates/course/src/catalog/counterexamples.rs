@@ -150,7 +150,7 @@ impl CounterexampleScript {
             (Some(cluster_config), Some(property)) => {
                 Ok(Self { cluster_config, actions, property })
             }
-            _ => Err(CourseError::Lacks("`cluster` line, or no property that breaks")),
+            _ => Err(CourseError::Lacks("`cluster` line or no `expect violates` line")),
         }
     }
 

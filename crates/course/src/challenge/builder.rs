@@ -103,8 +103,8 @@ impl fmt::Display for DraftError {
             Self::Unplayable(why) => why.fmt(f),
             Self::OtherStart => write!(
                 f,
-                "an action came between two events in the same microsecond, which no script can \
-                 repeat: choose an earlier start"
+                "a script can't repeat an action that came between two events in the same \
+                 microsecond, so choose an earlier start"
             ),
             Self::Unsound(why) => why.fmt(f),
         }
@@ -273,7 +273,7 @@ impl Draft {
         let is_blank = |text: &str| text.trim().is_empty();
         for (is_missing, name) in [
             (is_blank(&self.title), "title"),
-            (is_blank(&self.task), "sentence that says what to reach"),
+            (is_blank(&self.task), "task description"),
             (self.goals.is_empty(), "goal"),
             (is_blank(&self.solution), "solution"),
         ] {

@@ -72,18 +72,18 @@ impl fmt::Display for CourseError {
             Self::Lacks(what @ (ID_PART | CHAPTER_PART)) => write!(
                 f,
                 "it has no {what}: below the title and the summary, write lines such as \
-                 `#id my-talk` and `#chapter mine`"
+                 `#id my-lesson` and `#chapter mine`"
             ),
             Self::Lacks(what) => write!(f, "it has no {what}"),
             Self::TooLong => write!(
                 f,
-                "it is too long: the limits are {MAX_STEPS} steps, {} kB, and waits of {} minutes \
-                 together",
+                "it is too long: the limits are {MAX_STEPS} steps, {} kB, and {} minutes of \
+                 waiting in total",
                 MAX_FILE_BYTES / 1_024,
                 MAX_TOTAL_WAIT.as_micros() / 60_000_000
             ),
-            Self::Solution(why) => write!(f, "its solution can't be played: {why}"),
-            Self::SetUp(why) => write!(f, "its setup can't be played: {why}"),
+            Self::Solution(why) => write!(f, "its solution can't be run: {why}"),
+            Self::SetUp(why) => write!(f, "its setup can't be run: {why}"),
         }
     }
 }
@@ -202,7 +202,7 @@ fn parse_lines(text: &str) -> Result<NumberedLines<'_>, CourseError> {
         let Some(statement) = parse_statement(line).map_err(at_line)? else { continue };
         let Statement::Command(command) = statement else {
             let reason = "a lesson or a challenge can't have `logs`: on the blackboard, “How did \
-                this happen?” makes a talk of them";
+                this happen?” turns them into a walkthrough";
             return Err(CourseError::Misplaced(number, reason));
         };
 
@@ -252,8 +252,8 @@ fn parse_header<'a>(
             }
             Line::Directive(Directive::After(takeaway)) => takeaways.push(takeaway),
             Line::Command(Command::Cluster(_, Some(_)), _) => {
-                let reason =
-                    "a lesson or a challenge plays with the newest behavior: leave out `behavior`";
+                let reason = "lessons and challenges always use the newest simulation version, so \
+                    remove `behavior`";
                 return Err(CourseError::Misplaced(number, reason));
             }
             Line::Command(Command::Cluster(config, None), _) => {
@@ -383,13 +383,12 @@ fn add_directive(
             _ => return Err("a question has one `#because`, between its choices and its commands"),
         },
         Directive::Note(note) => {
-            let (_, step) =
-                steps.last_mut().ok_or("a note must come below the sentence of its step")?;
+            let (_, step) = steps.last_mut().ok_or("a note must come below its step's caption")?;
             step.notes.push(note);
         }
         Directive::Show(show) => {
             let (source, _) =
-                steps.last_mut().ok_or("`#show` must come below the sentence of its step")?;
+                steps.last_mut().ok_or("`#show` must come below its step's caption")?;
             if source.show.replace(show).is_some() {
                 return Err("a step can have only one `#show`, so separate its items with commas");
             }
@@ -404,7 +403,7 @@ fn add_command(
     steps: &mut [(StepSource, LessonStep)],
     command: Command,
 ) -> Result<(), &'static str> {
-    let (_, step) = steps.last_mut().ok_or("a command must come below the sentence of its step")?;
+    let (_, step) = steps.last_mut().ok_or("a command must come below its step's caption")?;
     if !is_allowed_in_lesson(&command) {
         return Err("a lesson step can't have `at`, `curl` or `help`: use `wait`, `set` and `get`");
     }

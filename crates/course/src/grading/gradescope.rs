@@ -87,7 +87,7 @@ fn summary(graded: &[GradedSubmission], skipped: &[(String, String)], tasks: &[T
     let mut text = String::new();
     for submission in graded {
         if tasks.iter().all(|task| task.id != submission.task) {
-            text += &format!("{} does not count: {}\n", submission.source, submission.reason());
+            text += &format!("{} doesn't count: {}\n", submission.source, submission.reason());
         }
     }
     for (file, reason) in skipped {
@@ -126,5 +126,5 @@ fn explain_missing(graded: &[GradedSubmission], skipped: &[(String, String)]) ->
     if reasons.is_empty() {
         return Ungraded::Blank.to_string();
     }
-    format!("no answer to this task could be read\n{}", reasons.join("\n"))
+    format!("no submission for this task could be read\n{}", reasons.join("\n"))
 }

@@ -125,11 +125,11 @@ impl Task {
 }
 
 impl HardTask {
-    /// Summarizes the counts for a class of this size, as in "Of 30 students: 9 did not pass, 2
+    /// Summarizes the counts for a class of this size, as in "Of 30 students: 9 didn't pass, 2
     /// handed nothing in."
     pub fn words(&self, students: usize) -> String {
         let counts = [
-            (self.failed, "did not pass"),
+            (self.failed, "didn't pass"),
             (self.missing, "handed nothing in"),
             (self.helped, "needed a hint or the solution"),
         ];

@@ -78,7 +78,7 @@ impl LessonTranscript {
         }
         if let Some(problem) = self.problem {
             let number = self.steps.len() + 1;
-            return Err(format!("step {number} of the lesson can't be played: {problem}"));
+            return Err(format!("step {number} of the lesson can't be run: {problem}"));
         }
         Ok(self.steps)
     }
@@ -124,7 +124,7 @@ fn wait_for_step_end(player: &mut Player, playground: &mut Playground) -> Result
     }
 
     let detail = playground.what_is_missing().map(|condition| format!(" ({condition})"));
-    Err(format!("what it waits for does not happen{}", detail.unwrap_or_default()))
+    Err(format!("the condition that it waits for is never met{}", detail.unwrap_or_default()))
 }
 
 /// The messages and requests that a slide shows, which are plainer than the app's. A slide doesn't

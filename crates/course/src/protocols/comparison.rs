@@ -66,7 +66,7 @@ impl fmt::Display for Service {
             Self::Full => "works",
             Self::ReadsOnly => "only reads work",
             Self::Blocked => "no responses",
-            Self::Wrong => "wrong answers",
+            Self::Wrong => "wrong responses",
         })
     }
 }

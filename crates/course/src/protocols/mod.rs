@@ -92,7 +92,7 @@ pub static PROTOCOLS: [Protocol; 5] = [
             nodes: 3,
             advice: "If the coordinator crashes before the participants learn its decision, \
                 they're stuck holding their locks. Set `WAITING` to `false` to let them give up, \
-                and then search for a wrong answer.",
+                and then search for a wrong response.",
         }),
     },
 ];

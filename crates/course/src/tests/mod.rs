@@ -256,7 +256,7 @@ fn a_script_that_is_no_lesson_is_refused_with_its_line_and_column() {
     let parse =
         |lines: &str| Lesson::parse(&format!("{HEAD}{lines}")).expect_err("no lesson").to_string();
     let instant = "a lesson step can't have `at`, `curl` or `help`: use `wait`, `set` and `get`";
-    let below = "a command must come below the sentence of its step";
+    let below = "a command must come below its step's caption";
     let open =
         "a question needs at least two choices, and commands below them that decide the answer";
     let twice = "this line can appear only once";

@@ -118,7 +118,7 @@ fn a_malformed_directive_is_reported_with_its_column() {
 fn a_misplaced_directive_is_rejected() {
     assert_eq!(
         error("#show n1\n#: A"),
-        "line 6, column 1: `#show` must come below the sentence of its step"
+        "line 6, column 1: `#show` must come below its step's caption"
     );
     assert_eq!(
         error("#: A\n#show n1\n#show n2"),

@@ -157,7 +157,7 @@ fn a_step_that_is_out_of_place_is_named() {
     let mut talk = Walkthrough::parse(&text).unwrap();
     talk.steps.swap(0, 1);
     let why = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap_err();
-    assert_eq!(why, "step 1 of the lesson can't be played: n1 is already running");
+    assert_eq!(why, "step 1 of the lesson can't be run: n1 is already running");
 }
 
 #[test]
@@ -225,7 +225,7 @@ fn a_long_talk_is_refused_with_its_limits() {
     assert_eq!(played[199].span.1, Time::from_micros(20_000_000));
     for text in [talk(201, "100ms"), talk(11, "1m")] {
         let why = Lesson::parse(&text).unwrap_err().to_string();
-        assert!(why.contains("200 steps, 64 kB, and waits of 10 minutes"), "{why}");
+        assert!(why.contains("200 steps, 64 kB, and 10 minutes of waiting"), "{why}");
     }
 }
 

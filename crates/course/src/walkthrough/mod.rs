@@ -79,7 +79,7 @@ impl Walkthrough {
     pub fn new(id: Slug, cluster_config: ClusterConfig) -> Self {
         Self {
             id,
-            title: "My talk".to_string(),
+            title: "My walkthrough".to_string(),
             takeaways: String::new(),
             steps: Vec::new(),
             about: String::new(),

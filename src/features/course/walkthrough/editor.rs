@@ -126,7 +126,7 @@ impl Editor {
 
         let has_failed = |preview: &StepPreview| matches!(preview, StepPreview::Failed(_));
         if let Some(index) = self.step_previews().iter().position(has_failed) {
-            return Some(format!("Step {} can't be played.", index + 1));
+            return Some(format!("Step {} can't be run.", index + 1));
         }
 
         let index =

@@ -121,7 +121,7 @@ fn preview_text(props: &Props) -> Html {
         },
         Some(StepPreview::Failed(reason)) => html! {
             <p class="problem">
-                { formatted_text(&format!("This step can't be played here. {reason}")) }
+                { formatted_text(&format!("This step can't be run here. {reason}")) }
             </p>
         },
         None => html! { <p hidden=true /> },

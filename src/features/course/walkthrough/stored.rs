@@ -81,7 +81,7 @@ pub(crate) fn save(session: &Session, walkthrough: &Walkthrough) {
 }
 
 pub(crate) fn new_id() -> Slug {
-    Slug::new(&format!("talk-{}", random::id())).expect("hexadecimal digits fit a name")
+    Slug::new(&format!("talk-{}", random::id())).expect("hexadecimal digits are valid in an ID")
 }
 
 /// Saves and starts a lesson that was parsed from a file's `text`. A step that can't run is

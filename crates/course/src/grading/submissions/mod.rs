@@ -124,7 +124,7 @@ impl std::fmt::Display for NoAnswer {
             Self::Assignment => {
                 write!(f, "this is an assignment, not a submission; use “Hand in…” to create one")
             }
-            Self::NoText => write!(f, "this file is not text: ask for the link"),
+            Self::NoText => write!(f, "this file isn't text, so ask for the link"),
             Self::Bad(error) => error.fmt(f),
         }
     }

@@ -384,7 +384,7 @@ fn gradescope_says_why_an_answer_could_not_be_read() {
     };
     for (file, why) in [
         (("a.txt", &with_links("ONE")[..80]), "a.txt: this link is damaged"),
-        (("a.png", PICTURE), "a.png: this file is not text"),
+        (("a.png", PICTURE), "a.png: this file isn't text"),
         (("a.zip", "PK\u{3}\u{4}cut"), "a.zip: this archive is damaged"),
     ] {
         let output = output(file);

@@ -245,7 +245,7 @@ fn folders_archives_and_documents_are_looked_through_and_litter_is_named() {
     ]);
     moodle.complete();
     let picture =
-        "m/Ada L_1_assignsubmission_file/shot.png Ada L: this file is not text: ask for the link";
+        "m/Ada L_1_assignsubmission_file/shot.png Ada L: this file isn't text, so ask for the link";
     assert_eq!(summaries(&moodle), ["m/Bob_2_assignsubmission_file/a.txt Bob: passed", picture]);
 }
 

@@ -248,7 +248,7 @@ fn name_mismatch_warning(submissions: &[Answer], name: &str) -> Option<String> {
         .filter_map(as_practice_submission)
         .find(|set| !same_name(&set.name, name))?;
     Some(format!(
-        "Your practice answers will be handed in as “{}” because the problems were chosen for that \
+        "Your practice set will be handed in as “{}” because the problems were chosen for that \
          name. Let your teacher know that both names are yours.",
         practice.name
     ))

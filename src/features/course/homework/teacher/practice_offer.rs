@@ -82,8 +82,8 @@ pub(crate) fn existing_sets_section(parts: &UseStateHandle<Vec<Part>>) -> Option
                 </button>
             </div>
             <small>
-                { "This set stays the same, so the answers that students have already given still \
-                   count. To assign new problems, remove it and add another." }
+                { "This set stays the same, so the submissions that students have already made \
+                   still count. To assign new problems, remove it and add another." }
             </small>
         </>
     };
@@ -157,8 +157,8 @@ fn set_settings(form: &UseStateHandle<PracticeSetForm>, assignment_title: &str) 
                     exams because the student's browser knows the answers.") }
             </small>
             <small>
-                { "This is a new set, so answers to earlier sets won't count toward it. To change \
-                   an assignment that you've already given out, use “Edit an existing \
+                { "This is a new set, so submissions for earlier sets won't count toward it. To \
+                   change an assignment that you've already given out, use “Edit an existing \
                    assignment…” above." }
             </small>
         </>
