@@ -359,7 +359,7 @@ impl Observation {
             }
             Input::SeekEnd => {
                 self.seek_to_end();
-                self.is_playing = true;
+                self.is_playing = !self.is_disconnected;
             }
             Input::Step => self.step_forward()?,
             Input::Return(spot) => {

@@ -290,6 +290,16 @@ fn time_that_was_paused_stays_so_when_the_connection_comes_back() {
     assert!(lose_and_find(&mut observation));
 }
 
+#[test]
+fn seeking_to_the_end_does_not_resume_playback_while_disconnected() {
+    let mut observation = Observation::new(Source::Live);
+    observation.set_lost(true);
+
+    observation.apply(Input::SeekEnd).unwrap();
+
+    assert!(!observation.is_playing());
+}
+
 /// A member can report its commit index before it answers the append.
 #[test]
 fn a_log_is_not_forgotten_where_one_entry_was_not_seen() {
