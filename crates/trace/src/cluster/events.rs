@@ -272,7 +272,11 @@ impl Cluster {
         let now = self.event_facts.now;
         let is_etcd = self.system().is_etcd();
         let member = self.members.get_mut(&node)?;
-        self.checkers.forget_last_report(node);
+
+        // A paused process keeps its memory, so its reports can still be compared.
+        if !matches!(action, Action::Pause(_) | Action::Resume(_)) {
+            self.checkers.forget_last_report(node);
+        }
 
         let fault = match action {
             Action::Pause(_) => {

@@ -248,6 +248,21 @@ fn each_judge_rejects_what_breaks_its_property() {
 }
 
 #[test]
+fn a_term_may_decrease_across_a_restart_but_not_across_a_pause() {
+    let status = |term| {
+        let status = Status { node: 1, term, leader: None, commit_index: 0, last_applied: 0 };
+        at(1, TraceEventKind::Status(status))
+    };
+    let done = |action: &str| at(1, TraceEventKind::Done { action: action.to_string() });
+
+    let restarted = vec![status(4), done("kill n1"), done("restart n1"), status(3)];
+    let paused = vec![status(4), done("pause n1"), done("resume n1"), status(3)];
+
+    assert_eq!(broken(restarted), Vec::<&str>::new());
+    assert_eq!(broken(paused), ["monotonic"]);
+}
+
+#[test]
 fn what_a_real_cluster_cannot_do_is_refused_with_a_reason() {
     for line in [
         "rule step-down off",
