@@ -310,12 +310,12 @@ impl Cluster {
         })
     }
 
-    /// Returns how many members are known to have the entry at `index`, and how many are needed to
+    /// Returns how many voters are known to have the entry at `index`, and how many are needed to
     /// commit it. Returns `None` if `leader` is no longer a leader.
     fn count_replicas(&self, leader: NodeId, index: u64) -> Option<(usize, usize)> {
         let member = self.members.get(&leader).filter(|member| member.is_leader())?;
-        let others =
-            member.match_indexes.values().filter(|match_index| **match_index >= index).count();
+        let has_entry = |voter: &&NodeId| member.match_indexes.get(voter) >= Some(&index);
+        let others = self.voters.iter().filter(has_entry).count();
         Some((1 + others, majority(&self.voters)))
     }
 

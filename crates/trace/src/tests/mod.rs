@@ -173,6 +173,29 @@ fn an_old_leader_stays_old_after_the_new_one_has_ended() {
     assert_eq!(view.nodes[0].role, Some(RoleView::OldLeader));
 }
 
+#[test]
+fn a_copy_on_a_learner_does_not_count_toward_the_majority() {
+    let arrives_at = Time::ZERO;
+    let mail =
+        |id, from, to, message| TraceEventKind::Sent(Mail { id, from, to, arrives_at, message });
+    let entries = vec![Entry::new(1, 1, "set color blue".to_string())];
+    let append = RaftMessage { kind: Kind::App, term: 1, entries, ..RaftMessage::default() };
+    let ack = RaftMessage { kind: Kind::AppResp, term: 1, index: 1, ..RaftMessage::default() };
+    let action = "set color blue".to_string();
+
+    let observation = observed(vec![
+        at(1, TraceEventKind::Members { voters: vec![1, 2, 3], learners: vec![4] }),
+        at(2, TraceEventKind::Asked { request: 1, action, to: 1, arrives_at }),
+        at(3, mail(1, 1, 4, append)),
+        at(4, mail(2, 4, 1, ack)),
+        at(5, TraceEventKind::Over { id: 2, fate: format::Fate::Arrived }),
+    ]);
+
+    let view = observation.view();
+    let labels: Vec<_> = view.request_traces[0].hops.iter().map(|hop| hop.label.as_str()).collect();
+    assert!(labels.contains(&"1 more copy"), "{labels:?}");
+}
+
 /// Messages are reordered, as over several connections, and valid logs are still accepted.
 #[test]
 fn late_messages_of_old_leaders_contradict_nothing() {
