@@ -59,8 +59,8 @@ const PROGRAM: UnsupportedActions = &[
     ("timeout timing hold", "the program manages its own timers"),
     ("snapshot", "Maelstrom's protocol doesn't support snapshot requests"),
     ("transfer", "Maelstrom's protocol doesn't support leadership transfers"),
-    ("add remove demote members", "Maelstrom's protocol has no change of members"),
-    ("delete", "Maelstrom's protocol has no delete"),
+    ("add remove demote members", "Maelstrom's protocol doesn't support membership changes"),
+    ("delete", "Maelstrom's protocol has no delete operation"),
     ("program", "you can't change the program after the cluster has started"),
 ];
 
@@ -75,7 +75,7 @@ const ENDPOINTS: UnsupportedActions = &[
     ),
     (
         "add remove demote members",
-        "Kvorum does not change the members of a cluster that it did not start",
+        "Kvorum won't change the membership of a cluster that it didn't start",
     ),
     (
         "clients chaos",
@@ -85,7 +85,7 @@ const ENDPOINTS: UnsupportedActions = &[
 
 const READ_ONLY: UnsupportedActions = &[(
     "set cas delete transfer",
-    "Kvorum only reads this cluster: to change it, start Kvorum with `--write`",
+    "Kvorum is in read-only mode; to change this cluster, start Kvorum with `--write`",
 )];
 
 const RECORDING: &str = "this run was imported from logs, so you can't change it";

@@ -321,7 +321,7 @@ fn event_for_fact(what: FactKind) -> Option<TraceEventKind> {
         Fault::Cut(from, to) => Action::Cut { from, to },
         Fault::Mended(from, to) => Action::Mend { from, to },
         Fault::Stopped { node, .. } => {
-            let said = "its disk has refused a write".into();
+            let said = "a write to its disk failed".into();
             return Some(TraceEventKind::Ended { node: node.0, said });
         }
         _ => return None,

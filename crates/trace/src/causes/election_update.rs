@@ -112,7 +112,7 @@ impl NodeUpdate<'_> {
         let term_event = match (self.state.term(), self.state.source_of_term(term)) {
             (Some(previous), _) if previous == term => return,
             (None, _) if term == 0 => {
-                let words = format!("{node} appears in the trace; no term of it was seen yet.");
+                let words = format!("{node} appears in the trace, but its term isn't known yet.");
                 let detail = CausalDetail::Observed { node: Some(node), words };
                 event.add_as(CauseKind::Beginning, detail, [])
             }
@@ -122,7 +122,7 @@ impl NodeUpdate<'_> {
                 let faults = [self.faults.last_stop(node), self.faults.last_restart(node)];
                 let last_fault = faults.into_iter().flatten().max_by_key(|fault| fault.number);
                 let cause = last_fault
-                    .unwrap_or_else(|| unseen_cause(format!("why the term of {node} went back")));
+                    .unwrap_or_else(|| unseen_cause(format!("why {node}'s term decreased")));
                 event.add_state(node, &format!("is in term {term}"), [cause])
             }
             (_, Some(ReceivedTerm { sender, cause, .. })) => {

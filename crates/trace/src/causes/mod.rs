@@ -177,37 +177,35 @@ impl Causes {
         // `subject` completes the error message if no cause was recorded.
         let (cause, subject) = match question {
             Question::Role(_) if member.status != Status::Running => {
-                (self.faults.last_stop(id), format!("why {id} is not running"))
+                (self.faults.last_stop(id), format!("why {id} isn't running"))
             }
             Question::Role(_) => {
-                (self.explain_role(id, member.is_leader()), format!("the role of {id}"))
+                (self.explain_role(id, member.is_leader()), format!("{id}'s role"))
             }
-            Question::Term(_) => (self.elections.term_cause(id), format!("the term of {id}")),
+            Question::Term(_) => (self.elections.term_cause(id), format!("{id}'s term")),
             Question::Vote(_) => {
                 let term = member.term;
-                (self.elections.vote_cause(id, term), format!("a vote of {id} in term {term}"))
+                (self.elections.vote_cause(id, term), format!("a vote by {id} in term {term}"))
             }
             Question::Commit(_) => {
                 let commit = self.entries.commit_cause(id, member.commit_index);
                 (commit, format!("that {id} knows of a committed entry"))
             }
             Question::Entry(_, index) => {
-                let subject = format!("entry {index} among the latest entries of {id}");
+                let subject = format!("entry {index} among {id}'s latest entries");
                 (self.entries.entry_cause(id, *index), subject)
             }
             Question::Key(_, key) => {
                 let stored = member.store.entries.iter().find(|(stored_key, _)| stored_key == key);
                 match stored.map(|(_, value)| self.entries.value_cause(id, key, value)) {
-                    Some(cause) => {
-                        (cause, format!("a recent entry that has written {key} on {id}"))
-                    }
-                    None => (None, format!("the key {key} in the store of {id}")),
+                    Some(cause) => (cause, format!("a recent entry that wrote {key} on {id}")),
+                    None => (None, format!("the key {key} in {id}'s store")),
                 }
             }
-            Question::Field(..) => (None, format!("the memory of {id}")),
+            Question::Field(..) => (None, format!("{id}'s memory")),
             Question::Broken(_) => return Err(NOTHING.to_string()),
         };
-        cause.ok_or_else(|| format!("The trace does not show {subject}."))
+        cause.ok_or_else(|| format!("The trace doesn't show {subject}."))
     }
 
     /// Explains the role of a running node. For a leader, this includes the log lines that explain
@@ -335,7 +333,7 @@ fn note_detail(node: NodeId, note: &Note) -> CausalDetail {
 }
 
 /// Creates a placeholder for a cause that's missing from the trace. `words` completes the sentence
-/// "The trace does not show".
+/// "The trace doesn't show".
 pub(super) fn unseen_cause(words: String) -> CauseRef {
     Rc::new(CausalEvent {
         number: 0,

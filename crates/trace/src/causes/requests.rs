@@ -229,6 +229,6 @@ impl Request {
         {
             return Vec::from(write_and_commit);
         }
-        vec![unseen_cause(format!("how {node} came to its answer to `{}`", self.operation))]
+        vec![unseen_cause(format!("what determined {node}'s response to `{}`", self.operation))]
     }
 }

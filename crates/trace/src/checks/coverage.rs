@@ -137,7 +137,7 @@ impl Checkers {
             ),
             System::Logs if self.is_known_log_format => (
                 match property {
-                    _ if self.has_unclear_writer => "it is unclear which node wrote some lines",
+                    _ if self.has_unclear_writer => "it's unclear which node wrote some lines",
                     Property::ElectionSafety => {
                         "Kvorum found no election with a known winner and term"
                     }
@@ -149,7 +149,10 @@ impl Checkers {
                  be checked from logs.",
             ),
             System::Logs => (
-                "Kvorum found no {}",
+                match property {
+                    Property::Monotonic => "Kvorum found no terms that can be compared",
+                    _ => "Kvorum found no {}",
+                },
                 "Import the logs from every node, and use --patterns to describe any lines that \
                  Kvorum didn't recognize (see docs/test-your-system/logs.md).",
             ),
@@ -162,9 +165,13 @@ impl Checkers {
                 "If the program runs Raft on several nodes, let it run longer, or use --mapping to \
                  identify its messages.",
             ),
-            System::Etcd => {
-                ("no {} was seen", "Use a cluster with several nodes, and let it run longer.")
-            }
+            System::Etcd => (
+                match property {
+                    Property::Monotonic => "no running node reported its state more than once",
+                    _ => "no {} was seen",
+                },
+                "Use a cluster with several nodes, and let it run longer.",
+            ),
         }
     }
 }

@@ -82,15 +82,16 @@ impl Checkers {
             return;
         }
 
+        let evidence_source = if self.reads_log_files {
+            "A log line says so."
+        } else {
+            "The observed messages or status reports show this."
+        };
         let leader_fact = |when, node| ConflictingFact {
             when,
             node: Some(node),
-            title: format!("{node} leads term {term}"),
-            text: if self.reads_log_files {
-                format!("A log line names {node} as the leader of term {term}.")
-            } else {
-                format!("{node} acts as the leader of term {term}.")
-            },
+            title: format!("{node} is the leader of term {term}"),
+            text: evidence_source.to_string(),
         };
         let facts = vec![leader_fact(first_seen, first), leader_fact(when, node)];
         let evidence = Evidence::TwoLeaders { term: Term(term), first, second: node };

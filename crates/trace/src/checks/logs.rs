@@ -276,7 +276,7 @@ impl EntryClaim {
     /// States that the leader sent this entry.
     fn sent_fact(&self, index: Index) -> ConflictingFact {
         let Self { leader, leader_term, when, term, .. } = *self;
-        let title = format!("Entry {index} of {leader} has term {term}{}", self.content_suffix());
+        let title = format!("{leader}'s entry {index} has term {term}{}", self.content_suffix());
         let text = format!("{leader} sends it as the leader of term {leader_term}.");
         ConflictingFact { when, node: Some(leader), title, text }
     }

@@ -135,7 +135,7 @@ pub(super) struct ConflictingFact {
     when: EventStamp,
     /// The node that the fact is about, or `None` for a client's response.
     node: Option<NodeId>,
-    /// A short statement of the fact, such as `n1 leads term 4`.
+    /// A short statement of the fact, such as `n1 is the leader of term 4`.
     title: String,
     /// A sentence that says how we know.
     text: String,

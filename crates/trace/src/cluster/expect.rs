@@ -28,7 +28,7 @@ impl Cluster {
             Condition::Idle if self.requests.pending.is_empty() => Ok(()),
             Condition::Idle => unmet("a request is still waiting for a response"),
             Condition::Agree => self.check_stores_agree(&[]),
-            Condition::Commit { .. } => unmet("that is not known"),
+            Condition::Commit { .. } => unmet("Kvorum can't see that in a real cluster"),
         }
     }
 
@@ -90,7 +90,7 @@ impl Cluster {
             | Expect::Lease { .. }
             | Expect::Memory { .. }
             | Expect::Snapshot { .. }
-            | Expect::Count { .. } => unmet("that is not known"),
+            | Expect::Count { .. } => unmet("Kvorum can't see that in a real cluster"),
         }
     }
 
@@ -127,9 +127,6 @@ impl Cluster {
                 "is requesting pre-votes"
             }
             Some(Member { status: Status::Running, role: Some(Role::Leader), .. }) => "is a leader",
-            Some(Member { status: Status::Running, role: Some(Role::Follower), .. }) => {
-                "is a follower"
-            }
             Some(member) => self.describe(member),
         };
         unmet(format!("{node} {actual}"))
@@ -165,7 +162,7 @@ impl Cluster {
         let running: Vec<_> =
             selected.filter(|(_, member)| member.status == Status::Running).collect();
         if let Some((node, _)) = running.iter().find(|(_, member)| member.store.digest.is_empty()) {
-            return unmet(format!("{node} has not reported its store yet"));
+            return unmet(format!("{node} hasn't reported its store yet"));
         }
 
         let digests: Vec<_> =

@@ -205,13 +205,13 @@ impl Cluster {
         match (member.status, member.role) {
             (Process::Down, _) => "is down",
             (Process::Paused, _) => "is paused",
-            (_, Some(Role::Leader)) => "leads",
-            (_, Some(Role::Follower)) => "follows",
+            (_, Some(Role::Leader)) => "is the leader",
+            (_, Some(Role::Follower)) => "is a follower",
             (_, Some(Role::Candidate | Role::PreCandidate)) => "is a candidate",
-            _ if member.is_unreachable() => "does not answer",
-            _ if self.system() != System::Program => "has not reported yet",
-            _ if self.has_roles => "has shown no role yet",
-            _ => "runs",
+            _ if member.is_unreachable() => "isn't responding",
+            _ if self.system() != System::Program => "hasn't reported its status yet",
+            _ if self.has_roles => "hasn't revealed its role yet",
+            _ => "is running",
         }
     }
 

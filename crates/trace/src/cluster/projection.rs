@@ -335,8 +335,8 @@ impl Cluster {
 /// Explains why a member's process exited, or why we can't get its status.
 fn describe_failure(member: &Member) -> Option<String> {
     match member.exit_message.as_deref() {
-        Some("") => Some("its process has ended".to_string()),
-        Some(said) => Some(format!("ended: {said}")),
+        Some("") => Some("its process exited".to_string()),
+        Some(said) => Some(format!("exited: {said}")),
         None => member.health.as_ref()?.problem.clone(),
     }
 }

@@ -183,6 +183,6 @@ mod tests {
                 assert_eq!(Symptom::parse(&format!("{symptom}: words: n3")), Some(symptom));
             }
         }
-        assert_eq!(Symptom::parse("its own name is a"), None);
+        assert_eq!(Symptom::parse("its name in the logs is a"), None);
     }
 }

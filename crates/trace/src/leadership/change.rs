@@ -176,7 +176,7 @@ impl fmt::Display for LeaderChange {
                 write!(f, "{follower} has lost its leader, {leader}, and Kvorum found no new one")?
             }
             ChangeKind::Campaigning => {
-                write!(f, "A node runs for election, but Kvorum found no winner")?
+                write!(f, "A node started an election, but Kvorum found no winner")?
             }
         }
 

@@ -131,7 +131,7 @@ impl Observation {
 
         let (header, trace) = text.split_once('\n').unwrap_or((&text, ""));
         let (event_count, shared_time) = parse_link_header(header)
-            .ok_or("this link is damaged: it does not begin with an instant")?;
+            .ok_or("this link is damaged: its playback position is missing")?;
         let mut observation = format::read(trace)
             .and_then(Self::of_events)
             .map_err(|error| format!("this link is damaged: {error}"))?;

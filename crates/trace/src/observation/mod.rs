@@ -417,10 +417,10 @@ impl Observation {
         let reason = match self.source {
             Source::File => READ_ONLY_MESSAGE,
             Source::Live if self.is_disconnected => {
-                "the program that runs the real cluster has ended"
+                "the `kvorum` command that was running the real cluster has exited"
             }
             Source::Live if self.past.is_some() && !self.is_paused_at_present => {
-                "the page shows the past: go back to now (n), then try again"
+                "you're viewing the past; press n to return to the present, and then try again"
             }
             Source::Live => return Ok(()),
         };
@@ -431,7 +431,7 @@ impl Observation {
     fn step_forward(&mut self) -> Result<(), String> {
         if self.next_event().is_none() {
             return Err(
-                "a real cluster can't be stepped event by event: go back in time first".to_string()
+                "you can only step through a real cluster's past, so rewind first".to_string()
             );
         }
         self.seek_to_event(self.shown().event_count() + 1);
@@ -464,6 +464,6 @@ fn why_unsupported(input: &Input) -> &'static str {
     match input {
         Input::Undo => "actions on a real cluster can't be undone",
         Input::Bisect(_) => "this needs a replay of the run, which a real cluster can't do",
-        _ => "this only works in a simulated cluster, and this page shows a real one",
+        _ => "this only works in a simulated cluster, and the app is showing a real one",
     }
 }

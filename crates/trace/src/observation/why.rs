@@ -71,7 +71,8 @@ impl Observation {
             // it.
             None => {
                 vec![unseen_cause(
-                    "the causes of this violation, which its writer has found".to_string(),
+                    "the causes of this violation, which the tool that wrote the trace reported"
+                        .to_string(),
                 )]
             }
         };

@@ -229,7 +229,7 @@ fn what_contradicts_each_other_is_told_and_found() {
     let mut observation = observed(sent(lines));
     let [found] = &observation.contradictions()[..] else { panic!("one property") };
     let titles: Vec<_> = found.facts.iter().map(|fact| fact.title.as_str()).collect();
-    assert_eq!(titles, ["Entry 1 of term 1 is committed: a", "Entry 1 of n3 has term 2: b"]);
+    assert_eq!(titles, ["Entry 1 of term 1 is committed: a", "n3's entry 1 has term 2: b"]);
     let first = &found.facts[0].made_by;
     observation.apply(Input::Return(first.spot)).unwrap();
     assert_eq!((observation.now(), observation.view().clock.events), (first.at, first.events));
@@ -309,7 +309,7 @@ fn what_a_real_cluster_cannot_do_is_refused_with_a_reason() {
     observation.apply(Input::SeekEnd).unwrap();
     observation.set_lost(true);
     let refused = observation.apply(Input::Act(Action::Kill(NodeId(1)))).unwrap_err();
-    assert!(refused.contains("has ended") && !observation.is_playing(), "{refused}");
+    assert!(refused.contains("has exited") && !observation.is_playing(), "{refused}");
 }
 
 #[test]

@@ -155,7 +155,7 @@ fn is_word_char(c: char) -> bool {
 impl fmt::Display for Group<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.key {
-            "" => write!(f, "{} alone, because several processes share an id", self.name),
+            "" => write!(f, "{} alone, because several processes share an ID", self.name),
             "group" => write!(f, "the Raft group {}", self.name),
             key => write!(f, "the Raft group for {key} {}", self.name),
         }

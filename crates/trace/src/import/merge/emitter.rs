@@ -266,7 +266,7 @@ impl<'a> EventEmitter<'a> {
     fn start_node(&mut self, name: NameId, is_empty: bool) {
         if self.state_of(name).has_run {
             // A killed process logs nothing, so this may be the first sign that it had stopped.
-            self.stop_node(name, "Kvorum can't tell when, but it starts again now");
+            self.stop_node(name, "Kvorum can't tell when it stopped, but it's restarting now");
             if is_empty {
                 let node = NodeId(self.roster.number(name));
                 self.emit(TraceEventKind::Done { action: Action::Wipe(node).to_string() });

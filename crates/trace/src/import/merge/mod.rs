@@ -184,7 +184,7 @@ fn opening_events(info: SystemInfo, roster: &Roster, nodes: &[(u32, String)]) ->
 
     for (node, name) in nodes {
         if name.trim_start_matches('n') != node.to_string() {
-            let line = format!("its own name is {}", lines::printable(name));
+            let line = format!("its name in the logs is {}", lines::printable(name));
             emit(TraceEventKind::Printed { node: *node, line });
         }
     }

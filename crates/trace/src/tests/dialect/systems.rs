@@ -111,7 +111,7 @@ fn printed_lines_are_kept_by_node_and_leave_room_for_other_events() {
     let process = |place: usize| nodes[place].process.clone().expect("it is real");
     assert_eq!((process(0).printed.len(), &*process(0).printed[99].1), (100, "line 1999"));
     assert_eq!((process(1).printed.len(), process(1).problems.len()), (0, 1));
-    assert_eq!(nodes[0].failure.as_deref(), Some("ended: exit status 1: NameError"));
+    assert_eq!(nodes[0].failure.as_deref(), Some("exited: exit status 1: NameError"));
 }
 
 #[test]

@@ -226,8 +226,10 @@ fn a_line_that_names_the_leader_makes_it_one() {
     let log = excerpt("second-leader.log");
     let second = read(&[&log]);
     assert_eq!(second.cluster.broken(), ["election-safety"]);
-    let seen = &second.opened().contradictions()[0].facts[1].made_by.text;
-    assert_eq!(seen, "A log line names n2 as the leader of term 7.");
+    let contradictions = second.opened().contradictions();
+    let fact = &contradictions[0].facts[1];
+    assert_eq!(fact.title, "n2 is the leader of term 7");
+    assert_eq!(fact.made_by.text, "A log line says so.");
     second.place("n2: n3 names it as the leader of term 7");
     // The log of the new leader ends before its election.
     let later = |line: &str| {

@@ -151,8 +151,8 @@ fn the_restart_of_a_follower_does_not_explain_a_silent_leader() {
 #[test]
 fn a_candidate_at_the_end_shows_no_outage() {
     let log = successor().lines().take(3).collect::<Vec<_>>().join("\n");
-    let end = "A node runs for election, but Kvorum found no winner. n1 timeout, ? whether n2 is \
-               still the leader";
+    let end = "A node started an election, but Kvorum found no winner. n1 timeout, ? whether n2 \
+               is still the leader";
     assert_eq!(read(&[log]).changes()[1], end);
 }
 

@@ -44,7 +44,7 @@ fn processes_that_share_an_id_are_judged_apart() {
     for files in [vec![excerpt("shared-id.log")], vec![old.clone(), new.clone()]] {
         let read = read(&files);
         read.assert_sound();
-        read.assert_note("alone, because several processes share an id");
+        read.assert_note("alone, because several processes share an ID");
     }
     assert_eq!(read(&[old, new.replace("term 3", "term 6")]).elections().len(), 2);
     let one_process = excerpt("shared-id.log").replace("alpha1", "zero1");
