@@ -123,15 +123,22 @@ fn constants(source: &str) -> Vec<ConstDeclaration<'_>> {
     declarations
 }
 
-/// Returns the first name on each line of a declaration, given the tokens after `const`.
+/// Returns the names that a declaration defines, given the tokens after `const`.
 fn constant_names<'a>(after_keyword: &[Token<'a>]) -> Vec<&'a str> {
     let body = match after_keyword {
         [first, rest @ ..] if first.text == "(" => rest,
         _ => after_keyword,
     };
-    let lines = body.split(|token| token.text == ";");
-    let first_tokens = lines.filter_map(|line| line.first());
-    first_tokens.map(|token| token.text).filter(|text| *text != ")").collect()
+
+    let mut names = Vec::new();
+    for line in body.split(|token| token.text == ";") {
+        // A line such as `a, b int = 1, 2` lists its names before the `=`, separated by commas.
+        let before_values = line.split(|token| token.text == "=").next().unwrap_or_default();
+        let items = before_values.split(|token| token.text == ",");
+        let first_tokens = items.filter_map(|item| item.first());
+        names.extend(first_tokens.map(|token| token.text).filter(|text| *text != ")"));
+    }
+    names
 }
 
 #[cfg(test)]
@@ -144,5 +151,14 @@ mod tests {
         let source = format!("package p\nconst A = (1)\nfunc f() {{\nconst L = 2\n}}\n{block}");
         let found = constants(&source).into_iter().map(|group| (group.names, group.text));
         assert_eq!(Vec::from_iter(found), [(vec!["A"], "const A = (1)"), (vec!["B", "C"], block)]);
+    }
+
+    #[test]
+    fn every_name_in_a_list_of_constants_is_found() {
+        let source = "package p\nconst A, B = X, Y\nconst (\n\tC, D int = iota, 1\n\tE, F\n)\n";
+
+        let names: Vec<_> = constants(source).into_iter().map(|group| group.names).collect();
+
+        assert_eq!(names, [vec!["A", "B"], vec!["C", "D", "E", "F"]]);
     }
 }
