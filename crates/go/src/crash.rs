@@ -207,7 +207,8 @@ impl Deadlock<'_> {
         // The goroutine that holds the lock is a little further down in the function that took it.
         let lines_after_lock = self.lock_line..self.lock_line.saturating_add(MAX_LINES_AFTER_LOCK);
         goroutines.sort_by_key(|goroutine| {
-            let may_hold_lock = goroutine.lines.iter().any(|line| lines_after_lock.contains(line));
+            let may_hold_lock = self.lock_line != UNKNOWN_LINE
+                && goroutine.lines.iter().any(|line| lines_after_lock.contains(line));
             let is_bystander = goroutine.state.starts_with("sync.") || goroutine.state == "sleep";
             (!may_hold_lock, is_bystander)
         });
@@ -275,4 +276,25 @@ fn parse_goroutines<'a>(
         }
     }
     goroutines
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_program::module::Listing;
+
+    use super::*;
+
+    #[test]
+    fn a_deadlock_without_a_lock_blames_a_blocked_goroutine_rather_than_a_sleeping_one() {
+        let listing = Listing::new([("raft.go".to_owned(), "\n".repeat(300))]);
+        let manifest = Manifest { listing: Arc::new(listing), ..Manifest::default() };
+        let deadlock = Deadlock {
+            function: "Start",
+            blocked_micros: 5_000_000,
+            lock_line: UNKNOWN_LINE,
+            stacks: "goroutine 1 [sleep]:\n\traft.go:20\ngoroutine 2 [chan send]:\n\traft.go:250",
+        };
+
+        assert_eq!(deadlock.explain(&manifest).place, Some((250, 1)));
+    }
 }
