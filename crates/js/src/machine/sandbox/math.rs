@@ -27,8 +27,7 @@ const UNARY: [(&str, UnaryFn); 18] = [
     ("tanh", libm::tanh),
 ];
 
-const BINARY: [(&str, BinaryFn); 3] =
-    [("atan2", libm::atan2), ("hypot", libm::hypot), ("pow", power)];
+const BINARY: [(&str, BinaryFn); 2] = [("atan2", libm::atan2), ("pow", power)];
 
 /// Returns each replacement with its name in `Math`.
 pub(super) fn functions() -> impl Iterator<Item = (&'static str, NativeFunction)> {
@@ -48,7 +47,15 @@ pub(super) fn functions() -> impl Iterator<Item = (&'static str, NativeFunction)
         (name, native)
     });
 
-    unary.chain(binary)
+    let hypot = NativeFunction::from_copy_closure(|_, args, engine| {
+        let mut length = 0.0;
+        for arg in args {
+            length = libm::hypot(length, arg.to_number(engine)?);
+        }
+        Ok(JsValue::new(length))
+    });
+
+    unary.chain(binary).chain([("hypot", hypot)])
 }
 
 /// Implements `Math.pow`. Unlike C's `pow`, it returns NaN for 1 to the power of NaN, and for 1 or

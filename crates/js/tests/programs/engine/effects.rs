@@ -145,3 +145,12 @@ fn an_effect_whose_result_is_returned_has_its_own_line() {
 })"#;
     assert_eq!(play(text, &[START, set("x", "1")]), "3: send n2 \"an1\"\n6: reply 7 none\n{}\n");
 }
+
+#[test]
+fn math_hypot_accepts_any_number_of_arguments() {
+    let text = "({ start() {
+  this.lengths = [Math.hypot(), Math.hypot(-3), Math.hypot(3, 4), Math.hypot(3, 4, 12)];
+} })";
+
+    assert_eq!(play(text, &[START]), "{ lengths: [0, 3, 5, 13] }\n");
+}
