@@ -88,7 +88,7 @@ pub(super) fn explain_misapplied_entry(history: &History, request: u64) -> Optio
     // Guess that a collection that contains the key is the store, and that any other is the table
     // of executed requests. A repeated write points to the table.
     let key = write.command.key().to_string();
-    let is_suspect = |data: &ProgramValue| data.to_string().contains(&key) != write.is_repeated;
+    let is_suspect = |data: &ProgramValue| has_key(data, &key) != write.is_repeated;
     if let Some(restored) = snapshots::explain_restored_snapshot(history, first.index, is_suspect) {
         return restored.with_preface(&background);
     }
@@ -96,6 +96,22 @@ pub(super) fn explain_misapplied_entry(history: &History, request: u64) -> Optio
     let is_committed = |past: &&PastStep| count(past.step.after.commit_index) >= write.index;
     let applying = history.last_node_steps().take_while(is_committed).last()?;
     Some(Explanation::new(Some(background), apply_causes(applying, write)))
+}
+
+/// Whether `data`, or an object nested in it, stores something under exactly this key.
+fn has_key(data: &ProgramValue, key: &str) -> bool {
+    match data {
+        ProgramValue::Map(entries) => entries.iter().any(|(name, _)| name.as_str() == Some(key)),
+        // A store may be kept as a list of `[key, value]` pairs.
+        ProgramValue::List(items) => {
+            let mut pairs = items.iter().filter_map(ProgramValue::as_list);
+            pairs.any(|pair| pair.first().and_then(ProgramValue::as_str) == Some(key))
+        }
+        _ => {
+            let mut fields = data.visible_fields().iter();
+            fields.any(|(name, value)| **name == *key || has_key(value, key))
+        }
+    }
 }
 
 /// Blames the lines of `applying` that decided how to handle `write`, and then the line that

@@ -1,8 +1,13 @@
 //! A Raft with snapshots, or with reads that need no entry, is judged and searched like any other.
 
 use kvorum_diagnosis::{Explanation, explain};
+use kvorum_js::JavaScript;
+use kvorum_raft::store::Word;
+use kvorum_script::recording::Recording;
+use kvorum_script::{Runner, Verbosity};
 use kvorum_search::{Effort, Finding, shrink};
 use kvorum_sim::check::{Judgment, Property, WrongStep};
+use kvorum_sim::program::install;
 
 use super::styles::edited;
 use super::{play_with, searched, source};
@@ -200,4 +205,31 @@ fn a_late_acknowledgment_gives_a_stale_read() {
         assert!(lines(&why).contains(&line), "{why:?}");
         assert!(why.causes.iter().all(|cause| !cause.text.contains("m.type")), "{why:?}");
     }
+}
+
+/// Runs a script on five nodes with the program, after n1 has become the leader.
+fn run_with_leader(program: &str, script: &str) -> Runner {
+    install(&JavaScript);
+    let setup = format!("cluster 5 seed 1\nprogram {}\ntimeout n1\nwait leader\n", Word(program));
+    let mut runner = Runner::new(Verbosity::Summary);
+    runner.run_script(&(setup + script)).unwrap();
+    runner
+}
+
+#[test]
+fn a_wrongly_restored_store_is_blamed_first_even_if_the_key_is_short() {
+    // The key `l` is also part of `null`, which occurs in the table of executed requests.
+    let edit = (
+        "this.store = { ...this.snapshot.store };\n    this.seen = { ...this.snapshot.seen };",
+        "this.seen = { ...this.snapshot.seen };\n    this.store = { ...this.snapshot.store, l: '1' };",
+    );
+    let script = "set l 1\nset l 2\nrepeat 8 { set b 3 }\nwait 200ms
+        kill n1\nrestart n1\nkill n2\nrestart n2\nkill n3\nrestart n3\nkill n4\nrestart n4
+        kill n5\nrestart n5\nwait 1s\nget l";
+    let runner = run_with_leader(&edited(SNAPSHOTS, &[edit]), script);
+
+    let step = runner.run().wrong_step().expect("a wrong step");
+    let why = explain(&Recording::of(&runner), runner.run().cluster().events(), &step);
+
+    assert!(why.causes[0].text.starts_with("this.store ="), "{why:?}");
 }
