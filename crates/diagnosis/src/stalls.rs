@@ -6,6 +6,7 @@
 //! lines that made the decisions in that exchange.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::{MessageKind, NodeId, count};
@@ -188,14 +189,14 @@ fn uncommitted_entry(history: &History, leader: &PastStep) -> Option<Explanation
     Some(Explanation::new(Some(background), causes))
 }
 
-/// Explains a stall that replication and committing don't account for, by assuming that the leader
-/// never responded to its latest request.
+/// Explains a stall that replication and committing don't account for, by blaming the latest
+/// request that the leader hasn't completed.
 fn waiting_request(history: &History, leader: &PastStep) -> Option<Explanation> {
     let id = leader.step.node();
     let leader_steps = || history.newest_first().filter(|past| past.step.node() == id);
-    let arrival = leader_steps().find(|past| matches!(past.step.event, Event::Request { .. }))?;
+    let arrival = latest_open_request(leader_steps())?;
     let background =
-        format!("leader {id} received a request at {} but hasn't responded to it", arrival.at);
+        format!("leader {id} received a request at {} but hasn't completed it", arrival.at);
 
     // The first message after the request shows what the response is waiting for.
     let later_steps = leader_steps().take_while(|past| !std::ptr::eq(*past, arrival));
@@ -215,6 +216,24 @@ fn waiting_request(history: &History, leader: &PastStep) -> Option<Explanation> 
     };
     let choice = evaluations.iter().rfind(is_choice).map(|choice| arrival.dated_cause(choice));
     Some(Explanation::new(Some(background), choice.into_iter().chain(wait_causes)))
+}
+
+/// Finds the latest arrival of a request that's still open, given one node's steps, newest first.
+fn latest_open_request<'h>(steps: impl Iterator<Item = &'h PastStep>) -> Option<&'h PastStep> {
+    let mut completed = BTreeSet::new();
+    for past in steps {
+        completed.extend(past.step.effects.iter().filter_map(|effect| match effect.does {
+            EffectKind::Reply { id, .. } => Some(id),
+            // A leader that redirects its clients may be the reason for the stall.
+            EffectKind::Redirect { id, .. } if !past.step.after.is_leader() => Some(id),
+            _ => None,
+        }));
+
+        if matches!(past.step.event, Event::Request { id, .. } if !completed.contains(&id)) {
+            return Some(past);
+        }
+    }
+    None
 }
 
 /// Blames the latest denial of a vote by a node that hadn't voted, to a candidate whose log was up

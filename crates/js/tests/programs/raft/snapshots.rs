@@ -1,6 +1,6 @@
 //! A Raft with snapshots, or with reads that need no entry, is judged and searched like any other.
 
-use kvorum_diagnosis::{Explanation, explain};
+use kvorum_diagnosis::{Explanation, explain, explain_stall};
 use kvorum_js::JavaScript;
 use kvorum_raft::store::Word;
 use kvorum_script::recording::Recording;
@@ -232,4 +232,13 @@ fn a_wrongly_restored_store_is_blamed_first_even_if_the_key_is_short() {
     let why = explain(&Recording::of(&runner), runner.run().cluster().events(), &step);
 
     assert!(why.causes[0].text.starts_with("this.store ="), "{why:?}");
+}
+
+#[test]
+fn a_stall_is_not_blamed_on_a_request_that_got_its_reply() {
+    let runner = run_with_leader(SNAPSHOTS, "set a 1\nwait 5s");
+
+    let why = explain_stall(&Recording::of(&runner), runner.run().cluster().events());
+
+    assert_eq!(why.background, None);
 }
