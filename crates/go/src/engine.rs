@@ -28,7 +28,7 @@ use crate::{crash, input, json, trace};
 const MAX_LOADED_MODULES: usize = 16;
 
 const NOT_LOADED: &str = "its Go module isn't loaded";
-const OUT_OF_MEMORY: &str = "there is not enough memory to run it";
+const OUT_OF_MEMORY: &str = "there isn't enough memory to run it";
 
 /// Runs the programs whose modules were given to [`load`].
 pub struct Go;

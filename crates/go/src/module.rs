@@ -83,7 +83,7 @@ impl Module {
             return Err(format!("Modules are limited to {} MB.", MAX_MODULE_BYTES >> 20));
         }
         if !file.starts_with(b"\0asm") {
-            return Err("This file is not a WebAssembly module.".into());
+            return Err("This file isn't a WebAssembly module.".into());
         }
 
         let mut manifest_and_body = None;

@@ -24,7 +24,7 @@ fn main() {
     let name_filter =
         std::env::args().skip(1).find(|argument| !argument.starts_with('-')).unwrap_or_default();
 
-    println!("| mistake | breaks | storms | events | search | shrinking | actions | line |");
+    println!("| mistake | breaks | runs | events | search | shrinking | actions | line |");
     println!("|---|---|--:|--:|--:|--:|--:|---|");
     for mistake in Mistake::all().iter().filter(|mistake| mistake.name.contains(&name_filter)) {
         let cells = measure(mistake);

@@ -15,7 +15,7 @@ const MIN_STEPS: usize = 5_000;
 
 fn main() {
     install(&JavaScript);
-    println!("entries  µs of a step");
+    println!("entries  µs per step");
     for log_length in [0, 100, 300, 1_000] {
         let steps = record_steps(log_length);
         println!("{log_length:7}  {:.1}", mean_step_micros(&steps));

@@ -25,7 +25,7 @@ const SEED_COUNT: u64 = 100;
 const KEYFRAME_SAMPLE_STEP: usize = 7;
 
 fn main() -> Result<()> {
-    let folder = env::args().nth(1).context("Name the folder of a lab.")?;
+    let folder = env::args().nth(1).context("Specify a lab's folder.")?;
     let program = load(Path::new(&folder))?;
     let (cluster_s_per_core_s, rewind_s) = measure_speed(program)?;
 
@@ -37,7 +37,7 @@ fn main() -> Result<()> {
     let copy = tempfile::tempdir()?;
     copy_with_prints(Path::new(&folder), copy.path())?;
     let with_prints = load(copy.path())?;
-    ensure!(with_prints.digest != program.digest, "The lab has no handler for a print.");
+    ensure!(with_prints.digest != program.digest, "The lab has no RPC handler to print from.");
 
     // Repeating the trials should give the same runs, and so should adding prints. A run's digest
     // covers its program, though, so the runs with prints are compared by their lengths.

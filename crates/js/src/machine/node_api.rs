@@ -94,7 +94,7 @@ const FUNCTIONS: [(&str, NativeFn); 13] = [
     ("saved", |_, _, engine| {
         let saved = state(engine)?.saved.clone();
         saved.ok_or_else(|| {
-            type_error("`node.saved` is there in `start` alone: keep what you need of it in `this`")
+            type_error("`node.saved` is available only in `start`: copy what you need into `this`")
         })
     }),
     ("random", |_, _, engine| {
@@ -148,17 +148,19 @@ fn send(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue>
 fn set_timer(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
     let name = parse_timer_name(args)?;
     let after = parse_delay(args.get_or_undefined(1))
-        .map_err(|hint| type_error(format!("the time of the timer \"{name}\" is {hint}")))?;
+        .map_err(|hint| type_error(format!("the delay for timer \"{name}\" is {hint}")))?;
     record_effect(EffectKind::SetTimer { name, after }, engine)
 }
 
 /// Converts a delay in milliseconds to a duration. The error says what the value is instead.
 fn parse_delay(value: &JsValue) -> Result<Duration, &'static str> {
     match value.as_number() {
-        None => Err("no number"),
+        None => Err("not a number"),
         Some(millis) if millis.is_nan() => Err("NaN: something in the calculation is undefined"),
-        Some(millis) if millis < 0.0 => Err("below 0"),
-        Some(millis) if millis.is_infinite() => Err("endless: leave it out instead"),
+        Some(millis) if millis < 0.0 => Err("negative"),
+        Some(millis) if millis.is_infinite() => {
+            Err("infinite: use a finite delay, or don't set the timer")
+        }
         Some(millis) => {
             let micros = (millis.min(MAX_TIMER_MS) * 1_000.0).round();
             Ok(Duration::from_micros(micros as u64))
@@ -181,8 +183,8 @@ fn reply(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue
             Some(Value::new(text).map_err(|error| type_error(error.to_string()))?)
         }
         other => {
-            let message =
-                format!("a client is answered with a text or null, not a {}", other.type_of());
+            let kind = other.type_of();
+            let message = format!("a reply must be a string or null, but its type is {kind}");
             return Err(type_error(message));
         }
     };
@@ -229,7 +231,7 @@ fn record_effect(kind: EffectKind, engine: &mut Engine) -> JsResult<JsValue> {
         return Err(Limit::Instructions.raise(engine));
     }
     if state.effects.len() == MAX_EFFECTS {
-        let message = format!("one step asks for more than {MAX_EFFECTS} things of its node");
+        let message = format!("a step can't have more than {MAX_EFFECTS} effects");
         return Err(JsNativeError::range().with_message(message).into());
     }
 
@@ -277,17 +279,17 @@ fn read_argument(
     let value = result.map_err(|error| type_error(error.describe(name)))?;
 
     charge_work(size, engine)
-        .map_err(|_| type_error("one step sends, saves or copies more than 20 MB"))?;
+        .map_err(|_| type_error("a step can't send, save, or copy more than 20 MB"))?;
     Ok(value)
 }
 
 fn parse_timer_name(args: &[JsValue]) -> JsResult<Arc<str>> {
     let name = args.get_or_undefined(0).as_string();
     let name = name.ok_or_else(|| {
-        type_error("a timer's name comes first, and is a text such as \"election\"")
+        type_error("the first argument must be a timer name, such as \"election\"")
     })?;
     if name.len() > MAX_TEXT_CHARS {
-        let message = format!("the name of a timer has more than {MAX_TEXT_CHARS} letters");
+        let message = format!("a timer name can't be longer than {MAX_TEXT_CHARS} characters");
         return Err(type_error(message));
     }
     to_utf8(&name).map_err(type_error)
@@ -308,7 +310,7 @@ fn parse_node_id(value: &JsValue, engine: &mut Engine) -> JsResult<NodeId> {
         } else {
             value.display().to_string()
         };
-        return Err(type_error(format!("a node is a text such as \"n2\", not {kind}")));
+        return Err(type_error(format!("expected a node name such as \"n2\", but got {kind}")));
     };
 
     // On its own, `parse` would also accept "n02" and "n+2".

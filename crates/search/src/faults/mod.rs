@@ -181,7 +181,7 @@ impl FaultChoice {
         defaults: &[FaultKind],
     ) -> Result<(Vec<FaultKind>, BackgroundFaults), String> {
         // Raft guarantees nothing after a wipe, so a search would report correct programs.
-        self.check("A search in simulated time", |fault| fault != Fault::Wipe)?;
+        self.check("A simulated search", |fault| fault != Fault::Wipe)?;
 
         let mut kinds = FaultKind::ALL.to_vec();
         kinds.retain(|kind| self.allows(Fault::Kind(*kind), defaults.contains(kind)));

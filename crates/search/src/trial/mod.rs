@@ -97,7 +97,7 @@ impl std::fmt::Display for Finding {
             Self::Stuck => {
                 write!(
                     f,
-                    "the nodes still do not agree {QUIET_PERIOD} after all faults were repaired"
+                    "the nodes still don't agree {QUIET_PERIOD} after all faults were repaired"
                 )
             }
         }

@@ -58,18 +58,17 @@ impl ValueError {
 
         let problem = match self.kind {
             ValueErrorKind::Unsupported(kind) => &format!(
-                "is {kind}: texts, numbers, lists, objects, Map and Set can be kept and sent"
+                "is {kind}: you can store and send only strings, numbers, booleans, null, arrays, \
+                 plain objects, Maps, and Sets"
             ),
-            ValueErrorKind::Undefined => {
-                "is undefined: check the names that it came from, or write null"
-            }
+            ValueErrorKind::Undefined => "is undefined: check for a misspelled name, or use null",
             ValueErrorKind::ListWithGaps => {
                 "is a list with gaps: fill it with null, or use an object or a Map"
             }
             ValueErrorKind::ListWithFields => "is a list with fields: use an object",
             ValueErrorKind::TooDeep => "contains itself, or goes more than 100 levels deep",
             ValueErrorKind::UnpairedSurrogate => {
-                "has half of a letter in it: letters such as 😀 count as two"
+                "contains half of a character: characters such as 😀 have a length of 2"
             }
             ValueErrorKind::TooLarge(limit) => {
                 &format!("is larger than {} MB", limit.bytes() / 1_000_000)

@@ -75,5 +75,5 @@ pub(crate) fn read_value(
 
 /// Converts a JavaScript string to UTF-8. Fails if it contains an unpaired surrogate.
 pub(crate) fn to_utf8(text: &JsString) -> Result<std::sync::Arc<str>, &'static str> {
-    text.to_std_string().map(Into::into).map_err(|_| "a text has half of a letter in it")
+    text.to_std_string().map(Into::into).map_err(|_| "a string contains half of a character")
 }

@@ -156,7 +156,7 @@ impl<'a> Reader<'a> {
             return self.read_set(&set, previous);
         }
 
-        let kind = if object.is_callable() { "a function" } else { "no plain data" };
+        let kind = if object.is_callable() { "a function" } else { "not plain data" };
         Err(ValueErrorKind::Unsupported(kind).into())
     }
 
@@ -185,7 +185,7 @@ impl<'a> Reader<'a> {
 
             let property = object.borrow().properties().get(&key);
             let Some(value) = property.as_ref().and_then(|property| property.value()) else {
-                let accessor = ValueErrorKind::Unsupported("calculated by a function");
+                let accessor = ValueErrorKind::Unsupported("a getter or setter");
                 return Err(add_to_path(accessor.into()));
             };
             if value.is_undefined() {

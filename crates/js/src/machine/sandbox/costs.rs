@@ -37,7 +37,7 @@ pub(crate) fn charge_work(work: usize, engine: &mut Engine) -> JsResult<()> {
     let done_so_far = engine.get_data::<StepState>().map_or(0, |state| state.work);
     let total = done_so_far.saturating_add(CALL_COST).saturating_add(work);
     if total > MAX_WORK {
-        let message = "the lists or texts are too long for one step";
+        let message = "the arrays or strings are too long for one step";
         return Err(JsNativeError::range().with_message(message).into());
     }
 

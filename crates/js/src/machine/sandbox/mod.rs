@@ -129,7 +129,7 @@ impl HostHooks for NoEval {
         _direct: bool,
         _engine: &mut Engine,
     ) -> JsResult<()> {
-        let message = "a text can't be run as a program";
+        let message = "strings can't be evaluated as code";
         Err(JsNativeError::eval().with_message(message).into())
     }
 }

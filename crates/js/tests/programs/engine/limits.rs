@@ -63,45 +63,45 @@ fn a_step_ends_whatever_the_program_does() {
         const f = (n) => [1, 2].map(() => n > 0 && f(n - 1)); f(50)
             3:48 this step never ends or does too much work
         for (let i = 0; i < 20000; i++) node.setTimer("t" + i, 1)
-            3:50 one step asks for more than 10000 things of its node
+            3:50 a step can't have more than 10000 effects
         node.send("n2", "x".repeat(2e6))
-            3:31 the lists or texts are too long for one step
+            3:31 the arrays or strings are too long for one step
         this.text = "x".repeat(6e6)
-            3:27 the lists or texts are too long for one step
+            3:27 the arrays or strings are too long for one step
         "x".repeat(1e9)
-            3:15 the lists or texts are too long for one step
+            3:15 the arrays or strings are too long for one step
         "x".padEnd(1e9)
-            3:15 the lists or texts are too long for one step
+            3:15 the arrays or strings are too long for one step
         "x".repeat(1e5).replaceAll("x", "y".repeat(1e5))
             3:47 a function reached the limit of 100,000 loop iterations in one step
         new Array(1e9).fill(0)
-            3:24 the lists or texts are too long for one step
+            3:24 the arrays or strings are too long for one step
         Array.from({ length: 1e9 })
-            3:15 the lists or texts are too long for one step
+            3:15 the arrays or strings are too long for one step
         const a = []; a[4e9] = 1; a.indexOf(2)
-            3:40 the lists or texts are too long for one step
+            3:40 the arrays or strings are too long for one step
         const a = []; a.length = 4e9; [...a]
-            3:39 the lists or texts are too long for one step
+            3:39 the arrays or strings are too long for one step
         Math.max.apply(null, { length: 1e9 })
-            3:19 the lists or texts are too long for one step
+            3:19 the arrays or strings are too long for one step
         let a = []; for (let i = 0; i < 50; i++) a = [a, a]; JSON.stringify(a)
-            3:72 the lists or texts are too long for one step
+            3:72 the arrays or strings are too long for one step
         let a = []; for (let i = 0; i < 50; i++) a = [a, a]; a.flat(Infinity)
-            3:64 the lists or texts are too long for one step
+            3:64 the arrays or strings are too long for one step
         let a = []; for (let i = 0; i < 50; i++) a = [a, a]; String(a)
-            3:64 the lists or texts are too long for one step
+            3:64 the arrays or strings are too long for one step
         let a = []; for (let i = 0; i < 50; i++) a = [a, a]; this.a = a
             3:9 `this.a[0][0][0][0][0]…` is larger than 5 MB
         let a = []; for (let i = 0; i < 50000; i++) a = [a]; this.a = a
             3:9 `this.a[0][0][0][0][0]…` contains itself, or goes more than 100 levels deep
         let a = []; for (let i = 0; i < 50000; i++) a = [a]; JSON.stringify(a)
-            3:72 the lists or texts are too long for one step
+            3:72 the arrays or strings are too long for one step
         this.self = this
             3:10 `this.self.self.self.self.self.self…` contains itself, or goes more than 100 levels deep
         JSON.parse("[".repeat(1e5))
-            3:15 the lists or texts are too long for one step
+            3:15 the arrays or strings are too long for one step
         Array(1e4).fill("x".repeat(1e4)).join("")
-            3:42 the lists or texts are too long for one step
+            3:42 the arrays or strings are too long for one step
     "#]].assert_eq(&outcome);
 }
 
@@ -165,9 +165,9 @@ fn large_data_is_refused() {
     ];
     expect![[r#"
         4:14 `msg` is larger than 1 MB
-        4:63 one step sends, saves or copies more than 20 MB
-        4:43 the lists or texts are too long for one step
-        4:14 the lists or texts are too long for one step
+        4:63 a step can't send, save, or copy more than 20 MB
+        4:43 the arrays or strings are too long for one step
+        4:14 the arrays or strings are too long for one step
     "#]]
     .assert_eq(&outcome.map(start).concat());
 }

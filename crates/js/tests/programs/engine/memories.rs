@@ -95,20 +95,20 @@ fn what_is_no_plain_data_is_refused_with_its_field() {
         );
     }
     expect![[r#"
-        3:10 `this.log.last` is a function: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last` is a symbol: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last` is no plain data: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last` is no plain data: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last` is no plain data: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last.a` is calculated by a function: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last` is an object with symbols: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last` is no plain data: texts, numbers, lists, objects, Map and Set can be kept and sent
+        3:10 `this.log.last` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last` is a symbol: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last.a` is a getter or setter: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last` is an object with symbols: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
         3:10 `this.log.last` is a list with gaps: fill it with null, or use an object or a Map
-        3:10 `this.log.last[1]` is undefined: check the names that it came from, or write null
+        3:10 `this.log.last[1]` is undefined: check for a misspelled name, or use null
         3:10 `this.log.last` is a list with fields: use an object
-        3:10 `this.log.last.get("a")` is undefined: check the names that it came from, or write null
-        3:10 `this.log.last.get("a")[0]` is a function: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:10 `this.log.last` has half of a letter in it: letters such as 😀 count as two
-        3:10 `this.log.last` is no plain data: texts, numbers, lists, objects, Map and Set can be kept and sent
+        3:10 `this.log.last.get("a")` is undefined: check for a misspelled name, or use null
+        3:10 `this.log.last.get("a")[0]` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
+        3:10 `this.log.last` contains half of a character: characters such as 😀 have a length of 2
+        3:10 `this.log.last` is not plain data: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
     "#]].assert_eq(&outcome);
 }

@@ -89,7 +89,7 @@ fn a_class_that_could_keep_state_outside_of_its_fields() {
         1:7 the class can only have a constructor, fields, and methods, without `extends`, `static`, `#`, or computed names
         1:32 `async` isn't supported: continue in a message or timer handler instead
         2:7 only the program itself can be a class: use plain objects for its data
-        1:50 `this.next` is a function: texts, numbers, lists, objects, Map and Set can be kept and sent
+        1:50 `this.next` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
         3:19 `count` is read-only: keep data that changes in a field of `this`
     "#]].assert_eq(&check(&texts));
 }
@@ -166,7 +166,7 @@ fn nothing_outside_of_the_memory_changes() {
         3:66 `next` is read-only: keep data that changes in a field of `this`
         3:31 `low` is read-only: keep data that changes in a field of `this`
         3:22 `Function` is not declared
-        3:39 a text can't be run as a program
+        3:39 strings can't be evaluated as code
     "#]].assert_eq(&outcome);
 }
 
@@ -218,29 +218,29 @@ fn what_the_node_can_not_do() {
         node.send("n9", 1)
             6:14 there is no node "n9": the others are n2, n3
         node.send(2, 1)
-            6:14 a node is a text such as "n2", not 2
+            6:14 expected a node name such as "n2", but got 2
         node.send(["n2", "n3"], 1)
-            6:14 a node is a text such as "n2", not object
+            6:14 expected a node name such as "n2", but got object
         node.send("n2")
-            6:14 `msg` is undefined: check the names that it came from, or write null
+            6:14 `msg` is undefined: check for a misspelled name, or use null
         node.send("n2", { deep: [() => 1] })
-            6:14 `msg.deep[0]` is a function: texts, numbers, lists, objects, Map and Set can be kept and sent
+            6:14 `msg.deep[0]` is a function: you can store and send only strings, numbers, booleans, null, arrays, plain objects, Maps, and Sets
         node.sendTo("n2", 1)
             6:5 `node` has no `sendTo`: it has id, peers, now, saved, random(), send(), save(), setTimer(), stopTimer(), reply(), redirect(), log()
         node.setTimer("t", this.pause * 2)
-            6:18 the time of the timer "t" is NaN: something in the calculation is undefined
+            6:18 the delay for timer "t" is NaN: something in the calculation is undefined
         node.setTimer("t")
-            6:18 the time of the timer "t" is no number
+            6:18 the delay for timer "t" is not a number
         node.setTimer("t", -1)
-            6:18 the time of the timer "t" is below 0
+            6:18 the delay for timer "t" is negative
         node.setTimer(5, 5)
-            6:18 a timer's name comes first, and is a text such as "election"
+            6:18 the first argument must be a timer name, such as "election"
         node.reply(1)
             6:15 `node.reply(id, before)` needs the value that the key had before, or null
         node.reply(undefined, null)
             6:15 the first argument must be the `id` of a request
         node.reply(1, {})
-            6:15 a client is answered with a text or null, not a object
+            6:15 a reply must be a string or null, but its type is object
     "#]].assert_eq(&run(&bodies));
 }
 
