@@ -181,7 +181,7 @@ fn log_rule(question: &VoteQuestion, key: &VoteResponse, given: &VoteResponse) -
     Rule::new(format!("{facts}, so {candidate}'s log is {verdict}."))
         .require(given.vote_granted == key.vote_granted, format!("{candidate}'s log is {verdict}"))
         .because(format!(
-            "{comparison} Voters turn down a candidate whose log is behind their own, because \
-             it might be missing a committed entry."
+            "{comparison} Voters deny their vote to a candidate whose log is behind their own, \
+             because it might be missing a committed entry."
         ))
 }
