@@ -31,7 +31,7 @@ pub(crate) async fn run() -> Outcome {
     let started = Instant::now();
     let seconds = |since: Instant| since.elapsed().as_secs_f64().round();
     let mut serve = DevServer::start(&mut command, "first-serve");
-    serve.says("The page is ready", 1).await;
+    serve.says("The app is ready", 1).await;
     let measure = async |page: &Page| {
         page.leader(&[]).await?;
         let first_page = seconds(started);
@@ -40,7 +40,7 @@ pub(crate) async fn run() -> Outcome {
 
         add_kill_set_get(page).await?;
         page.click("button", "Pause").await?;
-        serve.says("hub: ready", 1).await;
+        serve.says("server: ready", 1).await;
         page.click("button", "Play").await?;
         assert_eq!(typed(SET).await, SUCCESS);
         assert_eq!(typed(GET).await, VALUE);
@@ -51,7 +51,7 @@ pub(crate) async fn run() -> Outcome {
         page.click("button", "Pause").await?;
         page.menu("Code").await?;
         page.sees("The JavaScript engine is still building").await?;
-        serve.says("page: optimized", 1).await;
+        serve.says("app: optimized", 1).await;
         serve.says("engine: ready", 1).await;
         page.click("button", "Play").await?;
         page.click("button", "Run the program on a new cluster").await?;
@@ -59,7 +59,7 @@ pub(crate) async fn run() -> Outcome {
         let first_code = seconds(started);
 
         page.go("?paused").await?;
-        serve.says("hub: runs programs too", 1).await;
+        serve.says("server: the JavaScript engine is ready", 1).await;
         let changed = Instant::now();
         change_one_line(&folder.join("kvorum"))?;
         // Not `find`, whose script would wait in the page that reloads.

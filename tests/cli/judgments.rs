@@ -1,4 +1,4 @@
-//! A property holds with its evidence, is broken, or is not judged: in runs, searches, logs and
+//! A property holds with its evidence, is broken, or is not checked: in runs, searches, logs and
 //! storms.
 
 use std::fs;
@@ -41,7 +41,7 @@ fn a_run_says_how_much_evidence_it_has() {
         "one-vote: holds (2 votes)\n",
         "state-machine-safety: holds (2 committed entries)\n",
         "linearizability: holds (2 answers)\n",
-        "transfer-ends: not judged: no leadership transfer was seen\n  ",
+        "transfer-ends: not checked: no leadership transfer was seen\n  ",
     ];
     assert_has(&kvorum(&["replay", script], 0), &lines);
     for command in ["replay", "run"] {
@@ -61,7 +61,7 @@ fn a_judge_that_gave_up_has_not_judged() {
     let program = "({ request(node, id, op) { node.reply(id, op.from ?? 'v1'); } })";
     let text = format!("cluster 3 seed 1\nprogram \"{program}\"\n{writes}wait 1s\nget k\n");
     let script = file("crowd.kvorum", &text);
-    let line = "linearizability: not judged: the checker gave up on 1 key";
+    let line = "linearizability: not checked: the checker gave up on 1 key";
     assert_has(&kvorum(&["replay", script], 0), &[line]);
     assert_has(&kvorum(&["run", script], 0), &[line]);
     let object = kvorum_json(&["replay", script], 0);
@@ -77,13 +77,13 @@ fn a_search_for_a_property_that_cannot_be_checked_is_inconclusive() {
     let search = ["swarm", "--program", &store, "--seeds", "0..3", "--faults", "none"];
     let of = |property| [&search[..], &["--property", property]].concat();
     let said = kvorum(&of("election-safety"), 2);
-    let unseen = "election-safety: not judged: no election was seen in the program's state";
+    let unseen = "election-safety: not checked: no election was seen in the program's state";
     assert_has(&said, &[unseen, "INCONCLUSIVE"]);
-    assert_has(&kvorum(&of("lease-safety"), 2), &["lease-safety: not judged: "]);
+    assert_has(&kvorum(&of("lease-safety"), 2), &["lease-safety: not checked: "]);
     let object = kvorum_json(&of("election-safety"), 2);
     assert_eq!(object["judgments"]["election-safety"]["outcome"], "not-judged");
     assert!(object["inconclusive"]["advice"].is_string());
-    assert_has(&kvorum(&search, 0), &["election-safety: not judged", "linearizability: holds ("]);
+    assert_has(&kvorum(&search, 0), &["election-safety: not checked", "linearizability: holds ("]);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn a_log_without_votes_says_nothing_about_votes() {
     let import = ["import", &log, "--save", "no-votes.trace"];
     let lines = [
         "election-safety: holds (2 elections)\n",
-        "one-vote: not judged: Kvorum found no vote for another node\n",
+        "one-vote: not checked: Kvorum found no vote for another node\n",
         "--patterns",
     ];
     assert_has(&kvorum(&import, 0), &lines);

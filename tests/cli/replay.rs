@@ -70,7 +70,7 @@ fn a_broken_run_is_told_with_the_microsecond_at_which_it_broke() {
     let output = replay(&[&kept.to_string_lossy(), "--end"]);
     assert_eq!(output.status.code(), Some(1));
     let text = String::from_utf8(output.stdout).expect("text");
-    let line = format!("{property}: BROKEN at {at} us: ");
+    let line = format!("{property}: VIOLATED at {}.{:06} s: ", at / 1_000_000, at % 1_000_000);
     assert!(text.contains(&line), "{line} is not in:\n{text}");
     let output = replay(&[&kept.to_string_lossy(), "--end", "--json"]);
     let object: Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
@@ -185,7 +185,9 @@ fn a_link_to_a_trace_is_judged_up_to_its_instant() {
     for run in [link.as_str(), &mail.to_string_lossy()] {
         let (status, text) = printed(replay(&[run]));
         assert!(
-            status == Some(0) && text.contains("at 0.120000 s") && !text.contains("leads term"),
+            status == Some(0)
+                && text.contains("at 0.120000 s")
+                && !text.contains("is the leader of term"),
             "{text}"
         );
         assert_eq!(printed(replay(&[run, "--end"])), printed(replay(&[TWO_LEADERS])));

@@ -76,7 +76,7 @@ async fn refuses_other_files(page: &Page, module: &[u8]) -> Outcome {
     let files: [(&[u8], &str); 3] = [
         (&module[..module.len() / 2], "This module is truncated or damaged."),
         (b"\0asm\x01\0\0\0", "module wasn't built by Kvorum"),
-        (b"package raft", "is not a WebAssembly module"),
+        (b"package raft", "isn't a WebAssembly module"),
     ];
     for (file, sentence) in files {
         drop_module(page, file).await?;

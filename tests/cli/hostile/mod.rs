@@ -69,7 +69,7 @@ fn a_guard_fails_one_answer_of_a_class() {
     let class = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/hostile/class");
     let [ada, max, zoe] = &results(&[class], &[])[..] else { panic!("three answers") };
     assert_eq!([ada, zoe], ["passed"; 2]);
-    assert!(max.contains("the lists or texts are too long for one step"), "{max}");
+    assert!(max.contains("the arrays or strings are too long for one step"), "{max}");
 }
 
 #[test]

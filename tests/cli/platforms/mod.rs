@@ -73,7 +73,7 @@ fn canvas_files_are_listed_under_the_platforms_names() {
          lindbo     12  1 of 1  0                   yes\n    quiet-election: \
          the same run as canvas-flat.zip/okaforada_11_901_answer.txt\nokaforada  11  1 of 1  0\n\
          ruizcam    13  0 of 1  0      1\n    can't be read: \
-         canvas-flat.zip/ruizcam_13_903_screen.png: this file is not text: ask for the\n    link\n"
+         canvas-flat.zip/ruizcam_13_903_screen.png: this file isn't text, so ask for the\n    link\n"
     );
 }
 
@@ -146,13 +146,13 @@ fn gradescope_gets_a_test_for_each_task_also_for_an_empty_submission() {
             "output": output,
         })
     };
-    let unread = "no answer to this task could be read\n\
+    let unread = "no submission for this task could be read\n\
         link 3: this link is damaged: some of it is missing or was changed";
     assert_eq!(
         results(&[answer(), answer(), &answer()[..80]]),
         json!({
             "score": 1,
-            "output": "link 3 does not count: this link is damaged: some of it is missing or was \
+            "output": "link 3 doesn't count: this link is damaged: some of it is missing or was \
                 changed\n",
             "output_format": "text",
             "tests": [

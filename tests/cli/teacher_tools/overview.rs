@@ -107,7 +107,7 @@ fn the_hardest_task_comes_first_with_the_shortest_run_of_its_most_frequent_mista
     let overview = Overview::of(&rows, None);
     let [two, quiet] = &overview.hurdles[..] else { panic!("{:?}", overview.hurdles) };
     assert_eq!(overview.tasks[two.task].id, TWO);
-    assert_eq!(two.words(5), "Of 5 students: 2 did not pass, 2 handed nothing in.");
+    assert_eq!(two.words(5), "Of 5 students: 2 didn't pass, 2 handed nothing in.");
     let example = &rows[two.example.unwrap()];
     assert_eq!((&*example.name, example.actions), ("Dan", Some(1)));
     assert!(example.why.starts_with("not reached: "), "{}", example.why);

@@ -56,7 +56,7 @@ fn a_storm_reports_its_requests_and_saves_its_trace() {
     let report = interrupted(&folder, test, Receiver::Group);
     assert_has(
         &report,
-        &["tested in real time: ", "program: holds (1 node)", "not judged: liveness"],
+        &["tested in real time: ", "program: holds (1 node)", "not checked: liveness"],
     );
     folder.text("replay storm.trace", 0);
 }

@@ -34,7 +34,7 @@ fn a_bug_is_reported_with_its_events_its_line_and_the_next_commands() {
     let report = folder.text("test raft.js --runs 20", 1);
     assert!(report.starts_with("FAILED: one-vote was violated at "), "{report}");
     let parts =
-        ["shrunk to 3 nodes, ", "line      86:  this.votedFor = from;", "not judged before the"];
+        ["shrunk to 3 nodes, ", "line      86:  this.votedFor = from;", "not checked before the"];
     assert_has(&report, &parts);
     assert_eq!(report.matches("s  n2 votes for n").count(), 2, "{report}");
     assert!(report.lines().count() < 45, "{report}");
@@ -73,7 +73,7 @@ fn the_first_line_names_what_was_not_judged() {
     let report = folder.text("test store.js --faults none --runs 3", 0);
     let first = report.lines().next().expect("a verdict");
     assert!(first.starts_with("ok: no violation was found, but Raft forbids "), "{report}");
-    assert!(first.contains("(paper 5.2); not judged: "), "{report}");
+    assert!(first.contains("(paper 5.2); not checked: "), "{report}");
     assert!(first.contains("log-matching") && !first.contains("liveness"), "{report}");
 }
 

@@ -435,7 +435,7 @@ fn bad_input_gets_a_sentence() {
     for (bytes, words) in [
         (&b"\0asm\x01\0\0\0"[..], "module wasn't built by Kvorum"),
         (b"\0asm\x01\0\0\0\x01\x7f\x01", "truncated or damaged"),
-        (b"package raft", "is not a WebAssembly module"),
+        (b"package raft", "isn't a WebAssembly module"),
     ] {
         fs::write(folder.0.path().join("other.wasm"), bytes).unwrap();
         assert!(error("test other.wasm").contains(words), "{}", error("test other.wasm"));

@@ -119,7 +119,7 @@ fn the_report_calls_a_node_n0_and_its_recording_replays() {
     let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
     assert_has(
         &folder.text(&format!("replay {file}"), 1),
-        &["unique-ids: BROKEN", " n1 responded to {"],
+        &["unique-ids: VIOLATED", " n1 responded to {"],
     );
 }
 

@@ -52,7 +52,7 @@ fn a_program_that_asks_for_ticks_is_searched_and_shrunk() {
         ["FAILED: linearizability was violated", "shrunk to ", "in simulated time", "` returns: "];
     assert_has(&report, &parts);
     let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
-    assert_has(&folder.text(&format!("replay {file}"), 1), &["linearizability: BROKEN"]);
+    assert_has(&folder.text(&format!("replay {file}"), 1), &["linearizability: VIOLATED"]);
 }
 
 #[test]
@@ -145,6 +145,6 @@ async fn an_exception_is_quoted_for_a_stall_in_real_time() {
         .to_string();
     assert_has(
         &report,
-        &["liveness: BROKEN", "n1: printed to stderr: KeyError: 'peers' (", "line 6, in answer"],
+        &["liveness: VIOLATED", "n1: printed to stderr: KeyError: 'peers' (", "line 6, in answer"],
     );
 }

@@ -42,7 +42,7 @@ fn followers_must_commit_every_entry() {
             first_line(&report),
             &["catch-up was violated", "this follower never commits entry"],
         );
-        assert_has(&folder.text("replay run.kvorum", 1), &["catch-up: BROKEN"]);
+        assert_has(&folder.text("replay run.kvorum", 1), &["catch-up: VIOLATED"]);
     }
 }
 
@@ -50,7 +50,7 @@ fn followers_must_commit_every_entry() {
 fn a_guessed_commit_index_that_no_follower_uses_is_not_judged() {
     let folder = edited(&RAFT.replace("commitIndex", "mark"), FOLLOWER_COMMIT, "");
     let report = folder.text("test raft.js --runs 5", 0);
-    assert_eq!(first_line(&report), "ok: no violation was found; not judged: catch-up");
+    assert_eq!(first_line(&report), "ok: no violation was found; not checked: catch-up");
     assert_has(&report, &["the program's state never showed a follower committing an entry"]);
 }
 

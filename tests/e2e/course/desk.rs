@@ -50,7 +50,7 @@ async fn desk(page: &Page, answer: &str, assignment: &str) -> Outcome {
     open(page, "Grade submissions").await?;
     let table = format!("Name;Link\nAda;{answer}\nBob;{answer}\nCleo;\n");
     choose_file(page, "stuck.csv", &table).await?;
-    let words = "Of 3 students: 2 did not pass, 1 handed nothing in.";
+    let words = "Of 3 students: 2 didn't pass, 1 handed nothing in.";
     page.shows("list", "Where students struggled", words).await?;
     page.shows("group", "Students", "min, 1 hint").await?;
     page.fill("Assignment link (to count only assigned tasks)", &assignment[..80]).await?;

@@ -77,7 +77,7 @@ async fn solve(address: &str) -> Result<String, Box<dyn Error + Send + Sync>> {
         student.sees("Your best attempt at the practice set is included").await?;
         student.fill("Your name", "Ada").await?;
         student.click("button", "That work is mine").await?;
-        student.sees("Your practice answers will be handed in as “Ada Okafor”").await?;
+        student.sees("Your practice set will be handed in as “Ada Okafor”").await?;
         student.script(CAPTURE_DOWNLOADS).await?;
         submission = saved(student, "Save as file").await?;
         Ok(())

@@ -77,10 +77,10 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
             }
             assert_eq!(page.script(cells).await?, serde_json::json!(wanted));
 
-            page.tab_to("button", "wrong answers").await?;
+            page.tab_to("button", "wrong responses").await?;
             page.press(Key::Enter + "").await?;
             page.wait_until_gone("dialog", COMPARISON).await?;
-            page.sees("Primary and backup, the link between n1 and n3 is cut: wrong answers.")
+            page.sees("Primary and backup, the link between n1 and n3 is cut: wrong responses.")
                 .await?;
             page.shows("group", "n1", "view").await?;
             page.press("+++++").await?;

@@ -152,11 +152,11 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
             page.leader(&[]).await?;
             page.drop_files(&[("takeover.kvorum", &TALK.replace("kill leader", "kill n9"))])
                 .await?;
-            page.sees("Step 3 of the lesson can't be played").await?;
+            page.sees("Step 3 of the lesson can't be run").await?;
             page.drop_files(&[("takeover.kvorum", TALK)]).await?;
             page.awaits(
                 "no stale notice",
-                "() => !document.body.innerText.includes('be played')",
+                "() => !document.body.innerText.includes('be run')",
                 &[],
             )
             .await?;
@@ -165,7 +165,7 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
             page.click("button", "Move up: step 3").await?;
             page.wait_for_focus("button", "Move up: step 2").await?;
             page.press(Key::Enter + "").await?;
-            page.sees("This step can't be played here").await?;
+            page.sees("This step can't be run here").await?;
             page.click("button", "Remove: step 1").await?;
             page.wait_until_gone("textbox", "Caption for step 3").await?;
             for _ in 0..3 {

@@ -97,7 +97,7 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
     slow_hub(&folder)?;
     let mut command = xtask_serve(&["--port", "0"]);
     let mut serve = DevServer::start(command.env("KVORUM_PROGRAMS", &folder), "xtask-serve");
-    let address = serve.says("The page is ready: ", 1).await;
+    let address = serve.says("The app is ready: ", 1).await;
     let curl = async |line: &str| typed(&line.replace("http://localhost:8080", &address)).await;
     let story = async |page: &Page| {
         page.set("color", "blue", page.leader(&[]).await?).await?;
@@ -108,7 +108,7 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         page.shows("region", "Code", "The JavaScript engine is still building").await?;
 
         fs::write(folder.join("built"), "")?;
-        serve.says("hub: ready", 1).await;
+        serve.says("server: ready", 1).await;
         // The hub has joined the cluster of the page, and has not replaced it.
         assert_eq!(curl(&GET.replace("myKey", "color")).await, r#"{"value":"blue"}"#);
         assert_eq!(curl(SET).await, SUCCESS);
@@ -122,7 +122,7 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         page.until("a write to the program", is_written).await?;
 
         // Without the page, the same hub goes on with the program, now that it has an engine too.
-        serve.says("hub: runs programs too", 1).await;
+        serve.says("server: the JavaScript engine is ready", 1).await;
         page.leave().await?;
         let is_read = async || Ok((curl(GET).await == VALUE).then_some(()));
         page.until("a read without a page", is_read).await?;

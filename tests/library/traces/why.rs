@@ -103,7 +103,7 @@ fn a_replaced_entry_goes_back_to_both_leaders() {
         12. 2.100s n3 counts n2's vote and now has 2 of the 2 votes it needs (§5.2). (from 11)
         13. 2.100s n3 becomes leader of term 2 with 2 of 3 votes (§5.2). (from 10, 12)
         14. 2.100s n3 appends entry 1 and sends it to its followers (§5.3).
-        15. 2.100s Entry 1 of n3 has term 2: set color red. n3 sends it as the leader of term 2. (from 13, 14)
+        15. 2.100s n3's entry 1 has term 2: set color red. n3 sends it as the leader of term 2. (from 13, 14)
         16. 2.100s A property was violated. leader-completeness: n3 is leader of term 2 but lacks committed entry 1. (from 9, 15)
         The trace doesn't show the request that led to entry 1."#]]
     .assert_eq(&why(REPLACED, Question::Broken("leader-completeness")));
@@ -128,7 +128,7 @@ fn an_answer_goes_back_along_messages_that_are_not_understood() {
         9. 0.016s n2 replies to `get x`. (from 5, 8)
         10. 0.017s Result of `get x`: Key not found. (from 9)
         11. 0.017s A property was violated. linearizability: no ordering of the clients' operations can explain the response to request 2. (from 3, 10)
-        The trace doesn't show how n1 came to its answer to `set x 1`, or how n2 came to its answer to `get x`."#]]
+        The trace doesn't show what determined n1's response to `set x 1`, or what determined n2's response to `get x`."#]]
     .assert_eq(&why(&story.text, Question::Broken("linearizability")));
 }
 
@@ -156,11 +156,11 @@ fn what_was_not_seen_is_said() {
         1. 0.002s n1 reports that it has committed entry 4.
         The trace doesn't show that a majority has entry 4.
 
-        The trace does not show a vote of n1 in term 7.
+        The trace doesn't show a vote by n1 in term 7.
 
-        The trace does not show entry 2 among the latest entries of n1.
+        The trace doesn't show entry 2 among n1's latest entries.
 
-        The trace does not show the role of n2.
+        The trace doesn't show n2's role.
 
         There is no n9 at this point.
 

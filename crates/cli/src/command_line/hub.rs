@@ -118,7 +118,7 @@ impl Arguments {
             kvorum_server::serve(listener.into(), Audience::Class(class), data_folder).await?;
         } else {
             let data_folder = self.data.open()?;
-            inform!("the hub listens on http://{}", listener.local_addr()?);
+            inform!("the server is listening on http://{}", listener.local_addr()?);
             kvorum_server::serve(listener.into(), Audience::Terminals, data_folder).await?;
         }
         Ok(ExitCode::SUCCESS)

@@ -134,7 +134,7 @@ fn the_printed_command_plays_the_same_actions_on_the_fixed_code() {
     let (report, _) = folder.go_output("test src --runs 50 --save run.kvorum", "vote", 1);
     let (_, arguments) = report.split_once("kvorum open ").expect(&report);
     let replay = format!("replay {}", arguments.lines().next().unwrap());
-    assert!(folder.go_output(&replay, "vote", 1).0.contains("one-vote: BROKEN"));
+    assert!(folder.go_output(&replay, "vote", 1).0.contains("one-vote: VIOLATED"));
     assert!(folder.go_output(&replay, "", 0).0.contains("one-vote: holds"));
 }
 

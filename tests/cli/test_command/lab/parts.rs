@@ -39,5 +39,5 @@ fn a_property_that_seemed_to_break_has_a_run_that_shows_it() {
     let note = report.lines().find(|line| line.contains("appeared to be violated")).expect(&report);
     let (_, arguments) = note.split_once("kvorum open ").expect(note);
     let (replayed, _) = folder.go_output(&format!("replay {arguments}"), "recycled", 1);
-    assert_has(&replayed, &["log-matching: BROKEN"]);
+    assert_has(&replayed, &["log-matching: VIOLATED"]);
 }
