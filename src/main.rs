@@ -5,7 +5,8 @@
 //! browser. The app itself also compiles for native targets, so `src/tests` can check its logic and
 //! markup in ordinary tests.
 //!
-//! Start reading at `AppState::update` in `model`, and then see how `app` connects it to the browser.
+//! Start reading at `AppState::update` in `model`, and then see how `app` connects it to the
+//! browser.
 //!
 //! | Module | Purpose |
 //! |---|---|

@@ -204,7 +204,8 @@ fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
     let usage = &LockUsage::default();
 
     thread::scope(|scope| {
-        // If the test fails, dropping the contenders unblocks the threads that are reading from them.
+        // If the test fails, dropping the contenders unblocks the threads that are reading from
+        // them.
         let mut contenders = start_contenders(&server);
         until("every increment of the counter", || {
             server.client().json("GET /get?key=visits")["value"] == CONTENDERS.to_string().as_str()

@@ -1,7 +1,8 @@
 //! Runs the commands in `docs/store.md` on three hosts.
 //!
-//! By default, the hosts are ports on 127.0.0.1, and pausing a host's processes stands in for cutting
-//! its link. Under `tests/store/in-namespaces`, they're network namespaces with the guide's addresses.
+//! By default, the hosts are ports on 127.0.0.1, and pausing a host's processes stands in for
+//! cutting its link. Under `tests/store/in-namespaces`, they're network namespaces with the guide's
+//! addresses.
 
 use std::net::SocketAddr;
 use std::process::Command;

@@ -35,7 +35,7 @@ pub use examples::{FIGURES, Figure};
 pub use explanation::{Ballot, Explanation, Fate, UnsafeEntry};
 pub use model::{Log, Term};
 pub use naming::Naming;
-pub use story::{Ending, Story, TALK_ID};
+pub use story::{Ending, Story, WALKTHROUGH_ID};
 
 pub const MAX_NODES: usize = 9;
 pub const MAX_ENTRIES: usize = 20;

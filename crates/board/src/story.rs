@@ -12,7 +12,7 @@ use crate::words::{default_node_name, format_log, singular_or_plural};
 use crate::{Board, Naming, Square};
 
 /// The lesson ID that all of the blackboard's talks share.
-pub const TALK_ID: &str = "blackboard";
+pub const WALKTHROUGH_ID: &str = "blackboard";
 
 /// Whether a continuation loses or commits an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,8 +103,9 @@ impl Writer {
         let nodes = board.logs.len();
         let logs = board.to_text();
         let naming = board.naming.clone();
-        let text =
-            format!("# {title}\n# {logs}\n#id {TALK_ID}\n#chapter talks\ncluster {nodes} seed 1\n");
+        let text = format!(
+            "# {title}\n# {logs}\n#id {WALKTHROUGH_ID}\n#chapter talks\ncluster {nodes} seed 1\n"
+        );
         let mut writer =
             Self { naming, text, steps: 0, logs: vec![Log::new(); nodes], term: 0, leader: None };
 

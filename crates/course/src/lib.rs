@@ -28,10 +28,10 @@
 //!
 //! # Lessons
 //!
-//! [`Player`] takes a student through a lesson step by step, while [`LessonTranscript`] runs it all at
-//! once. [`Feedback`] explains wrong answers to the lesson's questions, and [`Quiz`] keeps score. A
-//! [`Walkthrough`] is a walkthrough, which is a lesson that a teacher can edit. Its steps are captured by
-//! a [`WalkthroughRecorder`].
+//! [`Player`] takes a student through a lesson step by step, while [`LessonTranscript`] runs it all
+//! at once. [`Feedback`] explains wrong answers to the lesson's questions, and [`Quiz`] keeps
+//! score. A [`Walkthrough`] is a walkthrough, which is a lesson that a teacher can edit. Its steps
+//! are captured by a [`WalkthroughRecorder`].
 //!
 //! # Challenges and homework
 //!
@@ -50,8 +50,8 @@
 //! - [`Player`] runs a lesson at the student's pace, and stops at each question.
 //! - [`LessonTranscript`] runs a whole lesson at once, and keeps what each step shows.
 //! - [`ThumbnailRunner`] runs a script only as far as the moment that a thumbnail shows.
-//! - `ChallengeScriptRunner` runs a challenge's setup or solution at full speed. [`Preparation`] uses it
-//!   to get an [`Attempt`] ready.
+//! - `ChallengeScriptRunner` runs a challenge's setup or solution at full speed. [`Preparation`]
+//!   uses it to get an [`Attempt`] ready.
 //! - `RecordingReplay` replays a recording rather than a script, and needs no playground. It stops
 //!   after every event so that claims can be checked.
 //!
@@ -73,7 +73,8 @@
 //! - An [`Exercise`] asks the student to write a program.
 //! - A [`Protocol`] is a program that implements Raft or one of its alternatives.
 //! - An [`Incident`] recreates a publicly reported failure.
-//! - A [`ThumbnailScene`] identifies the moment to show in the thumbnail for a lesson or other item.
+//! - A [`ThumbnailScene`] identifies the moment to show in the thumbnail for a lesson or other
+//!   item.
 //! - [`CourseSearch`] searches the course material for the answer to a student's question.
 
 mod attempt;

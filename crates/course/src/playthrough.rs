@@ -15,9 +15,9 @@ pub(super) const MAX_REPLAY_EVENTS: u64 = 300_000;
 
 /// A recording that has been replayed up to some position.
 ///
-/// `Player`, `LessonTranscript`, `ThumbnailRunner`, and `ChallengeScriptRunner` all run scripts in a playground. This
-/// type only repeats actions that were already recorded, and it uses its own copy of the cluster,
-/// so it never affects what the user sees.
+/// `Player`, `LessonTranscript`, `ThumbnailRunner`, and `ChallengeScriptRunner` all run scripts in
+/// a playground. This type only repeats actions that were already recorded, and it uses its own
+/// copy of the cluster, so it never affects what the user sees.
 #[derive(Clone, Debug)]
 pub(super) struct RecordingReplay {
     history: BranchHistory,
@@ -70,7 +70,8 @@ impl RecordingReplay {
 
         let actions_before = self.playback.done;
         let destination = Destination::Position(position);
-        let Some(finished_requests) = self.history.go_on_to(&mut self.playback, destination) else {
+        let Some(finished_requests) = self.history.step_toward(&mut self.playback, destination)
+        else {
             self.history.arrive(&mut self.playback, destination);
             return false;
         };
@@ -101,7 +102,8 @@ impl RecordingReplay {
         self.playback.event_log.numbers().end
     }
 
-    /// Like [`Self::log_lines_since`], but skips the detail lines and returns the others as sentences.
+    /// Like [`Self::log_lines_since`], but skips the detail lines and returns the others as
+    /// sentences.
     pub(super) fn sentences_since(&self, from: u64) -> Vec<Sentence> {
         self.log_lines_since(from).filter(|line| !line.is_detail()).map(LogLine::sentence).collect()
     }

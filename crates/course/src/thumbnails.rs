@@ -108,8 +108,9 @@ fn open_at_end(branch: ArchivedBranch, behavior: Option<Behavior>) -> Input {
 
 /// Runs a [`ThumbnailScene`] in small batches so that the app stays responsive.
 ///
-/// Unlike [`Player`](crate::Player) and [`LessonTranscript`](crate::LessonTranscript), it knows nothing about a
-/// lesson's steps. It runs a plain script or opens a saved run, and keeps only the final view.
+/// Unlike [`Player`](crate::Player) and [`LessonTranscript`](crate::LessonTranscript), it knows
+/// nothing about a lesson's steps. It runs a plain script or opens a saved run, and keeps only the
+/// final view.
 #[derive(Debug)]
 pub struct ThumbnailRunner {
     /// The inputs for the clusters that haven't been started yet.

@@ -2,12 +2,12 @@
 //!
 //! In a browser, the only way to stop a runaway call is to terminate the worker it's running in.
 //! That isn't an option for the app, which runs its cluster on the main thread. Instead, this crate
-//! adds an exported counter, [`FUEL_GLOBAL`], to the module. Each loop iteration costs one unit of fuel,
-//! and bulk copies and fills cost one unit per 32 bytes. The module traps when it runs out, so the
-//! host refills the counter before each call.
+//! adds an exported counter, [`FUEL_GLOBAL`], to the module. Each loop iteration costs one unit of
+//! fuel, and bulk copies and fills cost one unit per 32 bytes. The module traps when it runs out,
+//! so the host refills the counter before each call.
 //!
-//! Use [`meter_trusted`] to add the counter to a trusted module. For untrusted modules, use [`meter_untrusted`],
-//! which also charges fuel for function calls and limits memory.
+//! Use [`meter_trusted`] to add the counter to a trusted module. For untrusted modules, use
+//! [`meter_untrusted`], which also charges fuel for function calls and limits memory.
 
 use std::error::Error;
 use std::ops::Range;

@@ -136,7 +136,8 @@ impl Module {
     }
 
     /// Returns the WebAssembly for an engine to compile, which includes the time and memory limits.
-    /// [`System::call_import`](crate::System::call_import) identifies its imports by their zero-based index.
+    /// [`System::call_import`](crate::System::call_import) identifies its imports by their
+    /// zero-based index.
     pub fn code(&self) -> &[u8] {
         &self.metered.bytes
     }

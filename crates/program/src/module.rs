@@ -19,8 +19,8 @@ pub const HIDDEN_FIELD: &str = "kvorum:hidden";
 pub const APPLIED_FIELD: &str = "applied";
 /// In a memory's [`HIDDEN_FIELD`] record, whether the visible fields are out of date.
 pub const STALE_FIELD: &str = "stale";
-/// In a memory's [`HIDDEN_FIELD`] record, a forbidden step that only the engine can see, as a list of its
-/// line and its description.
+/// In a memory's [`HIDDEN_FIELD`] record, a forbidden step that only the engine can see, as a list
+/// of its line and its description.
 pub const MISTAKE_FIELD: &str = "mistake";
 /// In a memory's [`HIDDEN_FIELD`] record, the number of entries that a snapshot has replaced.
 pub const SNAPSHOT_END_FIELD: &str = "snapshotEnd";
@@ -301,8 +301,8 @@ pub fn is_interruptible(message: &ProgramValue) -> bool {
 }
 
 /// Builds the message that tells a lab's caller that its call, or the reply to it, was lost.
-/// Returns `None` unless `message` asks for this with a `true` after its [`wire_text`] text. The oldest
-/// harness doesn't ask, because its calls time out by themselves.
+/// Returns `None` unless `message` asks for this with a `true` after its [`wire_text`] text. The
+/// oldest harness doesn't ask, because its calls time out by themselves.
 pub fn loss_notice(message: &ProgramValue, loss: CallLoss) -> Option<(Rpc, ProgramValue)> {
     let [_, ProgramValue::Bool(true), ..] = message.get(HIDDEN_FIELD)?.as_list()? else {
         return None;

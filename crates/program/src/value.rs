@@ -42,7 +42,8 @@ impl ProgramValue {
         fields.iter().find(|(field_name, _)| **field_name == *name).map(|(_, value)| value)
     }
 
-    /// Returns an object's fields without the trailing [`HIDDEN_FIELD`] one. Other values have no fields.
+    /// Returns an object's fields without the trailing [`HIDDEN_FIELD`] one. Other values have no
+    /// fields.
     pub fn visible_fields(&self) -> &[(Arc<str>, Self)] {
         let Self::Record(fields) = self else { return &[] };
         match fields.split_last() {

@@ -3,7 +3,7 @@
 //! The menu is an HTML popover, so the browser takes care of opening it, and of closing it when the
 //! user presses Escape or clicks elsewhere.
 
-use kvorum_playground::director::raft_words;
+use kvorum_playground::director::raft_description;
 use yew::{Callback, Html, MouseEvent, classes, html};
 
 use crate::browser::focus;
@@ -47,7 +47,7 @@ fn mode_items() -> [Item; 4] {
             label: "Projector",
             title: "Enlarge everything for a projector (p)",
         },
-        Item { shortcut: Shortcut::Paper, label: "Basic Raft", title: raft_words(true) },
+        Item { shortcut: Shortcut::Paper, label: "Basic Raft", title: raft_description(true) },
         Item {
             shortcut: Shortcut::ByHand,
             label: "Manual mode",

@@ -5,7 +5,7 @@
 
 use kvorum_determinism::text::counts::noun;
 use kvorum_playground::ServedStore;
-use kvorum_playground::director::raft_words;
+use kvorum_playground::director::raft_description;
 use kvorum_playground::view::{Part, RaftDeviation, Summary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::quorum_size;
@@ -121,7 +121,7 @@ fn hidden_chip() -> Html {
 /// Renders the chip that says that the cluster runs Raft without any extensions.
 fn basic_raft_chip() -> Html {
     html! {
-        <li class="chip chip-engine" title={raft_words(true)}>
+        <li class="chip chip-engine" title={raft_description(true)}>
             { "Basic Raft" }
             <span class="chip-detail">{ " (as in Figure 2)" }</span>
         </li>

@@ -1,4 +1,5 @@
-//! Draws the lines on a cluster view's canvas, such as tails, pulses, and the user's partition line.
+//! Draws the lines on a cluster view's canvas, such as tails, pulses, and the user's partition
+//! line.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_render::display_list::messages::{FlyingMessage, TAIL_OPACITY, TAIL_WIDTH};

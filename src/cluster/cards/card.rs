@@ -14,7 +14,7 @@ use kvorum_playground::director::Tally;
 use kvorum_playground::view::{DiskState, Membership, NodeView, Part, RoleView, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::content::log_marks::LogMarks;
-use kvorum_render::content::{CardNote, StoreRows, empty_store_words, rows_for_height};
+use kvorum_render::content::{CardNote, StoreRows, empty_store_text, rows_for_height};
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::{Density, Rect};
 use kvorum_sim::cluster::Action;
@@ -317,7 +317,7 @@ fn store_contents(props: &Props, lost_values: &mut LostValues) -> Html {
 
     let has_fields = node.program.as_ref().is_some_and(|program| !program.card.is_empty());
     let has_room = !has_fields && node.failure.is_none() && !props.density.is_small();
-    let placeholder = if has_room { Some(empty_store_words(node)) } else { None };
+    let placeholder = if has_room { Some(empty_store_text(node)) } else { None };
     html! { <p class="pairs-empty">{ placeholder }</p> }
 }
 

@@ -11,7 +11,8 @@ use crate::model::startup::StorageKey;
 /// fragment, followed by a line for each of the [`SESSION_KEYS`].
 const NOTE_KEY: &str = "kvorum-lost-tab";
 
-/// The session storage values that the new tab inherits. [`take_over`] expects the run to come first.
+/// The session storage values that the new tab inherits. [`take_over`] expects the run to come
+/// first.
 const SESSION_KEYS: [StorageKey; 4] =
     [StorageKey::Run, StorageKey::Link, StorageKey::Guide, StorageKey::TabMode];
 

@@ -114,8 +114,8 @@ fn storage_key(slot: usize) -> String {
     format!("kvorum-draft-{slot}")
 }
 
-/// Whether an edit replaces more than half of the old text, and more than a small amount. Everything
-/// between the common prefix and the common suffix counts as replaced.
+/// Whether an edit replaces more than half of the old text, and more than a small amount.
+/// Everything between the common prefix and the common suffix counts as replaced.
 fn replaces_most(old: &[u8], new: &[u8]) -> bool {
     let is_same = |(old, new): &(&u8, &u8)| old == new;
     let prefix_len = old.iter().zip(new).take_while(is_same).count();

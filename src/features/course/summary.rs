@@ -163,7 +163,7 @@ pub(super) fn onward_buttons(
 fn primary_button(id: &Slug, links: NextLinks, session: &Session) -> Option<Html> {
     let button = |label, onclick| Some(onward_button(PRIMARY_CLASS, label, onclick));
 
-    if id.as_str() == kvorum_board::TALK_ID {
+    if id.as_str() == kvorum_board::WALKTHROUGH_ID {
         button("Open the blackboard", session.on_click(BoardEvent::Open))
     } else if is_story(id) {
         match remedy_of(id.as_str()) {

@@ -1,7 +1,7 @@
 //! Runs that are created from the blackboard: a cluster that has the board's logs, or a walkthrough
 //! of how those logs came about.
 
-use kvorum_board::{Board, Story, TALK_ID};
+use kvorum_board::{Board, Story, WALKTHROUGH_ID};
 use kvorum_course::Lesson;
 use kvorum_playground::Input;
 use kvorum_script::recording::Recording;
@@ -78,7 +78,7 @@ impl AppState {
     /// Whether the active lesson is a walkthrough that was generated from a board.
     pub(crate) fn is_board_walkthrough(&self) -> bool {
         let Activity::Lesson(lesson) = &self.activity else { return false };
-        lesson.player.heading().id.as_str() == TALK_ID
+        lesson.player.heading().id.as_str() == WALKTHROUGH_ID
     }
 
     /// Replaces the run with a paused cluster that has the board's logs, and shows that cluster.

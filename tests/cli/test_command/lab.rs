@@ -1,5 +1,5 @@
-//! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE_FIELD` switches
-//! on, so each is compiled only once.
+//! Labs in Go. The small programs of `tests/labs` get mistakes that the variable `MISTAKE_FIELD`
+//! switches on, so each is compiled only once.
 
 mod forms;
 mod parts;

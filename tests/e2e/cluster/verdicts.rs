@@ -133,9 +133,10 @@ async fn an_observed_violation_shows_the_events_that_contradict_each_other() -> 
             page.sees("myraft").await?;
             page.press("n").await?;
             page.click("tab", "Checks").await?;
-            for (property, fact) in
-                [("election-safety", "n3 is the leader of term 1"), ("one-vote", "n2 votes for n3 in term 1")]
-            {
+            for (property, fact) in [
+                ("election-safety", "n3 is the leader of term 1"),
+                ("one-vote", "n2 votes for n3 in term 1"),
+            ] {
                 let facts = format!("Evidence that {property} is violated");
                 page.shows("group", &facts, fact).await?;
             }

@@ -70,7 +70,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
     #[command(flatten)]
-    storm: fault_injection::FaultInjectionArgs,
+    fault_injection_args: fault_injection::FaultInjectionArgs,
 }
 
 /// Runs the scripts, or a fault-injection run, on the kind of cluster that the flags select.
@@ -79,7 +79,7 @@ pub(crate) fn run(args: RunArgs) -> CommandResult {
     check_flag_conflicts(&args)?;
 
     let args = Arc::new(args);
-    let RunArgs { files, setup, storm, json, .. } = &*args;
+    let RunArgs { files, setup, fault_injection_args: storm, json, .. } = &*args;
     let on = args.on.as_deref();
     let save = args.save.as_deref();
     if storm.is_given() {
@@ -108,7 +108,7 @@ fn check_save_file(args: &RunArgs) -> Result<()> {
 
 /// Rejects the invalid combinations of flags that clap doesn't catch.
 fn check_flag_conflicts(args: &RunArgs) -> Result<()> {
-    if args.storm.is_given() {
+    if args.fault_injection_args.is_given() {
         ensure!(
             !args.simulated,
             "--storm cannot be used with --simulated. To inject faults in simulated time, run: \

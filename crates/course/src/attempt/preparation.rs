@@ -17,9 +17,9 @@ const EVENTS_PER_BATCH: u32 = 500;
 
 /// A challenge that's being prepared for an [`Attempt`].
 ///
-/// It runs only the challenge's setup, and does so twice. A `ChallengeScriptRunner` runs the script to
-/// find where the student starts, and then a `RecordingReplay` replays the resulting recording to give
-/// the [`Grader`] its own copy of the cluster.
+/// It runs only the challenge's setup, and does so twice. A `ChallengeScriptRunner` runs the script
+/// to find where the student starts, and then a `RecordingReplay` replays the resulting recording
+/// to give the [`Grader`] its own copy of the cluster.
 #[derive(Debug)]
 pub struct Preparation {
     challenge: Rc<Challenge>,

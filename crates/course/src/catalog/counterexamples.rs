@@ -98,13 +98,17 @@ impl RuleCounterexample {
         let (broken_label, default_label) =
             if self.rule.on_by_default() { ("without", "with") } else { ("with", "without") };
 
-        let broken_branch = script.play(format!("{broken_label} {}", self.rule), |_| true, None);
+        let broken_branch =
+            script.simulate_branch(format!("{broken_label} {}", self.rule), |_| true, None);
         let end = broken_branch.played.at;
 
         let leaves_rule_alone =
             |action: &Action| !matches!(action, Action::Rule { rule, .. } if *rule == self.rule);
-        let default_branch =
-            script.play(format!("{default_label} {}", self.rule), leaves_rule_alone, Some(end));
+        let default_branch = script.simulate_branch(
+            format!("{default_label} {}", self.rule),
+            leaves_rule_alone,
+            Some(end),
+        );
 
         let length = end.since(Time::ZERO);
         let is_short = length <= MAX_LENGTH_AT_AUTOMATIC_SPEED;
@@ -157,7 +161,7 @@ impl CounterexampleScript {
     /// Simulates a branch called `name` that contains only the actions for which `is_wanted`
     /// returns true. The branch ends at `until` if that's given, or else at the violation. It opens
     /// at its start.
-    fn play(
+    fn simulate_branch(
         &self,
         name: String,
         is_wanted: impl Fn(&Action) -> bool,

@@ -274,7 +274,8 @@ fn count_actions(command: &Command) -> usize {
 
 /// Runs a challenge's setup or solution at full speed, one batch of events per call, so that the
 /// app stays responsive. Unlike a lesson's `Player`, it has no steps and never waits for the user.
-/// Unlike a `RecordingReplay`, it executes a script in a playground instead of replaying a recording.
+/// Unlike a `RecordingReplay`, it executes a script in a playground instead of replaying a
+/// recording.
 #[derive(Debug)]
 pub(crate) struct ChallengeScriptRunner {
     /// The event count at which the script is aborted.

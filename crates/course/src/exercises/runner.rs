@@ -55,9 +55,9 @@ pub(super) type TrialResult<T = ()> = Result<T, Halt>;
 
 /// One trial in progress, on a simulated cluster that runs the student's program.
 ///
-/// [`Player`](crate::Player) and [`LessonTranscript`](crate::LessonTranscript) follow the script of a lesson. A
-/// trial has no script. Instead, a scenario function calls these methods, choosing its faults at
-/// random and reacting to what the cluster does.
+/// [`Player`](crate::Player) and [`LessonTranscript`](crate::LessonTranscript) follow the script of
+/// a lesson. A trial has no script. Instead, a scenario function calls these methods, choosing its
+/// faults at random and reacting to what the cluster does.
 pub(super) struct TrialRunner<'a> {
     pub(super) replay: Replay,
     /// What to tell the student if a client gets a wrong response in this phase of the trial.

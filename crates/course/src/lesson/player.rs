@@ -27,8 +27,9 @@ const READING_TIME_PER_CHAR: RealTime = RealTime::from_millis(45);
 
 /// Runs a lesson interactively, at the user's pace, in a playground that the caller owns.
 ///
-/// To run a whole lesson without a user, use a `LessonTranscript`, which drives a `Player`. Scripts that
-/// have no steps are run by `ChallengeScriptRunner` (challenges) or `ThumbnailRunner` (thumbnails).
+/// To run a whole lesson without a user, use a `LessonTranscript`, which drives a `Player`. Scripts
+/// that have no steps are run by `ChallengeScriptRunner` (challenges) or `ThumbnailRunner`
+/// (thumbnails).
 #[derive(Debug)]
 pub struct Player {
     lesson: Lesson,

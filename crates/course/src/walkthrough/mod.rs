@@ -1,8 +1,8 @@
 //! Walkthroughs, which are lessons that teachers record and edit themselves.
 //!
-//! A walkthrough is stored and shared as an ordinary lesson file, and [`Walkthrough`] is the editable form
-//! of that file. `recorder.rs` creates steps from a run, `storage.rs` keeps the files in the
-//! browser, and `link.rs` packs one into a link.
+//! A walkthrough is stored and shared as an ordinary lesson file, and [`Walkthrough`] is the
+//! editable form of that file. `recorder.rs` creates steps from a run, `storage.rs` keeps the files
+//! in the browser, and `link.rs` packs one into a link.
 
 pub(crate) mod link;
 pub(crate) mod recorder;

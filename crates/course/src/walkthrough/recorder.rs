@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::director::raft_words;
+use kvorum_playground::director::raft_description;
 use kvorum_playground::{Input, LogLine, Playground, RunId};
 use kvorum_script::recording::{RunPosition, TimedAction};
 use kvorum_sim::cluster::{Action, ClusterConfig, Topic};
@@ -93,8 +93,8 @@ impl WalkthroughRecorder {
         Ok(Self { talk, run: playground.run_id(), start, earlier_actions })
     }
 
-    /// Resumes a recording that [`Self::start_after_steps`] started, once its run has been restored in
-    /// `playground`. Fails if the playground has a different run.
+    /// Resumes a recording that [`Self::start_after_steps`] started, once its run has been restored
+    /// in `playground`. Fails if the playground has a different run.
     pub fn resume(
         mut talk: Walkthrough,
         kept_steps: usize,
@@ -279,7 +279,9 @@ impl Episode {
         if self.actions == Action::choose_raft(true) {
             let later: Vec<_> =
                 events.into_iter().filter(|event| event.sentence.at > self.at).collect();
-            return format!("{} {}", raft_words(true), summarize(&later)).trim_end().to_string();
+            return format!("{} {}", raft_description(true), summarize(&later))
+                .trim_end()
+                .to_string();
         }
 
         // Some actions, such as slowing down the network, aren't in the event log, so quote them.

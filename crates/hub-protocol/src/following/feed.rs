@@ -103,7 +103,7 @@ impl Feed {
     /// Advances the store to the instant that a tab is showing, and notes how far the tab may get.
     pub fn keep_pace_with_tab(&mut self, page: u64, seen: Seen, playground: &mut Playground) {
         if seen.run == self.run {
-            play_to(playground, seen.instant());
+            replay_toward(playground, seen.instant());
             self.lead = self.lead.max(Some(Lead { until: Time::from_micros(seen.until), page }));
         }
     }
@@ -112,7 +112,7 @@ impl Feed {
     /// acts, or the tabs would have to rewind to include its action.
     pub fn advance_past_tabs(&mut self, playground: &mut Playground) {
         if let Some(lead) = self.lead.take() {
-            play_to(playground, Instant { events: u64::MAX, at: lead.until });
+            replay_toward(playground, Instant { events: u64::MAX, at: lead.until });
         }
     }
 
@@ -184,7 +184,7 @@ fn is_large_store(playground: &Playground) -> bool {
 }
 
 /// Plays toward `instant` if it's still ahead, stopping after [`MAX_PACED_EVENTS`].
-fn play_to(playground: &mut Playground, instant: Instant) {
+fn replay_toward(playground: &mut Playground, instant: Instant) {
     if playground.instant() < instant && playground.now() <= instant.at {
         let done = playground.recording().actions.len();
         playground.skip_to(RunPosition { instant, done }, MAX_PACED_EVENTS);

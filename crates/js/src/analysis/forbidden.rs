@@ -27,7 +27,8 @@ pub(super) const EXTRA_CLASS: &str =
 const POWER_OPERATOR: &str =
     "use Math.pow(a, b), because the result of a ** b can vary between machines";
 
-/// Stops at the first forbidden feature, and collects facts for the `AnalyzedProgram` along the way.
+/// Stops at the first forbidden feature, and collects facts for the `AnalyzedProgram` along the
+/// way.
 #[derive(Default)]
 pub(super) struct FeatureChecker {
     pub(super) has_try: bool,

@@ -59,7 +59,7 @@ pub(crate) use self::queries::quorum::reaches;
 pub use beat::{Beat, BeatKind};
 pub use captions::extensions::Extension;
 pub(crate) use captions::extensions::differs_only_in_extensions;
-pub use captions::narrator::raft_words;
+pub use captions::narrator::raft_description;
 pub use opening::seed_with_one_candidate;
 pub(crate) use pace::TICK;
 pub use queries::tally::{Tally, TallyKind};

@@ -7,7 +7,7 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{Index, NodeId, Note, Term};
 use kvorum_sim::check::{Evidence, Violation};
 use kvorum_sim::cluster::{
-    Cluster, Endpoint, Fact, FactKind, Fault, Topic, no_op_commit_in_plain_words,
+    Cluster, Endpoint, Fact, FactKind, Fault, Topic, describe_no_op_commit_plainly,
 };
 
 use crate::history::json_summary::{is_json, summarize};
@@ -369,7 +369,7 @@ impl LogItem {
                 at: *at,
                 text: fact.to_string(),
                 plain: match significance {
-                    Significance::NoOpCommitted => no_op_commit_in_plain_words(fact),
+                    Significance::NoOpCommitted => describe_no_op_commit_plainly(fact),
                     _ => fact.in_plain_words(),
                 },
                 topic: fact.topic(),

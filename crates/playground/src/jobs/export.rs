@@ -113,7 +113,7 @@ impl BranchReplay {
         let last_message_id = cluster.network().sent();
         let incoming = next_delivery(cluster);
 
-        if self.history.go_on_to(&mut self.playback, Destination::Position(self.end)).is_none() {
+        if self.history.step_toward(&mut self.playback, Destination::Position(self.end)).is_none() {
             return false;
         }
 

@@ -88,7 +88,7 @@ impl Following for Playground {
         let mut has_arrived = false;
         for _ in 0..max_events {
             let (history, playback) = self.context.run.history_and_playback();
-            let Some(finished_requests) = history.go_on_to(playback, destination) else {
+            let Some(finished_requests) = history.step_toward(playback, destination) else {
                 history.arrive(playback, destination);
                 has_arrived = true;
                 break;

@@ -97,7 +97,7 @@ impl MirrorTarget {
     fn arrive(&mut self, run: &mut ShownRun) {
         let (history, playback) = run.history_and_playback();
         let destination = Destination::Position(self.position);
-        while history.go_on_to(playback, destination).is_some() {}
+        while history.step_toward(playback, destination).is_some() {}
         history.arrive(playback, destination);
 
         // Take the expected digest so that it's checked only once for each position.

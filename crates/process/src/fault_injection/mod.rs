@@ -96,8 +96,8 @@ pub async fn run_plan(target: Target, plan: &Plan) -> Result<Report> {
     run_plan_with_progress(target, plan, |_| ControlFlow::Continue(())).await
 }
 
-/// Like [`run_plan`], but passes the counts to `observe` several times a second. If `observe` stops the
-/// run before a violation is found, the result is inconclusive.
+/// Like [`run_plan`], but passes the counts to `observe` several times a second. If `observe` stops
+/// the run before a violation is found, the result is inconclusive.
 pub async fn run_plan_with_progress(
     target: Target,
     plan: &Plan,

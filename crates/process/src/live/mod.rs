@@ -1,9 +1,10 @@
 //! The code that's shared by real clusters, whether they run [etcd](crate::etcd) or [any other
 //! program](crate::maelstrom).
 //!
-//! A real cluster implements [`LiveCluster`], which means that it performs actions and records events in a
-//! [`Journal`]. That's all it takes to run scripts, and the server needs only [`LiveStore`] in
-//! addition. If the cluster's messages pass through Kvorum, a `Network` delays and drops them.
+//! A real cluster implements [`LiveCluster`], which means that it performs actions and records
+//! events in a [`Journal`]. That's all it takes to run scripts, and the server needs only
+//! [`LiveStore`] in addition. If the cluster's messages pass through Kvorum, a `Network` delays and
+//! drops them.
 //!
 //! The journal is written as a trace, so the app displays live clusters, recordings, and logs in
 //! the same way.

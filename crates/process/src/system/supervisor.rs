@@ -24,8 +24,8 @@ use std::time::Duration;
 use crate::lock;
 use crate::system::platform::{self, Signal};
 
-/// How often to call [`Process::exit_status`]. Waiting for a process's pipes to close isn't reliable,
-/// because a descendant may keep them open.
+/// How often to call [`Process::exit_status`]. Waiting for a process's pipes to close isn't
+/// reliable, because a descendant may keep them open.
 pub(crate) const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The guard recognizes this process's descendants by this environment variable.

@@ -27,7 +27,7 @@ pub use labels::label_messages;
 pub use notes::{CardNote, card_notes};
 pub(crate) use released::facts_of_released;
 pub use rows::{
-    Absence, KeyRow, Staleness, StoreRows, empty_store_words, keys_of_requests, row_count,
+    Absence, KeyRow, Staleness, StoreRows, empty_store_text, keys_of_requests, row_count,
     rows_for_height, store_rows, term_digits,
 };
 pub use tally::{CardTally, TallyDot, candidate_tally, tally_description};

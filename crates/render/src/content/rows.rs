@@ -114,7 +114,7 @@ pub fn term_digits(node: &NodeView) -> u32 {
 }
 
 /// The text on a card without rows.
-pub fn empty_store_words(node: &NodeView) -> String {
+pub fn empty_store_text(node: &NodeView) -> String {
     match node.status {
         _ if !node.has(Part::Store) => String::new(),
         Status::Down if node.process.is_some() => String::new(),

@@ -215,7 +215,8 @@ impl<'a> FlyingMessage<'a> {
     }
 }
 
-/// The progress nearest to this one at which a symbol covers none of the text on a card or a client.
+/// The progress nearest to this one at which a symbol covers none of the text on a card or a
+/// client.
 fn off_the_cards(progress: f64, path: &MessagePath, layout: &Layout) -> f64 {
     let size = sign_size("", layout);
     let has_room = |(x, y): Point| {

@@ -7,7 +7,7 @@ use super::card_header::draw_header;
 use super::entry::draw_entry;
 use super::store::{ROW_HEIGHT, draw_row};
 use super::svg::{Svg, TextStyle, truncate};
-use crate::content::{CardNote, StoreRows, empty_store_words, term_digits};
+use crate::content::{CardNote, StoreRows, empty_store_text, term_digits};
 use crate::display_list::partition::side_token;
 use crate::format::words::{blocked_words, empty_log_words, side_letter};
 use crate::geometry::Point;
@@ -169,7 +169,7 @@ impl Card<'_> {
         let has_fields = node.program.as_ref().is_some_and(|program| !program.card.is_empty());
         if store.rows.is_empty() && !has_fields && node.failure.is_none() {
             let style = TextStyle::sans(text_size);
-            svg.text((left, top + text_size), style, faint, &empty_store_words(node));
+            svg.text((left, top + text_size), style, faint, &empty_store_text(node));
             return top + ROW_HEIGHT;
         }
 

@@ -122,8 +122,8 @@ pub struct FaultChoice {
     only: Option<Vec<Fault>>,
     /// The faults that were prefixed with `no-`.
     excluded: Vec<Fault>,
-    /// Whether `only` also limits the [`BackgroundFaults`] faults. It does if the list contains `none` or
-    /// a message fault, so `kill` keeps the unreliable network but `none,kill` doesn't.
+    /// Whether `only` also limits the [`BackgroundFaults`] faults. It does if the list contains
+    /// `none` or a message fault, so `kill` keeps the unreliable network but `none,kill` doesn't.
     limits_background: bool,
 }
 

@@ -49,7 +49,7 @@ pub use facts::fact::{Fact, FactKind, Fault, MailKind, Topic};
 pub use facts::fields::{Field, Value as FieldValue, what};
 pub use facts::programs::RaftChange;
 pub use facts::requests::client_sentence;
-pub use facts::simple_sentences::no_op_commit_in_plain_words;
+pub use facts::simple_sentences::describe_no_op_commit_plainly;
 pub use hold::Hold;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};

@@ -7,8 +7,8 @@
 //!
 //! Messages link the nodes' histories. For example, when n2 sends n1 its vote, the message carries
 //! the event in which n2 voted. That becomes a cause of n1 counting the vote, and then of its win.
-//! Where the trace lacks a cause, we add an [`unseen_cause`] placeholder, which the explanation mentions
-//! in its last line.
+//! Where the trace lacks a cause, we add an [`unseen_cause`] placeholder, which the explanation
+//! mentions in its last line.
 //!
 //! `election.rs` covers terms, votes, and roles, `log.rs` covers entries and commits, and
 //! `requests.rs` covers clients. `faults.rs` and `logged.rs` supply faults and log lines as causes.

@@ -142,7 +142,8 @@ fn is_process_with_id(word: &str) -> bool {
     name_and_id.is_some_and(|(_, id)| id.parse::<u32>().is_ok())
 }
 
-/// Like [`host_in_prefix`], but also accepts a bare name before the log record, as stern and grep print it.
+/// Like [`host_in_prefix`], but also accepts a bare name before the log record, as stern and grep
+/// print it.
 pub(super) fn source_in_prefix(line: &str) -> Option<&str> {
     // A JSON record has no prefix, so anything in it that looks like one is part of its content.
     if line.starts_with("{\"") {

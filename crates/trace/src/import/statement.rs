@@ -270,9 +270,9 @@ impl<'a> ParsedLogs<'a> {
         self.line_notes.add(treatment, place);
     }
 
-    /// Like `intern_name`, but for a node that a line only mentions. Addresses change, so there can be
-    /// many such names. To leave room for the nodes that write lines, this returns `None` for a new
-    /// name once half of the limit is used up.
+    /// Like `intern_name`, but for a node that a line only mentions. Addresses change, so there can
+    /// be many such names. To leave room for the nodes that write lines, this returns `None` for a
+    /// new name once half of the limit is used up.
     pub(super) fn intern_mentioned_name(&mut self, name: &str) -> Option<NameId> {
         let has_room = self.names.len() < MAX_NODES / 2;
         if has_room || self.names.iter().any(|known| known == name) {

@@ -196,7 +196,8 @@ impl Component for CodePanel {
 
         html! {
             <>
-                // The task is outside the panel so that the app's grid can put it above the cluster.
+                // The task is outside the panel so that the app's grid can put it above the
+                // cluster.
                 if is_ready && let Some(exercise) = &self.exercise {
                     <section class="exercise-task" aria-label="Build it" hidden={is_hidden}>
                         { exercise.task(&self.draft.text, &ctx.link().callback(Message::GoToLine)) }

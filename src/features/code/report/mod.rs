@@ -223,7 +223,8 @@ impl<'a> Report<'a> {
         is_unedited.then_some(weakness)
     }
 
-    /// Suggests what to try next. While the run is paused, it also links to the lines that just ran.
+    /// Suggests what to try next. While the run is paused, it also links to the lines that just
+    /// ran.
     fn hint(&self) -> Html {
         let playground = self.session.playground();
         let last_step = if playground.is_playing() { None } else { playground.lines_that_ran() };

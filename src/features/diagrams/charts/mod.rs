@@ -1,8 +1,8 @@
 //! The *Charts* view, which plots throughput, commit latency, and elections over cluster time.
 //!
 //! The charts share one time axis and extend to the end of the branch. Each series is an SVG path
-//! that's rendered again only when there's new data. In between, the painter moves a [`FutureVeil`] that
-//! covers the future. The legends show the values for the hovered or current interval.
+//! that's rendered again only when there's new data. In between, the painter moves a [`FutureVeil`]
+//! that covers the future. The legends show the values for the hovered or current interval.
 
 mod plots;
 

@@ -79,8 +79,8 @@ pub(crate) fn text_with_glossary_links(text: &str) -> Html {
     text_with_new_words(text, &mut Vec::new())
 }
 
-/// Like [`text_with_glossary_links`], for one of several sentences. Terms that an earlier sentence has
-/// linked are in `linked_terms`, and stay plain text.
+/// Like [`text_with_glossary_links`], for one of several sentences. Terms that an earlier sentence
+/// has linked are in `linked_terms`, and stay plain text.
 #[inline(never)]
 pub(crate) fn text_with_new_words(text: &str, linked_terms: &mut Vec<&'static str>) -> Html {
     let text = &with_section_signs(text);

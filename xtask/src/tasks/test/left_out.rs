@@ -1,9 +1,9 @@
 //! Finds tests that no step of either set runs.
 //!
 //! Cargo says nothing about a test in a target with `test = false`, or in a file that no module
-//! declares. To find those, we follow the `mod` declarations from every target that a step runs, and
-//! then look for tests in all the other files. `tally.rs` catches the tests that are compiled but
-//! ignored.
+//! declares. To find those, we follow the `mod` declarations from every target that a step runs,
+//! and then look for tests in all the other files. `tally.rs` catches the tests that are compiled
+//! but ignored.
 //!
 //! The source is read line by line rather than parsed, so `cfg` attributes aren't evaluated, and a
 //! `mod name;` inside an inline module isn't followed.

@@ -1,5 +1,5 @@
-//! Checks the commands that a Yew developer would try instead of `cargo xtask`. Each compiles the app
-//! with its own settings, which takes too long for anything but `cargo xtask test thorough`.
+//! Checks the commands that a Yew developer would try instead of `cargo xtask`. Each compiles the
+//! app with its own settings, which takes too long for anything but `cargo xtask test thorough`.
 
 use anyhow::{Result, ensure};
 

@@ -145,7 +145,7 @@ pub(crate) struct EtcdCommand {
     #[command(flatten)]
     listen: ListenArgs,
     #[command(flatten)]
-    storm: fault_injection::FaultInjectionArgs,
+    fault_injection_args: fault_injection::FaultInjectionArgs,
     #[command(flatten)]
     existing: etcd::EndpointArgs,
 }
@@ -170,7 +170,7 @@ pub(crate) struct NodesCommand {
     #[command(flatten)]
     pub(crate) page: PageArgs,
     #[command(flatten)]
-    storm: fault_injection::FaultInjectionArgs,
+    fault_injection_args: fault_injection::FaultInjectionArgs,
 }
 
 /// Finds the app to serve. In order of preference, it comes from the folder given by `--page`, the
@@ -409,9 +409,9 @@ pub(crate) async fn etcd(args: &EtcdCommand, embedded_app: &[u8]) -> Result<Exit
     platform::check_process_support()?;
     let data = args.data.clone().map_or_else(etcd::default_data_folder, Ok)?;
     let members = args.members;
-    let settings = args.settings.with_fault_injection_latency(&args.storm);
+    let settings = args.settings.with_fault_injection_latency(&args.fault_injection_args);
     let config = etcd::EtcdConfig { program: etcd::find_executable()?, data, members, settings };
-    let plan = args.storm.plan(System::Etcd, !settings.new)?;
+    let plan = args.fault_injection_args.plan(System::Etcd, !settings.new)?;
 
     let server = PageServer::bind_store(&args.page, &args.listen, embedded_app).await?;
     let cluster = etcd::start_for_app(&config, &server.listeners.page).await?;
@@ -449,7 +449,7 @@ pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<Ex
     lab::reject_stray_part(&args.command, args.part)?;
     platform::check_process_support()?;
     let program = NodeCommand::new(&args.command)?;
-    let plan = args.storm.plan(System::Program, args.data.is_some())?;
+    let plan = args.fault_injection_args.plan(System::Program, args.data.is_some())?;
 
     let mut server = PageServer::bind(&args.page, embedded_app).await?;
     let scratch = ScratchFolder::new()?;
@@ -474,7 +474,7 @@ pub(crate) async fn nodes(args: &NodesCommand, embedded_app: &[u8]) -> Result<Ex
 
 /// Runs `kvorum nodes FOLDER`, which serves a Go lab or a saved module in simulated time.
 async fn serve_lab(target: &Path, args: &NodesCommand, embedded_app: &[u8]) -> Result<ExitCode> {
-    lab_watcher::check_flags(&args.setup, args.data.is_some(), &args.storm)?;
+    lab_watcher::check_flags(&args.setup, args.data.is_some(), &args.fault_injection_args)?;
     let name = target.to_string_lossy();
     let mut server = PageServer::bind(&args.page, embedded_app).await?;
     let lab = WatchedLab::open(target, args.part, &args.setup)?;

@@ -102,7 +102,7 @@ impl Narrator {
             Some(extension) if !cluster.is_paper() && !restores_default => {
                 extensions::switched(cluster, extension)
             }
-            _ => Beat::new(BeatKind::Event, None, raft_words(cluster.is_paper()).to_string()),
+            _ => Beat::new(BeatKind::Event, None, raft_description(cluster.is_paper()).to_string()),
         }
     }
 
@@ -499,7 +499,7 @@ fn describe_leaders_side(cluster: &Cluster) -> String {
 }
 
 /// A sentence that describes Basic Raft, which follows the paper, or else the default Raft.
-pub const fn raft_words(is_paper: bool) -> &'static str {
+pub const fn raft_description(is_paper: bool) -> &'static str {
     if is_paper {
         "Basic Raft runs without pre-vote, check-quorum, leader stickiness, or no-op entries."
     } else {

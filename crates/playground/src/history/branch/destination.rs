@@ -57,7 +57,7 @@ impl BranchHistory {
     ) -> bool {
         let work_limit = playback.work + u64::from(work_budget);
         while playback.work < work_limit {
-            if self.go_on_to(playback, destination).is_none() {
+            if self.step_toward(playback, destination).is_none() {
                 self.arrive(playback, destination);
                 return true;
             }
@@ -67,7 +67,7 @@ impl BranchHistory {
 
     /// Advances `playback` by one action or event toward a destination. Returns the manual requests
     /// that finished, or `None` if there's nothing left to run before the destination.
-    pub fn go_on_to(
+    pub fn step_toward(
         &mut self,
         playback: &mut Playback,
         destination: Destination,

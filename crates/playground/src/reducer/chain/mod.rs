@@ -148,19 +148,21 @@ impl Chain for Playground {
         }
 
         // Let the manually sent requests finish.
-        self.play_until(CLIENT_TIMEOUT, |cluster| {
+        self.simulate_until(CLIENT_TIMEOUT, |cluster| {
             cluster.request_traces().all(|request| !request.client.is_by_hand())
         });
 
         // A checkpoint would forget a leadership transfer, and then nothing would resume a
         // membership change that's waiting for it. A transfer lasts at most an election timeout.
         let transfer_timeout = self.cluster().settings().election_timeout_max;
-        self.play_until(transfer_timeout + CLIENT_TIMEOUT, is_leadership_settled);
+        self.simulate_until(transfer_timeout + CLIENT_TIMEOUT, is_leadership_settled);
 
         // Let the followers catch up. A snapshot transfer would start over in the next run, so
         // under heavy load it might never complete.
         let last_applied = self.applied();
-        self.play_until(CLIENT_TIMEOUT, |cluster| have_followers_applied(cluster, last_applied));
+        self.simulate_until(CLIENT_TIMEOUT, |cluster| {
+            have_followers_applied(cluster, last_applied)
+        });
     }
 
     #[inline(never)]
@@ -195,7 +197,7 @@ impl Playground {
     }
 
     /// Plays until `is_done` returns true, giving up after `timeout`.
-    fn play_until(&mut self, timeout: Duration, is_done: impl Fn(&Cluster) -> bool) {
+    fn simulate_until(&mut self, timeout: Duration, is_done: impl Fn(&Cluster) -> bool) {
         let deadline = self.now() + timeout;
         while !is_done(self.run().cluster()) {
             // Keep going if a script fails. Its error has already been printed in the console.

@@ -2,9 +2,9 @@
 //! functions.
 //!
 //! Kvorum pauses and kills nodes with signals, and it relies on process groups to keep children
-//! from outliving it. Windows has neither, so there [`check_process_support`] rejects any command that
-//! would start a node's process, and the functions that control processes return the same error.
-//! Workers don't need signals or groups, so they run on both systems.
+//! from outliving it. Windows has neither, so there [`check_process_support`] rejects any command
+//! that would start a node's process, and the functions that control processes return the same
+//! error. Workers don't need signals or groups, so they run on both systems.
 
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]

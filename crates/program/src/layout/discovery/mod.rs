@@ -25,7 +25,8 @@
 //!
 //! A wrong guess would blame a correct program, so a field has to behave like Raft's in every
 //! observation. If several do, we prefer the paper's name, and if none does, we fall back on that
-//! name. A program can also declare its fields in [`DECLARATION_FIELD`], which rules out all others.
+//! name. A program can also declare its fields in [`DECLARATION_FIELD`], which rules out all
+//! others.
 //!
 //! The programs that most need checking have bugs, so many of the special cases in these modules
 //! keep a bug from hiding the very field that would reveal it.

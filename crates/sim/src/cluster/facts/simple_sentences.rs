@@ -20,7 +20,7 @@ impl FactKind {
 
 /// Describes the commit of a leader's no-op entry for newcomers. It points out that the entry is a
 /// no-op, because they would otherwise look for its data on the cards.
-pub fn no_op_commit_in_plain_words(commit: &FactKind) -> String {
+pub fn describe_no_op_commit_plainly(commit: &FactKind) -> String {
     if let FactKind::Server(_, note) = commit
         && let Note::Committed { last, copies, own_term: true, on_disk: true } = note
         && is_simple_majority(*copies)

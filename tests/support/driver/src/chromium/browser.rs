@@ -59,8 +59,8 @@ const FOR_A_DRIVER: [&str; 14] = [
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder` removes
-/// their folders.
+/// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder`
+/// removes their folders.
 static IDLE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
 /// A browser with one tab. It ends when it is dropped.

@@ -158,8 +158,9 @@ fn free_port() -> u16 {
     listener.local_addr().expect("the port's number").port()
 }
 
-/// Clicks an element. If that takes scrolling, this waits for the page to be redrawn first. WebKit's
-/// driver can otherwise click a different element, probably because the page is still moving.
+/// Clicks an element. If that takes scrolling, this waits for the page to be redrawn first.
+/// WebKit's driver can otherwise click a different element, probably because the page is still
+/// moving.
 pub(crate) async fn click(page: &Page, element: &WebElement) -> WebDriverResult<()> {
     let reveal = "const [it, done] = arguments;
         const top = () => it.getBoundingClientRect().top;
