@@ -4,8 +4,8 @@
 //! # Use
 //!
 //! ```no_run
-//! # use kvorum_search::{Background, Effort, Finding, Search, SteeredSearch, shrink};
-//! # fn example(source: kvorum_sim::program::Source, background: Background) {
+//! # use kvorum_search::{BackgroundFaults, Effort, Finding, Search, SteeredSearch, shrink};
+//! # fn example(source: kvorum_sim::program::Source, background: BackgroundFaults) {
 //! let mut search = SteeredSearch::new(Search::for_programs(), background, source, 0);
 //! // The budget is in events. You can also check a clock or Ctrl-C here.
 //! search.run_while(|progress| progress.events < 1_000_000);
@@ -15,7 +15,7 @@
 //!     println!("{violation}: {:?}", run.report.wrong_step);
 //!     let small = shrink(&run.recording, violation.property, Effort::FOR_PROGRAMS, |_| ());
 //! }
-//! println!("{:?} {:?}", search.judgments().inconclusive(), search.unreached_lines());
+//! println!("{:?} {:?}", search.judgments().missing_evidence(), search.unreached_lines());
 //! # }
 //! ```
 //!
