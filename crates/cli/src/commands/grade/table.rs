@@ -185,7 +185,7 @@ fn table_lines<const N: usize>(
         let mut line = String::new();
         for column in &layout {
             let text = match &*row[column.index] {
-                // `fitted` would show an empty cell as a pair of quotes.
+                // `truncate_to_columns` would show an empty cell as a pair of quotes.
                 "" => String::new(),
                 path if headers[column.index] == PATH_HEADER => short_paths[path].clone(),
                 text => truncate_to_columns(text, column.width),
@@ -258,7 +258,7 @@ fn common_suffix<'p>(paths: &BTreeSet<&'p str>) -> &'p str {
         .unwrap_or("")
 }
 
-/// Like [`fitted`], but keeps the end of the text.
+/// Like [`truncate_to_columns`], but keeps the end of the text.
 fn fitted_end(text: &str, width: usize) -> String {
     reversed(&truncate_to_columns(&reversed(text), width))
 }
