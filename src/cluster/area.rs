@@ -133,12 +133,12 @@ pub(crate) fn ClusterArea(props: &Props) -> Html {
 
 /// Renders the network links, highlighting the one whose popup is open.
 fn links(Props { view, overlay, .. }: &Props, placement: &Placement) -> Html {
-    let opened = match overlay.opened {
+    let open_link = match overlay.opened {
         Some(Popup::Link(a, b)) => Some((a, b)),
         _ => None,
     };
     let network =
-        Network { open_link: opened, is_apart: placement.are_sides_apart, ..view.network.clone() };
+        Network { open_link, is_apart: placement.are_sides_apart, ..view.network.clone() };
     html! { <Links layout={Rc::clone(&placement.layout)} {network} /> }
 }
 

@@ -45,8 +45,8 @@ impl LecturePart {
     }
 }
 
-const fn part(minute: usize, id: &'static str, prompt: &'static str) -> LecturePart {
-    LecturePart { start_minute: minute, id: Some(id), prompt }
+const fn part(start_minute: usize, id: &'static str, prompt: &'static str) -> LecturePart {
+    LecturePart { start_minute, id: Some(id), prompt }
 }
 
 // Both plans use these discussion questions.

@@ -65,7 +65,7 @@ struct Host {
     memory: Option<wasmtime::Memory>,
 }
 
-/// Routes every function that the module imports to `System::import`.
+/// Routes every function that the module imports to `System::call_import`.
 fn link(module: &wasmtime::Module) -> wasmtime::Result<InstancePre<Host>> {
     let mut linker = Linker::new(module.engine());
     // Go imports some functions twice.

@@ -70,7 +70,9 @@ impl Survey {
         let nodes = || log_run.cluster().servers();
         let has_entries = nodes().filter_map(Server::shown).any(|shown| !shown.log.is_empty());
         let predates_snapshots = nodes().filter_map(Server::memory).any(predates_snapshots);
-        let (part, missing) = if !has_entries && log_run.count(Metric::AcknowledgedWrites) == 0 {
+        let (part, unstarted_part) = if !has_entries
+            && log_run.count(Metric::AcknowledgedWrites) == 0
+        {
             (Part::Elections, Some((Part::Log, "no command passed to Start was appended to a log")))
         } else if nodes().all(|node| node.saved().is_none()) {
             (Part::Log, Some((Part::Persistence, "no node persists any state")))
@@ -90,7 +92,7 @@ impl Survey {
         let names = nodes().find_map(Server::memory).map(field_names).unwrap_or_default();
         let fields = names.into_iter().map(|(paper, own)| (paper.into(), own.into())).collect();
         let program = ModuleRef { part, numbering, ..program };
-        Ok(Self { program, unstarted_part: missing, predates_snapshots, field_names: fields })
+        Ok(Self { program, unstarted_part, predates_snapshots, field_names: fields })
     }
 }
 

@@ -51,7 +51,7 @@ impl App {
         let nodes = if tab == Tab::Inspector { self.view_cache.nodes.clone() } else { Vec::new() };
         let request_traces =
             if tab == Tab::Requests { self.own_request_traces(state) } else { Vec::new() };
-        let events = if explanation.is_some() { view.clock.events } else { 0 };
+        let event_count = if explanation.is_some() { view.clock.events } else { 0 };
         let now = if view.comparison.is_some() { view.clock.now } else { Time::ZERO };
 
         html! {
@@ -64,7 +64,7 @@ impl App {
                 selected={state.panels.selected}
                 {request_traces}
                 {explanation}
-                event_count={events}
+                {event_count}
                 feed={self.view_cache.feed}
                 is_open={state.panels.sheet == Some(Sheet::Log)}
                 branches={view.branches.clone()}

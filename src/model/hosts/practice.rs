@@ -232,8 +232,8 @@ impl AppState {
         self.reconcile();
         self.show_problem_caption(Problem::arrival_caption);
 
-        let actions = self.playground.recording().actions.len();
-        Ok(WatchedRun { id: self.playground.run_id(), action_count: actions })
+        let action_count = self.playground.recording().actions.len();
+        Ok(WatchedRun { id: self.playground.run_id(), action_count })
     }
 
     /// Advances the cluster until the script has finished or the batch limit is reached.

@@ -95,7 +95,7 @@ impl EtcdConfig {
 
     /// Converts the flags to the options for [`Cluster::start`], filling in the defaults.
     pub(crate) async fn options(&self) -> Result<Options> {
-        let EtcdArgs { fast, latency, new: is_new } = self.settings;
+        let EtcdArgs { fast, latency, new: deletes_old_data } = self.settings;
         let pace = if fast { Pace::Fast } else { Pace::Slow };
         Ok(Options {
             executable: EtcdExecutable::from_path(&self.program).await?,
@@ -104,7 +104,7 @@ impl EtcdConfig {
             pace,
             bypasses_proxy: false,
             latency: latency.map_or(pace.latency(), Duration::from_millis),
-            deletes_old_data: is_new,
+            deletes_old_data,
         })
     }
 }
@@ -138,10 +138,9 @@ pub(crate) async fn run_scripts(
     save: SaveTarget<'_>,
 ) -> Result<ExitCode> {
     let options = config.options().await?;
-    let start = async |data, nodes: Option<u32>| {
-        let members = nodes.unwrap_or(options.member_count);
-        Cluster::start(Options { data_folder: data, member_count: members, ..options.clone() })
-            .await
+    let start = async |data_folder, nodes: Option<u32>| {
+        let member_count = nodes.unwrap_or(options.member_count);
+        Cluster::start(Options { data_folder, member_count, ..options.clone() }).await
     };
 
     let folder = &options.data_folder;

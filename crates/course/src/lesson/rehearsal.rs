@@ -91,12 +91,12 @@ fn run_step(
     playground: &mut Playground,
     first_line: u64,
 ) -> Result<PlayedStep, String> {
-    let asked = player.asks().then(|| (playground.view(), slide_facts(playground)));
+    let question_view = player.asks().then(|| (playground.view(), slide_facts(playground)));
     player.answer(None, playground);
     let started_at = playground.now();
 
     let caption = wait_for_step_end(player, playground)?;
-    let right = caption.question.and_then(|question| question.prediction?.outcome?.right);
+    let right_choice = caption.question.and_then(|question| question.prediction?.outcome?.right);
 
     let lines = playground.lines(first_line).filter(|line| line.is_news());
     let events: Vec<_> =
@@ -106,7 +106,7 @@ fn run_step(
     let view = playground.view();
     let facts = slide_facts(playground);
     let span = (started_at, playground.now());
-    Ok(PlayedStep { question_view: asked, right_choice: right, view, facts, span, summary })
+    Ok(PlayedStep { question_view, right_choice, view, facts, span, summary })
 }
 
 /// Runs the current step's waits at full speed, continuing past violations, and returns the final

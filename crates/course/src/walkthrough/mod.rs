@@ -159,8 +159,8 @@ impl WalkthroughStep {
     /// away, so it becomes the explanation.
     pub fn add_question(&mut self) {
         let choices = [true, false].map(WalkthroughChoice::blank).into();
-        let because = std::mem::replace(&mut self.caption, "What happens next?".to_string());
-        self.question = Some(WalkthroughQuestion { choices, explanation: because });
+        let explanation = std::mem::replace(&mut self.caption, "What happens next?".to_string());
+        self.question = Some(WalkthroughQuestion { choices, explanation });
     }
 
     /// Whether the step is a question whose right answer comes from the run instead of being
@@ -221,7 +221,7 @@ fn write_directive(f: &mut fmt::Formatter<'_>, name: &str, text: &str) -> fmt::R
 impl fmt::Display for Walkthrough {
     /// Writes the walkthrough as a lesson file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { id, title, takeaways: after, steps, about, chapter, cluster_config } = self;
+        let Self { id, title, takeaways, steps, about, chapter, cluster_config } = self;
         let summary = single_line(about).map(|about| format!(" {about}")).unwrap_or_default();
         writeln!(f, "# {}\n#{summary}\n#id {id}\n#chapter {chapter}", required_line(title))?;
         writeln!(f, "cluster {} seed {}", cluster_config.nodes, cluster_config.seed)?;
@@ -229,7 +229,7 @@ impl fmt::Display for Walkthrough {
         for step in steps {
             write!(f, "\n{step}")?;
         }
-        for takeaway in after.lines() {
+        for takeaway in takeaways.lines() {
             write_directive(f, "after", takeaway)?;
         }
         Ok(())
@@ -242,14 +242,14 @@ impl fmt::Display for WalkthroughStep {
         let directive = if self.question.is_some() { "predict" } else { ":" };
         writeln!(f, "#{directive} {}", required_line(&self.caption))?;
 
-        if let Some(WalkthroughQuestion { choices, explanation: because }) = &self.question {
+        if let Some(WalkthroughQuestion { choices, explanation }) = &self.question {
             for WalkthroughChoice { label, claim, feedback } in choices {
                 // Two colons after a space would end the label, so use a look-alike character.
                 let label = required_line(label).replace(" ::", " ∷");
                 writeln!(f, "#choice {label} :: {claim}")?;
                 write_directive(f, "feedback", feedback)?;
             }
-            write_directive(f, "because", because)?;
+            write_directive(f, "because", explanation)?;
         }
         if let Some(show) = &self.show {
             writeln!(f, "#show {show}")?;

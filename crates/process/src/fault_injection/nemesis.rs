@@ -200,10 +200,10 @@ impl<'a> Nemesis<'a> {
         &self,
         scenario: impl AsyncFnOnce(&mut MessageWatcher<'_>) -> Option<()>,
     ) -> Option<()> {
-        let applies =
+        let applies_to =
             |message: &RaftMessage| !matches!(message.kind, Kind::PreVote | Kind::PreVoteResp);
         let hold = HoldRule {
-            applies_to: applies,
+            applies_to,
             delay: to_trace_duration(self.run.beat) * MAX_HOLD_BEATS,
             held_ids: Vec::new(),
         };

@@ -71,8 +71,8 @@ pub struct Failure {
 }
 
 impl Failure {
-    pub(super) fn new(property: &'static str, at: Time, sentence: String) -> Self {
-        Self { property, at, message: sentence, facts: Vec::new(), is_timeout: false }
+    pub(super) fn new(property: &'static str, at: Time, message: String) -> Self {
+        Self { property, at, message, facts: Vec::new(), is_timeout: false }
     }
 
     fn with_node_names(self, names: NodeNames) -> Self {
@@ -104,10 +104,10 @@ impl Report {
         };
         let result = if overload.is_some() { None } else { result };
 
-        let holding = holding_properties(run, result.as_ref());
+        let passed_properties = list_passed_properties(run, result.as_ref());
         let is_cut_short = result.is_none();
         let failure = result.and_then(Result::err);
-        let broken = run.journal().with_cluster(|cluster| cluster.broken());
+        let violated_properties = run.journal().with_cluster(|cluster| cluster.broken());
         if let Some(failure) = &failure {
             failure.record_in(run.journal());
         }
@@ -117,8 +117,8 @@ impl Report {
             counts: run.counts.borrow().clone(),
             performance: clients.performance(),
             names,
-            violated_properties: broken,
-            passed_properties: holding,
+            violated_properties,
+            passed_properties,
             nodes: run.nodes.len() as u64,
             failure: failure.map(|failure| failure.with_node_names(names)),
             inconclusive: None,
@@ -153,10 +153,9 @@ impl Report {
             };
             (*property, Judgment::Holds { count, unit })
         };
-        let broken =
-            self.failure.iter().map(|Failure { property, at, message: sentence, .. }| {
-                (*property, Judgment::Broken { at: *at, how: sentence.clone() })
-            });
+        let broken = self.failure.iter().map(|Failure { property, at, message, .. }| {
+            (*property, Judgment::Broken { at: *at, how: message.clone() })
+        });
         self.passed_properties.iter().map(holds).chain(broken).collect()
     }
 
@@ -221,7 +220,7 @@ impl Report {
 
 /// Lists the properties that the run checked in full and found to hold. `result` is `None` if the
 /// run was cut short.
-fn holding_properties(run: &Run, result: Option<&Result<(), Failure>>) -> Vec<&'static str> {
+fn list_passed_properties(run: &Run, result: Option<&Result<(), Failure>>) -> Vec<&'static str> {
     let has_finished_checks = match result {
         Some(Ok(())) => true,
         // Availability is checked last, after everything else has passed.
@@ -229,22 +228,22 @@ fn holding_properties(run: &Run, result: Option<&Result<(), Failure>>) -> Vec<&'
         None => false,
     };
 
-    let mut holding = vec![Property::Program.name()];
+    let mut passed = vec![Property::Program.name()];
     if has_finished_checks && run.counts.borrow().requests() > 0 {
-        holding.push(Property::Liveness.name());
+        passed.push(Property::Liveness.name());
         // For lin-kv, the verdict comes from the journal's checkers.
         if run.plan.workload != Workload::LinKv {
-            holding.push(run.plan.workload.names().property);
+            passed.push(run.plan.workload.names().property);
         }
         if run.plan.availability.is_some() {
-            holding.push(AVAILABILITY);
+            passed.push(AVAILABILITY);
         }
     }
 
     if let Some(Err(failure)) = result {
-        holding.retain(|property| *property != failure.property);
+        passed.retain(|property| *property != failure.property);
     }
-    holding
+    passed
 }
 
 /// Explains why a timeout may not be the program's fault, if the machine was short of CPU time.

@@ -71,12 +71,12 @@ impl LatencyDistribution {
 
 impl Options {
     /// Returns the default options, which are five nodes with no latency.
-    pub fn new(program: NodeCommand, data: PathBuf) -> Self {
+    pub fn new(program: NodeCommand, data_folder: PathBuf) -> Self {
         Self {
             program,
             node_count: DEFAULT_PROCESS_NODES,
             has_n0: false,
-            data_folder: data,
+            data_folder,
             latency: Duration::ZERO,
             latency_distribution: LatencyDistribution::Constant,
             client_timeout: Duration::from_secs(5),

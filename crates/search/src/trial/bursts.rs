@@ -81,7 +81,7 @@ impl Search {
         let has_faults = !mix.kinds.is_empty();
         let nodes = node_ids(trial.cluster());
         if self.allows_fault(FaultKind::Cut) && one_in(2, rng) {
-            trial.attempt_all(partially_mute_a_node(&nodes, rng));
+            trial.try_actions(partially_mute_a_node(&nodes, rng));
         }
 
         let steps = rng.range(2..=max_steps);
@@ -93,7 +93,7 @@ impl Search {
                 let is_write = one_in(3, rng);
                 Vec::from_iter(request(step, via, is_write))
             };
-            trial.attempt_all(actions);
+            trial.try_actions(actions);
 
             let max_wait_ms = pick(&MAX_WAITS_MS, rng);
             trial.run_for(Duration::from_millis(rng.range(1..=max_wait_ms)))?;
@@ -132,7 +132,7 @@ fn partially_mute_a_node(nodes: &[NodeId], rng: &mut Rng) -> Vec<Action> {
 /// have to keep making progress.
 fn kill_during_write(trial: &mut Trial, rng: &mut Rng) -> Outcome {
     let is_write = true;
-    trial.attempt_all(Vec::from_iter(request(1, FIRST_NODE, is_write)));
+    trial.try_actions(Vec::from_iter(request(1, FIRST_NODE, is_write)));
 
     let outcome = trial.run_for(Duration::from_millis(rng.range(10..=100)));
     trial.try_action(Action::Kill(FIRST_NODE));

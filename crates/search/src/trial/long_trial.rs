@@ -46,7 +46,7 @@ impl Search {
         if trial.cluster().has_programs() {
             self.maybe_contest_election(trial, seed)?;
         }
-        trial.attempt_all(setup.initial_actions(trial.cluster(), trial.background, rng));
+        trial.try_actions(setup.initial_actions(trial.cluster(), trial.background, rng));
 
         let mut newer_faults = NewerFaults::new(self, seed);
         match aim {
@@ -90,7 +90,7 @@ impl Trial {
             let stops_at_new_leader = setup.mix.hunts;
             self.run_for_at_most(Duration::from_micros(wait_micros), stops_at_new_leader)?;
 
-            self.attempt_all(setup.mix.draw(self.cluster(), rng).unwrap_or_default());
+            self.try_actions(setup.mix.draw(self.cluster(), rng).unwrap_or_default());
             if let Some(action) = newer_faults.draw(self.cluster()) {
                 self.try_action(action);
             }
@@ -101,7 +101,7 @@ impl Trial {
     /// Attacks each new leader shortly after its election, as `aim` prescribes. Whenever no new
     /// leader is elected in time, it restores the cluster so that the attacks can continue.
     fn attack_leaders(&mut self, aim: &Aim, rng: &mut Rng) -> Outcome {
-        self.attempt_all(aim.initial_actions(self.cluster(), rng));
+        self.try_actions(aim.initial_actions(self.cluster(), rng));
 
         let deadline = self.cluster().now() + aim.attack_period();
         while self.cluster().now() < deadline {
@@ -111,9 +111,9 @@ impl Trial {
 
             if self.has_leader_other_than(previous_leader) {
                 self.run_for(aim.draw_delay(rng))?;
-                self.attempt_all(aim.attack_actions(self.cluster(), rng));
+                self.try_actions(aim.attack_actions(self.cluster(), rng));
             } else {
-                self.attempt_all(targeted_faults::restore_cluster(self.cluster()));
+                self.try_actions(targeted_faults::restore_cluster(self.cluster()));
             }
         }
         Ok(())

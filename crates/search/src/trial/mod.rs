@@ -196,7 +196,7 @@ fn generate_and_run(
 
     let run = new_run(ClusterConfig { nodes: setup.nodes, seed });
     let mut trial = Trial::from_run(run, search.wanted, background);
-    trial.attempt_all(initial_actions.to_vec());
+    trial.try_actions(initial_actions.to_vec());
     for rule in &search.switched {
         trial.try_action(Action::Rule { rule: *rule, on: !rule.on_by_default() });
     }
@@ -319,7 +319,7 @@ impl Trial {
         }
     }
 
-    fn attempt_all(&mut self, actions: Vec<Action>) {
+    fn try_actions(&mut self, actions: Vec<Action>) {
         for action in actions {
             self.try_action(action);
         }
@@ -329,7 +329,7 @@ impl Trial {
     pub(crate) fn revive(&mut self, status: Status) {
         let servers = self.cluster().servers().filter(|server| server.status() == status);
         let actions = servers.filter_map(|server| scenarios::revive(server.id(), status)).collect();
-        self.attempt_all(actions);
+        self.try_actions(actions);
     }
 }
 

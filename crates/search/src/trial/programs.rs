@@ -99,7 +99,7 @@ impl Search {
             trial.run.step();
             trial.check()?;
             if reboots_voters && let Some(voter) = voter_in_last_event(trial.cluster()) {
-                trial.attempt_all(scenarios::reboot(&[voter]));
+                trial.try_actions(scenarios::reboot(&[voter]));
             }
         }
         Ok(())
@@ -110,7 +110,7 @@ impl Search {
     pub(super) fn maybe_cut_power(&self, trial: &mut Trial, rng: &mut Rng) {
         if one_in(2, rng) && self.allows_fault(FaultKind::Kill) {
             let nodes: Vec<_> = (1..=trial.cluster().cluster_config().nodes).map(NodeId).collect();
-            trial.attempt_all(scenarios::power_failure(&nodes));
+            trial.try_actions(scenarios::power_failure(&nodes));
         }
     }
 }

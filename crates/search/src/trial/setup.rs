@@ -171,7 +171,7 @@ impl Setup {
             actions.extend(scenarios::deafen(deaf_node, &node_ids(trial.cluster())));
         }
 
-        trial.attempt_all(actions);
+        trial.try_actions(actions);
         deaf_node
     }
 

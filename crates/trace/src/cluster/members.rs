@@ -37,11 +37,11 @@ impl Health {
 /// Returns the state of `node`, or `None` if it isn't a member.
 pub fn member_state(cluster: &Cluster, node: NodeId) -> Option<MemberState<'_>> {
     let member = cluster.members.get(&node)?;
-    let answers = member.status == Status::Running && !member.is_unreachable();
+    let is_reachable = member.status == Status::Running && !member.is_unreachable();
     Some(MemberState {
         node,
         leader: member.leader,
-        is_reachable: answers,
+        is_reachable,
         health: member.health.as_deref(),
     })
 }

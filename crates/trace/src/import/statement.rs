@@ -119,9 +119,9 @@ impl Fact {
         Self::State(Box::new(report))
     }
 
-    pub(super) fn symptom(kind: SymptomKind, peer: Option<NameId>, words: &str) -> Self {
-        let words = lines::printable(words);
-        Self::Symptom(Box::new(SymptomLine { kind, peer, peer_term: None, text: words }))
+    pub(super) fn symptom(kind: SymptomKind, peer: Option<NameId>, text: &str) -> Self {
+        let text = lines::printable(text);
+        Self::Symptom(Box::new(SymptomLine { kind, peer, peer_term: None, text }))
     }
 
     pub(super) fn sends(peer: NameId, message: RaftMessage) -> Self {
@@ -299,7 +299,7 @@ impl<'a> ParsedLogs<'a> {
     /// Records the facts that a node states in a line, or an error if there are too many nodes.
     pub(super) fn add_facts(
         &mut self,
-        (place, at): (SourceLine<'a>, Option<u64>),
+        (source_line, at): (SourceLine<'a>, Option<u64>),
         speaker: NameId,
         facts: impl IntoIterator<Item = Fact>,
     ) {
@@ -307,13 +307,12 @@ impl<'a> ParsedLogs<'a> {
             let why = format!(
                 "Kvorum can show at most {MAX_NODES} nodes, and `{name}` would exceed that limit"
             );
-            self.record_error(place, why);
+            self.record_error(source_line, why);
             return;
         }
 
-        let statements =
-            facts.into_iter().map(|fact| Statement { source_line: place, at, speaker, fact });
-        self.run_at(place).statements.extend(statements);
+        let statements = facts.into_iter().map(|fact| Statement { source_line, at, speaker, fact });
+        self.run_at(source_line).statements.extend(statements);
     }
 
     /// Starts a new run, whose title is the given line.

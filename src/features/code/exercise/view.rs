@@ -280,7 +280,7 @@ impl ExerciseState {
     /// Shows what to remember, and leads on to the next exercise or part of the assignment.
     fn takeaway(&self, session: &Session) -> Html {
         let slug = self.exercise.slug();
-        let on_ask: Callback<GuideRequest> = session.sender();
+        let on_request: Callback<GuideRequest> = session.sender();
 
         html! {
             <>
@@ -290,13 +290,13 @@ impl ExerciseState {
                         <NextPartButton
                             finished_part={slug}
                             session={session.clone()}
-                            on_request={on_ask}
+                            {on_request}
                         />
                     } else if let Some(next) = self.exercise.next() {
                         <button
                             type="button"
                             class="button primary"
-                            onclick={on_ask.reform(move |_| GuideRequest::Build(next.id))}
+                            onclick={on_request.reform(move |_| GuideRequest::Build(next.id))}
                         >
                             { format!("Next: {}", next.title) }
                         </button>

@@ -232,7 +232,7 @@ fn shorten_paths<'p>(
 ) -> BTreeMap<&'p str, String> {
     let mut paths_by_end: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     for path in paths {
-        paths_by_end.entry(fitted_end(path, width)).or_default().insert(path);
+        paths_by_end.entry(truncate_start_to_columns(path, width)).or_default().insert(path);
     }
 
     let mut short_paths = BTreeMap::new();
@@ -241,7 +241,10 @@ fn shorten_paths<'p>(
         let ellipsis = if suffix.is_empty() { "" } else { "…" };
         for &path in lookalikes {
             let distinct_part = &path[..path.len() - suffix.len()];
-            short_paths.insert(path, fitted_end(&format!("{distinct_part}{ellipsis}"), width));
+            short_paths.insert(
+                path,
+                truncate_start_to_columns(&format!("{distinct_part}{ellipsis}"), width),
+            );
         }
     }
     short_paths
@@ -259,7 +262,7 @@ fn common_suffix<'p>(paths: &BTreeSet<&'p str>) -> &'p str {
 }
 
 /// Like [`truncate_to_columns`], but keeps the end of the text.
-fn fitted_end(text: &str, width: usize) -> String {
+fn truncate_start_to_columns(text: &str, width: usize) -> String {
     reversed(&truncate_to_columns(&reversed(text), width))
 }
 

@@ -292,8 +292,6 @@ pub(crate) fn performance_to_json(performance: &Performance) -> Value {
     })
 }
 
-pub(crate) fn requests_to_json(
-    Counts { answered, rejected: refused, unanswered, .. }: &Counts,
-) -> Value {
-    json!({ "answered": answered, "refused": refused, "unanswered": unanswered })
+pub(crate) fn requests_to_json(Counts { answered, rejected, unanswered, .. }: &Counts) -> Value {
+    json!({ "answered": answered, "refused": rejected, "unanswered": unanswered })
 }

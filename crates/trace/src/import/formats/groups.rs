@@ -96,20 +96,20 @@ pub(super) fn host_or_container(place: SourceLine<'_>) -> Option<&str> {
 pub(super) fn has_shared_id(logs: &ParsedLogs<'_>) -> bool {
     let mut last_terms = BTreeMap::new();
     for statement in logs.runs.iter().flat_map(|run| &run.statements) {
-        let Statement { speaker, source_line: place, .. } = *statement;
+        let Statement { speaker, source_line, .. } = *statement;
         if !has_small_id(speaker, logs) {
             continue;
         }
         let Some(term) = statement.fact.term() else { continue };
-        let Some((last_place, last_term)) = last_terms.insert(speaker, (place, term)) else {
+        let Some((last_line, last_term)) = last_terms.insert(speaker, (source_line, term)) else {
             continue;
         };
 
-        let is_other_process = host_or_container(last_place)
-            .zip(host_or_container(place))
+        let is_other_process = host_or_container(last_line)
+            .zip(host_or_container(source_line))
             .is_some_and(|(last, this)| last != this);
         // One node may have several files, so a new file counts only if the term goes back.
-        if is_other_process || (last_place.file != place.file && term < last_term) {
+        if is_other_process || (last_line.file != source_line.file && term < last_term) {
             return true;
         }
     }

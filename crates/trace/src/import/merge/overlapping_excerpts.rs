@@ -51,16 +51,16 @@ fn duplicate_lines(statements: &[Statement<'_>], is_exact: bool) -> BTreeSet<usi
     let mut is_in_overlap = false;
 
     for line in statements.chunk_by(|one, next| one.source_line.line == next.source_line.line) {
-        let Statement { at, source_line: place, .. } = line[0];
+        let Statement { at, source_line, .. } = line[0];
         let term = terms(line).next();
 
-        let is_repeat = (at.is_some() || is_exact) && !seen.insert((at, place.text));
+        let is_repeat = (at.is_some() || is_exact) && !seen.insert((at, source_line.text));
         let goes_back = at.zip(last_at).is_some_and(|(at, last)| is_before(at, last))
             || term.zip(last_term).is_some_and(|(term, last)| term < last);
         is_in_overlap = is_repeat && (is_in_overlap || goes_back);
 
         if is_in_overlap {
-            duplicates.insert(place.line);
+            duplicates.insert(source_line.line);
         } else {
             last_at = at.or(last_at);
             last_term = term.or(last_term);

@@ -154,7 +154,7 @@ fn summarize_nodes(steps: &[Step<'_>]) -> BTreeMap<NameId, NodeSummary> {
     let mut leader = None;
     let mut has_run = BTreeSet::new();
     for step in steps {
-        let Statement { speaker, ref fact, source_line: place, .. } = step.statement;
+        let Statement { speaker, ref fact, source_line, .. } = step.statement;
         let adds_members = matches!(
             fact,
             Fact::Member(_, MemberStatus::Learner | MemberStatus::Voter) | Fact::Members(_)
@@ -175,7 +175,7 @@ fn summarize_nodes(steps: &[Step<'_>]) -> BTreeMap<NameId, NodeSummary> {
             }
 
             if name == speaker {
-                node.file.get_or_insert(place.file);
+                node.file.get_or_insert(source_line.file);
                 // An empty disk means a new node only if the node hasn't been seen running before.
                 let is_first_state =
                     matches!(fact, Fact::Starts { .. } | Fact::State(_)) && has_run.insert(name);

@@ -154,7 +154,7 @@ fn column_select(class: &Class, sheet: &GradeSheet, selected: Option<&str>) -> H
 
 /// Reports how many grades were filled in, and offers to save the sheet.
 fn filled_sheet_view(
-    FilledSheet { text, changed_grades: filled, warnings }: FilledSheet,
+    FilledSheet { text, changed_grades, warnings }: FilledSheet,
     original_name: &str,
 ) -> Html {
     // A different name keeps the browser from offering to replace the original.
@@ -164,7 +164,7 @@ fn filled_sheet_view(
     html! {
         <>
             <p role="status">
-                { format!("Filled in {}.", counted(filled as u64, "grade", "grades")) }
+                { format!("Filled in {}.", counted(changed_grades as u64, "grade", "grades")) }
             </p>
             { for warnings.into_iter().map(warning_box) }
             <div class="row">
