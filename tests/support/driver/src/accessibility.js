@@ -1,23 +1,23 @@
 // Helpers that find elements by role and name, as Chromium computes them for screen readers.
 
-// Chromium says "image" where ARIA says "img", and has no word for some elements of HTML.
+// Chromium reports "image" for ARIA's "img". Some elements get no role at all, so their tag name is used instead.
 const roleOf = ({ computedRole, localName }) => (computedRole === "image" ? "img" : computedRole) || localName;
 
-const isSeen = it => getComputedStyle(it).display === "contents"
-    ? [...it.children].some(isSeen) : it.checkVisibility({ visibilityProperty: true });
+const isVisible = it => getComputedStyle(it).display === "contents"
+    ? [...it.children].some(isVisible) : it.checkVisibility({ visibilityProperty: true });
 
 // Screen readers skip elements that are hidden or behind a modal dialog. The placeholder only looks like the page, so no element
 // counts until the app has taken over.
-const isTold = it => {
+const isExposed = it => {
     const modal = [...document.querySelectorAll("dialog:modal")].pop() ?? document;
-    return modal.contains(it) && !it.closest("[inert], [aria-hidden=true], [data-starting]") && isSeen(it);
+    return modal.contains(it) && !it.closest("[inert], [aria-hidden=true], [data-starting]") && isVisible(it);
 };
 
 // These elements have no implicit role. Computing their roles would take most of the time, so they are skipped.
-const PLAIN = "div, span, p, b, i, em, strong, small, code, br, svg *";
+const GENERIC_ELEMENTS = "div, span, p, b, i, em, strong, small, code, br, svg *";
 
-// The elements that can have one of the most wanted roles without the attribute `role`. Chromium still decides which of them do.
-const TAGS = {
+// The elements that can have each common role implicitly. This only narrows the search, and Chromium still computes the role.
+const SELECTORS_BY_ROLE = {
     article: "article",
     button: "button, input, summary",
     checkbox: "input",
@@ -32,25 +32,27 @@ const TAGS = {
     timer: "[role]",
 };
 
-const named = (role, name) =>
-    [...document.querySelectorAll(role in TAGS ? `${TAGS[role]}, [role~=${role}]` : `:not(:is(${PLAIN}):not([role]))`)]
-        .filter(it => roleOf(it) === role && it.computedName === name && isTold(it));
+const findAllByRole = (role, name) => {
+    const candidates = role in SELECTORS_BY_ROLE
+        ? `${SELECTORS_BY_ROLE[role]}, [role~=${role}]`
+        : `:not(:is(${GENERIC_ELEMENTS}):not([role]))`;
+    return [...document.querySelectorAll(candidates)].filter(it => roleOf(it) === role && it.computedName === name && isExposed(it));
+};
 
-// The one element with this role and name. Users could not tell several apart either.
-const one = (role, name) => {
-    const found = named(role, name);
+// Returns the element with this role and name, if any. Several matches fail the test, because users couldn't tell them apart.
+const findByRole = (role, name) => {
+    const found = findAllByRole(role, name);
     if (found.length > 1) throw `${found.length} elements are a ${role} named ${JSON.stringify(name)}`;
     return found[0];
 };
 
-// The text of an element in one line.
-const line = it => it.innerText.trim().split(/\s+/).join(" ");
+const singleLineText = it => it.innerText.trim().split(/\s+/).join(" ");
 
 // Whether a click on `target` is a click on the element.
 const isPartOf = (it, target) => [it, ...it.labels ?? []].some(part => part.contains(target));
 
-// The center of an element, or null if another element covers it.
-const place = it => {
+// Scrolls an element into view and returns the center of its visible part, or null if another element covers that point.
+const clickPoint = it => {
     it.scrollIntoViewIfNeeded();
     const box = [...it.getClientRects()].find(box => box.width && box.height);
     if (!box) return null;
@@ -60,21 +62,21 @@ const place = it => {
 };
 
 // Watches the next click, since the element can still move or be disabled before the mouse arrives. `window.pendingClick` stays
-// set until the click has reached the element. A press beside it is hidden from the page.
+// set until the click has reached the element. A click that misses is hidden from the app.
 const watchClick = it => {
     window.pendingClick?.abort();
     const watch = window.pendingClick = new AbortController();
-    // A control acts on the whole click. A card or a link of the stage takes the pointer when it is pressed.
-    const last = it.matches("button, a, input, summary") ? "click" : "pointerdown";
-    let isBeside = false;
+    // A control responds to a complete click, but a card or a link in the cluster view captures the pointer as soon as it's pressed.
+    const finalEvent = it.matches("button, a, input, summary") ? "click" : "pointerdown";
+    let hasMissed = false;
     const check = event => {
         if (!event.isTrusted) return;
         const isHit = isPartOf(it, event.target);
-        if (event.type === "pointerdown") isBeside = !isHit;
-        if (isBeside) {
+        if (event.type === "pointerdown") hasMissed = !isHit;
+        if (hasMissed) {
             event.preventDefault();
             event.stopImmediatePropagation();
-        } else if (isHit && event.type === last) {
+        } else if (isHit && event.type === finalEvent) {
             watch.abort();
             window.pendingClick = null;
         }
@@ -84,12 +86,13 @@ const watchClick = it => {
     }
 };
 
-// Like `place`, but null while the element is still moving. Watches the click that follows.
-const aim = async it => {
-    const before = String(place(it));
-    await new Promise(over => setTimeout(over, 20));
-    const now = place(it);
-    if (!now || String(now) !== before) return null;
+// Returns the point to click and starts watching for the click. Returns null while the element is covered or still moving.
+const aimAt = async it => {
+    const before = String(clickPoint(it));
+    await new Promise(resolve => setTimeout(resolve, 20));
+    const point = clickPoint(it);
+    if (!point || String(point) !== before) return null;
+
     watchClick(it);
-    return now;
+    return point;
 };

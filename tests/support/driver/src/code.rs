@@ -1,4 +1,5 @@
-//! The mode *Code*, in any browser.
+//! Operates the editor in *Code* mode, and provides scenarios that test JavaScript programs in any
+//! browser.
 
 use std::time::Duration;
 
@@ -11,33 +12,38 @@ use thirtyfour::error::WebDriverResult;
 
 use crate::{Outcome, Page, stories};
 
+/// The source of the JavaScript implementation of Raft.
 pub const RAFT: &str = include_str!("../../../../content/programs/raft.js");
 
-/// The comment in the line of [`RAFT`] that keeps a node from voting twice.
+/// The comment that marks the line in [`RAFT`] that keeps a node from voting twice in a term.
 pub const VOTE_RULE: &str = "// one vote a term";
 
-/// How long the search for Paxos's duel may take. WebKit needs over a minute on a busy core, and
-/// shrinking shows no progress.
+/// How long the search for dueling Paxos proposers may take. WebKit needs over a minute on a busy
+/// core, and shrinking reports no progress.
 pub const DUEL_TIMEOUT: Duration = Duration::from_secs(240);
 
+/// A JavaScript expression for the editor element.
 const EDITOR: &str = "document.querySelector('code-editor')";
 
 impl Page {
-    /// Waits until the editor has this text.
+    /// Waits until the editor contains exactly `text`.
     pub async fn has_program(&self, text: &str) -> WebDriverResult<()> {
         self.until("the program in the editor", async || {
-            Ok((self.script(&format!("return {EDITOR}?.value")).await? == text).then_some(()))
+            let contents = self.script(&format!("return {EDITOR}?.value")).await?;
+            Ok((contents == text).then_some(()))
         })
         .await
     }
 
-    /// Replaces the editor's text, as pasting does.
+    /// Waits for the editor to load, and replaces its contents with `text`.
     pub async fn paste_program(&self, text: &str) -> WebDriverResult<()> {
         self.find("group", "Report").await?;
-        // An editor that is still loading would replace the text with its first one.
+
+        // An editor that is still loading would replace the text with its initial contents.
         let is_ready = "() => (customElements.get('code-editor') && \
             document.querySelector('code-editor')?.value !== undefined) || null";
         self.awaits("the editor", is_ready, &[]).await?;
+
         let paste = format!(
             "{EDITOR}.value = arguments[0]; {EDITOR}.dispatchEvent(new Event('change', \
              {{ bubbles: true }}))"
@@ -45,83 +51,91 @@ impl Page {
         self.driver().execute(paste, vec![json!(text)]).await.map(drop)
     }
 
-    /// Puts the editor's cursor at the beginning of a line.
+    /// Moves the editor's cursor to the beginning of `line`.
     pub async fn go_to_line(&self, line: usize) -> WebDriverResult<()> {
         self.script(&format!("{EDITOR}.reveal({line}, true)")).await.map(drop)
     }
 
-    /// Waits until the editor shows a line with this kind of mark and these words.
-    pub async fn marks_line(&self, kind: &str, words: &str) -> WebDriverResult<()> {
-        let marked = format!(
+    /// Waits until the editor shows a line that contains `expected` and is marked as `kind`.
+    pub async fn marks_line(&self, kind: &str, expected: &str) -> WebDriverResult<()> {
+        let has_mark = format!(
             "return [...{EDITOR}?.shadowRoot.querySelectorAll('.mark-{kind}') ?? []].some(it => \
-             it.textContent.includes({words:?}))"
+             it.textContent.includes({expected:?}))"
         );
-        self.until(&format!("a line marked as {kind}: {words}"), async || {
-            Ok((self.script(&marked).await? == true).then_some(()))
+        self.until(&format!("a line marked as {kind}: {expected}"), async || {
+            Ok((self.script(&has_mark).await? == true).then_some(()))
         })
         .await
     }
 
-    /// Waits until the report below the editor has these words.
-    pub async fn reports(&self, words: &str) -> WebDriverResult<()> {
-        self.shows("group", "Report", words).await
+    /// Waits until the report below the editor contains `expected`.
+    pub async fn reports(&self, expected: &str) -> WebDriverResult<()> {
+        self.shows("group", "Report", expected).await
     }
 }
 
-/// [`RAFT`] without the line of [`VOTE_RULE`].
+/// Returns [`RAFT`] without the line marked [`VOTE_RULE`], so that a node can vote twice in a term.
 pub fn without_vote_rule() -> String {
     RAFT.split_inclusive('\n').filter(|line| !line.contains(VOTE_RULE)).collect()
 }
 
-/// Workers find a trial that breaks a changed program, and the browser plays it to the same digest
-/// as this process.
+/// Checks that the search finds a counterexample for a Raft program that can vote twice, and that
+/// it replays identically outside the browser.
 pub async fn counterexample(page: &Page) -> Outcome {
     page.go("?seed=5&mode=code&paused").await?;
     page.paste_program(&without_vote_rule()).await?;
     page.reports("Your last edit").await?;
+
     page.click("button", "Find a counterexample").await?;
     page.reports("has already voted for").await?;
-    let (link, digest, _) = stories::shared(page).await?;
-    assert_eq!(native_digest(&link), digest);
-    Ok(())
+    assert_native_replay_matches(page).await
 }
 
-/// The lesson on Paxos plays as in this process.
+/// Checks that the Paxos lesson reaches the same state in the browser as in this process.
 pub async fn paxos_lesson(page: &Page) -> Outcome {
     install(&kvorum_js::JavaScript);
     page.go("?seed=1&speed=2000").await?;
     stories::lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await
 }
 
-/// The comparison of protocols leads to the program in which workers find Paxos's duel.
+/// Checks that *Find a duel*, in the comparison of protocols, finds a run in which Paxos makes no
+/// progress, and that it replays identically outside the browser.
 pub async fn paxos_duel(page: &Page) -> Outcome {
     page.click("button", "Lessons").await?;
     page.click("button", "Compare them with Raft").await?;
     page.click("button", "Find a duel").await?;
+
     let has_ended =
         "return !!document.querySelector('.workbench-search > [aria-busy=false]')?.textContent";
-    page.until_within(DUEL_TIMEOUT, "the end of the search", async || {
+    page.wait_with_timeout(DUEL_TIMEOUT, "the end of the search", async || {
         Ok((page.script(has_ended).await? == true).then_some(()))
     })
     .await?;
+
     page.reports("but no client has received a response").await?;
+    assert_native_replay_matches(page).await
+}
+
+/// Asserts that the app's current run reaches the same digest when it's replayed in this process.
+async fn assert_native_replay_matches(page: &Page) -> Outcome {
     let (link, digest, _) = stories::shared(page).await?;
     assert_eq!(native_digest(&link), digest);
     Ok(())
 }
 
-/// The verdict that a program gets in this process.
-pub fn native_verdict(trial: &ExerciseProgram) -> Verdict {
+/// Checks an exercise's program in this process, for comparison with the browser's verdict.
+pub fn native_verdict(program: &ExerciseProgram) -> Verdict {
     install(&kvorum_js::JavaScript);
-    trial.play(TRIALS_PER_EXERCISE, &|_| true)
+    program.play(TRIALS_PER_EXERCISE, &|_| true)
 }
 
-/// The digest that a link's run has in this process.
+/// Replays the run in `link` in this process, and returns its digest.
 pub fn native_digest(link: &str) -> String {
     install(&kvorum_js::JavaScript);
     let mut playground = Playground::new(1, 0);
     let archive = Bookmark::parse(link).expect("a link").into();
     playground.apply(Input::Open(Box::new(archive))).expect("it opens");
+
     while playground.progress().is_some() {
         playground.apply(Input::Advance(RealTime::ZERO)).expect("it plays");
     }

@@ -1,4 +1,4 @@
-//! Drives the laboratory's search for counterexamples, as a user would.
+//! Runs the counterexample search in the *Rules* view, and parses its report.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,32 +10,34 @@ use tokio::time::{sleep, timeout};
 
 use crate::page::Page;
 
-const PAUSE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The page's report on a counterexample that it has found and shrunk.
+/// The app's report on a counterexample that it has found and shrunk.
 #[derive(Debug)]
 pub struct SearchReport {
     pub property: String,
     pub seed: u64,
     /// The number of runs that were tried.
     pub runs: u64,
-    /// The seconds for the search, and for shrinking.
+    /// How long the search took, in seconds.
     pub searched: f64,
+    /// How long shrinking took, in seconds.
     pub shrunk: f64,
+    /// The size of the run before shrinking.
     pub before: Size,
+    /// The size of the run after shrinking.
     pub after: Size,
 }
 
 impl Page {
-    /// Switches a rule in the laboratory, in a new cluster paused at its beginning.
+    /// Opens a new, paused cluster, and switches `rule` away from its default in the *Rules* view.
     pub async fn without(&self, rule: Rule) -> WebDriverResult<()> {
-        // A different seed makes a different run, so that the page does not resume an earlier
-        // result.
+        // Each rule gets its own seed, so that the app doesn't restore an earlier result.
         self.go(&format!("?seed={}&paused", rule as u32)).await?;
         self.view("Rules").await?;
         self.click("switch", rule.about().name).await?;
 
-        // Raft is safe without its two extensions, so they have a neutral badge of their own.
+        // Raft is still safe without these two extensions, so they get their own neutral badges.
         let badge = match rule {
             Rule::PreVote => "No pre-vote".to_owned(),
             Rule::CheckQuorum => "No check-quorum".to_owned(),
@@ -45,78 +47,96 @@ impl Page {
         self.shows("list", "The cluster now", &badge).await
     }
 
-    /// Clicks *Find a failure*, and waits for the result ([`Page::searched`]).
-    pub async fn finds(&self, silence: Duration) -> WebDriverResult<Option<SearchReport>> {
+    /// Clicks *Find a failure*, and waits for the result as [`Page::found`] does.
+    pub async fn finds(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
         self.click("button", "Find a failure").await?;
-        self.found(silence).await
+        self.found(stall_timeout).await
     }
 
-    /// Waits for the search's result. `None` if it found nothing.
-    pub async fn found(&self, silence: Duration) -> WebDriverResult<Option<SearchReport>> {
-        let said = self.searched(&[" to shrink it (", "No violations found in"], silence).await?;
-        Ok(SearchReport::read(&said))
+    /// Waits for a running search to finish. Returns `None` if it found no counterexample.
+    pub async fn found(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
+        let text =
+            self.searched(&[" to shrink it (", "No violations found in"], stall_timeout).await?;
+        Ok(SearchReport::parse(&text))
     }
 
-    /// Waits until the search's text contains one of `words`, and returns it. The duration depends
-    /// on the machine, so this fails only if the text does not change for `silence`.
-    pub async fn searched(&self, words: &[&str], silence: Duration) -> WebDriverResult<String> {
-        let mut said = String::new();
-        while !words.iter().any(|words| said.contains(words)) {
-            let says_more = async {
-                loop {
-                    let now = self.text("region", "Find a counterexample").await?;
-                    if now != said {
-                        return WebDriverResult::Ok(now);
-                    }
-                    sleep(PAUSE).await;
-                }
+    /// Waits until the search panel's text contains one of `phrases`, and returns the text. A
+    /// search's duration depends on the machine, so this panics only if the text stops changing for
+    /// `stall_timeout`.
+    pub async fn searched(
+        &self,
+        phrases: &[&str],
+        stall_timeout: Duration,
+    ) -> WebDriverResult<String> {
+        let mut text = String::new();
+        while !phrases.iter().any(|phrase| text.contains(phrase)) {
+            let Ok(new_text) = timeout(stall_timeout, self.wait_for_search_update(&text)).await
+            else {
+                panic!("no {phrases:?}: for {stall_timeout:?} the search said only {text:?}");
             };
-            said = match timeout(silence, says_more).await {
-                Ok(now) => now?,
-                Err(_) => panic!("no {words:?}: for {silence:?} the search said only {said:?}"),
-            };
+            text = new_text?;
         }
-        Ok(said)
+        Ok(text)
+    }
+
+    /// Waits until the search panel's text differs from `previous`, and returns the new text.
+    async fn wait_for_search_update(&self, previous: &str) -> WebDriverResult<String> {
+        loop {
+            let text = self.text("region", "Find a counterexample").await?;
+            if text != previous {
+                return Ok(text);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
     }
 }
 
 impl SearchReport {
+    /// Parses a report such as this one:
+    ///
     /// `12 runs, 3,400 events, ... Seed 7 violates liveness at 0.900 s. The search took 0.1 s to
     /// find this run (5 nodes, 20 actions, 3,000 events) and 0.4 s to shrink it (3 nodes, 2
     /// actions, 40 events).`
-    fn read(said: &str) -> Option<Self> {
-        let (told, rest) = said.split_once("Seed ")?;
+    fn parse(text: &str) -> Option<Self> {
+        let (totals, rest) = text.split_once("Seed ")?;
         let (violation, rest) = rest.split_once("The search took ")?;
-        let (seed, property) = violation.split_once(" at ")?.0.split_once(" violates ")?;
-        let (searched, rest) = rest.split_once("to find this run (")?;
-        let (before, rest) = rest.split_once(") and ")?;
-        let (shrunk, after) = rest.split_once("to shrink it (")?;
-        let size = |words: &str| {
-            Some(Size {
-                nodes: number(words, " node")? as u32,
-                actions: number(words, " action")? as usize,
-                events: number(words, " event")? as u64,
-            })
-        };
+        let (search_time, rest) = rest.split_once("to find this run (")?;
+        let (original_size, rest) = rest.split_once(") and ")?;
+        let (shrink_time, shrunk_size) = rest.split_once("to shrink it (")?;
+
+        let (seed_and_property, _time) = violation.split_once(" at ")?;
+        let (seed, property) = seed_and_property.split_once(" violates ")?;
+
         Some(Self {
             property: property.to_owned(),
             seed: seed.parse().ok()?,
-            runs: number(told, " run")? as u64,
-            searched: number(searched, " s ")?,
-            shrunk: number(shrunk, " s ")?,
-            before: size(before)?,
-            after: size(after)?,
+            runs: number(totals, " run")? as u64,
+            searched: number(search_time, " s ")?,
+            shrunk: number(shrink_time, " s ")?,
+            before: parse_size(original_size)?,
+            after: parse_size(shrunk_size)?,
         })
     }
 }
 
-/// The first number that is followed by these words.
-pub fn number(said: &str, words: &str) -> Option<f64> {
-    let mut before = said.match_indices(words).map(|(place, _)| &said[..place]);
-    before.find_map(|before| before.split_whitespace().last()?.replace(',', "").parse().ok())
+/// Parses text such as `5 nodes, 20 actions, 3,000 events`.
+fn parse_size(text: &str) -> Option<Size> {
+    Some(Size {
+        nodes: number(text, " node")? as u32,
+        actions: number(text, " action")? as usize,
+        events: number(text, " event")? as u64,
+    })
 }
 
-/// A row of a table.
+/// Returns the first number in `text` that's followed by `unit`, ignoring thousands separators.
+pub fn number(text: &str, unit: &str) -> Option<f64> {
+    text.match_indices(unit).find_map(|(unit_start, _)| {
+        let previous_word = text[..unit_start].split_whitespace().last()?;
+        previous_word.replace(',', "").parse().ok()
+    })
+}
+
+/// Formats the report as cells of a Markdown table row.
 impl fmt::Display for SearchReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { property, seed, runs, searched, shrunk, before, after } = self;

@@ -1,29 +1,30 @@
-//! Prints why a test has failed at once. The test harness holds that back until the last test has
-//! ended.
+//! Prints a summary of each failure as soon as it happens, because the test harness reports
+//! failures only after the last test has finished.
 
 use std::fmt::Display;
 use std::io::{Write, stderr};
 use std::sync::Once;
 use std::{panic, thread};
 
-/// The harness prints the rest at the end.
-const MAX_LETTERS: usize = 400;
+/// The harness prints the full message at the end.
+const MAX_SUMMARY_CHARS: usize = 400;
 
-/// Prints the start of every panic's message from now on.
+/// Prints a summary of every panic from now on. Calling this again has no effect.
 pub(crate) fn print_panics() {
-    static HOOK: Once = Once::new();
-    HOOK.call_once(|| {
-        let usual = panic::take_hook();
+    static INSTALL_HOOK: Once = Once::new();
+    INSTALL_HOOK.call_once(|| {
+        let previous_hook = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            print(info);
-            usual(info);
+            print_summary(info);
+            previous_hook(info);
         }));
     });
 }
 
-/// Prints the start of a failure as one line.
-pub(crate) fn print(failure: &impl Display) {
-    let start: String = failure.to_string().replace('\n', " ").chars().take(MAX_LETTERS).collect();
+/// Prints the current test's name and the beginning of `failure` on one line.
+pub(crate) fn print_summary(failure: &impl Display) {
+    let summary: String =
+        failure.to_string().replace('\n', " ").chars().take(MAX_SUMMARY_CHARS).collect();
     // The harness captures `eprintln!`, but not the stream itself.
-    let _ = writeln!(stderr(), "{}: {start}", thread::current().name().unwrap_or("a test"));
+    let _ = writeln!(stderr(), "{}: {summary}", thread::current().name().unwrap_or("a test"));
 }

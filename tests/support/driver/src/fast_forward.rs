@@ -1,12 +1,14 @@
-//! Shortens waits for what the page plays at a reader's pace, such as a first election or a story.
+//! Speeds up the app's clock, to shorten waits for things that play at a reader's pace, such as the
+//! first election.
 
 use thirtyfour::error::WebDriverResult;
 
 use crate::page::Page;
 
-/// Makes the page's clock jump between tasks, so that budgets within a task stay as they are. A
-/// jump is far below the gap that `src/cluster/animation/ticker.rs` takes for a stall.
-const START: &str = "if (!window.fastForward) {
+/// Makes `performance.now` jump forward between tasks, which leaves time budgets within a task
+/// unaffected. Each jump is far shorter than the gap that `src/cluster/animation/ticker.rs` treats
+/// as a stall.
+const SPEED_UP_CLOCK: &str = "if (!window.fastForward) {
         const now = performance.now.bind(performance);
         window.fastForward = { skipped: 0 };
         performance.now = () => now() + fastForward.skipped;
@@ -14,15 +16,16 @@ const START: &str = "if (!window.fastForward) {
     fastForward.timer = setInterval(() => fastForward.skipped += 100, 17);";
 
 impl Page {
-    /// Runs the page's clock up to seven times as fast during `wait`, which must stay on this page.
+    /// Runs the app's clock up to seven times as fast until `wait` completes. `wait` must not
+    /// navigate away from the page.
     ///
-    /// Wait only for a state that lasts. The page's timeouts for a hub or a worker run out sooner
-    /// too.
+    /// Use this only to wait for a lasting state, because a brief one could be missed. The app's
+    /// timeouts for servers and workers also expire sooner.
     pub async fn fast_forward<T>(
         &self,
         wait: impl Future<Output = WebDriverResult<T>>,
     ) -> WebDriverResult<T> {
-        self.script(START).await?;
+        self.script(SPEED_UP_CLOCK).await?;
         let result = wait.await?;
         self.script("clearInterval(fastForward.timer)").await?;
         Ok(result)

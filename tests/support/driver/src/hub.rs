@@ -1,4 +1,4 @@
-//! The hub as a separate process, started as `cargo xtask` starts it, and killed on drop.
+//! Runs the Kvorum server in a separate process.
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -8,44 +8,48 @@ use tokio::task::spawn_blocking;
 
 use crate::files::programs;
 
+/// A running Kvorum server, which is killed when this is dropped.
 pub struct Hub {
     _server: Server,
 }
 
-/// The hub binary that cargo built beside these tests. Building it here would take minutes, and
-/// slow down the other tests.
-fn program() -> PathBuf {
-    let program = programs().join("hub");
-    assert!(program.exists(), "`cargo xtask test e2e` builds {}", program.display());
-    program
+/// Returns the path of the `hub` binary, which must already be built. Building it here would take
+/// minutes and slow down the other tests.
+fn hub_binary() -> PathBuf {
+    let binary = programs().join("hub");
+    assert!(binary.exists(), "`cargo xtask test e2e` builds {}", binary.display());
+    binary
 }
 
 impl Hub {
-    /// Starts the hub, and waits until it has printed `addresses` URLs.
-    pub async fn start(arguments: &[&str], addresses: usize) -> (Self, Vec<String>) {
-        Self::run(&mut Command::new(program()), arguments, addresses).await
+    /// Starts the `hub` binary on a free port, and returns the server along with the first
+    /// `url_count` URLs that it prints.
+    pub async fn start(arguments: &[&str], url_count: usize) -> (Self, Vec<String>) {
+        Self::run(&mut Command::new(hub_binary()), arguments, url_count).await
     }
 
-    /// Like `start`, for a binary with another path, name or subcommand.
+    /// Like [`Hub::start`], but runs `command` instead of the `hub` binary.
     pub async fn run(
-        program: &mut Command,
+        command: &mut Command,
         arguments: &[&str],
-        addresses: usize,
+        url_count: usize,
     ) -> (Self, Vec<String>) {
-        Self::spawn(program.args(arguments).args(["--listen", "127.0.0.1:0"]), addresses).await
+        Self::spawn(command.args(arguments).args(["--listen", "127.0.0.1:0"]), url_count).await
     }
 
-    /// Starts a command that chooses its own port.
-    pub async fn spawn(program: &mut Command, addresses: usize) -> (Self, Vec<String>) {
-        let mut server = Server::start(program.arg("--with-parent").stdin(Stdio::null()));
-        let wait = move || {
+    /// Like [`Hub::run`], for a command that already has its arguments and chooses its own port.
+    pub async fn spawn(command: &mut Command, url_count: usize) -> (Self, Vec<String>) {
+        let mut server = Server::start(command.arg("--with-parent").stdin(Stdio::null()));
+
+        let read_urls = move || {
             let mut urls = Vec::new();
             server.wait_for(|line| {
-                urls.push(line[line.find("http://")?..].trim().to_owned());
-                (urls.len() == addresses).then_some(())
+                let url_start = line.find("http://")?;
+                urls.push(line[url_start..].trim().to_owned());
+                (urls.len() == url_count).then_some(())
             });
             (Self { _server: server }, urls)
         };
-        spawn_blocking(wait).await.expect("the hub prints its addresses")
+        spawn_blocking(read_urls).await.expect("the hub prints its addresses")
     }
 }

@@ -1,4 +1,4 @@
-//! User input by mouse, touch and keyboard, and queries of focus, text and position.
+//! Simulates mouse, touch, and keyboard input, and reads the text and position of elements.
 
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
@@ -6,25 +6,30 @@ use thirtyfour::{ElementRect, Key, TypingData, WebElement};
 
 use crate::page::{Page, RoleSource};
 
+/// Enough to reach the last control on any page.
+const MAX_TAB_PRESSES: usize = 150;
+
 impl Page {
-    /// Types into the field with this name, replacing its content.
+    /// Replaces the contents of the text field named `name`.
     pub async fn fill(&self, name: &str, text: &str) -> WebDriverResult<()> {
-        // Insert all at once, like a paste: typing letter by letter is slow while the page plays.
-        const TYPE: &str = "(field, text) => {
+        // Insert the text all at once, because typing each character is slow during playback.
+        const REPLACE_TEXT: &str = "(field, text) => {
             field.focus();
             field.select();
             document.execCommand(text ? 'insertText' : 'delete', false, text);
             return [document.activeElement === field, field.value];
         }";
+
         let what = format!("a textbox named {name:?}");
-        let typed = self.asks(&what, ("textbox", name), TYPE, json!(text)).await?;
-        assert_eq!(typed, json!([true, text]), "the field {name:?} takes all of it");
+        let focus_and_value =
+            self.asks(&what, ("textbox", name), REPLACE_TEXT, json!(text)).await?;
+        assert_eq!(focus_and_value, json!([true, text]), "the field {name:?} takes all of it");
         Ok(())
     }
 
-    /// Chooses an option, by its text or its value, from the list with this name.
+    /// Selects an option, by its text or its value, in the drop-down list named `name`.
     pub async fn choose(&self, name: &str, option: &str) -> WebDriverResult<()> {
-        const CHOOSE: &str = "(list, wanted) => {
+        const SELECT_OPTION: &str = "(list, wanted) => {
             const options = [...list.options].filter(it => !it.disabled);
             const option = options.find(it => it.text === wanted)
                 ?? options.find(it => it.value === wanted);
@@ -34,17 +39,19 @@ impl Page {
                 list.dispatchEvent(new Event(kind, { bubbles: true }));
             return true;
         }";
+
         let what = format!("the option {option:?} in the list {name:?}");
-        self.asks(&what, ("combobox", name), CHOOSE, json!(option)).await.map(drop)
+        self.asks(&what, ("combobox", name), SELECT_OPTION, json!(option)).await.map(drop)
     }
 
-    /// Chooses an item of the header's menu.
+    /// Opens the menu in the header, and clicks `item`.
     pub async fn menu(&self, item: &str) -> WebDriverResult<()> {
         self.click("button", "Menu").await?;
         self.click("button", item).await
     }
 
-    /// Shows another view: by its own button, or from the list of those that have none.
+    /// Switches to another view. Three views have their own buttons, and the rest are in the *More
+    /// views* list.
     pub async fn view(&self, name: &str) -> WebDriverResult<()> {
         if matches!(name, "Cluster" | "Logs" | "Space-time") {
             self.click("radio", name).await
@@ -53,33 +60,39 @@ impl Page {
         }
     }
 
-    /// Ticks or unticks the box with this name.
+    /// Checks or unchecks the checkbox named `name`, and waits until the change has taken effect.
     pub async fn tick(&self, name: &str, ticked: bool) -> WebDriverResult<()> {
-        let (place, what) = (("checkbox", name), format!("ticked = {ticked} for the box {name:?}"));
-        let is_so = "(box, ticked) => [box.checked === ticked]";
-        if self.asks(&what, place, is_so, json!(ticked)).await? == json!([true]) {
+        let checkbox = ("checkbox", name);
+        let what = format!("ticked = {ticked} for the box {name:?}");
+
+        // The result is wrapped in an array, because a plain `false` would mean "keep waiting."
+        let compare = "(box, ticked) => [box.checked === ticked]";
+        let is_already_set =
+            self.asks(&what, checkbox, compare, json!(ticked)).await? == json!([true]);
+        if is_already_set {
             return Ok(());
         }
+
         self.click("checkbox", name).await?;
-        let is_so = "(box, ticked) => box.checked === ticked";
-        self.asks(&what, place, is_so, json!(ticked)).await.map(drop)
+        let is_set = "(box, ticked) => box.checked === ticked";
+        self.asks(&what, checkbox, is_set, json!(ticked)).await.map(drop)
     }
 
-    /// Drops files on the page, each with its name and its text.
+    /// Drops files onto the page. Each file is given as its name and its contents.
     pub async fn drop_files(&self, files: &[(&str, &str)]) -> WebDriverResult<()> {
-        const DROP: &str = "const carried = new DataTransfer();
-            for (const [name, text] of arguments[0]) carried.items.add(new File([text], name));
-            const init = { dataTransfer: carried, bubbles: true, cancelable: true };
+        const DROP: &str = "const transfer = new DataTransfer();
+            for (const [name, text] of arguments[0]) transfer.items.add(new File([text], name));
+            const init = { dataTransfer: transfer, bubbles: true, cancelable: true };
             document.body.dispatchEvent(new DragEvent('drop', init));";
         self.driver().execute(DROP, vec![json!(files)]).await.map(drop)
     }
 
-    /// Presses keys, wherever the focus is.
+    /// Sends keystrokes to whichever element has the focus.
     pub async fn press(&self, keys: impl Into<TypingData>) -> WebDriverResult<()> {
         self.driver().action_chain().send_keys(keys).perform().await
     }
 
-    /// Presses a key with Ctrl.
+    /// Presses `key` while holding Ctrl.
     pub async fn press_with_control(&self, key: &str) -> WebDriverResult<()> {
         let keys = self.driver().action_chain().key_down(Key::Control).send_keys(key);
         keys.key_up(Key::Control).perform().await
@@ -88,13 +101,14 @@ impl Page {
     /// Waits until this element has the keyboard focus.
     pub async fn wait_for_focus(&self, role: &str, name: &str) -> WebDriverResult<()> {
         let what = format!("the focus on the {role} {name:?}");
-        if self.sight() == RoleSource::Tree {
-            let is_it = "(role, name) => {
+        if self.role_source() == RoleSource::AccessibilityTree {
+            let has_focus = "(role, name) => {
                 const it = document.activeElement;
                 return roleOf(it) === role && it.computedName === name;
             }";
-            return self.awaits(&what, is_it, &[json!(role), json!(name)]).await.map(drop);
+            return self.awaits(&what, has_focus, &[json!(role), json!(name)]).await.map(drop);
         }
+
         self.until(&what, async || {
             let focused = self.focused().await?;
             Ok((focused == (role.to_owned(), name.to_owned())).then_some(()))
@@ -102,60 +116,63 @@ impl Page {
         .await
     }
 
-    /// Presses Tab until this element has the focus.
+    /// Presses Tab until this element has the focus, and panics if it's never reached.
     pub async fn tab_to(&self, role: &str, name: &str) -> WebDriverResult<()> {
-        let mut passed = Vec::new();
-        while passed.len() < MAX_TABS {
+        let mut visited = Vec::new();
+        while visited.len() < MAX_TAB_PRESSES {
             self.press(Key::Tab).await?;
             let focused = self.focused().await?;
             if focused == (role.to_owned(), name.to_owned()) {
                 return Ok(());
             }
-            passed.push(focused);
+            visited.push(focused);
         }
-        panic!("Tab does not lead to a {role} named {name:?}, only to {passed:?}");
+        panic!("Tab does not lead to a {role} named {name:?}, only to {visited:?}");
     }
 
-    /// The position and size of an element.
+    /// Waits for the element with this role and name, and returns its bounding box.
     pub async fn area(&self, role: &str, name: &str) -> WebDriverResult<ElementRect> {
         let what = format!("a {role} named {name:?}");
-        let area = "it => it.getBoundingClientRect().toJSON()";
-        Ok(serde_json::from_value(self.asks(&what, (role, name), area, Value::Null).await?)?)
+        let get_bounds = "it => it.getBoundingClientRect().toJSON()";
+        let bounds = self.asks(&what, (role, name), get_bounds, Value::Null).await?;
+        Ok(serde_json::from_value(bounds)?)
     }
 
-    /// The position and size of an element found before. WebDriver's own answer ignores zoom.
+    /// Returns an element's bounding box. This uses a script, because WebDriver's own command
+    /// ignores zoom.
     pub async fn area_of(&self, element: &WebElement) -> WebDriverResult<ElementRect> {
-        let ask = "return arguments[0].getBoundingClientRect().toJSON()";
-        self.driver().execute(ask, vec![element.to_json()?]).await?.convert()
+        let script = "return arguments[0].getBoundingClientRect().toJSON()";
+        self.driver().execute(script, vec![element.to_json()?]).await?.convert()
     }
 
-    /// The center of a node's card.
+    /// Returns the center of a node's card.
     pub async fn middle(&self, node: u32) -> WebDriverResult<(f64, f64)> {
         let card = self.area("group", &format!("n{node}")).await?;
         Ok((card.x + card.width / 2.0, card.y + card.height / 2.0))
     }
 
-    /// The middle between two cards.
+    /// Returns the point halfway between the cards of nodes `a` and `b`.
     pub async fn between(&self, a: u32, b: u32) -> WebDriverResult<(f64, f64)> {
-        let (a, b) = (self.middle(a).await?, self.middle(b).await?);
-        Ok(((a.0 + b.0) / 2.0, (a.1 + b.1) / 2.0))
+        let (a_x, a_y) = self.middle(a).await?;
+        let (b_x, b_y) = self.middle(b).await?;
+        Ok(((a_x + b_x) / 2.0, (a_y + b_y) / 2.0))
     }
 
-    /// Draws a line with the mouse.
-    pub async fn drag(&self, way: [(f64, f64); 3]) -> WebDriverResult<()> {
-        self.mouse("mousePressed", way[0]).await?;
-        self.mouse("mouseMoved", way[1]).await?;
-        self.mouse("mouseMoved", way[2]).await?;
-        self.mouse("mouseReleased", way[2]).await
+    /// Drags the mouse along a path of three points.
+    pub async fn drag(&self, [start, via, end]: [(f64, f64); 3]) -> WebDriverResult<()> {
+        self.mouse("mousePressed", start).await?;
+        self.mouse("mouseMoved", via).await?;
+        self.mouse("mouseMoved", end).await?;
+        self.mouse("mouseReleased", end).await
     }
 
-    /// Moves the mouse there, with no button pressed.
+    /// Moves the mouse to a point without pressing a button.
     pub async fn point_at(&self, (x, y): (f64, f64)) -> WebDriverResult<()> {
         let event = json!({ "type": "mouseMoved", "x": x, "y": y });
         self.driver().cdp().send_raw("Input.dispatchMouseEvent", event).await.map(drop)
     }
 
-    /// Sends an event of the left button at a position.
+    /// Sends a DevTools mouse event, such as `mousePressed`, for the left button.
     pub async fn mouse(&self, kind: &str, (x, y): (f64, f64)) -> WebDriverResult<()> {
         let event = json!({
             "type": kind, "x": x, "y": y, "button": "left", "buttons": 1, "clickCount": 1,
@@ -163,48 +180,48 @@ impl Page {
         self.driver().cdp().send_raw("Input.dispatchMouseEvent", event).await.map(drop)
     }
 
-    /// Enables touch events.
+    /// Makes the browser emulate a touchscreen.
     pub async fn take_touches(&self) -> WebDriverResult<()> {
-        let fingers = json!({ "enabled": true, "maxTouchPoints": 2 });
-        self.driver().cdp().send_raw("Emulation.setTouchEmulationEnabled", fingers).await.map(drop)
+        let settings = json!({ "enabled": true, "maxTouchPoints": 2 });
+        self.driver().cdp().send_raw("Emulation.setTouchEmulationEnabled", settings).await.map(drop)
     }
 
-    /// Sends a touch event; without a position the finger is lifted.
-    pub async fn touch(&self, kind: &str, place: Option<(f64, f64)>) -> WebDriverResult<()> {
-        let points: Vec<Value> = place.iter().map(|(x, y)| json!({ "x": x, "y": y })).collect();
+    /// Sends a DevTools touch event, such as `touchStart`. Pass no point to lift the finger.
+    pub async fn touch(&self, kind: &str, point: Option<(f64, f64)>) -> WebDriverResult<()> {
+        let points: Vec<Value> = point.iter().map(|(x, y)| json!({ "x": x, "y": y })).collect();
         let event = json!({ "type": kind, "touchPoints": points });
         self.driver().cdp().send_raw("Input.dispatchTouchEvent", event).await.map(drop)
     }
 
     /// Taps the center of an element once nothing covers it.
     pub async fn tap(&self, role: &str, name: &str) -> WebDriverResult<()> {
+        const UNCOVERED_CENTER: &str = "const box = arguments[0].getBoundingClientRect();
+            const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
+            const top = document.elementFromPoint(x, y);
+            return arguments[0].contains(top) ? [x, y] : null;";
+
         let element = self.find(role, name).await?;
-        let place = self
+        let point = self
             .until(&format!("the {role} {name:?} on top of all else"), async || {
-                let ask = "const box = arguments[0].getBoundingClientRect();
-                    const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
-                    const top = document.elementFromPoint(x, y);
-                    return arguments[0].contains(top) ? [x, y] : null;";
-                let place = self.driver().execute(ask, vec![element.to_json()?]).await?;
-                Ok(serde_json::from_value(place.json().clone())?)
+                let center =
+                    self.driver().execute(UNCOVERED_CENTER, vec![element.to_json()?]).await?;
+                Ok(serde_json::from_value(center.json().clone())?)
             })
             .await?;
-        self.touch("touchStart", Some(place)).await?;
+
+        self.touch("touchStart", Some(point)).await?;
         self.touch("touchEnd", None).await
     }
 
-    /// The text of an element, in one line.
+    /// Waits for the element with this role and name, and returns its text joined into one line.
     pub async fn text(&self, role: &str, name: &str) -> WebDriverResult<String> {
         let text = self.reads(role, name, "any text", "text => text", Value::Null).await?;
         Ok(text.as_str().unwrap_or_default().to_owned())
     }
 
-    /// Waits until an element's text contains these words.
-    pub async fn shows(&self, role: &str, name: &str, words: &str) -> WebDriverResult<()> {
-        let contains = "(text, words) => text.includes(words)";
-        self.reads(role, name, &format!("{words:?}"), contains, json!(words)).await.map(drop)
+    /// Waits until the text of the element with this role and name contains `expected`.
+    pub async fn shows(&self, role: &str, name: &str, expected: &str) -> WebDriverResult<()> {
+        let contains = "(text, expected) => text.includes(expected)";
+        self.reads(role, name, &format!("{expected:?}"), contains, json!(expected)).await.map(drop)
     }
 }
-
-/// More than the Tab stops of any page before its last control.
-const MAX_TABS: usize = 150;

@@ -1,60 +1,91 @@
-//! Layout checks: nothing overflows, no card covers another, nothing is cut off.
+//! Checks the app's layout for overflow, overlapping cards, and truncated controls.
 
+use serde::Deserialize;
 use thirtyfour::ElementRect;
 use thirtyfour::error::WebDriverResult;
 
 use crate::page::Page;
 
-/// Whether everything fits; after a change of size that takes a few frames.
-pub async fn fits(page: &Page, nodes: u32, width: f64) -> WebDriverResult<Option<()>> {
-    // A page that was just requested may not be drawn yet.
-    let ask = "return document.querySelector('.stage') !== null
+/// Measures the cluster view and its cards in one call. Measuring fifty cards one by one would take
+/// seconds.
+const MEASURE_CARDS: &str = "const bounds = element => element.getBoundingClientRect().toJSON();
+    const cards = [...document.querySelectorAll('.card')].map(card => ({
+        name: card.ariaLabel,
+        shows_all_content:
+            card.scrollWidth <= card.clientWidth && card.scrollHeight <= card.clientHeight,
+        bounds: bounds(card),
+    }));
+    return [bounds(document.querySelector('.stage')), cards];";
+
+/// A node's card, as measured by [`MEASURE_CARDS`].
+#[derive(Deserialize)]
+struct Card {
+    name: String,
+    shows_all_content: bool,
+    bounds: ElementRect,
+}
+
+impl Card {
+    /// Whether the card is within the window horizontally, and within the cluster view vertically.
+    fn is_in_view(&self, cluster_view: &ElementRect, window_width: f64) -> bool {
+        let card = &self.bounds;
+        let fits_across = card.width > 0.0 && card.x >= 0.0 && card.x + card.width <= window_width;
+        let fits_down = card.y >= cluster_view.y
+            && card.y + card.height <= cluster_view.y + cluster_view.height;
+        fits_across && fits_down
+    }
+}
+
+/// Returns `Some` if the page doesn't scroll sideways and every node's card is fully visible. Poll
+/// this with [`Page::until`], because the layout takes a few frames to settle after a resize.
+pub async fn fits(page: &Page, node_count: u32, window_width: f64) -> WebDriverResult<Option<()>> {
+    // If the page was only just opened, the cluster view may not exist yet.
+    let is_drawn_without_overflow = "return document.querySelector('.stage') !== null
         && document.documentElement.scrollWidth <= innerWidth";
-    if page.script(ask).await? != true {
+    if page.script(is_drawn_without_overflow).await? != true {
         return Ok(None);
     }
-    // All in one call: one by one fifty cards would take seconds.
-    let ask = "const box = element => element.getBoundingClientRect().toJSON();
-        const shown = card =>
-            card.scrollWidth <= card.clientWidth && card.scrollHeight <= card.clientHeight;
-        const cards = [...document.querySelectorAll('.card')];
-        return [
-            box(document.querySelector('.stage')),
-            cards.map(card => [card.ariaLabel, shown(card), box(card)])
-        ]";
-    let (stage, cards): (ElementRect, Vec<(String, bool, ElementRect)>) =
-        page.driver().execute(ask, Vec::new()).await?.convert()?;
-    let names = cards.iter().map(|(name, ..)| name.clone());
-    let are_there = names.eq((1..=nodes).map(|node| format!("n{node}")));
-    let has_room = |(position, (_, shows_all, card)): (usize, &(String, bool, ElementRect))| {
-        let is_seen = card.width > 0.0 && card.x >= 0.0 && card.x + card.width <= width;
-        let is_on_it = card.y >= stage.y && card.y + card.height <= stage.y + stage.height;
-        let is_free = !cards.iter().skip(position + 1).any(|(.., other)| overlap(card, other));
-        *shows_all && is_seen && is_on_it && is_free
-    };
-    Ok((are_there && cards.iter().enumerate().all(has_room)).then_some(()))
+
+    let (cluster_view, cards): (ElementRect, Vec<Card>) =
+        page.driver().execute(MEASURE_CARDS, Vec::new()).await?.convert()?;
+    let expected_names = (1..=node_count).map(|node| format!("n{node}"));
+    if !cards.iter().map(|card| card.name.clone()).eq(expected_names) {
+        return Ok(None);
+    }
+
+    for (index, card) in cards.iter().enumerate() {
+        let overlaps_another =
+            cards[index + 1..].iter().any(|other| overlap(&card.bounds, &other.bounds));
+        if overlaps_another
+            || !card.shows_all_content
+            || !card.is_in_view(&cluster_view, window_width)
+        {
+            return Ok(None);
+        }
+    }
+    Ok(Some(()))
 }
 
 fn overlap(a: &ElementRect, b: &ElementRect) -> bool {
     a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
 }
 
-/// A script that lists the selects and the row of tabs if they are too narrow for their content,
-/// each with the needed and the actual width.
+/// A script that finds the drop-down lists, and the row of tabs, that are too narrow for their
+/// content. It returns the name, the needed width, and the actual width of each.
 pub const CUT_OFF: &str = "const cut = [];
     const tabs = document.querySelector('.tab-list');
     if (tabs.scrollWidth > tabs.clientWidth) cut.push(['tabs', tabs.scrollWidth, tabs.clientWidth]);
     for (const select of document.querySelectorAll(
         '#client, #node, #read, #disk-state, .other-views'
     )) {
-        const has = select.offsetWidth;
-        const alone = select.cloneNode(true);
-        // Its choices explain themselves in a sentence; the first is what it shows.
-        if (select.matches('.other-views')) [...alone.options].slice(1).forEach(it => it.remove());
-        alone.style.cssText = 'position: absolute; width: max-content';
-        select.after(alone);
-        if (alone.offsetWidth > has)
-            cut.push([select.ariaLabel ?? select.id, alone.offsetWidth, has]);
-        alone.remove();
+        const actualWidth = select.offsetWidth;
+        const copy = select.cloneNode(true);
+        // This list's other options are whole sentences, so only the first one has to fit.
+        if (select.matches('.other-views')) [...copy.options].slice(1).forEach(it => it.remove());
+        copy.style.cssText = 'position: absolute; width: max-content';
+        select.after(copy);
+        if (copy.offsetWidth > actualWidth)
+            cut.push([select.ariaLabel ?? select.id, copy.offsetWidth, actualWidth]);
+        copy.remove();
     }
     return cut;";

@@ -1,7 +1,8 @@
-//! A page as a user meets it: elements are found by role and accessible name. Waits have a deadline
-//! and never a fixed time.
+//! Opens the app, finds and clicks elements, and waits for conditions.
 //!
-//! `chromium/devtools.rs` and `engines/roles.rs` read roles, names and errors from the engines.
+//! Elements are identified by role and accessible name, as a screen reader would announce them. A
+//! wait polls until its condition holds, and panics with a description of the page if it times out.
+//! The code that differs between browsers is in `chromium/devtools.rs` and `engines/roles.rs`.
 
 use std::error::Error;
 use std::path::Path;
@@ -15,156 +16,176 @@ use tokio::time::{sleep, timeout};
 
 use crate::{chromium, engines, files};
 
-/// The result of a test's body: any error fails the test.
+/// The result of a test. Any error makes the test fail.
 pub type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// How long a condition may take, even on a busy machine. `KVORUM_DEADLINE` sets fewer seconds, so
-/// that failures come sooner.
-static DEADLINE: LazyLock<Duration> = LazyLock::new(|| {
+/// How long a wait may take, allowing for a busy machine. To see failures sooner, set
+/// `KVORUM_DEADLINE` to fewer seconds.
+static WAIT_TIMEOUT: LazyLock<Duration> = LazyLock::new(|| {
     let seconds = std::env::var("KVORUM_DEADLINE").ok().and_then(|it| it.parse().ok());
     Duration::from_secs(seconds.unwrap_or(90))
 });
-const PAUSE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// How the roles and names of elements are obtained.
+/// JavaScript functions that find elements by role and name, and prepare clicks on them.
+pub(crate) const ACCESSIBILITY_HELPERS: &str = include_str!("accessibility.js");
+
+/// Where the roles and names of elements come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RoleSource {
-    /// Chromium's accessibility tree.
-    Tree,
-    /// The role that the engine computes for each element.
-    Elements,
+    /// Chromium's accessibility tree provides both.
+    AccessibilityTree,
+    /// WebDriver provides the role, and a script works out the name. Firefox and WebKit use this.
+    WebDriver,
 }
 
+/// A browser tab that a test controls.
 pub struct Page {
     driver: WebDriver,
-    sight: RoleSource,
-    /// The address without a query.
-    home: String,
+    role_source: RoleSource,
+    /// The app's URL, without a query or a fragment.
+    base_url: String,
 }
 
-/// Adds a default mode that shows the whole page, and a fixed speed, unless the URL sets them. Most
-/// tests must not depend on what a first visit shows.
+/// Adds a mode that shows the whole app and a fixed speed, unless `url` already sets them. This
+/// keeps tests from depending on what a first-time visitor sees.
 fn with_default_query(url: &str) -> String {
-    let (address, fragment) = url.split_once('#').map_or((url, None), |(a, b)| (a, Some(b)));
+    let fragment_start = url.find('#').unwrap_or(url.len());
+    let (address, fragment) = url.split_at(fragment_start);
+
     let mut address = address.to_owned();
-    for (name, usual) in [("mode", "study"), ("speed", "50")] {
-        let has = |start: char| address.contains(&format!("{start}{name}="));
-        if !has('?') && !has('&') {
-            address.push(if address.contains('?') { '&' } else { '?' });
-            address.push_str(&format!("{name}={usual}"));
+    for (name, default) in [("mode", "study"), ("speed", "50")] {
+        let is_set =
+            address.contains(&format!("?{name}=")) || address.contains(&format!("&{name}="));
+        if !is_set {
+            let separator = if address.contains('?') { '&' } else { '?' };
+            address.push_str(&format!("{separator}{name}={default}"));
         }
     }
-    fragment.map_or(address.clone(), |fragment| format!("{address}#{fragment}"))
+    format!("{address}{fragment}")
 }
 
 impl Page {
-    /// A page that is not open yet.
-    pub(crate) fn new(driver: WebDriver, sight: RoleSource, url: &str) -> Self {
-        let home = url.split(['?', '#']).next().unwrap_or_default().to_owned();
-        Self { driver, sight, home }
+    /// Prepares to test the app at `url`, without opening it yet.
+    pub(crate) fn new(driver: WebDriver, role_source: RoleSource, url: &str) -> Self {
+        let base_url = url.split(['?', '#']).next().unwrap_or_default().to_owned();
+        Self { driver, role_source, base_url }
     }
 
-    /// The driver, for everything that has no method here.
+    /// The WebDriver session, for anything that has no method here.
     pub fn driver(&self) -> &WebDriver {
         &self.driver
     }
 
-    pub(crate) fn sight(&self) -> RoleSource {
-        self.sight
+    pub(crate) fn role_source(&self) -> RoleSource {
+        self.role_source
     }
 
-    /// Opens the page again in the same browser, with this query.
+    /// Opens the app with `query`, such as `?seed=42`, and waits until it has started.
     pub async fn go(&self, query: &str) -> WebDriverResult<()> {
-        self.goto(&format!("{}{query}", self.home)).await
+        self.goto(&format!("{}{query}", self.base_url)).await
     }
 
-    /// Opens this address in the same browser.
+    /// Opens `url`, adding the default mode and speed, and waits until the app has started.
     pub async fn goto(&self, url: &str) -> WebDriverResult<()> {
         self.load(&with_default_query(url)).await?;
         self.wait_until_started().await
     }
 
-    /// Loads exactly this address, without waiting for the app.
+    /// Loads `url` exactly as given, without waiting for the app to start.
     pub async fn load(&self, url: &str) -> WebDriverResult<()> {
-        match self.sight {
-            RoleSource::Tree => chromium::load(self, url).await,
-            RoleSource::Elements => self.driver.goto(url).await,
+        match self.role_source {
+            RoleSource::AccessibilityTree => chromium::load(self, url).await,
+            RoleSource::WebDriver => self.driver.goto(url).await,
         }
     }
 
-    /// Leaves the page for an empty one.
+    /// Navigates to `about:blank`.
     pub async fn leave(&self) -> WebDriverResult<()> {
         self.load("about:blank").await?;
-        self.until("an empty page", async || {
-            let is_empty = self.script("return location.href === 'about:blank'").await;
-            Ok(is_empty.is_ok_and(|is_empty| is_empty == true).then_some(()))
+        self.wait_for_navigation("an empty page", "return location.href === 'about:blank'").await
+    }
+
+    /// Waits until `script` returns true. Errors are ignored, because scripts fail while the
+    /// browser is navigating.
+    pub(crate) async fn wait_for_navigation(
+        &self,
+        what: &str,
+        script: &str,
+    ) -> WebDriverResult<()> {
+        self.until(what, async || {
+            let has_arrived = self.script(script).await.is_ok_and(|result| result == true);
+            Ok(has_arrived.then_some(()))
         })
         .await
     }
 
-    /// Reloads the page at its current address.
+    /// Reloads the page, and waits until the app has started.
     pub async fn reload(&self) -> WebDriverResult<()> {
-        match self.sight {
-            RoleSource::Tree => chromium::reload(self).await?,
-            RoleSource::Elements => self.driver.refresh().await?,
+        match self.role_source {
+            RoleSource::AccessibilityTree => chromium::reload(self).await?,
+            RoleSource::WebDriver => self.driver.refresh().await?,
         }
         self.wait_until_started().await
     }
 
-    /// Waits until the app has replaced the loading line and the first picture.
+    /// Waits until the app has replaced the loading message and the static placeholder.
     async fn wait_until_started(&self) -> WebDriverResult<()> {
         let what = "an end of the line that the page is being loaded";
-        let started = "() => document.readyState !== 'loading' && !document.querySelector('#boot, \
-            [data-starting], #cover:not([hidden])')";
-        self.awaits(what, started, &[]).await?;
-        match self.sight {
-            RoleSource::Tree => Ok(()),
-            RoleSource::Elements => engines::prepare(self).await,
+        let has_started = "() => document.readyState !== 'loading' \
+            && !document.querySelector('#boot, [data-starting], #cover:not([hidden])')";
+        self.awaits(what, has_started, &[]).await?;
+
+        match self.role_source {
+            RoleSource::AccessibilityTree => Ok(()),
+            RoleSource::WebDriver => engines::remove_shadows(self).await,
         }
     }
 
-    /// All elements with this role and accessible name that are there now.
+    /// Returns all elements with this role and accessible name, without waiting for any to appear.
     pub async fn find_all(&self, role: &str, name: &str) -> WebDriverResult<Vec<WebElement>> {
-        match self.sight {
-            RoleSource::Tree => chromium::find_all(self, role, name).await,
-            RoleSource::Elements => engines::find_all(self, role, name).await,
+        match self.role_source {
+            RoleSource::AccessibilityTree => chromium::find_all(self, role, name).await,
+            RoleSource::WebDriver => engines::find_all(self, role, name).await,
         }
     }
 
-    /// Role and name of the element with the keyboard focus, as a screen reader announces them.
+    /// Returns the role and accessible name of the element that has the keyboard focus.
     pub async fn focused(&self) -> WebDriverResult<(String, String)> {
-        match self.sight {
-            RoleSource::Tree => chromium::focused(self).await,
-            RoleSource::Elements => engines::focused(self).await,
+        match self.role_source {
+            RoleSource::AccessibilityTree => chromium::focused_role_and_name(self).await,
+            RoleSource::WebDriver => engines::focused_role_and_name(self).await,
         }
     }
 
-    /// The errors of the page since the last call.
+    /// Returns the errors logged since the console was last read. Firefox and WebKit report only a
+    /// crash of the app.
     pub async fn console_errors(&self) -> WebDriverResult<Vec<String>> {
-        match self.sight {
-            RoleSource::Tree => chromium::console_errors(self).await,
-            RoleSource::Elements => engines::stopped(self).await,
+        match self.role_source {
+            RoleSource::AccessibilityTree => chromium::take_console_errors(self).await,
+            RoleSource::WebDriver => engines::crash_messages(self).await,
         }
     }
 
-    /// All console messages since the last call, if the driver provides them.
-    async fn said(&self) -> WebDriverResult<Vec<String>> {
-        match self.sight {
-            RoleSource::Tree => self.console().await,
-            RoleSource::Elements => engines::stopped(self).await,
+    /// Returns the unread console messages, or just the crash message in Firefox and WebKit.
+    async fn take_available_messages(&self) -> WebDriverResult<Vec<String>> {
+        match self.role_source {
+            RoleSource::AccessibilityTree => self.console().await,
+            RoleSource::WebDriver => engines::crash_messages(self).await,
         }
     }
 
-    /// The one element with this role and accessible name, as soon as it is there.
+    /// Waits for the element with this role and accessible name, and returns it.
     ///
     /// # Panics
-    /// If it does not appear, or if there are several: users could not distinguish them either.
+    /// If it doesn't appear, or if there are several, which users couldn't tell apart either.
     pub async fn find(&self, role: &str, name: &str) -> WebDriverResult<WebElement> {
         let what = format!("a {role} named {name:?}");
-        if self.sight == RoleSource::Tree {
-            let element = self.awaits(&what, "one", &[json!(role), json!(name)]).await?;
+        if self.role_source == RoleSource::AccessibilityTree {
+            let element = self.awaits(&what, "findByRole", &[json!(role), json!(name)]).await?;
             return WebElement::from_json(element, self.driver.handle().clone());
         }
+
         let found = self
             .until(&what, async || {
                 let found = self.find_all(role, name).await?;
@@ -178,28 +199,33 @@ impl Page {
     /// Waits until no element has this role and accessible name.
     pub async fn wait_until_gone(&self, role: &str, name: &str) -> WebDriverResult<()> {
         let what = format!("an end of the {role} {name:?}");
-        if self.sight == RoleSource::Tree {
-            let gone = "(role, name) => named(role, name).length === 0";
-            return self.awaits(&what, gone, &[json!(role), json!(name)]).await.map(drop);
+        if self.role_source == RoleSource::AccessibilityTree {
+            let is_gone = "(role, name) => findAllByRole(role, name).length === 0";
+            return self.awaits(&what, is_gone, &[json!(role), json!(name)]).await.map(drop);
         }
+
         self.until(&what, async || Ok(self.find_all(role, name).await?.is_empty().then_some(())))
             .await
     }
 
-    /// Clicks the element with this role and name, as soon as it is stationary and not covered. A
-    /// click that misses it is repeated.
+    /// Waits for the element with this role and name, and clicks it. In Chromium, this also waits
+    /// until it's stationary and uncovered, and tries again if the click misses.
     pub async fn click(&self, role: &str, name: &str) -> WebDriverResult<()> {
-        if self.sight == RoleSource::Elements {
+        if self.role_source == RoleSource::WebDriver {
             return engines::click(self, &self.find(role, name).await?).await;
         }
+
         let what = format!("the {role} {name:?} at rest, with nothing over it");
-        let aim = "(role, name) => { const it = one(role, name); return it && aim(it); }";
-        self.click_aimed(&what, aim, &[json!(role), json!(name)]).await
+        let aim = "(role, name) => {
+            const element = findByRole(role, name);
+            return element && aimAt(element);
+        }";
+        self.click_until_hit(&what, aim, &[json!(role), json!(name)]).await
     }
 
-    /// Clicks an element found before.
+    /// Like [`Page::click`], for an element that has already been found.
     pub async fn click_on(&self, element: &WebElement) -> WebDriverResult<()> {
-        if self.sight == RoleSource::Elements {
+        if self.role_source == RoleSource::WebDriver {
             // A lesson's answers ignore clicks at first, in case *Next* was double-clicked.
             self.until("an element that takes clicks", async || {
                 Ok((element.css_value("pointer-events").await? != "none").then_some(()))
@@ -207,25 +233,33 @@ impl Page {
             .await?;
             return engines::click(self, element).await;
         }
+
         let what = format!("{element} at rest, with nothing over it");
-        self.click_aimed(&what, "aim", &[element.to_json()?]).await
+        self.click_until_hit(&what, "aimAt", &[element.to_json()?]).await
     }
 
-    /// Clicks at the position that the JavaScript function `aim` returns, until a click reaches its
-    /// element.
-    async fn click_aimed(&self, what: &str, aim: &str, arguments: &[Value]) -> WebDriverResult<()> {
+    /// Clicks the point that the JavaScript function `aim` returns, and repeats that until a click
+    /// reaches the element that was aimed at.
+    async fn click_until_hit(
+        &self,
+        what: &str,
+        aim: &str,
+        arguments: &[Value],
+    ) -> WebDriverResult<()> {
         self.until(what, async || {
-            let Some(place) = self.glimpse(aim, arguments).await? else { return Ok(None) };
-            chromium::click_at(self, serde_json::from_value(place)?).await?;
-            // The script fails if the click has led to another page.
-            let has_missed = self.script("return !!window.pendingClick").await;
-            Ok((!has_missed.is_ok_and(|has_missed| has_missed == true)).then_some(()))
+            let Some(point) = self.poll_in_page(aim, arguments).await? else { return Ok(None) };
+            chromium::click_at(self, serde_json::from_value(point)?).await?;
+
+            // The script fails if the click opened another page, so an error counts as a hit.
+            let is_pending = self.script("return !!window.pendingClick").await;
+            let has_missed = is_pending.is_ok_and(|is_pending| is_pending == true);
+            Ok(if has_missed { None } else { Some(()) })
         })
         .await
     }
 
-    /// An element of the first picture, by a CSS selector. Roles and names find only the running
-    /// page.
+    /// Waits for an element of the static placeholder that's shown while the app loads. This takes
+    /// a CSS selector, because lookups by role ignore the placeholder.
     pub async fn in_picture(&self, selector: &str) -> WebDriverResult<WebElement> {
         let find = "selector => document.querySelector(`body > .page ${selector}`)";
         let what = format!("{selector} in the first picture");
@@ -233,9 +267,7 @@ impl Page {
         WebElement::from_json(element, self.driver.handle().clone())
     }
 
-    /// Waits until the JavaScript `function` returns a value for the text of the element with this
-    /// role and name, joined into one line. `what` describes the condition, for the failure
-    /// message.
+    /// Like [`Page::asks`], but passes `function` the element's text, joined into one line.
     pub(crate) async fn reads(
         &self,
         role: &str,
@@ -245,12 +277,12 @@ impl Page {
         argument: Value,
     ) -> WebDriverResult<Value> {
         let what = format!("{what} in the {role} {name:?}");
-        let read = format!("(it, given) => ({function})(line(it), given)");
-        self.asks(&what, (role, name), &read, argument).await
+        let condition = format!("(it, given) => ({function})(singleLineText(it), given)");
+        self.asks(&what, (role, name), &condition, argument).await
     }
 
-    /// Waits until the JavaScript `function` returns a value for the element with this role and
-    /// name.
+    /// Like [`Page::awaits`], but calls `function` with the element that has this role and name,
+    /// followed by `argument`.
     pub async fn asks(
         &self,
         what: &str,
@@ -258,156 +290,170 @@ impl Page {
         function: &str,
         argument: Value,
     ) -> WebDriverResult<Value> {
-        if self.sight == RoleSource::Tree {
-            let ask = format!(
+        if self.role_source == RoleSource::AccessibilityTree {
+            let condition = format!(
                 "(role, name, given) => {{
-                    const it = one(role, name);
+                    const it = findByRole(role, name);
                     return it && ({function})(it, given);
                 }}"
             );
-            return self.awaits(what, &ask, &[json!(role), json!(name), argument]).await;
+            return self.awaits(what, &condition, &[json!(role), json!(name), argument]).await;
         }
-        let ask = format!("(it, given) => it.isConnected && ({function})(it, given)");
+
+        let condition = format!("(it, given) => it.isConnected && ({function})(it, given)");
         self.until(what, async || {
             let element = self.find(role, name).await?;
-            self.glimpse(&ask, &[element.to_json()?, argument.clone()]).await
+            self.poll_in_page(&condition, &[element.to_json()?, argument.clone()]).await
         })
         .await
     }
 
-    /// Waits until the page shows this text somewhere.
+    /// Waits until `text` is visible anywhere in the running app.
     pub async fn sees(&self, text: &str) -> WebDriverResult<()> {
-        let shown =
+        let is_shown =
             "text => document.querySelector('body:not([data-starting])')?.innerText.includes(text)";
-        self.awaits(&format!("the text {text:?}"), shown, &[json!(text)]).await.map(drop)
+        self.awaits(&format!("the text {text:?}"), is_shown, &[json!(text)]).await.map(drop)
     }
 
-    /// Waits until the page shows this text nowhere.
+    /// Waits until `text` is no longer visible anywhere on the page.
     pub async fn wait_until_text_gone(&self, text: &str) -> WebDriverResult<()> {
-        let gone = "text => !document.body.innerText.includes(text)";
-        self.awaits(&format!("an end of the text {text:?}"), gone, &[json!(text)]).await.map(drop)
+        let is_gone = "text => !document.body.innerText.includes(text)";
+        self.awaits(&format!("an end of the text {text:?}"), is_gone, &[json!(text)])
+            .await
+            .map(drop)
     }
 
-    /// The result of a script in the page.
+    /// Runs JavaScript in the page, and returns the value of its `return` statement.
     pub async fn script(&self, script: &str) -> WebDriverResult<Value> {
         Ok(self.driver.execute(script, Vec::new()).await?.json().clone())
     }
 
-    /// Waits inside the page until `function` returns anything but `false`, `null` or `undefined`.
-    /// Polling from outside would be slower, since a playing page delays each driver command.
+    /// Waits until the JavaScript `function` returns anything but `false`, `null`, or `undefined`,
+    /// and returns that value. The polling happens inside the page, because every WebDriver command
+    /// is slow during playback.
     ///
-    /// Panics at the deadline; `what` describes the condition.
+    /// Panics on timeout, using `what` to describe the condition.
     pub async fn awaits(
         &self,
         what: &str,
         function: &str,
         arguments: &[Value],
     ) -> WebDriverResult<Value> {
-        self.until(what, async || self.glimpse(function, arguments).await).await
+        self.until(what, async || self.poll_in_page(function, arguments).await).await
     }
 
-    /// Polls `function` inside the page for a few seconds. If it throws a string instead of an
-    /// error, the test fails at once.
-    async fn glimpse(&self, function: &str, arguments: &[Value]) -> WebDriverResult<Option<Value>> {
+    /// Polls `function` inside the page, and returns `None` if it has no result after a few
+    /// seconds. The function can fail the test immediately by throwing a string.
+    async fn poll_in_page(
+        &self,
+        function: &str,
+        arguments: &[Value],
+    ) -> WebDriverResult<Option<Value>> {
         let script =
-            format!("{}\nconst ask = {function};\n{GLIMPSE}", include_str!("accessibility.js"));
-        let answer = self.driver.execute_async(script, arguments.to_vec()).await?;
-        let answer = answer.json();
-        if let Some(problem) = answer["problem"].as_str() {
-            panic!("{problem}; {}", self.state().await);
+            format!("{ACCESSIBILITY_HELPERS}\nconst condition = {function};\n{POLLING_LOOP}");
+        let response = self.driver.execute_async(script, arguments.to_vec()).await?;
+        let response = response.json();
+
+        if let Some(failure) = response["failure"].as_str() {
+            panic!("{failure}; {}", self.state().await);
         }
-        if let Some(error) = answer["error"].as_str() {
+        if let Some(error) = response["error"].as_str() {
             let info = WebDriverErrorInfo::new(error.to_owned());
             return Err(WebDriverErrorInner::JavascriptError(info).into());
         }
-        Ok(answer.get("answer").cloned())
+        Ok(response.get("value").cloned())
     }
 
-    /// Polls until `ask` returns a value. A condition that can't be evaluated yet counts as false,
-    /// since the page, a frame or an element may still be loading.
+    /// Polls `check` until it returns `Some`, and returns the value. Errors that can occur while a
+    /// page or an element is still loading are retried.
     ///
-    /// Panics at the deadline; `what` describes the condition.
+    /// Panics on timeout, using `what` to describe the condition.
     pub async fn until<T>(
         &self,
         what: &str,
-        ask: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
+        check: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
     ) -> WebDriverResult<T> {
-        self.until_within(*DEADLINE, what, ask).await
+        self.wait_with_timeout(*WAIT_TIMEOUT, what, check).await
     }
 
-    /// Like [`Page::until`], for work that may take longer than the usual deadline.
-    pub(crate) async fn until_within<T>(
+    /// Like [`Page::until`], for work that may outlast the usual timeout.
+    pub(crate) async fn wait_with_timeout<T>(
         &self,
-        deadline: Duration,
+        time_limit: Duration,
         what: &str,
-        mut ask: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
+        mut check: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
     ) -> WebDriverResult<T> {
         let mut last_error = String::new();
-        let answer = async {
+        let polling = async {
             loop {
-                match ask().await {
-                    Ok(Some(answer)) => return Ok(answer),
+                match check().await {
+                    Ok(Some(value)) => return Ok(value),
                     Ok(None) => last_error.clear(),
-                    Err(error) if is_too_early(&error) => last_error = format!("{error}; "),
+                    Err(error) if is_retryable(&error) => last_error = format!("{error}; "),
                     Err(error) => return Err(error),
                 }
-                sleep(PAUSE).await;
+                sleep(POLL_INTERVAL).await;
             }
         };
-        if let Ok(answer) = timeout(deadline, answer).await {
-            return answer;
+
+        if let Ok(result) = timeout(time_limit, polling).await {
+            return result;
         }
-        panic!("{what} did not come within {deadline:?}; {last_error}{}", self.state().await)
+        panic!("{what} did not come within {time_limit:?}; {last_error}{}", self.state().await)
     }
 
     /// Writes a screenshot to a PNG file.
     pub async fn screenshot(&self, file: &Path) -> WebDriverResult<()> {
-        if self.sight == RoleSource::Tree {
+        if self.role_source == RoleSource::AccessibilityTree {
             self.draw_whole_window().await?;
         }
         self.driver.screenshot(file).await
     }
 
-    /// A description of the page for a failure, with a screenshot.
+    /// Saves a screenshot, and describes the page's text and console for a failure message.
     pub async fn state(&self) -> String {
-        let test = std::thread::current().name().unwrap_or("page").replace("::", "-");
-        let picture = files::output_path(&format!("{test}.png"));
-        let seen = match self.screenshot(&picture).await {
-            Ok(()) => format!("see {}", picture.display()),
+        let test_name = std::thread::current().name().unwrap_or("page").replace("::", "-");
+        let path = files::output_path(&format!("{test_name}.png"));
+        let screenshot_note = match self.screenshot(&path).await {
+            Ok(()) => format!("see {}", path.display()),
             Err(error) => format!("no picture of it: {error}"),
         };
-        let shown = self.script("return document.body.innerText").await.unwrap_or_default();
-        let said = self.said().await.unwrap_or_default();
-        format!("the page shows {shown}; its console says {said:?}; {seen}")
+
+        let text = self.script("return document.body.innerText").await.unwrap_or_default();
+        let messages = self.take_available_messages().await.unwrap_or_default();
+        format!("the page shows {text}; its console says {messages:?}; {screenshot_note}")
     }
 }
 
-/// The polling loop inside the page. The slower an attempt is, the longer it waits before the next.
-const GLIMPSE: &str = "const given = [...arguments], done = given.pop(), end = Date.now() + 3_000;
-    let looks = 0;
-    const look = async () => {
-        looks += 1;
-        const began = Date.now();
+/// The script that polls `condition` inside the page. A slow attempt is followed by a longer pause.
+const POLLING_LOOP: &str = "const conditionArguments = [...arguments];
+    const done = conditionArguments.pop();
+    const giveUpAt = Date.now() + 3_000;
+    let attempts = 0;
+    const attempt = async () => {
+        attempts += 1;
+        const startedAt = Date.now();
         try {
-            const answer = (await ask(...given)) ?? false;
-            if (answer !== false) return done({ answer });
-        } catch (problem) {
-            return done(typeof problem === 'string' ? { problem } : { error: String(problem) });
+            const value = (await condition(...conditionArguments)) ?? false;
+            if (value !== false) return done({ value });
+        } catch (thrown) {
+            const isFailure = typeof thrown === 'string';
+            return done(isFailure ? { failure: thrown } : { error: String(thrown) });
         }
-        if (looks > 2 && Date.now() > end) done({});
-        else setTimeout(look, Math.max(20, 3 * (Date.now() - began)));
+        if (attempts > 2 && Date.now() > giveUpAt) done({});
+        else setTimeout(attempt, Math.max(20, 3 * (Date.now() - startedAt)));
     };
-    look();";
+    attempt();";
 
-/// Whether a retry may succeed: the script has failed, or an element or the page has changed
-/// meanwhile.
-fn is_too_early(error: &WebDriverErrorInner) -> bool {
+/// Whether `error` may be temporary, because a script failed or the page changed during a command.
+fn is_retryable(error: &WebDriverErrorInner) -> bool {
     use WebDriverErrorInner::{
         JavascriptError, NoSuchElement, ScriptTimeout, StaleElementReference, WebDriverTimeout,
     };
+
     match error {
         JavascriptError(_) | NoSuchElement(_) | StaleElementReference(_) => true,
-        // A script that waits in a page never answers if the page reloads.
+        // A script never finishes if the page reloads while it's waiting.
         ScriptTimeout(_) => true,
         WebDriverTimeout(info) => info.value.message.contains("aborted by navigation"),
         _ => false,

@@ -1,6 +1,6 @@
-//! A development server, started as a developer starts it, and the README's lines for a terminal.
+//! Runs a development server the way a developer would, and runs the README's `curl` commands.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::time::{sleep, timeout};
 use crate::files;
 use crate::process::{self, Process};
 
-/// The lines of the README, and their answers.
+/// The README's commands, followed by the responses that they should get.
 pub const SET: &str = r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#;
 pub const GET: &str = r#"curl "http://localhost:8080/get?key=myKey""#;
 pub const SUCCESS: &str = r#"{"status":"success"}"#;
@@ -19,48 +19,52 @@ pub const VALUE: &str = r#"{"value":"myValue"}"#;
 
 /// Longer than a cold build on a busy machine.
 const BUILD_TIMEOUT: Duration = Duration::from_secs(1_200);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The server and its child processes, stopped on drop.
+/// A running development server. Dropping this stops it and its child processes.
 pub struct DevServer {
     process: Process,
     log: PathBuf,
 }
 
 impl DevServer {
-    /// Starts a command. Its output stays in `target/tmp/NAME.txt`.
+    /// Starts `command`, logging its output to `target/tmp/{name}.txt`.
     pub fn start(command: &mut Command, name: &str) -> Self {
         let log = files::output_path(&format!("{name}.txt"));
-        let output = File::create(&log).expect("a file for the output");
-        command.stdout(output.try_clone().expect("the same file")).stderr(output);
-        Self { process: process::start(command), log }
+        Self { process: process::start_logging_to(command, &log), log }
     }
 
-    /// Waits until it has printed these words so many times, and returns the rest of the last such
-    /// line.
+    /// Waits until the server has printed `expected` for the `occurrence`th time, counting from 1,
+    /// and returns the rest of that line.
     ///
     /// # Panics
-    /// If it ends before that, or takes longer than any build.
-    pub async fn says(&mut self, words: &str, times: usize) -> String {
-        let said = async {
+    /// If the server exits first, or takes longer than any build should.
+    pub async fn says(&mut self, expected: &str, occurrence: usize) -> String {
+        let polling = async {
             loop {
-                let (has_ended, output) = (self.process.exit_status().is_some(), self.output());
-                let rest = output.split(words).nth(times).and_then(|rest| rest.split_once('\n'));
-                if let Some((rest, _)) = rest {
-                    return rest.to_owned();
+                // Check for an exit first, so that the output we read includes the last lines.
+                let has_exited = self.process.ended().is_some();
+                let output = self.output();
+
+                let after_match = output.split(expected).nth(occurrence);
+                if let Some((rest_of_line, _)) = after_match.and_then(|it| it.split_once('\n')) {
+                    return rest_of_line.to_owned();
                 }
-                assert!(!has_ended, "it has ended without {words:?}: {output}");
-                sleep(Duration::from_millis(100)).await;
+                assert!(!has_exited, "it has ended without {expected:?}: {output}");
+                sleep(POLL_INTERVAL).await;
             }
         };
-        let said = timeout(BUILD_TIMEOUT, said).await;
-        said.unwrap_or_else(|_| panic!("it does not say {words:?}: {}", self.output()))
+
+        let result = timeout(BUILD_TIMEOUT, polling).await;
+        result.unwrap_or_else(|_| panic!("it does not say {expected:?}: {}", self.output()))
     }
 
+    /// Returns everything that the server has printed so far.
     pub fn output(&self) -> String {
         String::from_utf8_lossy(&fs::read(&self.log).unwrap_or_default()).into_owned()
     }
 
-    /// Kills the server alone, and none of the processes that it has started.
+    /// Kills only the server's own process, and none of its children.
     pub fn kill(&mut self) {
         // The server may already have exited.
         let _ = self.process.child_mut().kill();
@@ -68,11 +72,12 @@ impl DevServer {
     }
 }
 
-/// Types a line with `curl` into a shell, and returns its output.
-pub async fn typed(line: &str) -> String {
-    let line = line.to_owned();
-    let run = move || Command::new("sh").args(["-c", &format!("{line} --silent")]).output();
+/// Runs a `curl` command in a shell, asserts that it succeeds, and returns its output.
+pub async fn typed(command: &str) -> String {
+    let command = format!("{command} --silent");
+    let run = move || Command::new("sh").args(["-c", &command]).output();
     let output = spawn_blocking(run).await.expect("it runs").expect("a shell");
+
     assert!(output.status.success(), "{output:?}");
     String::from_utf8_lossy(&output.stdout).trim_end().to_owned()
 }

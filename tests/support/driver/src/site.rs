@@ -1,5 +1,6 @@
-//! A static host for the built page. It serves dist/ below an arbitrary path, to prove that the
-//! page works from any folder of any host.
+//! A static file server for the release build of the app, with variants that simulate slow or
+//! misconfigured hosts. The app is served under an arbitrary path, to show that it works from any
+//! folder.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -19,109 +20,114 @@ use tower_http::services::ServeDir;
 
 use crate::files;
 
-const FOLDER: &str = "/any/sub/path";
-const BLANK: &str = "/blank";
+const APP_PATH: &str = "/any/sub/path";
+const BLANK_PAGE_PATH: &str = "/blank";
 
-/// How the site treats requests for the selected files.
+/// How a site responds to requests for the files selected in [`Site::open_holding`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HoldMode {
-    /// Answers at once.
+    /// Responds immediately.
     Not,
-    /// Delays the answer until the mode changes.
+    /// Delays the response until the mode changes.
     Back,
-    /// Answers with status 404.
+    /// Responds with 404 Not Found.
     Missing,
 }
 
-/// Serves until it is dropped.
+/// A web server on its own port, which runs until it's dropped.
 pub struct Site {
     origin: String,
-    held: Arc<Mutex<HoldMode>>,
+    hold_mode: Arc<Mutex<HoldMode>>,
     server: JoinHandle<()>,
 }
 
 impl Site {
-    /// A host of the release page as it was built.
+    /// Serves the release build of the app.
     pub async fn open() -> Self {
-        Self::serve(router()).await
+        Self::serve(app_router()).await
     }
 
-    /// A host on which files with this ending are missing.
-    pub async fn open_without(ending: &'static str) -> Self {
-        Self::serve(router().layer(middleware::from_fn_with_state(ending, withhold))).await
+    /// Serves the app, but responds with 404 Not Found to paths that end in `suffix`.
+    pub async fn open_without(suffix: &'static str) -> Self {
+        Self::serve(app_router().layer(middleware::from_fn_with_state(suffix, respond_not_found)))
+            .await
     }
 
-    /// A host that applies `held` to the files whose names contain `part`.
-    pub async fn open_holding(part: &'static str, held: HoldMode) -> Self {
-        let held = Arc::new(Mutex::new(held));
-        let state = (part, Arc::clone(&held));
+    /// Serves the app, applying `mode` to the files whose names contain `name_part`. Call
+    /// [`Site::hold`] to change the mode later.
+    pub async fn open_holding(name_part: &'static str, mode: HoldMode) -> Self {
+        let mode = Arc::new(Mutex::new(mode));
+        let state = (name_part, Arc::clone(&mode));
         let mut site =
-            Self::serve(router().layer(middleware::from_fn_with_state(state, hold))).await;
-        site.held = held;
+            Self::serve(app_router().layer(middleware::from_fn_with_state(state, apply_hold_mode)))
+                .await;
+        site.hold_mode = mode;
         site
     }
 
-    /// A host that sets a header on the files whose paths have this ending.
-    pub async fn open_with_header(ending: &'static str, name: HeaderName, value: &str) -> Self {
+    /// Serves the app, adding a response header for paths that end in `suffix`.
+    pub async fn open_with_header(suffix: &'static str, name: HeaderName, value: &str) -> Self {
         let value = HeaderValue::from_str(value).expect("a valid header");
         let set_header = move |request: Request, next: Next| {
             let header = [(name.clone(), value.clone())];
             async move {
-                if !request.uri().path().ends_with(ending) {
+                if !request.uri().path().ends_with(suffix) {
                     return next.run(request).await;
                 }
                 (header, next.run(request).await).into_response()
             }
         };
-        Self::serve(router().layer(middleware::from_fn(set_header))).await
+        Self::serve(app_router().layer(middleware::from_fn(set_header))).await
     }
 
-    /// A host on which files with this ending are missing, and which sends a page in their place.
-    pub async fn open_with_fallback(ending: &'static str) -> Self {
+    /// Serves the app, but returns a home page for paths that end in `suffix`, as some hosts do
+    /// when a file is missing.
+    pub async fn open_with_fallback(suffix: &'static str) -> Self {
         let fall_back = move |request: Request, next: Next| async move {
-            if request.uri().path().ends_with(ending) {
+            if request.uri().path().ends_with(suffix) {
                 return Html("<!doctype html><title>Home</title>").into_response();
             }
             next.run(request).await
         };
-        Self::serve(router().layer(middleware::from_fn(fall_back))).await
+        Self::serve(app_router().layer(middleware::from_fn(fall_back))).await
     }
 
-    /// A course platform that shows one file under a content security policy.
+    /// Serves a single HTML file under a content security policy, as a course platform would.
     pub async fn open_preview(html: String, policy: &'static str) -> Self {
         let file = get(move || async move { ([(CONTENT_SECURITY_POLICY, policy)], Html(html)) });
-        Self::serve(Router::new().route(&format!("{FOLDER}/"), file)).await
+        Self::serve(Router::new().route(&format!("{APP_PATH}/"), file)).await
     }
 
-    /// Changes the mode for the selected files, including pending requests.
-    pub fn hold(&self, held: HoldMode) {
-        *self.held.lock().expect("nobody panics with it") = held;
+    /// Changes how the selected files are served. This also applies to requests that are already
+    /// waiting.
+    pub fn hold(&self, mode: HoldMode) {
+        *self.hold_mode.lock().expect("nobody panics with it") = mode;
     }
 
-    /// The address of the page.
+    /// The app's URL.
     pub fn url(&self) -> String {
-        format!("{}{FOLDER}/", self.origin)
+        format!("{}{APP_PATH}/", self.origin)
     }
 
-    /// The address of an empty document of the same origin.
+    /// The URL of an empty page with the same origin as the app.
     pub fn blank(&self) -> String {
-        format!("{}{BLANK}", self.origin)
+        format!("{}{BLANK_PAGE_PATH}", self.origin)
     }
 
-    /// Scheme, host and port: every request of the page must begin with it.
+    /// The site's scheme, host, and port.
     pub fn origin(&self) -> &str {
         &self.origin
     }
 
     async fn serve(router: Router) -> Self {
-        let listener = fresh_listener().await;
+        let listener = listen_on_unused_port().await;
         let address = listener.local_addr().expect("the port's number");
         let server = tokio::spawn(async move {
             axum::serve(listener, router).await.expect("the site keeps serving");
         });
         Self {
             origin: format!("http://{address}"),
-            held: Arc::new(Mutex::new(HoldMode::Not)),
+            hold_mode: Arc::new(Mutex::new(HoldMode::Not)),
             server,
         }
     }
@@ -129,12 +135,12 @@ impl Site {
 
 /// Listens on a port that no earlier site of these tests has used. A browser may keep a connection
 /// to a stopped site, and would try to reuse it for a new site on the same port.
-async fn fresh_listener() -> TcpListener {
-    static HAD: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+async fn listen_on_unused_port() -> TcpListener {
+    static USED_PORTS: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let port = listener.local_addr().expect("its number").port();
-        if HAD.lock().expect("nobody panics with it").insert(port) {
+        if USED_PORTS.lock().expect("nobody panics with it").insert(port) {
             return listener;
         }
     }
@@ -146,37 +152,52 @@ impl Drop for Site {
     }
 }
 
-async fn withhold(State(ending): State<&'static str>, request: Request, next: Next) -> Response {
-    if request.uri().path().ends_with(ending) {
+async fn respond_not_found(
+    State(suffix): State<&'static str>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if request.uri().path().ends_with(suffix) {
         return StatusCode::NOT_FOUND.into_response();
     }
     next.run(request).await
 }
 
+/// The text that selects files by name, and the current mode for those files.
 type HoldState = (&'static str, Arc<Mutex<HoldMode>>);
 
-async fn hold(State((part, held)): State<HoldState>, request: Request, next: Next) -> Response {
-    let name = request.uri().path().rsplit('/').next().unwrap_or_default();
-    if !name.contains(part) {
+/// Middleware that delays or rejects requests for the selected files, depending on the current
+/// mode.
+async fn apply_hold_mode(
+    State((name_part, mode)): State<HoldState>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let file_name = request.uri().path().rsplit('/').next().unwrap_or_default();
+    if !file_name.contains(name_part) {
         return next.run(request).await;
     }
+
     loop {
-        let held = *held.lock().expect("nobody panics with it");
-        match held {
+        let current_mode = *mode.lock().expect("nobody panics with it");
+        match current_mode {
             HoldMode::Not => break,
             HoldMode::Missing => return StatusCode::NOT_FOUND.into_response(),
             HoldMode::Back => sleep(Duration::from_millis(20)).await,
         }
     }
-    // No caching, so that the next visit has to wait too.
+
+    // Disable caching, so that the next visit has to wait too.
     ([(CACHE_CONTROL, "no-store")], next.run(request).await).into_response()
 }
 
-fn router() -> Router {
+/// Routes requests to the app's files and to the blank page.
+fn app_router() -> Router {
     // An inline icon keeps the browser from requesting a favicon.
     let blank = "<!doctype html><title>Frame</title><link rel=\"icon\" href=\"data:,\">";
     let blank = get(move || async move { Html(blank) });
-    // Serve a precompressed copy if there is one, as in the measurements.
+
+    // Serve a precompressed copy if there is one, as the benchmarks do.
     let files = ServeDir::new(files::page()).precompressed_br();
-    Router::new().nest_service(FOLDER, files).route(BLANK, blank)
+    Router::new().nest_service(APP_PATH, files).route(BLANK_PAGE_PATH, blank)
 }

@@ -1,5 +1,5 @@
-// Simulates a browser's translator, which needs a network. It "translates" a text by putting it between « and », skips whatever
-// has translate="no", and goes on translating new text.
+// Simulates a browser's translator, because a real one needs a network. It "translates" text by wrapping it in « and », skips
+// elements with translate="no", and keeps translating new text as it appears.
 //
 // A real translator has its own prototypes, so this one avoids the methods that `assets/startup/translation.js` wraps.
 (browser) => {
@@ -10,7 +10,7 @@
   const isText = (node) => node.nodeType === Node.TEXT_NODE;
   const isEnglish = (node) => isText(node) && /[a-z]/i.test(node.data) && !node.data.includes("«");
 
-  function font(child) {
+  function wrapInFont(child) {
     const element = document.createElement("font");
     element.style.verticalAlign = "inherit";
     element.append(child);
@@ -22,7 +22,7 @@
     chrome(element) {
       element.normalize();
       for (const text of [...element.childNodes].filter(isEnglish)) {
-        text.before(font(font(translate(text.data))));
+        text.before(wrapInFont(wrapInFont(translate(text.data))));
         text.remove();
       }
     },
@@ -43,16 +43,17 @@
   };
 
   // The elements within `scope` whose text is still to be translated.
-  function pending(scope) {
-    const isOpen = (element) => element.translate && !element.matches("textarea, noscript");
-    return [scope, ...scope.querySelectorAll("*")].filter((element) => [...element.childNodes].some(isEnglish) && isOpen(element));
+  function untranslatedElements(scope) {
+    const hasEnglishText = (element) => [...element.childNodes].some(isEnglish);
+    const isTranslatable = (element) => element.translate && !element.matches("textarea, noscript");
+    return [scope, ...scope.querySelectorAll("*")].filter((element) => hasEnglishText(element) && isTranslatable(element));
   }
 
   let timer = null;
   function schedule() {
     timer ??= setTimeout(() => {
       timer = null;
-      pending(app).forEach(BROWSERS[browser]);
+      untranslatedElements(app).forEach(BROWSERS[browser]);
     }, DELAY_MS);
   }
 
@@ -60,5 +61,5 @@
   if (browser === "chrome") document.documentElement.classList.add("translated-ltr");
   new MutationObserver(schedule).observe(app, { subtree: true, childList: true, characterData: true });
   schedule();
-  window.translator = { isDone: (scope) => pending(scope).length === 0 };
+  window.translator = { isDone: (scope) => untranslatedElements(scope).length === 0 };
 }

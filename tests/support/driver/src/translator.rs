@@ -1,4 +1,4 @@
-//! A browser's translation of the page, simulated by `translator.js`.
+//! Simulates a browser's built-in page translation, using `translator.js`.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -21,21 +21,23 @@ impl Translator {
 }
 
 impl Page {
-    /// Puts every translatable text between « and », until the page is loaded again.
+    /// Wraps all translatable text in « and », including text that appears later, until the page is
+    /// reloaded.
     pub async fn translate(&self, translator: Translator) -> WebDriverResult<()> {
         let script = format!("({SCRIPT})(arguments[0])");
         self.driver().execute(script, vec![json!(translator)]).await.map(drop)
     }
 
-    /// Waits until the element with this CSS selector is translated, and contains the translation
-    /// of these words.
-    pub async fn shows_translated(&self, selector: &str, words: &str) -> WebDriverResult<()> {
-        const SHOWS: &str = "(selector, words) => {
+    /// Waits until the element matching `selector` is fully translated, and contains the
+    /// translation of `original`.
+    pub async fn shows_translated(&self, selector: &str, original: &str) -> WebDriverResult<()> {
+        const HAS_TRANSLATION: &str = "(selector, original) => {
             const element = document.querySelector(selector);
             if (!element?.textContent.includes('«') || !translator.isDone(element)) return null;
-            return element.textContent.replace(/[«»]/g, '').includes(words) || null;
+            return element.textContent.replace(/[«»]/g, '').includes(original) || null;
         }";
-        let what = format!("the translation of {words:?} in {selector}");
-        self.awaits(&what, SHOWS, &[json!(selector), json!(words)]).await.map(drop)
+
+        let what = format!("the translation of {original:?} in {selector}");
+        self.awaits(&what, HAS_TRANSLATION, &[json!(selector), json!(original)]).await.map(drop)
     }
 }

@@ -1,6 +1,6 @@
-//! A Chromium and its driver, and the sessions in which tests use it.
+//! Starts Chromium and chromedriver, and keeps a pool of browsers for tests to reuse.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
@@ -18,14 +18,14 @@ use tokio::time::{sleep, timeout};
 use crate::files::program;
 use crate::process::{self, Process};
 
-/// Headless, offline, and with rendering that does not depend on the screen. The last flag emulates
-/// a mouse, which the machine may not have.
-const ARGUMENTS: [&str; 13] = [
+/// Flags that make the browser headless, keep it offline, and make its rendering independent of the
+/// screen. The last one emulates a mouse, which the machine may not have.
+const BROWSER_FLAGS: [&str; 13] = [
     "--headless=new",
     "--disable-gpu",
-    // Scripts can ask for an element's role and name, as the accessibility tree has them.
+    // Let scripts read an element's role and name from the accessibility tree.
     "--enable-blink-features=ComputedAccessibilityInfo",
-    // The headless shell keeps no page for the way back otherwise, unlike people's browsers.
+    // Unlike ordinary browsers, the headless shell has no back/forward cache by default.
     "--enable-bfcache",
     "--disable-quic",
     "--no-first-run",
@@ -39,7 +39,7 @@ const ARGUMENTS: [&str; 13] = [
 ];
 
 /// The flags that chromedriver adds when it starts a browser itself.
-const FOR_A_DRIVER: [&str; 14] = [
+const AUTOMATION_FLAGS: [&str; 14] = [
     "--allow-pre-commit-input",
     "--disable-background-timer-throttling",
     "--disable-backgrounding-occluded-windows",
@@ -57,94 +57,100 @@ const FOR_A_DRIVER: [&str; 14] = [
 ];
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
-const PAUSE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder`
-/// removes their folders.
-static IDLE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
+/// The pool of unused browsers. They exit with the test process, and the next `Scratch` removes
+/// their folders.
+static IDLE_BROWSERS: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
-/// A browser with one tab. It ends when it is dropped.
+/// A running Chromium and its driver. Dropping this stops both.
 pub(crate) struct Browser {
-    /// The browser's debugging address.
-    address: String,
-    /// The driver's URL.
-    driver: String,
+    debugger_address: String,
+    driver_url: String,
     _processes: [Process; 2],
-    /// The folder for all that both processes write. It is declared last, so that they end before
-    /// it is removed.
-    _folder: ScratchFolder,
+    /// Holds everything that the processes write. Fields are dropped in order, so this comes last
+    /// to outlive them.
+    _folder: Scratch,
 }
 
 impl Browser {
+    /// Starts a browser with a new profile, along with its driver, and waits until both are
+    /// listening.
     pub(crate) async fn start() -> Self {
-        let [chromium, driver] = ["CHROMIUM", "CHROMEDRIVER"].map(program);
-        let scratch = ScratchFolder::new().expect("a folder for the browser");
+        let chromium = program("CHROMIUM");
+        let chromedriver = program("CHROMEDRIVER");
+        let scratch = Scratch::new().expect("a folder for the browser");
         let folder = scratch.path();
         let profile = folder.join("profile");
+
         let mut command = Command::new(chromium);
         // The headless shell saves downloads in its working directory.
         command.current_dir(folder);
-        command.args(ARGUMENTS).args(FOR_A_DRIVER).arg("--remote-debugging-port=0");
-        // Chromium refuses to start as root with its sandbox.
-        command.args(is_root().then_some("--no-sandbox"));
-        command.args(has_little_shared_memory().then_some("--disable-dev-shm-usage"));
+        command.args(BROWSER_FLAGS).args(AUTOMATION_FLAGS).arg("--remote-debugging-port=0");
+        // Chromium won't start as root with its sandbox enabled.
+        if is_root() {
+            command.arg("--no-sandbox");
+        }
+        if has_little_shared_memory() {
+            command.arg("--disable-dev-shm-usage");
+        }
         command.arg(format!("--user-data-dir={}", profile.display())).arg("about:blank");
-        let browser = start(&mut command, folder, "browser.log");
-        let mut command = Command::new(driver);
-        let driver = start(command.arg("--port=0"), folder, "driver.log");
+        let browser = start_with_log(&mut command, folder, "browser.log");
+        let driver =
+            start_with_log(Command::new(chromedriver).arg("--port=0"), folder, "driver.log");
 
-        let port = port_in(&profile.join("DevToolsActivePort"), "").await;
-        let driver_port = port_in(&folder.join("driver.log"), "successfully on port ").await;
+        let debugger_port = wait_for_port(&profile.join("DevToolsActivePort"), "").await;
+        let driver_port = wait_for_port(&folder.join("driver.log"), "successfully on port ").await;
         Self {
-            address: format!("127.0.0.1:{port}"),
-            driver: format!("http://127.0.0.1:{driver_port}"),
+            debugger_address: format!("127.0.0.1:{debugger_port}"),
+            driver_url: format!("http://127.0.0.1:{driver_port}"),
             _processes: [driver, browser],
             _folder: scratch,
         }
     }
 
     /// Takes a browser from the pool, or starts one if the pool is empty.
-    pub(crate) async fn borrow() -> Self {
-        let idle = IDLE.lock().expect("nobody panics with it").pop();
+    pub(crate) async fn take_from_pool() -> Self {
+        let idle = IDLE_BROWSERS.lock().expect("nobody panics with it").pop();
         match idle {
             Some(browser) => browser,
             None => Self::start().await,
         }
     }
 
-    /// Returns the browser to the pool.
-    pub(crate) fn give_back(self) {
-        IDLE.lock().expect("nobody panics with it").push(self);
+    pub(crate) fn return_to_pool(self) {
+        IDLE_BROWSERS.lock().expect("nobody panics with it").push(self);
     }
 
-    /// Opens a new session. Emulation settings end with the session.
-    pub(crate) async fn session(&self, notes_requests: bool) -> WebDriverResult<WebDriver> {
-        let mut wanted = DesiredCapabilities::chrome();
-        wanted.set_debugger_address(&self.address)?;
-        // Otherwise the driver checks before and after each command whether the page is loading.
-        wanted.set_page_load_strategy(PageLoadStrategy::None)?;
-        wanted.set_logging_prefs("browser", LoggingPrefsLogLevel::All)?;
-        if notes_requests {
-            wanted.set_logging_prefs("performance", LoggingPrefsLogLevel::All)?;
+    /// Opens a WebDriver session. Any emulation settings last only as long as the session.
+    pub(crate) async fn open_session(&self, records_requests: bool) -> WebDriverResult<WebDriver> {
+        let mut capabilities = DesiredCapabilities::chrome();
+        capabilities.set_debugger_address(&self.debugger_address)?;
+        // Otherwise, the driver would check whether the page is loading around every command.
+        capabilities.set_page_load_strategy(PageLoadStrategy::None)?;
+        capabilities.set_logging_prefs("browser", LoggingPrefsLogLevel::All)?;
+        if records_requests {
+            capabilities.set_logging_prefs("performance", LoggingPrefsLogLevel::All)?;
         }
-        WebDriver::new(&self.driver, wanted).await
+        WebDriver::new(&self.driver_url, capabilities).await
     }
 }
 
 /// Resets a browser to one empty tab, without stored data or permissions.
-pub(crate) async fn tidy(driver: &WebDriver) -> WebDriverResult<()> {
+pub(crate) async fn reset(driver: &WebDriver) -> WebDriverResult<()> {
     let mut tabs = driver.windows().await?;
-    let last = tabs.pop();
+    let tab_to_keep = tabs.pop();
     for tab in tabs {
         driver.switch_to_window(tab).await?;
         driver.close_window().await?;
     }
-    if let Some(last) = last {
-        driver.switch_to_window(last).await?;
+    if let Some(tab) = tab_to_keep {
+        driver.switch_to_window(tab).await?;
     }
+
     driver.cdp().send_raw("Page.navigate", json!({ "url": "about:blank" })).await?;
-    let all = json!({ "origin": "*", "storageTypes": "all" });
-    driver.cdp().send_raw("Storage.clearDataForOrigin", all).await?;
+    let all_storage = json!({ "origin": "*", "storageTypes": "all" });
+    driver.cdp().send_raw("Storage.clearDataForOrigin", all_storage).await?;
     driver.cdp().send_raw("Browser.resetPermissions", ()).await?;
     Ok(())
 }
@@ -153,39 +159,40 @@ fn is_root() -> bool {
     Command::new("id").arg("-u").output().is_ok_and(|id| id.stdout.trim_ascii() == b"0")
 }
 
-/// A container's `/dev/shm` has 64 MB by default, and a page crashes when it is full. Chromium can
-/// use ordinary files instead.
+/// Whether `/dev/shm` has less than 1 GB free, or can't be measured. Containers get only 64 MB by
+/// default, and a page crashes when that fills up.
 fn has_little_shared_memory() -> bool {
     const MIN_KILOBYTES: u64 = 1 << 20;
     let Ok(output) = Command::new("df").args(["-Pk", "/dev/shm"]).output() else { return true };
+
+    // The second line describes the file system, and its fourth column is the available space.
     let table = String::from_utf8_lossy(&output.stdout);
     let available =
         table.lines().nth(1).and_then(|row| row.split_whitespace().nth(3)?.parse().ok());
     available.is_none_or(|kilobytes: u64| kilobytes < MIN_KILOBYTES)
 }
 
-fn start(command: &mut Command, folder: &Path, log: &str) -> Process {
-    let log = File::create(folder.join(log)).expect("a file for its output");
-    command.env("TMPDIR", folder).stderr(log.try_clone().expect("the same file")).stdout(log);
-    process::start(command)
+/// Starts `command`, keeping its temporary files and its log in `folder`.
+fn start_with_log(command: &mut Command, folder: &Path, log_name: &str) -> Process {
+    process::start_logging_to(command.env("TMPDIR", folder), &folder.join(log_name))
 }
 
-/// Waits until the file contains a port number after `words`, and returns it.
-async fn port_in(file: &Path, words: &str) -> String {
-    let reading = async {
+/// Waits until `file` contains a port number after `prefix`, and returns the number.
+async fn wait_for_port(file: &Path, prefix: &str) -> String {
+    let polling = async {
         loop {
             let text = fs::read_to_string(file).unwrap_or_default();
-            let rest = text.split_once(words).map_or("", |(_, rest)| rest);
-            // The number is complete only once another character follows it.
-            if let Some((port, _)) = rest.split_once(|letter: char| !letter.is_ascii_digit()) {
+            let rest = text.split_once(prefix).map_or("", |(_, rest)| rest);
+            // The number may be only partly written until another character follows it.
+            if let Some((port, _)) = rest.split_once(|c: char| !c.is_ascii_digit()) {
                 return port.to_owned();
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
-    let never = |_| {
+
+    timeout(START_TIMEOUT, polling).await.unwrap_or_else(|_| {
         let text = fs::read_to_string(file).unwrap_or_default();
-        panic!("the browser or its driver does not start; {} says {text:?}", file.display());
-    };
-    timeout(START_TIMEOUT, reading).await.unwrap_or_else(never)
+        panic!("the browser or its driver does not start; {} says {text:?}", file.display())
+    })
 }

@@ -1,4 +1,4 @@
-//! Chromium, in which most tests run.
+//! Runs a test in a Chromium window. Most browser tests start here.
 
 mod browser;
 mod devtools;
@@ -9,9 +9,11 @@ use crate::site::Site;
 use browser::Browser;
 
 pub use devtools::draw_whole_windows;
-pub(crate) use devtools::{click_at, console_errors, find_all, focused, load, reload};
+pub(crate) use devtools::{
+    click_at, find_all, focused_role_and_name, load, reload, take_console_errors,
+};
 
-/// The window that a test needs.
+/// The settings of the browser window that a test runs in.
 #[derive(Clone, Copy, Debug)]
 pub struct Window {
     pub width: u32,
@@ -19,13 +21,13 @@ pub struct Window {
     pub scheme: Scheme,
     /// Whether to record requests for [`Page::requests`].
     pub notes_requests: bool,
-    /// Whether the test gets a fresh browser that is not reused.
+    /// Whether the test gets a new browser of its own, instead of one from the pool.
     pub is_first: bool,
-    /// A script that runs in each page before those of the page itself.
+    /// A script to run in every page, before the page's own scripts.
     pub script: &'static str,
 }
 
-/// The color scheme of the system.
+/// The system's preferred color scheme.
 #[derive(Clone, Copy, Debug)]
 pub enum Scheme {
     Light,
@@ -33,7 +35,7 @@ pub enum Scheme {
 }
 
 impl Window {
-    /// A laptop with a light scheme.
+    /// A laptop-sized window with the light color scheme.
     pub const LAPTOP: Self = Self {
         width: 1440,
         height: 900,
@@ -46,8 +48,8 @@ impl Window {
     /// A laptop with its own browser, for tests that depend on a browser's caches and history.
     pub const FIRST: Self = Self { is_first: true, ..Self::LAPTOP };
 
-    /// Serves the page on its own site, opens it with this query, and runs the test on it. At the
-    /// end the browser's console must have no errors.
+    /// Serves the app on a new [`Site`], opens it with `query`, and runs `test`. The test fails if
+    /// it leaves any errors in the console.
     pub async fn open<F>(self, query: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
@@ -59,13 +61,13 @@ impl Window {
         .await
     }
 
-    /// Like `open`, for a test that opens the page itself.
+    /// Like [`Window::open`], but leaves it to `test` to open the app.
     pub async fn on_site<F>(self, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
         let site = Site::open().await;
-        self.lend(&site.url(), async |page| {
+        self.run_in_browser(&site.url(), async |page| {
             test(page).await?;
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())
@@ -73,47 +75,53 @@ impl Window {
         .await
     }
 
-    /// Opens a page at this address, and runs the test on it.
+    /// Opens the app at `url`, which the caller serves, and runs `test`. This doesn't check the
+    /// console for errors.
     pub async fn visit<F>(self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
-        self.lend(url, async |page| {
+        self.run_in_browser(url, async |page| {
             page.goto(url).await?;
             test(page).await
         })
         .await
     }
 
-    /// Runs a test in a clean browser.
-    async fn lend<F>(self, url: &str, test: F) -> Outcome
+    /// Runs `test` in a clean browser with this window's settings, without opening `url` yet.
+    async fn run_in_browser<F>(self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
         failures::print_panics();
-        let browser = if self.is_first { Browser::start().await } else { Browser::borrow().await };
-        let session = browser.session(self.notes_requests).await?;
+        let browser =
+            if self.is_first { Browser::start().await } else { Browser::take_from_pool().await };
+        let session = browser.open_session(self.notes_requests).await?;
+
         session
             .run_and_quit(async |driver| {
-                let page = Page::new(driver, RoleSource::Tree, url);
+                let page = Page::new(driver, RoleSource::AccessibilityTree, url);
                 page.resize(self.width, self.height).await?;
                 page.media(self.scheme, false).await?;
                 page.focus_tab().await?;
                 if !self.script.is_empty() {
                     page.before_each_page(self.script).await?;
                 }
-                // The last test's page may have logged an error while its site was closed.
+
+                // Discard any errors that the previous test's page logged when its site closed.
                 page.console_errors().await?;
-                test(&page).await.inspect_err(failures::print)?;
+
+                test(&page).await.inspect_err(failures::print_summary)?;
                 if !self.is_first {
-                    browser::tidy(page.driver()).await?;
+                    browser::reset(page.driver()).await?;
                 }
                 Outcome::Ok(())
             })
             .await?;
+
         // A failed test returns early, so its browser is dropped instead of reused.
         if !self.is_first {
-            browser.give_back();
+            browser.return_to_pool();
         }
         Ok(())
     }

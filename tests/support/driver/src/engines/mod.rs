@@ -1,8 +1,9 @@
-//! Firefox and WebKit, each with its driver and, where it needs one, a screen.
+//! Runs tests in Firefox and WebKit. Each has its own WebDriver server, and WebKit also needs a
+//! virtual display.
 
 mod roles;
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -19,65 +20,79 @@ use crate::files::{self, program};
 use crate::page::{Outcome, Page, RoleSource};
 use crate::process::{self, Process};
 
-pub(crate) use roles::{find_all, focused, prepare, stopped};
+pub(crate) use roles::{crash_messages, find_all, focused_role_and_name, remove_shadows};
 
-/// Wide enough for all of the page, and no higher than needed: WebKit paints without a graphics
-/// card.
-const WIDTH: u32 = 1440;
-const HEIGHT: u32 = 820;
+/// The window is wide enough for the whole app, but no taller than necessary, because WebKit
+/// renders without a GPU.
+const WINDOW_WIDTH: u32 = 1440;
+const WINDOW_HEIGHT: u32 = 820;
 
-/// The timeout of a driver's command, and of its start.
+/// How long the driver may take to start, or to respond to a command.
 const DRIVER_TIMEOUT: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+/// A browser engine other than Chromium.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Engine {
     Firefox,
     WebKit,
 }
 
-/// A running driver and, if its browser needs one, a virtual screen. Both stop on drop.
+/// A running WebDriver server, which stops when this is dropped.
 pub struct RunningDriver {
     engine: Engine,
     port: u16,
     /// The browser's home folder. The driver's log stays there after the tests.
     home: PathBuf,
     _driver: Process,
-    _screen: Option<Process>,
+    _display: Option<VirtualDisplay>,
+}
+
+/// A running Xvfb server, which stops when this is dropped.
+struct VirtualDisplay {
+    number: String,
+    _process: Process,
 }
 
 impl Engine {
-    /// Starts the engine's driver. Tests run side by side, so each names its own folder.
+    /// Starts this engine's driver, and waits until it accepts connections. Tests run in parallel,
+    /// so each must pass a different `folder` name.
     pub async fn start(self, folder: &str) -> RunningDriver {
         let home = files::output_path(&format!("{self:?}-{folder}"));
         // A fresh home folder makes this a first visit, and keeps the user's own folder clean.
         let _ = fs::remove_dir_all(&home);
         fs::create_dir_all(&home).expect("a folder for the browser");
-        let screen = (self == Self::WebKit).then(screen);
+
+        let display = match self {
+            Self::Firefox => None,
+            Self::WebKit => Some(start_virtual_display()),
+        };
+
         let port = free_port();
         let mut command = match self {
-            Self::Firefox => firefox_driver(port, &home),
-            Self::WebKit => webkit_driver(port),
+            Self::Firefox => firefox_driver_command(port, &home),
+            Self::WebKit => webkit_driver_command(port),
         };
-        if let Some((_, number)) = &screen {
-            command.env("DISPLAY", format!(":{number}"));
+        if let Some(display) = &display {
+            command.env("DISPLAY", format!(":{}", display.number));
         }
-        let log = File::create(home.join("driver.log")).expect("a file for the driver's words");
-        command.env("HOME", &home).stderr(log.try_clone().expect("the same file")).stdout(log);
-        let _driver = process::start(&mut command);
+        command.env("HOME", &home);
+        let driver = process::start_logging_to(&mut command, &home.join("driver.log"));
+
         let running =
-            RunningDriver { engine: self, port, home, _driver, _screen: screen.map(|it| it.0) };
+            RunningDriver { engine: self, port, home, _driver: driver, _display: display };
         running.wait_until_ready().await;
         running
     }
 
+    /// The WebDriver capabilities that tell the driver how to start the browser.
     fn capabilities(self) -> Value {
         match self {
             Self::Firefox => json!({
                 "moz:firefoxOptions": {
                     "binary": program("FIREFOX").to_string_lossy(),
                     "args": ["-headless"],
-                    // A fixed color scheme, regardless of the system's.
+                    // Use the same color scheme regardless of the system's.
                     "prefs": { "layout.css.prefers-color-scheme.content-override": 1 },
                 },
             }),
@@ -92,77 +107,80 @@ impl Engine {
 }
 
 impl RunningDriver {
-    /// Starts the browser, runs the test on a page that is not open yet, and ends the browser in
-    /// any case.
+    /// Starts the browser, runs `test`, and closes the browser even if the test fails. It's up to
+    /// the test to open the app at `url`.
     pub async fn visit<F>(&self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
-        let browser = self.browser().await?;
-        let test = async |driver| test(&Page::new(driver, RoleSource::Elements, url)).await;
+        let browser = self.start_browser().await?;
+        let test = async |driver| test(&Page::new(driver, RoleSource::WebDriver, url)).await;
         browser.run_and_quit(test).await?;
         Ok(())
     }
 
-    async fn browser(&self) -> WebDriverResult<WebDriver> {
+    async fn start_browser(&self) -> WebDriverResult<WebDriver> {
         let Value::Object(capabilities) = self.engine.capabilities() else { unreachable!() };
         let address = format!("http://127.0.0.1:{}", self.port);
         let builder = WebDriver::builder(address, Capabilities::from(capabilities));
         let driver = builder.request_timeout(DRIVER_TIMEOUT).connect().await?;
-        driver.set_window_rect(0, 0, WIDTH, HEIGHT).await?;
+        driver.set_window_rect(0, 0, WINDOW_WIDTH, WINDOW_HEIGHT).await?;
         Ok(driver)
     }
 
     async fn wait_until_ready(&self) {
         let ready = async {
             while TcpStream::connect(("127.0.0.1", self.port)).await.is_err() {
-                sleep(PAUSE).await;
+                sleep(POLL_INTERVAL).await;
             }
         };
-        let log = self.home.join("driver.log");
-        let never = || panic!("{:?}'s driver does not answer: see {}", self.engine, log.display());
-        timeout(DRIVER_TIMEOUT, ready).await.unwrap_or_else(|_| never());
+
+        if timeout(DRIVER_TIMEOUT, ready).await.is_err() {
+            let log = self.home.join("driver.log");
+            panic!("{:?}'s driver does not answer: see {}", self.engine, log.display());
+        }
     }
 }
 
-fn firefox_driver(port: u16, home: &Path) -> Command {
+fn firefox_driver_command(port: u16, home: &Path) -> Command {
     let mut command = Command::new(program("GECKODRIVER"));
     command.arg(format!("--port={port}")).arg("--websocket-port=0");
     command.arg("--profile-root").arg(home);
     command
 }
 
-fn webkit_driver(port: u16) -> Command {
+fn webkit_driver_command(port: u16) -> Command {
     let mut command = Command::new(program("WEBKITDRIVER"));
     command.arg(format!("--port={port}"));
-    // The sandbox does not work in a container, and a virtual screen has no graphics card.
+    // The sandbox doesn't work in a container, and a virtual display has no GPU.
     command.env("WEBKIT_FORCE_SANDBOX", "0").env("WEBKIT_DISABLE_COMPOSITING_MODE", "1");
     command
 }
 
-/// Starts a virtual screen (Xvfb), and returns it with the display number that it chose.
-fn screen() -> (Process, String) {
+/// Starts Xvfb, and waits until it has chosen a display number.
+fn start_virtual_display() -> VirtualDisplay {
     let mut command = Command::new(program("XVFB"));
     command.args(["-displayfd", "1", "-screen", "0", "1600x1200x24", "-nolisten", "tcp"]);
-    let mut screen = process::start(command.stdout(Stdio::piped()).stderr(Stdio::null()));
+    let mut xvfb = process::start(command.stdout(Stdio::piped()).stderr(Stdio::null()));
+
+    // `-displayfd 1` makes Xvfb choose a free display number and print it to stdout.
     let mut number = String::new();
-    let output = screen.child_mut().stdout.take().expect("stdout is piped");
+    let output = xvfb.child().stdout.take().expect("stdout is piped");
     let read = BufReader::new(output).read_line(&mut number);
     assert!(read.is_ok_and(|bytes| bytes > 0), "the screen does not start");
-    (screen, number.trim().to_owned())
+    VirtualDisplay { number: number.trim().to_owned(), _process: xvfb }
 }
 
-/// A port that is free now.
+/// Returns a port that's free at the moment, without reserving it.
 fn free_port() -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     listener.local_addr().expect("the port's number").port()
 }
 
-/// Clicks an element. If that takes scrolling, this waits for the page to be redrawn first.
-/// WebKit's driver can otherwise click a different element, probably because the page is still
-/// moving.
+/// Scrolls `element` into view, waits until it has stopped moving, and clicks it. Without the wait,
+/// WebKit's driver can click a different element, probably because the page is still scrolling.
 pub(crate) async fn click(page: &Page, element: &WebElement) -> WebDriverResult<()> {
-    let reveal = "const [it, done] = arguments;
+    let scroll_and_settle = "const [it, done] = arguments;
         const top = () => it.getBoundingClientRect().top;
         const settle = before => {
             const now = top();
@@ -172,6 +190,6 @@ pub(crate) async fn click(page: &Page, element: &WebElement) -> WebDriverResult<
         const start = top();
         it.scrollIntoView({ block: 'nearest' });
         settle(start);";
-    page.driver().execute_async(reveal, vec![element.to_json()?]).await?;
+    page.driver().execute_async(scroll_and_settle, vec![element.to_json()?]).await?;
     element.click().await
 }
