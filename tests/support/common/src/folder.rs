@@ -1,22 +1,22 @@
-//! Lists the folders of the repository, without the files that editors and file managers leave
-//! there.
+//! Lists the files in the repository's folders, skipping the ones that editors and file managers
+//! leave behind.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Hidden files, such as `.DS_Store` and swap files; the autosaves of Emacs; the locks of Excel.
+/// These match hidden files (such as `.DS_Store`), Emacs autosaves, and Excel lock files.
 const STRAY_PREFIXES: [&str; 3] = [".", "#", "~$"];
-/// Backups, the leftovers of merges, and the files of Windows Explorer.
+/// These match backups, leftovers from merges, and Windows Explorer's files.
 const STRAY_SUFFIXES: [&str; 9] =
     ["~", ".bak", ".save", ".swp", ".tmp", ".orig", ".rej", "Thumbs.db", "desktop.ini"];
 
-/// The files and folders in a folder, sorted.
-///
-/// # Panics
-/// If the folder can't be read.
+/// Returns the sorted paths of the files and subfolders in `folder`, except for stray ones.
+/// Panics if the folder can't be read.
 pub fn entries(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     let folder = folder.as_ref();
-    let entries = fs::read_dir(folder).unwrap_or_else(|why| panic!("{}: {why}", folder.display()));
+    let entries =
+        fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+
     let mut paths: Vec<_> = entries
         .map(|entry| entry.expect("an entry can be read"))
         .filter(|entry| !is_stray(&entry.file_name().to_string_lossy()))
@@ -26,10 +26,7 @@ pub fn entries(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     paths
 }
 
-/// The files in a folder and all of its subfolders, sorted.
-///
-/// # Panics
-/// If a folder can't be read.
+/// Returns the sorted paths of the files in `folder` and all its subfolders, except for stray ones.
 pub fn files_below(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for path in entries(folder) {
@@ -52,10 +49,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_files_of_editors_are_stray_but_a_mistyped_extension_is_not() {
+    fn files_that_editors_leave_behind_are_stray() {
         for name in [".DS_Store", "._a.rs", ".#a.rs", "#a.rs#", "a.rs~", "a.rs.orig", "~$a.xlsx"] {
             assert!(is_stray(name), "{name}");
         }
+    }
+
+    #[test]
+    fn other_files_are_not_stray_even_with_a_mistyped_extension() {
         for name in ["a.rs", "a.kvorun", "stage"] {
             assert!(!is_stray(name), "{name}");
         }

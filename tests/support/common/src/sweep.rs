@@ -1,15 +1,15 @@
-//! The size of *sweeps*: tests that repeat one check over many seeds, orders, screens or planted
-//! bugs.
+//! Sets the size of *sweeps*, which are tests that repeat one check over many seeds, orders,
+//! screens, or planted bugs.
 //!
-//! They are small unless `KVORUM_SWEEPS` is `full`, as under `cargo xtask test thorough`. A seed
-//! that has found a bug belongs to both sizes.
+//! Sweeps are small unless `KVORUM_SWEEPS` is `full`, as it is under `cargo xtask test thorough`.
+//! If a seed has ever found a bug, include it in both sizes.
 
 use std::env;
 
-/// Whether sweeps have their full size.
+/// Whether sweeps should run at full size.
 ///
 /// # Panics
-/// If the setting is mistyped, since a small run would then pass for a full one.
+/// If `KVORUM_SWEEPS` is mistyped, because a small run could then be mistaken for a full one.
 pub fn is_full() -> bool {
     match env::var("KVORUM_SWEEPS").unwrap_or_default().as_str() {
         "" | "small" => false,
@@ -18,12 +18,12 @@ pub fn is_full() -> bool {
     }
 }
 
-/// Chooses between the two sizes of a sweep.
+/// Returns `full` if sweeps are running at full size, and `small` otherwise.
 pub fn size<T>(small: T, full: T) -> T {
     if is_full() { full } else { small }
 }
 
-/// All items at the full size, and otherwise the first and every `step`th after it.
+/// Yields all the items in a full sweep. A small one gets every `step`th, starting with the first.
 pub fn sample<T>(step: usize, items: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
     items.into_iter().step_by(size(step, 1))
 }
