@@ -1,5 +1,5 @@
-//! A client on one plain socket. It repeats no request, and takes little time even unoptimized, so
-//! that histories and rates are those of the server.
+//! A minimal HTTP client. It never retries a request and is fast even in a debug build, so the
+//! histories and rates that a test records reflect the server rather than the client.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -10,7 +10,9 @@ use std::time::Duration;
 use serde_json::Value;
 use tokio::task::spawn_blocking;
 
-/// Keeps its connection between requests, and connects again after an error.
+use crate::DEADLINE;
+
+/// An HTTP client that reuses its connection, and reconnects for the next request after an error.
 pub struct Client {
     pub address: SocketAddr,
     pub timeout: Duration,
@@ -23,12 +25,12 @@ impl Client {
         Self::at(&address.to_string())
     }
 
-    /// A client of an address as a server prints it, such as `http://localhost:8080/`.
+    /// Creates a client from a URL that a server printed, such as `http://localhost:8080/`.
     pub fn at(url: &str) -> Self {
         let host = url.trim_start_matches("http://").trim_end_matches('/');
         let address = host.replace("localhost", "127.0.0.1").parse().expect(url);
         let headers = format!("host: {host}\r\n");
-        Self { address, timeout: Duration::from_secs(60), headers, stream: None }
+        Self { address, timeout: DEADLINE, headers, stream: None }
     }
 
     /// Adds a header to every request.
@@ -36,12 +38,15 @@ impl Client {
         Self { headers: format!("{}{name}: {value}\r\n", self.headers), ..self }
     }
 
-    /// Sends a request such as `GET /keys`.
+    /// Sends a request, given as a method and a path such as `GET /keys`, and reads the response.
     pub fn fetch(&mut self, request: &str, body: &[u8]) -> io::Result<Response> {
         let mut stream = self.stream.take().map_or_else(|| self.connect(), Ok)?;
-        let (headers, length) = (&self.headers, body.len());
+
+        let headers = &self.headers;
+        let length = body.len();
         let head = format!("{request} HTTP/1.1\r\n{headers}content-length: {length}\r\n\r\n");
         stream.get_mut().write_all(&[head.as_bytes(), body].concat())?;
+
         let response = Response::read(&mut stream)?;
         if response.header("connection") != Some("close") {
             self.stream = Some(stream);
@@ -49,19 +54,21 @@ impl Client {
         Ok(response)
     }
 
-    /// Fetches on another thread, so that servers and pages on the test's runtime keep running.
-    /// Dropping the future does not cancel the request.
+    /// Like [`Self::fetch`], but uses another thread so that servers and tabs on the test's runtime
+    /// keep running. Dropping the future doesn't cancel the request.
     pub async fn fetch_async(&mut self, request: &str, body: &[u8]) -> io::Result<Response> {
         let mut client =
             Self { headers: self.headers.clone(), stream: self.stream.take(), ..*self };
-        let (request, body) = (request.to_owned(), body.to_vec());
+        let request = request.to_owned();
+        let body = body.to_vec();
+
         let task = spawn_blocking(move || (client.fetch(&request, &body), client.stream));
         let (response, stream) = task.await.expect("the response is valid HTTP");
         self.stream = stream;
         response
     }
 
-    /// Returns the status and the body as text.
+    /// Sends a request, and returns the response's status and its body as text.
     pub fn send(&mut self, request: &str, body: &str) -> io::Result<(u16, String)> {
         self.fetch(request, body.as_bytes()).map(|response| (response.status, response.text()))
     }
@@ -74,45 +81,62 @@ impl Client {
         Ok(BufReader::new(stream))
     }
 
-    /// The status of a request; 0 without an answer.
+    /// Sends a request, and returns the response's status, or 0 if there was no response.
     pub fn status(&mut self, request: &str) -> u16 {
         self.send(request, "").map_or(0, |(status, _)| status)
     }
 
-    /// The body of an answer that must be a success.
+    /// Sends a request, asserts that the status is 200, and returns the body.
     #[track_caller]
     pub fn ok(&mut self, request: &str, body: &str) -> String {
-        let (status, answer) = self.send(request, body).expect("an answer");
-        assert_eq!(status, 200, "{request}: {answer}");
-        answer
+        let (status, text) = self.send(request, body).expect("an answer");
+        assert_eq!(status, 200, "{request}: {text}");
+        text
     }
 
+    /// Sends a request, asserts that the status is 200, and parses the body as JSON.
     #[track_caller]
     pub fn json(&mut self, request: &str) -> Value {
         serde_json::from_str(&self.ok(request, "")).expect("the body is JSON")
     }
 
-    /// Asserts the status and a part of the body.
+    /// Sends a request, and asserts that the response has this status and contains this text.
     #[track_caller]
-    pub fn expect(&mut self, request: &str, status: u16, part: &str) {
-        let (got, body) = self.send(request, "").expect("an answer");
-        assert!(got == status && body.contains(part), "{request:.80}: {got} {body:.500}");
+    pub fn expect(&mut self, request: &str, expected_status: u16, expected_text: &str) {
+        let (status, body) = self.send(request, "").expect("an answer");
+        let is_expected = status == expected_status && body.contains(expected_text);
+        assert!(is_expected, "{request:.80}: {status} {body:.500}");
     }
 }
 
-/// Lets so many clients share the requests with these numbers.
+/// Sends a GET request on a new connection, and returns the response's status and body.
+pub async fn get(server: SocketAddr, path: &str) -> (u16, String) {
+    ask(server, &format!("GET {path}"), "").await
+}
+
+/// Sends a request such as `POST /set` on a new connection, and returns the status and body.
+pub async fn ask(server: SocketAddr, request: &str, body: &str) -> (u16, String) {
+    let mut client = Client::new(server);
+    let response = client.fetch_async(request, body.as_bytes()).await.expect("a response");
+    (response.status, response.text())
+}
+
+/// Calls `send` once for each request number, dividing the numbers among `client_count` clients
+/// that each have their own thread.
 pub fn in_parallel(
-    clients: usize,
+    client_count: usize,
     connect: impl Fn() -> Client,
-    numbers: Range<usize>,
-    request: impl Fn(&mut Client, usize) + Sync,
+    request_numbers: Range<usize>,
+    send: impl Fn(&mut Client, usize) + Sync,
 ) {
+    let send = &send;
     thread::scope(|scope| {
-        for first in 0..clients {
-            let (mut client, numbers, request) = (connect(), numbers.clone(), &request);
+        for client_index in 0..client_count {
+            let mut client = connect();
+            let numbers = request_numbers.clone();
             scope.spawn(move || {
-                for number in numbers.skip(first).step_by(clients) {
-                    request(&mut client, number);
+                for number in numbers.skip(client_index).step_by(client_count) {
+                    send(&mut client, number);
                 }
             });
         }
@@ -126,20 +150,17 @@ pub struct Response {
 }
 
 impl Response {
+    /// Reads one HTTP response, whose body may have a fixed length or be chunked.
     pub fn read(stream: &mut impl BufRead) -> io::Result<Self> {
-        let status = read_line(stream)?[9..12].parse().expect("a status");
+        let status_line = read_line(stream)?;
+        let status = status_line["HTTP/1.1 ".len()..][..3].parse().expect("a status");
         let mut response = Self { status, body: Vec::new(), headers: read_headers(stream)? };
+
         if let Some(length) = response.header("content-length") {
             response.body = vec![0; length.parse().expect("a length")];
             stream.read_exact(&mut response.body)?;
         } else if response.header("transfer-encoding").is_some() {
-            while let length @ 1.. =
-                u64::from_str_radix(read_line(stream)?.trim(), 16).expect("a chunk's length")
-            {
-                stream.take(length).read_to_end(&mut response.body)?;
-                read_line(stream)?;
-            }
-            read_headers(stream)?;
+            response.body = read_chunked_body(stream)?;
         }
         Ok(response)
     }
@@ -154,6 +175,22 @@ impl Response {
 
     pub fn text(self) -> String {
         String::from_utf8(self.body).expect("the body is text")
+    }
+}
+
+fn read_chunked_body(stream: &mut impl BufRead) -> io::Result<Vec<u8>> {
+    let mut body = Vec::new();
+    loop {
+        let length = u64::from_str_radix(read_line(stream)?.trim(), 16).expect("a chunk's length");
+        if length == 0 {
+            // Consume the trailers, or they'd be mistaken for the start of the next response.
+            read_headers(stream)?;
+            return Ok(body);
+        }
+
+        stream.take(length).read_to_end(&mut body)?;
+        // Skip the line break that ends the chunk.
+        read_line(stream)?;
     }
 }
 

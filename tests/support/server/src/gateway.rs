@@ -16,6 +16,7 @@ pub struct Gateway {
 }
 
 impl Gateway {
+    /// Starts a proxy on a free port. `server` is the host and port to forward requests to.
     pub fn to(server: &str) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         let address = listener.local_addr().expect("an address");
@@ -42,6 +43,8 @@ impl Drop for Gateway {
     }
 }
 
+/// Handles one request from `client`. It asks the server to close the connection afterward, so that
+/// the response can be copied without being parsed.
 fn forward(mut client: &TcpStream, server: &str) -> io::Result<()> {
     let mut reader = BufReader::new(client);
     let mut request_line = String::new();

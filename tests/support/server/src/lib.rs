@@ -16,15 +16,20 @@ use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
 use std::thread;
+use std::time::Duration;
 
 pub use checked_clients::Clients;
-pub use client::{Client, Response, in_parallel};
+pub use client::{Client, Response, ask, get, in_parallel};
 pub use gateway::Gateway;
-pub use page::{DEADLINE, Page, ask, get};
+pub use page::Page;
 pub use participant::{Participant, join};
 pub use tab::Tab;
 
-/// A server process, killed on drop. With `--with-parent`, Kvorum also ends with a killed test.
+/// How long to wait for a response or a message. It's generous, so that only a hang exceeds it.
+pub const DEADLINE: Duration = Duration::from_secs(60);
+
+/// A server process that's killed when this value is dropped. Pass `--with-parent` to Kvorum so
+/// that it also exits if the test itself is killed.
 pub struct Server {
     pub child: Child,
 }
@@ -35,12 +40,14 @@ impl Server {
         Self { child: child.unwrap_or_else(|error| panic!("{command:?} does not start: {error}")) }
     }
 
-    /// Reads the output until `find` accepts a line. Call it once: later lines are discarded.
+    /// Reads the server's output until `parse` returns a value for a line. You can wait only once
+    /// per server, because the rest of the output is discarded.
     #[track_caller]
-    pub fn wait_for<T>(&mut self, mut find: impl FnMut(&str) -> Option<T>) -> T {
+    pub fn wait_for<T>(&mut self, mut parse: impl FnMut(&str) -> Option<T>) -> T {
         let output = self.child.stdout.take().expect("the output is read only once");
         let mut lines = BufReader::new(output).lines().map_while(Result::ok);
-        let found = lines.find_map(|line| find(&line));
+        let found = lines.find_map(|line| parse(&line));
+
         // Keep reading, or the server would block on a full pipe.
         thread::spawn(move || lines.for_each(drop));
         found.expect("the server prints the expected line before it ends")
@@ -51,7 +58,7 @@ impl Server {
         self.wait_for(|line| Some(line.to_owned()))
     }
 
-    /// Waits for a line that ends with `prefix` and an address.
+    /// Waits for a line that ends with `prefix` followed by an address, and returns the address.
     #[track_caller]
     pub fn address_after(&mut self, prefix: &str) -> SocketAddr {
         self.wait_for(|line| line.split_once(prefix)?.1.trim().parse().ok())

@@ -1,9 +1,8 @@
-//! Sends HTTP requests, and simulates a tab that runs the cluster, without a browser.
-#![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
+//! Simulates a browser tab that hosts the cluster and handles requests forwarded by the server.
+#![expect(clippy::unwrap_used, reason = "a panic in a test helper fails the test")]
 
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::RealTime;
@@ -18,21 +17,9 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::Client;
+use crate::{DEADLINE, get};
 
-/// Generous, so that only a hang exceeds it.
-pub const DEADLINE: Duration = Duration::from_secs(60);
-
-pub async fn get(hub: SocketAddr, path: &str) -> (u16, String) {
-    ask(hub, &format!("GET {path}"), "").await
-}
-
-pub async fn ask(hub: SocketAddr, request: &str, body: &str) -> (u16, String) {
-    let answer = Client::new(hub).fetch_async(request, body.as_bytes()).await.unwrap();
-    (answer.status, answer.text())
-}
-
-/// A page that plays as a browser's does, without a browser.
+/// A simulated tab that can host the cluster. It runs only while a test awaits one of its methods.
 pub struct Page {
     pub socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     pub playground: Playground,
@@ -40,6 +27,7 @@ pub struct Page {
 }
 
 impl Page {
+    /// Connects a tab that has its own three-node cluster, but hasn't offered to host yet.
     pub async fn open(hub: SocketAddr) -> Self {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.unwrap();
         let mut playground = Playground::new(3, 7);
@@ -47,19 +35,19 @@ impl Page {
         Self { socket, playground, tracker: UpdateTracker::new(Extent::Run) }
     }
 
-    /// The same page with its run, connected to another hub.
+    /// Opens a new connection to the server at `hub`, keeping the tab's run.
     pub async fn reconnect(self, hub: SocketAddr) -> Self {
         Self { playground: self.playground, ..Self::open(hub).await }
     }
 
-    /// Sends a terminal's request, and plays until it is answered.
+    /// Sends a GET request to the server, and acts as the host until the response arrives.
     pub async fn serve(&mut self, hub: SocketAddr, path: &str) -> (u16, String) {
-        let mut asking = pin!(get(hub, path));
+        let mut pending_response = pin!(get(hub, path));
         loop {
             tokio::select! {
-                answer = &mut asking => return answer,
+                response = &mut pending_response => return response,
                 message = self.hear() => {
-                    if let Some((ticket, answer)) = carry_out(&mut self.playground, message) {
+                    if let Some((ticket, answer)) = run_request(&mut self.playground, message) {
                         self.tell().await;
                         self.say(FromPage::answer(ticket, answer)).await;
                     }
@@ -72,7 +60,6 @@ impl Page {
         self.socket.send(Message::Binary(write(&message).into())).await.unwrap();
     }
 
-    /// Shows a new cluster in place of the store's.
     pub async fn step_aside(&mut self) {
         self.say(PageMessage::StepAside).await;
         self.playground.apply(Input::Restart { nodes: 2, seed: 2 }).unwrap();
@@ -88,19 +75,22 @@ impl Page {
         }
     }
 
-    /// Offers to play, and opens the run that the hub sends, if any.
+    /// Offers to host and waits to be accepted. If the server hands over a run, this opens it and
+    /// returns it.
     pub async fn offer(&mut self, brings: OfferedRun) -> Option<LiveRun> {
         self.say(FromPage::Offer { brings, token: String::new() }).await;
+
         let run = loop {
             match self.hear().await {
                 FromHub::Host(run) => break run,
-                // The hub forwarded this request before it learned that the page had left.
+                // The server forwarded this request before it learned that the tab had left.
                 FromHub::Ask { ticket, .. } | FromHub::Request { ticket, .. } => {
                     self.say(FromPage::Declined { ticket }).await
                 }
                 FromHub::Hosted | FromHub::Class(_) => panic!("nobody else plays"),
             }
         };
+
         if let Some(run) = &run {
             self.playground.open_at_once(SavedRun::parse(&run.text).unwrap()).unwrap();
             self.playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
@@ -108,32 +98,35 @@ impl Page {
         run
     }
 
-    /// Answers the next terminal.
+    /// Waits for the server to forward a request, runs it, and sends the response.
     pub async fn answer(&mut self) {
         loop {
             let message = self.hear().await;
-            if let Some((ticket, answer)) = carry_out(&mut self.playground, message) {
+            if let Some((ticket, answer)) = run_request(&mut self.playground, message) {
                 return self.say(FromPage::answer(ticket, answer)).await;
             }
         }
     }
 
+    /// Sends the server any changes to the run since the last update.
     pub async fn tell(&mut self) {
-        if let Some(news) = self.tracker.news(&self.playground) {
-            self.say(FromPage::Shows(news)).await;
+        if let Some(update) = self.tracker.news(&self.playground) {
+            self.say(FromPage::Shows(update)).await;
         }
     }
 }
 
-/// Plays a request that the hub has passed on, and returns its ticket and its answer.
-fn carry_out(playground: &mut Playground, message: FromHub) -> Option<(u64, CurlAnswer)> {
+/// Submits a forwarded request to the cluster, and advances time until it completes. Returns its
+/// ticket and response, or `None` if the message was an update about the class.
+fn run_request(playground: &mut Playground, message: FromHub) -> Option<(u64, CurlAnswer)> {
     let (ticket, request) = match message {
         FromHub::Ask { ticket, request } => (ticket, LiveRequest::from(request)),
         FromHub::Request { ticket, line } => (ticket, ClientRequest::parse(&line).unwrap().into()),
-        // The host gets every change of its class.
+        // These can arrive at any time, because the host is told about every change to its class.
         FromHub::Class(_) => return None,
         FromHub::Host(_) | FromHub::Hosted => panic!("somebody asks"),
     };
+
     let mut answer = request.ask(Ticket(ticket), playground);
     while answer.is_none() {
         playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();

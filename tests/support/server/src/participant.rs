@@ -1,5 +1,5 @@
-//! The participants and the host of a class, without a browser.
-#![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
+//! Simulates the browser tabs of a class: its participants and its host.
+#![expect(clippy::unwrap_used, reason = "a panic in a test helper fails the test")]
 
 use std::net::SocketAddr;
 
@@ -15,25 +15,28 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::page::{DEADLINE, Page};
+use crate::{DEADLINE, Page};
 
 pub fn join(id: &str, name: &str) -> FromParticipant {
     FromParticipant::Join { id: id.to_string(), name: name.to_string(), client: None }
 }
 
-/// A participant without a browser.
+/// A participant's simulated tab. Its fields are updated only when it receives a message.
 pub struct Participant {
     pub socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
+    /// The participant's copy of the host's run.
     pub mirror: Playground,
     pub class: ClassView,
 }
 
 impl Participant {
+    /// Connects to the server without joining the class.
     pub async fn connect(hub: SocketAddr) -> Self {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/class")).await.unwrap();
         Self { socket, mirror: Playground::new(1, 1), class: ClassView::default() }
     }
 
+    /// Connects and asks to join the class, using `name` as the participant's ID too.
     pub async fn join(hub: SocketAddr, name: &str) -> Self {
         let mut participant = Self::connect(hub).await;
         participant.say(join(name, name)).await;
@@ -44,7 +47,7 @@ impl Participant {
         self.socket.send(Message::Binary(write(&message).into())).await.unwrap();
     }
 
-    /// Sets a key as a page of version 2 does.
+    /// Sends a `set` request in the format of protocol version 2, without waiting for the response.
     pub async fn set(&mut self, key: &str, value: &str) {
         let pairs = [("key", key), ("value", value)];
         let parameters = pairs.map(|(name, value)| (name.to_string(), value.to_string())).to_vec();
@@ -52,19 +55,21 @@ impl Participant {
         self.say(FromParticipant::Ask(request)).await;
     }
 
+    /// Sends a script line such as `set city Oslo`, and returns the response's status and body.
     pub async fn request(&mut self, line: &str) -> (u16, String) {
         self.say(FromParticipant::Request(line.to_string())).await;
         self.answer().await
     }
 
-    /// The next message; `Err` has the reason why the connection has ended.
+    /// Waits for the next message and applies it. If the connection closes instead, the error is
+    /// the reason that the server gave, or an empty string if it gave none.
     pub async fn next(&mut self) -> Result<ToParticipant, String> {
         loop {
-            let heard = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
-            match heard {
+            let received = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
+            match received {
                 Some(Ok(Message::Binary(bytes))) => {
                     let message = read(&bytes, LIMITS.host_message_bytes).unwrap();
-                    self.follow(&message);
+                    self.apply_message(&message);
                     return Ok(message);
                 }
                 Some(Ok(Message::Close(frame))) => {
@@ -76,12 +81,14 @@ impl Participant {
         }
     }
 
-    fn follow(&mut self, message: &ToParticipant) {
+    fn apply_message(&mut self, message: &ToParticipant) {
         match message {
-            ToParticipant::Shows(news) => {
-                for input in inputs_for_mirror(news, &mut self.mirror).unwrap() {
+            ToParticipant::Shows(update) => {
+                for input in follow(update, &mut self.mirror).unwrap() {
                     self.mirror.apply(input).unwrap();
                 }
+
+                // Give the copy ten seconds to catch up with the host.
                 for _ in 0..100 {
                     self.mirror.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
                 }
@@ -92,9 +99,8 @@ impl Participant {
         }
     }
 
-    /// Receives messages until the condition holds.
-    pub async fn until(&mut self, holds: impl Fn(&Self) -> bool) {
-        while !holds(self) {
+    pub async fn until(&mut self, condition: impl Fn(&Self) -> bool) {
+        while !condition(self) {
             self.next().await.unwrap();
         }
     }
@@ -109,7 +115,7 @@ impl Participant {
 }
 
 impl Page {
-    /// Connects as the class's host.
+    /// Connects as the host of a class, and shares the tab's own run with it.
     pub async fn host(hub: SocketAddr, token: &str) -> Self {
         let mut page = Self::open(hub).await;
         page.say(FromPage::Offer { brings: OfferedRun::Run, token: token.to_string() }).await;
@@ -118,7 +124,7 @@ impl Page {
         page
     }
 
-    /// Connects as the host of a store's class.
+    /// Connects as the host of a class that follows the store's run.
     pub async fn presenter(hub: SocketAddr, token: &str) -> Self {
         let mut page = Self::open(hub).await;
         page.say(PageMessage::from(FromFollower::Join { token: token.to_string() })).await;
@@ -126,11 +132,10 @@ impl Page {
         page
     }
 
-    /// Waits for a view of the class that meets the condition.
-    pub async fn class(&mut self, holds: impl Fn(&HostView) -> bool) -> HostView {
+    pub async fn class(&mut self, condition: impl Fn(&HostView) -> bool) -> HostView {
         loop {
             if let FromHub::Class(view) = self.hear().await
-                && holds(&view)
+                && condition(&view)
             {
                 return view;
             }

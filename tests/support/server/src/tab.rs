@@ -1,5 +1,5 @@
-//! A page that follows a store, without a browser. A method returns `None` if the hub has gone.
-#![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
+//! Simulates a browser tab that follows a store's run.
+#![expect(clippy::unwrap_used, reason = "a panic in a test helper fails the test")]
 
 use std::net::SocketAddr;
 
@@ -12,8 +12,9 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::page::DEADLINE;
+use crate::DEADLINE;
 
+/// A simulated tab that follows a store. Its methods return `None` if the connection is lost.
 pub struct Tab {
     socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     pub playground: Playground,
@@ -25,12 +26,13 @@ impl Tab {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.ok()?;
         let playground = Playground::new(1, 1);
         let mut tab = Self { socket, follower: Follower::new(0, &playground), playground };
+
         tab.say(FromFollower::Join { token: String::new() }).await?;
         tab.begin(FromFollower::Begin).await?;
         Some(tab)
     }
 
-    /// Sends a message that asks for the whole run, and opens that.
+    /// Sends a message to which the server responds with its whole run, and opens that run.
     pub async fn begin(&mut self, message: FromFollower) -> Option<()> {
         self.say(message).await?;
         loop {
@@ -46,6 +48,7 @@ impl Tab {
         self.socket.send(Message::Binary(write(&message.into()).into())).await.ok()
     }
 
+    /// Waits for the next message that's meant for a follower, without applying it.
     pub async fn hear(&mut self) -> Option<ToFollower> {
         loop {
             let message = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
@@ -64,24 +67,26 @@ impl Tab {
         Some(())
     }
 
-    /// Waits for the next message, and plays for a second.
+    /// Applies the server's next message, advances by one second, and asserts that the tab hasn't
+    /// diverged from the store. If the server says that the tab is lost, this reloads the run.
     pub async fn follow(&mut self) -> Option<()> {
         self.poll().await?;
         let message = self.hear().await?;
         if matches!(message, ToFollower::Lost(_)) {
             return self.begin(FromFollower::Begin).await;
         }
-        self.follower.on_message(message, &mut self.playground);
+
+        self.follower.hear(message, &mut self.playground);
         for _ in 0..50 {
             self.follower.advance(RealTime::from_millis(20), &mut self.playground).unwrap();
         }
-        let has_diverged =
-            self.follower.needs_whole_run() || self.playground.differs_from().is_some();
-        assert!(self.follower.is_on_store_branch(&self.playground) && !has_diverged);
+
+        let has_diverged = self.follower.is_lost() || self.playground.differs_from().is_some();
+        assert!(self.follower.is_on(&self.playground) && !has_diverged);
         Some(())
     }
 
-    /// Types a line that is meant for the store, and follows until it is done or refused.
+    /// Sends a console command to the store, and follows the run until it's applied or rejected.
     pub async fn act(&mut self, line: &str) -> Option<()> {
         let message =
             self.follower.forward_input(&Input::Console(line.into()), &self.playground).unwrap();
