@@ -1,7 +1,9 @@
-//! A recorded run: actions by event counts, and the digest after every event; and the ends of fifty
-//! runs of the swarm; and how challenges are graded; and links to runs that were made with each
-//! behavior. Natively and in WebAssembly all that must be as in the files in `tests/recorded`.
+//! Recomputes the contents of the files in `tests/recorded`, to check that runs are deterministic.
+//!
+//! Tests compare these results with the files both natively and in WebAssembly, so a difference
+//! means that either the simulation has changed or it depends on the platform.
 
+use std::ops::Range;
 use std::rc::Rc;
 
 use kvorum_course::{CHALLENGES, Challenge, try_solution};
@@ -14,7 +16,7 @@ use kvorum_search::{Search, run_with_behavior};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{ClusterConfig, FaultKind};
 
-/// The actions, each with the number of events before it.
+/// The actions of the run in `digests.txt`, each with the number of events that precede it.
 const ACTIONS: &[(u64, &str)] = &[
     (150, "set color blue via n2"),
     (200, "clients 4 keys 3 writes 60% every 15ms"),
@@ -37,95 +39,104 @@ const ACTIONS: &[(u64, &str)] = &[
     (4_800, "clients off"),
 ];
 
-const EVENTS: u64 = 6_000;
+const EVENT_COUNT: u64 = 6_000;
 
-/// The recorded runs of each behavior, the first behavior first. Each line has a name and a link.
-/// They never change.
+/// The recorded runs of each simulation version, oldest first. Each line has a name and a link.
+/// These files must never change.
 pub const RUNS: [&str; 3] = [
     include_str!("../../../recorded/runs-1.txt"),
     include_str!("../../../recorded/runs-2.txt"),
     include_str!("../../../recorded/runs-3.txt"),
 ];
 
-/// The seeds of the swarm whose runs are recorded too.
-pub const SEEDS: std::ops::Range<u64> = 0..50;
+/// The seeds of the random runs in `swarm.txt`.
+pub const SEEDS: Range<u64> = 0..50;
 
 /// The simulation version that `digests.txt` and `swarm.txt` were recorded with.
 fn recorded_behavior() -> Behavior {
     Behavior::numbered(2).expect("old versions stay supported")
 }
 
-/// One line for each seed of the swarm: the number of events of its run, and the digest at its end.
-pub fn swarm(seeds: std::ops::Range<u64>) -> String {
-    // The kinds of faults at the time of the recording.
+/// Performs a random run for each seed. Returns one line per run, with its seed, its number of
+/// events, and its final digest.
+pub fn swarm(seeds: Range<u64>) -> String {
+    // Use only the kinds of faults that existed when the file was recorded.
     let search = Search { faults: FaultKind::first(), ..Search::default() };
-    let line = |seed| {
+    let summarize_run = |seed| {
         let report = run_with_behavior(&search, seed, recorded_behavior());
         format!("{seed} {} {}\n", report.events, report.digest)
     };
-    seeds.map(line).collect()
+    seeds.map(summarize_run).collect()
 }
 
-/// One line for every hundred events: a digest of the digests after each of them.
+/// Runs a cluster through a fixed series of actions. Returns one line for every hundred events,
+/// with a checksum of all the cluster's states so far.
 pub fn digests() -> String {
     let mut run = Run::with_behavior(ClusterConfig { nodes: 5, seed: 42 }, recorded_behavior());
     let mut actions = ACTIONS.iter().peekable();
-    let mut sum = Digest::default();
+    let mut checksum = Digest::default();
     let mut lines = String::new();
-    for event in 1..=EVENTS {
+
+    for event in 1..=EVENT_COUNT {
         run.step().expect("there is always something to happen");
+
         while let Some((_, line)) = actions.next_if(|(after, _)| *after == event) {
             let Ok(Some(Command::Act { action, .. })) = parse_command(line) else {
                 panic!("{line} is an action");
             };
-            // An impossible action is refused on every platform.
-            let refused = run.apply(&action).is_err();
-            sum = sum.then(&[u8::from(refused)]);
+            // An action may be rejected, as long as that happens on every platform.
+            let is_rejected = run.apply(&action).is_err();
+            checksum = checksum.then(&[u8::from(is_rejected)]);
         }
-        sum = sum.then(&run.cluster().digest().0.to_le_bytes());
+
+        checksum = checksum.then(&run.cluster().digest().0.to_le_bytes());
         if event % 100 == 0 {
-            lines.push_str(&format!("{event} {sum}\n"));
+            lines.push_str(&format!("{event} {checksum}\n"));
         }
     }
+
     assert_eq!(run.violation(), None);
     lines
 }
 
-/// Plays a saved run with a base to its digest, and returns the text of the run that follows it.
+/// Replays `base.kvorum`, a saved run that continues from an earlier run's state. Returns the saved
+/// form of the run that comes after it.
 pub fn next_run() -> String {
     let mut playground = Playground::new(1, 0);
     let run = SavedRun::parse(include_str!("../../../recorded/base.kvorum")).expect("a saved run");
     playground.open_at_once(run).expect("it opens");
     assert!(playground.base().is_some() && playground.differs_from().is_none());
+
     assert!(playground.drop_history());
     playground.saved_run().to_string()
 }
 
-/// How the solution of each challenge is graded, one a line.
+/// Grades the solution to each challenge. Returns one line per challenge, with its ID and the
+/// solution's number of actions, time, and digest.
 pub fn grades() -> String {
-    let graded = CHALLENGES.iter().map(|entry| {
+    let lines = CHALLENGES.iter().map(|entry| {
         let challenge = Challenge::parse(entry.text).expect("a challenge of the course");
         let (grade, ..) = try_solution(&Rc::new(challenge)).expect("a solution that can be played");
         let solved = grade.solved.expect("it is solved");
         format!("{} {} {} {}\n", entry.id, solved.actions, solved.time, solved.digest)
     });
-    graded.collect()
+    lines.collect()
 }
 
-/// The same lines, with links to where the recorded ones lead now.
+/// Replays the link on each line of `runs`, and replaces it with a link to the resulting state. The
+/// output equals the input unless the simulation has changed.
 pub fn replayed(runs: &str) -> String {
-    let line = |line: &str| {
+    let replay_line = |line: &str| {
         let (name, link) = line.split_once(' ').expect("a name and a link");
         let bookmark = Bookmark::parse(link).expect("a recorded link");
+
         let mut playground = Playground::new(1, 0);
-        let mut input = Input::Open(Box::new(bookmark.into()));
-        loop {
-            playground.apply(input).expect("every recorded run can be opened");
-            if playground.progress().is_none() {
-                return format!("{name} {}\n", playground.bookmark().to_fragment());
-            }
-            input = Input::Advance(RealTime::ZERO);
+        playground.apply(Input::Open(Box::new(bookmark.into()))).expect("the run starts to open");
+        while playground.progress().is_some() {
+            playground.apply(Input::Advance(RealTime::ZERO)).expect("the run can be replayed");
         }
+
+        format!("{name} {}\n", playground.bookmark().to_fragment())
     };
-    runs.lines().map(line).collect()
+    runs.lines().map(replay_line).collect()
 }

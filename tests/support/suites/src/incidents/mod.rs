@@ -1,7 +1,7 @@
-//! The scripts of `content/incidents/`, as the tests of every engine read them.
+//! Loads the scripts in `content/incidents/`, and decides which Raft implementations can run them.
 //!
-//! A script begins with its title, and with fields such as `# Rule: no-op`; `docs/dev/recipes.md`
-//! lists them. Which engines play it follows from its commands.
+//! A script begins with its title, followed by header fields such as `# Rule: no-op`.
+//! `docs/dev/recipes.md` lists the fields.
 
 pub mod real;
 
@@ -13,14 +13,13 @@ use kvorum_script::{Command, Condition, Expect, Failure, Runner, Wait, parse_scr
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 use kvorum_trace::format::System;
 
-/// A public failure of a system that uses Raft.
+/// A script that reproduces a publicly reported failure of a system that uses Raft.
 #[derive(Debug)]
 pub struct Incident {
     pub path: PathBuf,
     pub text: String,
 }
 
-/// The folder of the repository.
 pub fn root() -> &'static Path {
     let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     folders
@@ -29,7 +28,7 @@ pub fn root() -> &'static Path {
 }
 
 impl Incident {
-    /// All of them, by name.
+    /// Loads all the incidents, sorted by file name.
     pub fn all() -> Vec<Self> {
         let paths = test_support::folder::entries(root().join("content/incidents"));
         let read = |path: PathBuf| Self { text: fs::read_to_string(&path).expect("a text"), path };
@@ -44,37 +43,44 @@ impl Incident {
         self.line(1).trim_start_matches("# ")
     }
 
+    /// Returns a line of the script, counting from 1.
     pub fn line(&self, number: usize) -> &str {
         self.text.lines().nth(number - 1).expect("a line of the script")
     }
 
-    /// A field of the script's header. Indented comments continue it.
+    /// Returns the value of a header field, including any indented comment lines that continue it.
     pub fn field(&self, name: &str) -> Option<String> {
         let (_, rest) = self.text.split_once(&format!("\n# {name}: "))?;
-        let more = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
-        Some(rest.lines().take(1).chain(more).collect::<Vec<_>>().join(" "))
+        let continuation = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
+        Some(rest.lines().take(1).chain(continuation).collect::<Vec<_>>().join(" "))
     }
 
-    /// The rules that guard against it, each of them alone; none if only a practice does.
+    /// The rules that prevent the incident. Any one of them is enough. The list is empty if only an
+    /// operating practice prevents it.
     pub fn rules(&self) -> Vec<Rule> {
         let Some(names) = self.field("Rule") else { return Vec::new() };
-        let rule = |name| Rule::named(name).unwrap_or_else(|| panic!("`{name}` is no rule"));
-        names.split(", ").map(rule).collect()
+        let parse_rule = |name| Rule::named(name).unwrap_or_else(|| panic!("`{name}` is no rule"));
+        names.split(", ").map(parse_rule).collect()
     }
 
-    /// Plays it on our Raft without these rules. Returns the run, and the line at which it stopped,
-    /// if any.
+    /// Runs the script on Kvorum's Raft with these rules turned off. Returns the runner, and the
+    /// line number of the expectation that failed, if any.
     pub fn play_without(&self, rules: &[Rule]) -> (Runner, Option<usize>) {
         let mut lines: Vec<String> = self.text.lines().map(str::to_string).collect();
-        let cluster = lines.iter().position(|line| line.starts_with("cluster "));
-        let after = cluster.expect("a line `cluster`") + 1;
-        lines.splice(after..after, rules.iter().map(|rule| format!("rule {rule} off")));
+        let cluster_line = lines.iter().position(|line| line.starts_with("cluster "));
+        let insert_at = cluster_line.expect("a line `cluster`") + 1;
+        lines.splice(insert_at..insert_at, rules.iter().map(|rule| format!("rule {rule} off")));
+
         let mut runner = Runner::default();
-        let stop = runner.run_script(&lines.join("\n")).err();
-        (runner, stop.map(|failure| self.unmet_line(&failure) - rules.len()))
+        let failure = runner.run_script(&lines.join("\n")).err();
+
+        // Subtract the inserted lines to get a line number in the original script.
+        let failing_line = failure.map(|failure| self.unmet_line(&failure) - rules.len());
+        (runner, failing_line)
     }
 
-    /// The line of an expectation that was not met. Any other failure is a mistake in the script.
+    /// Returns the line number of a failed expectation or wait. Panics on any other kind of
+    /// failure, since that's a mistake in the script.
     pub fn unmet_line(&self, failure: &Failure) -> usize {
         match failure {
             Failure::Unmet { line, .. } | Failure::Waited { line, .. } => *line,
@@ -82,29 +88,30 @@ impl Incident {
         }
     }
 
-    /// The line at which it goes wrong on our Raft without its rules.
+    /// The line at which the script fails on Kvorum's Raft when the rules that prevent the incident
+    /// are turned off.
     pub fn wrong_line(&self) -> Option<usize> {
         self.play_without(&self.rules()).1
     }
 
-    /// Its commands; those of a `repeat` once.
+    /// Parses the script's commands, listing the body of each `repeat` once.
     fn commands(&self) -> Vec<Command> {
         let commands = parse_script(&self.text);
-        let commands = commands.unwrap_or_else(|why| panic!("{}: {why}", self.name()));
-        let inner = |(_, command)| match command {
+        let commands = commands.unwrap_or_else(|error| panic!("{}: {error}", self.name()));
+        let unwrap_repeat = |(_, command)| match command {
             Command::Repeat(repeat) => repeat.commands,
             command => vec![command],
         };
-        commands.into_iter().flat_map(inner).collect()
+        commands.into_iter().flat_map(unwrap_repeat).collect()
     }
 
-    /// Whether it relies on the random numbers of one simulated run.
+    /// Whether the script fixes a seed, and so relies on the random choices of one simulated run.
     pub fn has_seed(&self) -> bool {
         self.text.lines().any(|line| line.starts_with("cluster ") && line.contains(" seed "))
     }
 }
 
-/// The engines that play incidents, besides our Raft.
+/// A Raft implementation, other than Kvorum's own, that the incidents are run on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Engine {
     /// `content/programs/raft.js`
@@ -117,34 +124,35 @@ pub enum Engine {
 impl Engine {
     pub const ALL: [Self; 3] = [Self::JavaScript, Self::Python, Self::Etcd];
 
-    /// Whether it supports all commands of the script.
+    /// Whether this implementation supports everything that the incident's script does.
     pub fn plays(self, incident: &Incident) -> bool {
         let commands = incident.commands();
-        let can = |system: System| {
-            !incident.has_seed() && commands.iter().all(|it| system.check_command(it).is_ok())
+        let runs_on = |system: System| {
+            !incident.has_seed()
+                && commands.iter().all(|command| system.check_command(command).is_ok())
         };
-        let wipes =
-            |command: &Command| actions(command).iter().any(|it| matches!(it, Action::Wipe(_)));
+
         match self {
-            Self::JavaScript => !commands.iter().any(needs_our_raft),
-            Self::Python => can(System::Program),
-            // A wiped member can't start again.
-            Self::Etcd => can(System::Etcd) && !commands.iter().any(wipes),
+            Self::JavaScript => !commands.iter().any(needs_built_in_raft),
+            Self::Python => runs_on(System::Program),
+            // An etcd member can't restart after its disk has been wiped.
+            Self::Etcd => runs_on(System::Etcd) && !commands.iter().any(wipes_a_disk),
         }
     }
 
-    /// The rules that it lacks, without any substitute.
+    /// The rules that this implementation neither follows nor has a substitute for.
     pub fn lacks(self) -> &'static [Rule] {
         match self {
             Self::JavaScript | Self::Python => {
                 &[Rule::PreVote, Rule::LeaderStickiness, Rule::CheckQuorum]
             }
-            // Before version 3.5.
+            // etcd enables PreVote by default only from version 3.5 on.
             Self::Etcd => &[Rule::PreVote],
         }
     }
 
-    /// Whether it lacks every rule that guards against the incident, which may then happen to it.
+    /// Whether the incident can happen to this implementation, because it lacks every rule that
+    /// would prevent it.
     pub fn is_exposed_to(self, incident: &Incident) -> bool {
         let rules = incident.rules();
         !rules.is_empty() && rules.iter().all(|rule| self.lacks().contains(rule))
@@ -159,10 +167,15 @@ fn actions(command: &Command) -> &[Action] {
     }
 }
 
-/// A program in the simulated world has no members, transfers, snapshots or weaker reads, and shows
-/// no store. It doesn't have the faults of an earlier behavior either.
-fn needs_our_raft(command: &Command) -> bool {
-    let is_ours = |action: &Action| match action {
+fn wipes_a_disk(command: &Command) -> bool {
+    actions(command).iter().any(|action| matches!(action, Action::Wipe(_)))
+}
+
+/// Whether a command uses a feature that a simulated JavaScript program doesn't have: membership
+/// changes, leadership transfers, snapshots, weaker reads, a store that can be inspected, or an
+/// earlier simulation version.
+fn needs_built_in_raft(command: &Command) -> bool {
+    let is_built_in_only = |action: &Action| match action {
         Action::Request { operation: Operation::Read { consistency, .. }, .. } => {
             *consistency != Consistency::Linearizable
         }
@@ -170,11 +183,12 @@ fn needs_our_raft(command: &Command) -> bool {
         Action::Transfer(_) | Action::Snapshot(_) => true,
         _ => action.asker().is_some(),
     };
+
     match command {
         Command::Cluster(_, Some(_))
         | Command::Wait(Wait::Until { condition: Condition::Agree, .. }) => true,
         Command::Wait(Wait::Until { condition: Condition::Met(expect), .. })
         | Command::Expect(expect) => matches!(expect, Expect::Value { .. } | Expect::Agree(_)),
-        _ => actions(command).iter().any(is_ours),
+        _ => actions(command).iter().any(is_built_in_only),
     }
 }

@@ -1,7 +1,7 @@
-//! Plays incidents on real processes with `kvorum run --on`, several at once.
+//! Runs the incidents on real processes with `kvorum run --on`, several at a time.
 
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Output};
 use std::sync::Mutex;
 use std::{fs, iter, thread};
 
@@ -11,84 +11,103 @@ use test_support::sweep;
 
 use super::{Engine, Incident, root};
 
-/// The clusters that run at once. They wait for their timers most of the time.
-const AT_ONCE: usize = 8;
+/// How many clusters run at once. They spend most of their time waiting for timers.
+const PARALLEL_CLUSTERS: usize = 8;
 
-/// How often a script that failed beside the others is retried alone.
+/// How many times a script is retried on its own after failing alongside the others.
 ///
-/// Real processes run by real timers. When the machine stalls one of them, the others hold an
-/// election that the story does not have, and the script's next line meets another leader. No
-/// condition can wait that away, since the election has happened. A broken property or a crash is
-/// never retried.
-const RETRIES: usize = 3;
+/// Real processes use real timers. If the machine stalls one of them, the others hold an election
+/// that the script doesn't expect, and its next line finds a different leader. Waiting wouldn't
+/// help, because the election has already happened. A violation or a crash is never retried.
+const MAX_RETRIES: usize = 3;
 
-/// Asserts that the incidents pass that the engine can play, as a sweep. `program` is the `kvorum`
-/// binary, and `on` is the value of its `--on`. The traces are saved in `folder`. Pass
-/// `CARGO_TARGET_TMPDIR`, which Cargo sets only when it compiles an integration test.
-pub fn assert_all_pass(engine: Engine, program: &str, on: &str, folder: &str) {
+/// Asserts that `engine` passes the incidents that it supports, or a third of them in a small
+/// sweep. `binary` is the path of `kvorum`, and `on` is the value of its `--on` option.
+///
+/// For `trace_folder`, pass `CARGO_TARGET_TMPDIR`. This library can't read that variable itself,
+/// because Cargo sets it only when compiling an integration test.
+pub fn assert_all_pass(engine: Engine, binary: &str, on: &str, trace_folder: &str) {
     let mut incidents = Incident::all();
     incidents.retain(|incident| engine.plays(incident));
     assert!(incidents.len() >= 10, "{engine:?} plays only {}", incidents.len());
-    let play = |incident: &Incident| play(engine, incident, program, on, folder);
-    let waiting = Mutex::new(sweep::sample(3, &incidents));
-    let next = || waiting.lock().expect("nobody panics with it").next();
+
+    let run = |incident: &Incident| run_once(engine, incident, binary, on, trace_folder);
+    let queue = Mutex::new(sweep::sample(3, &incidents));
+    let take_next = || queue.lock().expect("nobody panics with it").next();
     let failed: Vec<&Incident> = thread::scope(|scope| {
-        let work = || iter::from_fn(next).filter(|it| play(it).is_err()).collect::<Vec<_>>();
-        let workers = [(); AT_ONCE].map(|()| scope.spawn(work));
+        let collect_failures = || {
+            iter::from_fn(take_next).filter(|incident| run(incident).is_err()).collect::<Vec<_>>()
+        };
+        let workers = [(); PARALLEL_CLUSTERS].map(|()| scope.spawn(collect_failures));
         workers
             .into_iter()
-            .flat_map(|it| it.join().expect("no property breaks, and nothing crashes"))
+            .flat_map(|worker| worker.join().expect("no property breaks, and nothing crashes"))
             .collect()
     });
+
     for incident in failed {
-        let done = (1..RETRIES).fold(play(incident), |done, _| done.or_else(|_| play(incident)));
-        if let Err(story) = done {
-            panic!("{} fails again and again on {engine:?}:\n{story}", incident.name());
+        let mut result = run(incident);
+        for _ in 1..MAX_RETRIES {
+            result = result.or_else(|_| run(incident));
+        }
+        if let Err(output) = result {
+            panic!("{} fails again and again on {engine:?}:\n{output}", incident.name());
         }
     }
 }
 
-/// Plays the incident once. The error is the CLI's output.
-fn play(
+/// Runs an incident's script. If it fails in a way that a busy machine could explain, the error is
+/// the command's output. A violation or a crash causes a panic instead.
+fn run_once(
     engine: Engine,
     incident: &Incident,
-    program: &str,
+    binary: &str,
     on: &str,
-    folder: &str,
+    trace_folder: &str,
 ) -> Result<(), String> {
-    let name = format!("{}-{engine:?}.trace", incident.name());
-    let recording = Path::new(folder).join(name);
-    // An earlier attempt may have left one.
-    let _ = fs::remove_file(&recording);
-    let mut command = Command::new(program);
-    command
+    let name = incident.name();
+    let trace_path = Path::new(trace_folder).join(format!("{name}-{engine:?}.trace"));
+    // An earlier attempt may have left a trace behind.
+    let _ = fs::remove_file(&trace_path);
+
+    let Output { status, stdout, stderr } = Command::new(binary)
         .current_dir(root())
         .args(["run", "--on", on, "--save"])
-        .args([&recording, &incident.path]);
-    let output = command.output().expect("the program starts");
-    let story = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    // A panic in another thread than the main one leaves the exit status as it is.
-    let has_crashed = !matches!(output.status.code(), Some(0..=2)) || story.contains("panicked at");
-    assert!(!has_crashed, "Kvorum crashed in {} ({}):\n{story}", incident.name(), output.status);
-    if output.status.success() {
+        .args([&trace_path, &incident.path])
+        .output()
+        .expect("the program starts");
+    let output = String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned();
+
+    // A panic outside the main thread doesn't affect the exit status.
+    let has_crashed = !matches!(status.code(), Some(0..=2)) || output.contains("panicked at");
+    assert!(!has_crashed, "Kvorum crashed in {name} ({status}):\n{output}");
+    if status.success() {
         return Ok(());
     }
-    // A cluster that could not start leaves no recording.
-    let text = fs::read_to_string(&recording);
-    let events = text.map(|text| format::read(&text).expect("a recording")).unwrap_or_default();
-    let verdict = story.lines().find(|line| line.contains("FAILED")).unwrap_or_default();
+
+    // There's no trace if the cluster couldn't start.
+    let trace = fs::read_to_string(&trace_path);
+    let events = trace.map(|text| format::read(&text).expect("a recording")).unwrap_or_default();
+    let verdict = output.lines().find(|line| line.contains("FAILED")).unwrap_or_default();
     eprintln!("{verdict}");
-    // Load may excuse a failed expectation, but never a broken property.
-    let is_sound = incident.text.contains("\nexpect violates ") || !has_violation(events.clone());
-    assert!(is_sound, "a property broke in {}:\n{story}", recording.display());
-    let may_stop_from = incident.wrong_line().filter(|_| engine.is_exposed_to(incident));
-    match may_stop_from.zip(line_of(verdict)) {
-        Some((first, line)) if line >= first => Ok(()),
-        _ => match crashed_node(&events) {
-            Some(node) => panic!("n{node} crashed in {}:\n{story}", recording.display()),
-            None => Err(story),
-        },
+
+    // A busy machine can excuse a failed expectation, but never a violation.
+    let expects_violation = incident.text.contains("\nexpect violates ");
+    let is_safe = expects_violation || !has_violation(events.clone());
+    assert!(is_safe, "a property broke in {}:\n{output}", trace_path.display());
+
+    // An engine without the protective rules may fail where Kvorum would without them, or later.
+    if let Some(first_allowed_line) = incident.wrong_line()
+        && engine.is_exposed_to(incident)
+        && failing_line_number(verdict).is_some_and(|line| line >= first_allowed_line)
+    {
+        return Ok(());
     }
+
+    if let Some(node) = crashed_node(&events) {
+        panic!("n{node} crashed in {}:\n{output}", trace_path.display());
+    }
+    Err(output)
 }
 
 fn has_violation(events: Vec<TraceEvent>) -> bool {
@@ -97,23 +116,24 @@ fn has_violation(events: Vec<TraceEvent>) -> bool {
     observation.verdicts().iter().any(|verdict| verdict.broken.is_some())
 }
 
-/// The first node that ended by itself. A removed member of etcd does that, and so does one whose
-/// port another test has taken.
+/// Finds the first node that exited unexpectedly. That doesn't include an etcd member that was
+/// removed from the cluster, or a node whose port was taken by another test.
 fn crashed_node(events: &[TraceEvent]) -> Option<u32> {
-    let is_removed = |node| {
+    let was_removed = |node| {
         let removal = TraceEventKind::Done { action: format!("remove n{node}") };
         events.iter().any(|event| event.what == removal)
     };
+
     events.iter().find_map(|event| match &event.what {
-        TraceEventKind::Ended { node, said } => {
-            (!is_removed(*node) && !said.contains("address already in use")).then_some(*node)
+        TraceEventKind::Ended { node, said: output } => {
+            (!was_removed(*node) && !output.contains("address already in use")).then_some(*node)
         }
         _ => None,
     })
 }
 
-/// The number in `FAILED: FILE: line 7: ...`.
-fn line_of(verdict: &str) -> Option<usize> {
+/// Extracts the line number from a verdict such as `FAILED: FILE: line 7: ...`.
+fn failing_line_number(verdict: &str) -> Option<usize> {
     let (_, rest) = verdict.split_once(": line ")?;
     rest.split(':').next()?.parse().ok()
 }

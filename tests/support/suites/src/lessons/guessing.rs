@@ -1,5 +1,5 @@
-//! A student who guesses by the position, the length, or the wording of a choice does no better
-//! than chance, and learns why a wrong choice is wrong.
+//! Checks that every wrong choice has feedback, and that a student can't beat chance by guessing
+//! from a choice's position, length, or wording, such as by always picking the longest one.
 
 use kvorum_course::{Entry, Feedback, Lesson, LessonTranscript};
 
@@ -12,7 +12,8 @@ const MAX_DEVIATION: f64 = 0.1;
 /// deviations. A fixed fraction wouldn't work, because a wording may occur in only a few questions.
 const MAX_STANDARD_DEVIATIONS: f64 = 1.5;
 
-struct PlayedQuestion {
+/// A lesson's multiple-choice question, along with the choice that turned out to be right.
+struct Question {
     /// The lesson's ID and the step's number.
     name: String,
     lesson_title: &'static str,
@@ -20,10 +21,10 @@ struct PlayedQuestion {
     text: String,
     labels: Vec<String>,
     has_feedback: Vec<bool>,
-    right: usize,
+    right_index: usize,
 }
 
-impl PlayedQuestion {
+impl Question {
     /// The length of each choice, in characters.
     fn lengths(&self) -> Vec<usize> {
         self.labels.iter().map(|label| label.chars().count()).collect()
@@ -33,7 +34,7 @@ impl PlayedQuestion {
         self.labels.iter().filter(|label| predicate(label)).count()
     }
 
-    /// Whether no other choice repeats more of the words in `source`.
+    /// Whether `label` repeats at least as many words from `source` as any other choice does.
     fn is_closest_to(&self, source: &str, label: &str) -> bool {
         let source_words = words(source);
         // Short words, such as "the" and "n1", are everywhere.
@@ -44,24 +45,26 @@ impl PlayedQuestion {
     }
 }
 
-fn questions(entries: &[Entry]) -> Vec<PlayedQuestion> {
+fn questions(entries: &[Entry]) -> Vec<Question> {
     let mut questions = Vec::new();
     for entry in entries {
-        let (lesson, feedback) = (Lesson::parse(entry.text).unwrap(), Feedback::parse(entry.text));
-        let played = LessonTranscript::run(&lesson).into_all_steps().unwrap();
-        for (number, (step, played)) in (1..).zip(lesson.steps.iter().zip(played)) {
-            let Some((choices, right)) = step.choices.as_ref().zip(played.right_choice) else {
-                continue;
-            };
+        let lesson = Lesson::parse(entry.text).unwrap();
+        let feedback = Feedback::of(entry.text);
+        let outcomes = Rehearsal::of(&lesson).whole().unwrap();
+
+        for (number, (step, outcome)) in (1..).zip(lesson.steps.iter().zip(outcomes)) {
+            let Some(choices) = &step.choices else { continue };
+            let Some(right_index) = outcome.right else { continue };
+
             let previous_step = lesson.steps[..number - 1].last();
-            questions.push(PlayedQuestion {
+            questions.push(Question {
                 name: format!("{}, step {number}", entry.id),
                 lesson_title: entry.title(),
                 previous_sentence: previous_step.map(|it| it.sentence.clone()).unwrap_or_default(),
                 text: step.sentence.clone(),
                 labels: choices.iter().map(|choice| choice.label.clone()).collect(),
-                has_feedback: feedback.for_step(number).iter().map(Option::is_some).collect(),
-                right,
+                has_feedback: feedback.of_step(number).iter().map(Option::is_some).collect(),
+                right_index,
             });
         }
     }
@@ -77,18 +80,19 @@ const STRATEGIES: [(&str, Strategy); 6] = [
     ("second", |_| vec![1]),
     ("third, or else last", |lengths| vec![2.min(lengths.len() - 1)]),
     ("last", |lengths| vec![lengths.len() - 1]),
-    ("shortest", |lengths| with_length(lengths, lengths.iter().min())),
-    ("longest", |lengths| with_length(lengths, lengths.iter().max())),
+    ("shortest", |lengths| indices_with_length(lengths, lengths.iter().min())),
+    ("longest", |lengths| indices_with_length(lengths, lengths.iter().max())),
 ];
 
-fn with_length(lengths: &[usize], length: Option<&usize>) -> Vec<usize> {
-    (0..lengths.len()).filter(|place| lengths.get(*place) == length).collect()
+fn indices_with_length(lengths: &[usize], length: Option<&usize>) -> Vec<usize> {
+    (0..lengths.len()).filter(|index| lengths.get(*index) == length).collect()
 }
 
-fn expected_score(questions: &[PlayedQuestion], strategy: Strategy) -> f64 {
-    let score = |question: &PlayedQuestion| {
+/// The fraction of the questions that a student who follows `strategy` gets right on average.
+fn expected_score(questions: &[Question], strategy: Strategy) -> f64 {
+    let score = |question: &Question| {
         let picks = strategy(&question.lengths());
-        if picks.contains(&question.right) { 1.0 / picks.len() as f64 } else { 0.0 }
+        if picks.contains(&question.right_index) { 1.0 / picks.len() as f64 } else { 0.0 }
     };
     questions.iter().map(score).sum::<f64>() / questions.len() as f64
 }
@@ -97,6 +101,7 @@ fn assert_guessing_scores_close_to_chance(entries: &[Entry]) {
     let questions = questions(entries);
     let chance = expected_score(&questions, |lengths| (0..lengths.len()).collect());
     let scores = STRATEGIES.map(|(name, strategy)| (name, expected_score(&questions, strategy)));
+
     let is_close = scores.iter().all(|(_, score)| (score - chance).abs() <= MAX_DEVIATION);
     assert!(is_close, "chance scores {chance:.2}, but the strategies score {scores:.2?}");
 }
@@ -112,7 +117,7 @@ pub fn guessing_by_position_or_length_does_not_pay_in_the_stories() {
 
 /// Splits a text into lowercase words.
 fn words(text: &str) -> Vec<String> {
-    let parts = text.split(|letter: char| !letter.is_alphanumeric() && letter != '\'');
+    let parts = text.split(|character: char| !character.is_alphanumeric() && character != '\'');
     parts.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
@@ -128,6 +133,7 @@ fn says_none(label: &str) -> bool {
     starts_with_any(label, &["none", "nothing", "nobody", "neither", "never"])
 }
 
+/// Whether a choice justifies itself, as in "No, because..." or "No, as n1 is down."
 fn gives_reason(label: &str) -> bool {
     let is_comparison =
         [", as before", ", as in ", ", as long as "].iter().any(|phrase| label.contains(phrase));
@@ -140,7 +146,7 @@ fn names_election_safety(label: &str) -> bool {
 }
 
 /// Whether this choice says yes and all the others say no, or the other way around.
-fn is_lone_yes_or_no(question: &PlayedQuestion, label: &str) -> bool {
+fn is_lone_yes_or_no(question: &Question, label: &str) -> bool {
     let count = |prefix: &str| question.count_choices(|other| other.starts_with(prefix));
     [("Yes,", "No,"), ("No,", "Yes,")]
         .into_iter()
@@ -148,7 +154,7 @@ fn is_lone_yes_or_no(question: &PlayedQuestion, label: &str) -> bool {
 }
 
 /// Whether a choice is worded in a way that a student could learn to prefer or to avoid.
-type Wording = fn(&PlayedQuestion, &str) -> bool;
+type Wording = fn(&Question, &str) -> bool;
 
 const WORDINGS: [(&str, Wording); 14] = [
     ("gives a reason", |_, label| gives_reason(label)),
@@ -169,8 +175,9 @@ const WORDINGS: [(&str, Wording); 14] = [
     }),
 ];
 
-/// Describes the pattern if choices with this wording are right too often or too rarely.
-fn find_pattern(questions: &[PlayedQuestion], wording: Wording) -> Option<String> {
+/// Returns a description of the bias if choices with this wording are right more often or less
+/// often than chance can explain.
+fn find_bias(questions: &[Question], wording: Wording) -> Option<String> {
     let mut offered = 0;
     let mut right = 0;
     let mut expected = 0.0;
@@ -184,7 +191,7 @@ fn find_pattern(questions: &[PlayedQuestion], wording: Wording) -> Option<String
         }
 
         offered += 1;
-        if wording(question, &question.labels[question.right]) {
+        if wording(question, &question.labels[question.right_index]) {
             right += 1;
         }
         let chance = matching as f64 / question.labels.len() as f64;
@@ -192,22 +199,21 @@ fn find_pattern(questions: &[PlayedQuestion], wording: Wording) -> Option<String
         variance += chance * (1.0 - chance);
     }
 
-    let is_pattern =
-        (f64::from(right) - expected).abs() > MAX_STANDARD_DEVIATIONS * variance.sqrt();
-    is_pattern.then(|| format!("right in {right} of {offered} questions, not {expected:.1}"))
+    let is_biased = (f64::from(right) - expected).abs() > MAX_STANDARD_DEVIATIONS * variance.sqrt();
+    is_biased.then(|| format!("right in {right} of {offered} questions, not {expected:.1}"))
 }
 
 fn assert_wording_is_no_clue(entries: &[Entry]) {
     let questions = questions(entries);
 
-    let mut patterns = Vec::new();
+    let mut biases = Vec::new();
     for (name, wording) in WORDINGS {
-        if let Some(pattern) = find_pattern(&questions, wording) {
-            patterns.push(format!("a choice that {name} is {pattern}"));
+        if let Some(bias) = find_bias(&questions, wording) {
+            biases.push(format!("a choice that {name} is {bias}"));
         }
     }
 
-    assert!(patterns.is_empty(), "{patterns:#?}");
+    assert!(biases.is_empty(), "{biases:#?}");
 }
 
 pub fn guessing_by_wording_does_not_pay_in_the_lessons(lessons: &[Entry]) {
@@ -219,7 +225,7 @@ pub fn guessing_by_wording_does_not_pay_in_the_stories() {
 }
 
 /// The names of the questions, in both lessons and stories, that have this flaw.
-fn questions_where(lessons: &[Entry], has_flaw: impl Fn(&PlayedQuestion) -> bool) -> Vec<String> {
+fn questions_where(lessons: &[Entry], has_flaw: impl Fn(&Question) -> bool) -> Vec<String> {
     let questions = questions(&[lessons, &counterexample_stories()].concat());
     questions.into_iter().filter(has_flaw).map(|question| question.name).collect()
 }
@@ -248,8 +254,8 @@ pub fn a_question_that_offers_none_says_if_any(lessons: &[Entry]) {
 
 pub fn every_wrong_choice_has_feedback_and_no_right_one_does(lessons: &[Entry]) {
     let entries = [lessons, &counterexample_stories()].concat();
-    for PlayedQuestion { name, labels, has_feedback, right, .. } in questions(&entries) {
-        let is_wrong: Vec<bool> = (0..labels.len()).map(|place| place != right).collect();
+    for Question { name, labels, has_feedback, right_index, .. } in questions(&entries) {
+        let is_wrong: Vec<bool> = (0..labels.len()).map(|index| index != right_index).collect();
         assert_eq!(has_feedback, is_wrong, "{name}");
     }
 }

@@ -1,30 +1,37 @@
-//! Random users: any inputs in any order, with any time in between. Nothing panics, a refused input
-//! changes nothing, no run is replaced by one that was begun before it, the state is always that of
-//! the recording, and whatever can be stored or shared opens to the same state.
+//! Fuzzes the playground with simulated users, who give random inputs and let random amounts of
+//! time pass. Whatever they do, these properties must hold:
 //!
-//! Each seed is one user who gives some dozens of inputs. `KVORUM_SEEDS=0..1000` sets the range of
-//! seeds; a seed that fails is printed, and should be added to `REGRESSION_SEEDS`.
+//! * Nothing panics, and a rejected input changes nothing.
+//! * A run is never replaced by one that was started before it.
+//! * The state always matches the recording, so a saved or shared run opens to the same state.
+//!
+//! To choose the seeds, set a range such as `KVORUM_SEEDS=0..1000`. A failing seed is printed, and
+//! should be added to `REGRESSION_SEEDS`. Changing the order of the random draws changes what those
+//! seeds test.
+
+use std::ops::Range;
 
 use kvorum_course::{COUNTEREXAMPLES, Entry, Lesson, Player, StepProblem};
+use kvorum_determinism::digest::Digest;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::{JobProgress, Speed, Spot};
 use kvorum_playground::{Archive, Bookmark, DiffBase, Input, Landmark, Playground, Problem};
-use kvorum_script::{Command as Line, Condition, Question, Wait, parse_command};
+use kvorum_script::{Command, Condition, Question, Wait, parse_command};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
 use test_support::sweep;
 
-/// Seeds that once failed: a user returned to a position of another run, and time passed over
-/// recorded actions of the current one. Seed 33 finds the latter again without `rest` in
-/// `jobs/comparison.rs`.
+/// Seeds that every sweep includes. They check that returning to a position from another run leaves
+/// the current run intact, and that time never advances past a recorded action without applying it.
+/// Seed 33 checks the latter while two branches are being compared.
 const REGRESSION_SEEDS: [u64; 4] = [33, 93, 229, 237];
 
-/// The number of inputs of each user.
-const INPUTS: u64 = 60;
+/// How many random things each user does.
+const TURNS_PER_USER: u64 = 60;
 
-/// Lines that may be typed or given by a button.
-const LINES: [&str; 44] = [
+/// Commands that a user can type or trigger with a button.
+const COMMANDS: [&str; 44] = [
     "kill n1",
     "kill n2 torn",
     "restart n1",
@@ -71,8 +78,8 @@ const LINES: [&str; 44] = [
     "cluster 3 seed 4",
 ];
 
-/// Names, several actions at once, and scripts. Only a second user of each seed types these, so
-/// that the first user's inputs, and the bugs that they reproduce, stay the same.
+/// Commands that name nodes by role, act on several nodes, wait, or form a script. Only the second
+/// user of each seed types these, so that the first user's inputs still cover the regressions.
 const SCRIPTS: [&str; 10] = [
     "kill leader",
     "kill n1 n2",
@@ -86,7 +93,7 @@ const SCRIPTS: [&str; 10] = [
     "kill n1\nkil n2",
 ];
 
-/// Prints the command that reproduces a failure.
+/// If it's dropped during a panic, this prints the command that reproduces the failure.
 struct SeedReporter(u64);
 
 impl Drop for SeedReporter {
@@ -98,180 +105,198 @@ impl Drop for SeedReporter {
     }
 }
 
-/// A user who gives random inputs and stores runs.
 struct RandomUser {
     rng: Rng,
-    lines: Vec<&'static str>,
+    commands: Vec<&'static str>,
     lessons: Vec<Entry>,
     playground: Playground,
-    /// Stored runs that can be opened.
-    kept: Vec<Archive>,
+    archives: Vec<Archive>,
+    /// Positions that the user can return to, which may be in an earlier run.
     spots: Vec<Spot>,
-    lesson: Option<Player>,
+    player: Option<Player>,
 }
 
 pub fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording(lessons: &[Entry]) {
-    let seeds = std::env::var("KVORUM_SEEDS").ok().and_then(|text| {
-        let (first, end) = text.split_once("..")?;
-        Some(first.parse().ok()?..end.parse().ok()?)
-    });
-    let seeds: Vec<u64> = match seeds {
+    let seeds: Vec<u64> = match seeds_from_environment() {
         Some(seeds) => seeds.collect(),
         None => REGRESSION_SEEDS.into_iter().chain(0..sweep::size(8, 64)).collect(),
     };
+
     for seed in seeds {
-        let _named = SeedReporter(seed);
-        for lines in [LINES.to_vec(), [&LINES[..], &SCRIPTS].concat()] {
-            let mut user = RandomUser::new(seed, lines, lessons.to_vec());
-            for _ in 0..INPUTS {
-                user.does_something();
+        let _reporter = SeedReporter(seed);
+        for commands in [COMMANDS.to_vec(), [&COMMANDS[..], &SCRIPTS].concat()] {
+            let mut user = RandomUser::new(seed, commands, lessons.to_vec());
+            for _ in 0..TURNS_PER_USER {
+                user.take_turn();
             }
-            user.waits();
-            let archive = user.opens_again();
-            visits_every_branch(&archive);
+            user.wait_for_job();
+
+            let archive = user.assert_run_reopens();
+            assert_every_branch_opens(&archive);
         }
     }
 }
 
+fn seeds_from_environment() -> Option<Range<u64>> {
+    let text = std::env::var("KVORUM_SEEDS").ok()?;
+    let (start, end) = text.split_once("..")?;
+    Some(start.parse().ok()?..end.parse().ok()?)
+}
+
 impl RandomUser {
-    fn new(seed: u64, lines: Vec<&'static str>, lessons: Vec<Entry>) -> Self {
+    fn new(seed: u64, commands: Vec<&'static str>, lessons: Vec<Entry>) -> Self {
         let mut rng = Rng::new(seed, 1);
         let nodes = u32::try_from(rng.range(1..=5)).unwrap();
         let playground = Playground::new(nodes, rng.range(0..=50));
-        Self { rng, lines, lessons, playground, kept: Vec::new(), spots: Vec::new(), lesson: None }
+        Self { rng, commands, lessons, playground, archives: vec![], spots: vec![], player: None }
     }
 
+    /// Draws a number from 0 to `max`, inclusive.
     fn draw(&mut self, max: u64) -> u64 {
         self.rng.range(0..=max)
     }
 
-    fn place(&mut self, max: usize) -> usize {
+    /// Draws an index from 0 to `max`, inclusive. Given a length, it's sometimes out of bounds.
+    fn draw_index(&mut self, max: usize) -> usize {
         usize::try_from(self.draw(max as u64)).unwrap()
     }
 
-    fn line(&mut self) -> &'static str {
-        self.rng.pick(&self.lines).unwrap()
+    fn random_command(&mut self) -> &'static str {
+        self.rng.pick(&self.commands).unwrap()
     }
 
-    /// A random action from the lines.
-    fn action(&mut self) -> Action {
+    fn random_action(&mut self) -> Action {
         loop {
-            if let Ok(Some(Line::Act { action, .. })) = parse_command(self.line()) {
+            if let Ok(Some(Command::Act { action, .. })) = parse_command(self.random_command()) {
                 return action;
             }
         }
     }
 
-    fn landmark(&mut self) -> Landmark {
+    fn random_landmark(&mut self) -> Landmark {
         *self.rng.pick(&Landmark::ALL).unwrap()
     }
 
-    fn property(&mut self) -> &'static str {
+    fn random_property(&mut self) -> &'static str {
         self.rng.pick(&Property::ALL).unwrap().name()
     }
 
-    fn does_something(&mut self) {
+    fn take_turn(&mut self) {
         match self.draw(25) {
-            0..=5 => self.lets_time_pass(),
-            6 => {
-                let entry = *self.rng.pick(&self.lessons).unwrap();
-                let lesson = Lesson::parse(entry.text).unwrap();
-                let before = self.playground.run_id();
-                self.lesson = Some(Player::begin(lesson, &mut self.playground));
-                assert!(self.playground.run_id() > before);
-            }
-            7 | 8 => self.follows_the_lesson(),
+            0..=5 => self.let_time_pass(),
+            6 => self.begin_random_lesson(),
+            7 | 8 => self.use_lesson_controls(),
             9 => {
-                self.kept.push(self.playground.archive());
+                self.archives.push(self.playground.archive());
                 self.spots.push(self.playground.spot());
             }
-            10 => drop(self.opens_again()),
-            11 => self.branches_and_compares(),
+            10 => drop(self.assert_run_reopens()),
+            11 => self.branch_and_compare(),
             _ => {
-                let input = self.any_input();
-                self.gives(input);
+                let input = self.random_input();
+                self.apply_and_check(input);
             }
         }
-        self.looks();
+        self.read_all_views();
     }
 
-    /// Acts at an earlier instant, and asks where the branch that begins there parts from another.
-    fn branches_and_compares(&mut self) {
-        let to = if self.draw(1) == 0 { 0 } else { self.draw(self.playground.end().as_micros()) };
-        self.gives(Input::Seek(Time::from_micros(to)));
-        self.waits();
-        let input = Input::Act(self.action());
-        self.gives(input);
-        let branches = self.playground.view().branches.len();
-        let input = Input::Compare(Some(self.place(branches)));
-        self.gives(input);
-        self.waits();
+    fn begin_random_lesson(&mut self) {
+        let entry = *self.rng.pick(&self.lessons).unwrap();
+        let lesson = Lesson::parse(entry.text).unwrap();
+
+        let previous_run = self.playground.run_id();
+        self.player = Some(Player::begin(lesson, &mut self.playground));
+        assert!(self.playground.run_id() > previous_run);
     }
 
-    fn follows_the_lesson(&mut self) {
+    /// Rewinds and acts, which starts a new branch, and then compares it with a random branch.
+    fn branch_and_compare(&mut self) {
+        let micros =
+            if self.draw(1) == 0 { 0 } else { self.draw(self.playground.end().as_micros()) };
+        self.apply_and_check(Input::Seek(Time::from_micros(micros)));
+        self.wait_for_job();
+
+        let input = Input::Act(self.random_action());
+        self.apply_and_check(input);
+
+        let branch_count = self.playground.view().branches.len();
+        let input = Input::Compare(Some(self.draw_index(branch_count)));
+        self.apply_and_check(input);
+        self.wait_for_job();
+    }
+
+    /// Uses a random control of the current lesson, or forgets the lesson if its run was replaced.
+    fn use_lesson_controls(&mut self) {
         let choice = self.draw(3);
-        let Some(lesson) = &mut self.lesson else { return };
-        if !lesson.is_on(&self.playground) {
-            self.lesson = None;
+        let Some(player) = &mut self.player else { return };
+        if !player.is_on(&self.playground) {
+            self.player = None;
             return;
         }
+
         match choice {
-            0 => lesson.back(&mut self.playground),
-            1 if lesson.caption(&self.playground).trouble == Some(StepProblem::Disturbed) => {
-                lesson.resume(&mut self.playground);
+            0 => player.back(&mut self.playground),
+            1 if player.caption(&self.playground).trouble == Some(StepProblem::Disturbed) => {
+                player.resume(&mut self.playground);
             }
-            1 => lesson.go_on_by_itself(true),
-            _ if lesson.asks() => lesson.answer(Some(0), &mut self.playground),
-            _ => lesson.next(&mut self.playground),
+            1 => player.go_on_by_itself(true),
+            _ if player.asks() => player.answer(Some(0), &mut self.playground),
+            _ => player.next(&mut self.playground),
         }
     }
 
-    fn lets_time_pass(&mut self) {
+    /// Advances by a few frames, each of which takes anywhere from no time to an hour.
+    fn let_time_pass(&mut self) {
         for _ in 0..=self.draw(6) {
-            let spans = [0, 1, 999, 16_667, 16_667, 100_000, 3_600_000_000];
-            let passed = RealTime::from_micros(*self.rng.pick(&spans).unwrap());
-            let (before, opening) = (self.playground.run_id(), self.playground.opening_id());
-            // A job may fail here.
-            let _ = self.playground.apply(Input::Advance(passed));
-            let now = self.playground.run_id();
+            let frame_micros = [0, 1, 999, 16_667, 16_667, 100_000, 3_600_000_000];
+            let elapsed = RealTime::from_micros(*self.rng.pick(&frame_micros).unwrap());
+            let previous_run = self.playground.run_id();
+            let opening_run = self.playground.opening_id();
+
+            // An error here comes from a background job, which is allowed to fail.
+            let _ = self.playground.apply(Input::Advance(elapsed));
+            let current_run = self.playground.run_id();
             assert!(
-                now == before || Some(now) == opening,
+                current_run == previous_run || Some(current_run) == opening_run,
                 "only a run that is being opened replaces the current one"
             );
-            if let Some(lesson) = &mut self.lesson {
-                lesson.advance(&mut self.playground, passed);
+
+            if let Some(player) = &mut self.player {
+                player.advance(&mut self.playground, elapsed);
             }
         }
     }
 
-    fn any_input(&mut self) -> Input {
+    /// Draws an input of any kind. It may be invalid, such as a seek past the end of the run.
+    fn random_input(&mut self) -> Input {
         let end = self.playground.end().as_micros();
-        let branches = self.playground.view().branches.len();
+        let branch_count = self.playground.view().branches.len();
+
         match self.draw(24) {
             0 => Input::Seek(Time::from_micros(self.draw(end + end / 4))),
             1 => self.rng.pick(&[Input::SeekEnd, Input::Seek(Time::ZERO)]).unwrap().clone(),
             2 => Input::Step,
             3 => Input::Fork,
             4 => Input::StepBack,
-            5 | 6 => Input::Act(self.action()),
-            7..=9 => Input::Console(self.line().to_string()),
-            10 => Input::Together((0..=self.draw(2)).map(|_| self.action()).collect()),
-            11 => Input::Follow(Line::Act { action: self.action(), background: false }),
-            12 => Input::Follow(Line::Wait(Wait::until(Condition::Leader))),
+            5 | 6 => Input::Act(self.random_action()),
+            7..=9 => Input::Console(self.random_command().to_string()),
+            10 => Input::Together((0..=self.draw(2)).map(|_| self.random_action()).collect()),
+            11 => Input::Follow(Command::Act { action: self.random_action(), background: false }),
+            12 => Input::Follow(Command::Wait(Wait::until(Condition::Leader))),
             13 => Input::Undo,
-            14 => Input::Branch(self.place(branches)),
-            15 => Input::Rename(self.place(branches), " a\nb ".to_string()),
+            14 => Input::Branch(self.draw_index(branch_count)),
+            15 => Input::Rename(self.draw_index(branch_count), " a\nb ".to_string()),
             16 => match self.draw(2) {
                 0 => Input::Compare(None),
-                _ => Input::Compare(Some(self.place(branches))),
+                _ => Input::Compare(Some(self.draw_index(branch_count))),
             },
             17 => match self.draw(1) {
-                0 => Input::Why(Question::Broken(self.property())),
+                0 => Input::Why(Question::Broken(self.random_property())),
                 _ => Input::Why(Question::Role(1)),
             },
-            18 => Input::Bisect(self.property()),
+            18 => Input::Bisect(self.random_property()),
             19 => Input::Pin(self.draw(3) > 0),
-            20 => self.something_to_open(),
+            20 => self.random_open_input(),
             21 => match self.draw(2) {
                 0 => Input::GiveUp,
                 1 => Input::Pause,
@@ -284,8 +309,8 @@ impl RandomUser {
             }
             23 => match self.draw(3) {
                 0 => Input::Restart { nodes: 3, seed: self.draw(50) },
-                1 => Input::Previous(self.landmark()),
-                _ => Input::Next(self.landmark()),
+                1 => Input::Previous(self.random_landmark()),
+                _ => Input::Next(self.random_landmark()),
             },
             _ => match self.rng.pick(&self.spots) {
                 Some(spot) => Input::Return(*spot),
@@ -294,56 +319,63 @@ impl RandomUser {
         }
     }
 
-    /// A counterexample, a stored run, or a link; sometimes one with another state there.
-    fn something_to_open(&mut self) -> Input {
-        let mut archive = match (self.draw(3), self.rng.pick(&self.kept).cloned()) {
+    /// Draws an input that opens a counterexample, a link to the current run, or a saved run.
+    fn random_open_input(&mut self) -> Input {
+        let source = self.draw(3);
+        let saved_run = self.rng.pick(&self.archives).cloned();
+        let mut archive = match (source, saved_run) {
             (0, _) | (_, None) => self.rng.pick(&COUNTEREXAMPLES).unwrap().archive().unwrap(),
             (1, Some(_)) => {
                 Bookmark::parse(&self.playground.bookmark().to_fragment()).unwrap().into()
             }
-            (_, Some(kept)) => kept,
+            (_, Some(saved_run)) => saved_run,
         };
+
+        // Sometimes record a wrong digest, so that the replay doesn't match it.
         if self.draw(4) == 0 {
             let current = archive.current;
-            archive.branches[current].digest = Some(kvorum_determinism::digest::Digest(1));
+            archive.branches[current].digest = Some(Digest(1));
         }
         Input::Open(Box::new(archive))
     }
 
-    /// Applies an input, and checks the invariants.
-    fn gives(&mut self, input: Input) {
-        let before = (self.playground.run_id(), self.playground.opening_id());
+    /// Applies an input. Asserts that it changes nothing if it's rejected, and that it replaces the
+    /// run only if it's meant to.
+    fn apply_and_check(&mut self, input: Input) {
         let state = |playground: &Playground| {
             (playground.instant(), playground.digest(), playground.recording().actions.len())
         };
-        let was = state(&self.playground);
-        let is_travelling = matches!(self.playground.progress(), Some(JobProgress::Seeking(_)));
+        let old_state = state(&self.playground);
+        let old_run = self.playground.run_id();
+        let old_opening = self.playground.opening_id();
+        let was_seeking = matches!(self.playground.progress(), Some(JobProgress::Seeking(_)));
+
         let result = self.playground.apply(input.clone());
-        let now = (self.playground.run_id(), self.playground.opening_id());
-        // A script's actions before its failing line stay in effect.
-        let is_script = |line: &str| line.contains('\n') || line.starts_with("repeat");
-        let is_script = matches!(&input, Input::Console(line) if is_script(line));
-        let is_reached = matches!(result, Err(Problem::NoneAfter(_) | Problem::InScript(..)));
-        if result.is_err() && !is_script && !is_reached {
-            // A short seek is finished before an action.
-            assert!(is_travelling || state(&self.playground) == was, "{input:?}: {result:?}");
-            assert_eq!(now.0, before.0, "{input:?}: {result:?}");
+        let run = self.playground.run_id();
+        let opening = self.playground.opening_id();
+
+        if result.as_ref().is_err_and(|problem| !may_have_partial_effect(&input, problem)) {
+            // An action first completes a short seek, even if the action is then rejected.
+            assert!(was_seeking || state(&self.playground) == old_state, "{input:?}: {result:?}");
+            assert_eq!(run, old_run, "{input:?}: {result:?}");
         }
+
         match &input {
-            Input::Restart { .. } => assert!(now.0 > before.0 && now.1.is_none()),
-            Input::Open(_) => assert!(now.0 == before.0 && now.1 > before.1.max(Some(now.0))),
-            Input::Console(line) if line.starts_with("cluster") => assert!(now.0 > before.0),
-            Input::GiveUp => assert_eq!(now, (before.0, None)),
-            _ => assert_eq!(now, before, "{input:?}"),
+            Input::Restart { .. } => assert!(run > old_run && opening.is_none()),
+            Input::Open(_) => assert!(run == old_run && opening > old_opening.max(Some(run))),
+            Input::Console(line) if line.starts_with("cluster") => assert!(run > old_run),
+            Input::GiveUp => assert_eq!((run, opening), (old_run, None)),
+            _ => assert_eq!((run, opening), (old_run, old_opening), "{input:?}"),
         }
     }
 
-    /// Reads everything that a page shows.
-    fn looks(&mut self) {
+    /// Reads everything that the app displays, to check that it's consistent and doesn't panic.
+    fn read_all_views(&mut self) {
         let playground = &mut self.playground;
         let view = playground.view();
         assert_eq!(view.branches.iter().filter(|branch| branch.current).count(), 1);
         assert!(view.clock.now <= view.clock.end, "{:?}", view.clock);
+
         let _ = (playground.motion(), playground.spacetime(), playground.verdicts());
         assert!(playground.operations().since <= playground.now());
         let _ =
@@ -352,62 +384,74 @@ impl RandomUser {
         let _ = (playground.explanation(), playground.contradictions(), playground.rules());
         let _ = (playground.what_is_missing(), playground.repairs(), playground.messages(5));
         let _ = (playground.sentences(0).count(), playground.console(0).count());
+
         if let Some(JobProgress::Opening(_)) = playground.progress() {
             assert!(playground.opening_id().is_some());
         }
-        if let Some(lesson) = &self.lesson {
-            let _ = lesson.caption(playground);
+        if let Some(player) = &self.player {
+            let _ = player.caption(playground);
         }
     }
 
-    /// Waits until the running job ends.
-    fn waits(&mut self) {
+    /// Advances frame by frame until the background job, if any, has finished or failed.
+    fn wait_for_job(&mut self) {
         while self.playground.progress().is_some() {
             let _ = self.playground.apply(Input::Advance(RealTime::from_micros(16_667)));
         }
-        self.looks();
+        self.read_all_views();
     }
 
-    /// The run opens to the state that is shown, both as it is stored and as it is shared.
-    fn opens_again(&mut self) -> Archive {
-        let playground = &self.playground;
-        let (archive, bookmark) = (playground.archive(), playground.bookmark());
+    /// Asserts that both the saved run and its link open to the current state. Returns the former.
+    fn assert_run_reopens(&self) -> Archive {
+        let original = &self.playground;
+        let archive = original.archive();
+        let bookmark = original.bookmark();
         assert_eq!(Archive::parse(&archive.to_string()).as_ref(), Ok(&archive));
         assert_eq!(Bookmark::parse(&bookmark.to_fragment()).as_ref(), Ok(&bookmark));
-        for archive in [archive.clone(), bookmark.into()] {
-            let opened = opened(archive);
-            assert_eq!(
-                (opened.instant(), opened.digest()),
-                (playground.instant(), playground.digest())
-            );
-            assert_eq!(opened.recording(), playground.recording());
+
+        for copy in [archive.clone(), bookmark.into()] {
+            let reopened = open_in_new_playground(copy);
+            assert_eq!(reopened.instant(), original.instant());
+            assert_eq!(reopened.digest(), original.digest());
+            assert_eq!(reopened.recording(), original.recording());
         }
         archive
     }
 }
 
-/// A playground in which a run was opened.
-fn opened(archive: Archive) -> Playground {
+/// Whether an input that failed with `problem` may still have changed the run. A script keeps the
+/// actions before its failing line, and looking for a landmark advances time.
+fn may_have_partial_effect(input: &Input, problem: &Problem) -> bool {
+    let is_script =
+        matches!(input, Input::Console(text) if text.contains('\n') || text.starts_with("repeat"));
+    is_script || matches!(problem, Problem::NoneAfter(_) | Problem::InScript(..))
+}
+
+fn open_in_new_playground(archive: Archive) -> Playground {
     let mut playground = Playground::new(1, 0);
-    playground.apply(Input::Open(Box::new(archive))).unwrap();
-    while playground.progress().is_some() {
-        playground.apply(Input::Advance(RealTime::ZERO)).unwrap();
-    }
+    apply_and_finish_job(&mut playground, Input::Open(Box::new(archive)));
     playground
 }
 
-/// Each branch of a stored run can be shown at the instant where it was left.
-fn visits_every_branch(archive: &Archive) {
-    let mut playground = opened(archive.clone());
+/// Applies an input and runs the background job that it starts. Both must succeed.
+fn apply_and_finish_job(playground: &mut Playground, input: Input) {
+    playground.apply(input).unwrap();
+    while playground.progress().is_some() {
+        playground.apply(Input::Advance(RealTime::ZERO)).unwrap();
+    }
+}
+
+/// Asserts that switching to each branch of a saved run shows the instant where the user left it.
+fn assert_every_branch_opens(archive: &Archive) {
+    let mut playground = open_in_new_playground(archive.clone());
     playground.apply(Input::Pause).unwrap();
-    for (place, branch) in archive.branches.iter().enumerate() {
-        if place != archive.current {
-            playground.apply(Input::Branch(place)).unwrap();
-            while playground.progress().is_some() {
-                playground.apply(Input::Advance(RealTime::ZERO)).unwrap();
-            }
+
+    for (index, branch) in archive.branches.iter().enumerate() {
+        if index != archive.current {
+            apply_and_finish_job(&mut playground, Input::Branch(index));
             assert_eq!(playground.instant(), branch.shown, "branch {}", branch.name);
         }
     }
+
     assert_eq!(playground.archive().branches.len(), archive.branches.len());
 }

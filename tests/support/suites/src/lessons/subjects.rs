@@ -1,12 +1,14 @@
-//! Everything that a built-in lesson's `#show` names exists while its step rests.
+//! Checks that every step of a lesson has a `#show` line, and that whatever it highlights exists
+//! while the step is paused.
 
 use kvorum_course::{Entry, Lesson, step_subjects};
 use kvorum_playground::view::{EntryRange, MessageFilter, NodeView, Subject};
 use kvorum_playground::{Playground, ServedStore};
 use kvorum_sim::cluster::Body;
 
-use super::{begin, finish};
+use super::{begin_lesson, finish_step};
 
+/// Whether, for every index in `range`, some node has an entry that the range would highlight.
 fn has_entries(nodes: &[&NodeView], range: EntryRange) -> bool {
     let subject = Subject { entries: vec![range], ..Subject::default() };
     (range.first..=range.last).all(|index| {
@@ -30,9 +32,11 @@ fn is_in_flight(playground: &Playground, filter: MessageFilter) -> bool {
 fn missing_parts(subject: &Subject, playground: &Playground) -> Vec<String> {
     let view = playground.view();
     let nodes: Vec<&NodeView> = view.nodes.iter().map(std::borrow::Borrow::borrow).collect();
+
     let ids = subject.nodes.iter().filter(|id| nodes.iter().all(|node| node.id != **id));
     let entries = subject.entries.iter().filter(|range| !has_entries(&nodes, **range));
     let message = subject.message.filter(|filter| !is_in_flight(playground, *filter));
+
     ids.map(ToString::to_string)
         .chain(entries.map(|range| format!("{range:?}")))
         .chain(message.map(|filter| format!("{filter:?}")))
@@ -41,26 +45,31 @@ fn missing_parts(subject: &Subject, playground: &Playground) -> Vec<String> {
 
 pub fn every_step_states_its_subject(lessons: &[Entry]) {
     for entry in lessons {
-        let shows = entry.text.lines().filter(|line| line.starts_with("#show ")).count();
-        assert_eq!(shows, Lesson::parse(entry.text).unwrap().steps.len(), "{}", entry.id);
+        let show_line_count = entry.text.lines().filter(|line| line.starts_with("#show ")).count();
+        assert_eq!(show_line_count, Lesson::parse(entry.text).unwrap().steps.len(), "{}", entry.id);
     }
 }
 
 pub fn the_nodes_entries_and_message_of_each_step_exist(lessons: &[Entry]) {
     let mut failures = String::new();
     for entry in lessons {
-        let (mut player, mut playground) = begin(entry.text, 1_000);
+        let (mut player, mut playground) = begin_lesson(entry.text, 1_000);
         for (number, subject) in (1..).zip(step_subjects(player.lesson(), Some(entry.text))) {
-            // A question rests twice: while it waits for the answer, and at its end.
-            let while_asking = player.asks().then(|| missing_parts(&subject, &playground));
-            finish(&mut player, &mut playground);
+            // A question pauses twice: before it's answered and at its end. Each part of the
+            // subject has to exist during only one of those pauses.
+            let missing_before_answer = player.asks().then(|| missing_parts(&subject, &playground));
+            finish_step(&mut player, &mut playground);
+
             for part in missing_parts(&subject, &playground) {
-                if while_asking.as_ref().is_none_or(|missing| missing.contains(&part)) {
+                let existed_before_answer =
+                    missing_before_answer.as_ref().is_some_and(|missing| !missing.contains(&part));
+                if !existed_before_answer {
                     failures += &format!("\n{}, step {number}: {part} is missing", entry.id);
                 }
             }
             player.next(&mut playground);
         }
     }
+
     assert!(failures.is_empty(), "{failures}");
 }
