@@ -9,132 +9,97 @@ use thirtyfour::{Key, WindowHandle};
 use tokio::time::sleep;
 
 use super::snapshot::PageSnapshot;
-use super::step::{Press, Step};
+use super::step::{CENTER_PERCENT, Press, Step};
 use crate::chromium::Scheme;
 use crate::page::Page;
 
-const INSIDE: &str = include_str!("inside.js");
+/// The script that defines `window.monkey` in every page that the tab loads.
+const PAGE_SCRIPT: &str = include_str!("inside.js");
 
+/// How long to wait for a tab that a clicked link may open.
+const NEW_TAB_DELAY: Duration = Duration::from_millis(500);
+
+/// Performs steps in one tab, and takes snapshots of its page.
 pub struct StepExecutor<'a> {
     page: &'a Page,
-    size: (u32, u32),
+    window_size: (u32, u32),
 }
 
 impl<'a> StepExecutor<'a> {
-    /// Prepares the tab, and opens the page with this query.
-    pub async fn on(page: &'a Page, size: (u32, u32), query: &str) -> WebDriverResult<Self> {
-        let hands = Self { page, size };
-        hands.prepare().await?;
+    /// Installs the monkey's script, blocks downloads, and opens the app with this query string.
+    /// `window_size` must be the window's current size.
+    pub async fn on(page: &'a Page, window_size: (u32, u32), query: &str) -> WebDriverResult<Self> {
+        let devtools = page.driver().cdp();
+        devtools.send_raw("Page.enable", json!({})).await?;
+        page.before_each_page(PAGE_SCRIPT).await?;
+        devtools.send_raw("Browser.setDownloadBehavior", json!({ "behavior": "deny" })).await?;
+
         page.go(query).await?;
-        Ok(hands)
+        Ok(Self { page, window_size })
     }
 
-    /// The setup that each tab needs once.
-    async fn prepare(&self) -> WebDriverResult<()> {
-        let cdp = self.page.driver().cdp();
-        cdp.send_raw("Page.enable", json!({})).await?;
-        self.page.before_each_page(INSIDE).await?;
-        cdp.send_raw("Browser.setDownloadBehavior", json!({ "behavior": "deny" })).await?;
-        Ok(())
-    }
-
-    /// The page's state once the last step is rendered; `None` while the page is loading.
+    /// Takes a snapshot once the last step is rendered. Returns `None` while the page is loading.
     pub async fn look(&self) -> WebDriverResult<Option<PageSnapshot>> {
-        self.settle().await?;
-        self.glance().await
+        self.wait_for_render().await?;
+        self.snapshot_now().await
     }
 
-    /// Whether a long job is running, once the last step is rendered. `look` also reports this, but
-    /// a script's result stays in the page's memory while a driver is attached: 15 KB per call of
-    /// `look`.
+    /// Takes a snapshot without waiting for rendering. Returns `None` while the page is loading.
+    pub(super) async fn snapshot_now(&self) -> WebDriverResult<Option<PageSnapshot>> {
+        let snapshot = self.page.script("return window.monkey?.snapshot() ?? null").await?;
+        Ok(serde_json::from_value(snapshot)?)
+    }
+
+    /// Whether a job is running or the page is loading, once the last step is rendered.
+    ///
+    /// Use this instead of snapshots when measuring memory. A script's result stays in the page's
+    /// memory while a driver is attached, which costs 15 KB per snapshot.
     pub async fn is_working(&self) -> WebDriverResult<bool> {
-        self.settle().await?;
-        let works = self.page.script("return window.monkey?.isWorking() ?? true").await?;
-        Ok(works.as_bool().unwrap_or(true))
+        self.wait_for_render().await?;
+        let is_running = self.page.script("return window.monkey?.isJobRunning() ?? true").await?;
+        Ok(is_running.as_bool().unwrap_or(true))
     }
 
-    async fn settle(&self) -> WebDriverResult<()> {
-        let settle = "const done = arguments[0];
-            if (window.monkey) monkey.settle(() => done()); else done();";
-        self.page.driver().execute_async(settle, Vec::new()).await.map(drop)
+    async fn wait_for_render(&self) -> WebDriverResult<()> {
+        let script = "const done = arguments[0];
+            if (window.monkey) monkey.afterRender(() => done()); else done();";
+        self.page.driver().execute_async(script, Vec::new()).await.map(drop)
     }
 
-    /// The page's state, without waiting for rendering.
-    pub async fn glance(&self) -> WebDriverResult<Option<PageSnapshot>> {
-        let look = self.page.script("return window.monkey?.look() ?? null").await?;
-        Ok(serde_json::from_value(look)?)
+    /// Closes an open menu by clicking the backdrop behind it.
+    pub(super) async fn close_menu(&self) -> WebDriverResult<()> {
+        self.page.script("document.querySelector('.menu-back')?.click()").await.map(drop)
     }
 
-    /// Closes an open menu, like a click beside it.
-    pub async fn close(&self) -> WebDriverResult<()> {
-        let click = "document.querySelector('.menu-back')?.click()";
-        self.page.script(click).await.map(drop)
-    }
-
-    /// Performs a step. Returns whether that was possible.
+    /// Performs a step. Returns false if that's impossible, for example if its control is gone.
     pub async fn perform(&mut self, step: &Step) -> WebDriverResult<bool> {
         match step {
             Step::Click { role, name, nth, part } => {
-                let Some(place) = self.place(role, name, *nth, *part).await? else {
-                    return Ok(false);
-                };
-                self.click(place).await?;
-                if role == "link" {
-                    // It may open a tab, in front of this one.
-                    sleep(Duration::from_millis(500)).await;
+                return self.try_click(role, name, *nth, *part).await;
+            }
+            Step::Fill { name, nth, text } => return self.try_fill(name, *nth, text).await,
+            Step::Choose { name, nth, option } => return self.try_select(name, *nth, option).await,
+            Step::Line(command) => return self.try_run_command(command).await,
+            Step::Storage(action) => return self.try_tamper_with_storage(action).await,
+            Step::Press(key) => {
+                self.press(*key).await?;
+                // Enter on a link may open a tab, and a page in the background neither renders nor
+                // responds.
+                if *key == Press::Enter {
                     self.close_other_tabs().await?;
                 }
-            }
-            Step::Fill { name, nth, text } => {
-                let Some(place) = self.place("field", name, *nth, 50).await? else {
-                    return Ok(false);
-                };
-                self.click(place).await?;
-                self.page.press_with_control("a").await?;
-                self.insert(text).await?;
-            }
-            Step::Choose { name, nth, option } => {
-                let script = "return monkey.choose(...arguments)";
-                let given = vec![json!(name), json!(nth), json!(option)];
-                let chosen = self.page.driver().execute(script, given).await?;
-                return Ok(chosen.json() == &Value::Bool(true));
-            }
-            Step::Press(press) => {
-                self.press(*press).await?;
-                if *press == Press::Enter {
-                    // Enter on a link may open a tab, and a page in the background neither renders
-                    // nor answers.
-                    self.close_other_tabs().await?;
-                }
-            }
-            Step::Line(line) => {
-                self.press(Press::Key('/')).await?;
-                let there = self.page.script("return document.activeElement?.ariaLabel").await?;
-                if there != "Console" {
-                    return Ok(false);
-                }
-                self.insert(line).await?;
-                self.press(Press::Enter).await?;
-                // Move the focus out of the console, so that letters are shortcuts again.
-                let leave = "document.querySelector('[role=tab][aria-selected=true]')?.focus()";
-                self.page.script(leave).await?;
             }
             Step::Drag { from, to } => self.drag(*from, *to).await?,
-            Step::Link(link) => {
+            Step::Link(fragment) => {
                 let script = "location.hash = arguments[0]";
-                self.page.driver().execute(script, vec![json!(link)]).await?;
+                self.page.driver().execute(script, vec![json!(fragment)]).await?;
             }
             Step::Go(query) => self.page.go(query).await?,
             Step::Reload => self.page.driver().refresh().await?,
-            Step::Storage(what) => {
-                let script = "monkey.storage(arguments[0], arguments[1])";
-                let done = self.page.driver().execute_async(script, vec![json!(what)]).await?;
-                return Ok(done.json() == &Value::Bool(true));
-            }
-            Step::Quota(bytes) => self.limit(Some(*bytes)).await?,
+            Step::Quota(bytes) => self.set_storage_quota(*bytes).await?,
             Step::OtherTab(millis) => self.visit_in_another_tab(*millis).await?,
             Step::Resize(width, height) => {
-                self.size = (*width, *height);
+                self.window_size = (*width, *height);
                 self.page.resize(*width, *height).await?;
             }
             Step::Scheme { dark, still } => {
@@ -147,48 +112,99 @@ impl<'a> StepExecutor<'a> {
         Ok(true)
     }
 
-    /// Where the pointer would hit a control.
-    async fn place(
+    /// Clicks a control at `percent` of its width. Returns false if it's gone or covered.
+    async fn try_click(
         &self,
         role: &str,
         name: &str,
         nth: u32,
-        part: u32,
-    ) -> WebDriverResult<Option<(f64, f64)>> {
-        let script = "return window.monkey?.place(...arguments) ?? null";
-        let part = f64::from(part.clamp(1, 99)) / 100.0;
-        let given = vec![json!(role), json!(name), json!(nth), json!(part)];
-        let place = self.page.driver().execute(script, given).await?;
-        Ok(serde_json::from_value(place.json().clone())?)
-    }
+        percent: u32,
+    ) -> WebDriverResult<bool> {
+        let script = "return window.monkey?.clickPoint(...arguments) ?? null";
+        let fraction = f64::from(percent.clamp(1, 99)) / 100.0;
+        let arguments = vec![json!(role), json!(name), json!(nth), json!(fraction)];
+        let result = self.page.driver().execute(script, arguments).await?;
+        let point: Option<(f64, f64)> = serde_json::from_value(result.json().clone())?;
+        let Some(point) = point else { return Ok(false) };
 
-    async fn click(&self, place: (f64, f64)) -> WebDriverResult<()> {
-        for kind in ["mouseMoved", "mousePressed", "mouseReleased"] {
-            self.page.mouse(kind, place).await?;
+        for event in ["mouseMoved", "mousePressed", "mouseReleased"] {
+            self.page.mouse(event, point).await?;
         }
-        Ok(())
+
+        // A link may open a tab in front of this one.
+        if role == "link" {
+            sleep(NEW_TAB_DELAY).await;
+            self.close_other_tabs().await?;
+        }
+        Ok(true)
     }
 
+    /// Replaces the text of a field. Returns false if the field is gone or covered.
+    async fn try_fill(&self, name: &str, nth: u32, text: &str) -> WebDriverResult<bool> {
+        if !self.try_click("field", name, nth, CENTER_PERCENT).await? {
+            return Ok(false);
+        }
+
+        self.page.press_with_control("a").await?;
+        self.insert_text(text).await?;
+        Ok(true)
+    }
+
+    /// Selects an option of a drop-down list. Returns false if the list or the option is gone.
+    async fn try_select(&self, name: &str, nth: u32, option: &str) -> WebDriverResult<bool> {
+        let script = "return monkey.selectOption(...arguments)";
+        let arguments = vec![json!(name), json!(nth), json!(option)];
+        let result = self.page.driver().execute(script, arguments).await?;
+        Ok(result.json() == &Value::Bool(true))
+    }
+
+    /// Runs a command in the console. Returns false if the `/` shortcut doesn't focus the console.
+    async fn try_run_command(&self, command: &str) -> WebDriverResult<bool> {
+        self.press(Press::Key('/')).await?;
+        let focused_label = self.page.script("return document.activeElement?.ariaLabel").await?;
+        if focused_label != "Console" {
+            return Ok(false);
+        }
+
+        self.insert_text(command).await?;
+        self.press(Press::Enter).await?;
+
+        // Move the focus out of the console, so that keys act as shortcuts again.
+        let focus_tab = "document.querySelector('[role=tab][aria-selected=true]')?.focus()";
+        self.page.script(focus_tab).await?;
+        Ok(true)
+    }
+
+    /// Tampers with the saved runs. Returns false if their database is missing or busy.
+    async fn try_tamper_with_storage(&self, action: &str) -> WebDriverResult<bool> {
+        let script = "monkey.tamperWithStorage(arguments[0], arguments[1])";
+        let result = self.page.driver().execute_async(script, vec![json!(action)]).await?;
+        Ok(result.json() == &Value::Bool(true))
+    }
+
+    /// Drags the pointer between two points, which are given in percent of the window's size.
     async fn drag(&self, from: (u32, u32), to: (u32, u32)) -> WebDriverResult<()> {
-        let (width, height) = self.size;
-        let place = |(x, y): (u32, u32)| {
-            let along = |part: u32, of: u32| f64::from(part * of.saturating_sub(1)) / 100.0;
-            (along(x, width), along(y, height))
-        };
-        let (from, to) = (place(from), place(to));
-        self.page.drag([from, ((from.0 + to.0) / 2.0, (from.1 + to.1) / 2.0), to]).await
+        let (width, height) = self.window_size;
+        let to_pixels =
+            |percent: u32, length: u32| f64::from(percent * length.saturating_sub(1)) / 100.0;
+
+        let start = (to_pixels(from.0, width), to_pixels(from.1, height));
+        let end = (to_pixels(to.0, width), to_pixels(to.1, height));
+        let midpoint = ((start.0 + end.0) / 2.0, (start.1 + end.1) / 2.0);
+        self.page.drag([start, midpoint, end]).await
     }
 
-    async fn insert(&self, text: &str) -> WebDriverResult<()> {
-        let text = json!({ "text": text });
-        self.page.driver().cdp().send_raw("Input.insertText", text).await.map(drop)
+    /// Inserts text into the focused field all at once, without key events.
+    async fn insert_text(&self, text: &str) -> WebDriverResult<()> {
+        let params = json!({ "text": text });
+        self.page.driver().cdp().send_raw("Input.insertText", params).await.map(drop)
     }
 
     async fn press(&self, press: Press) -> WebDriverResult<()> {
         let key = match press {
-            Press::Key(letter) => return self.page.press(letter.to_string()).await,
-            Press::Control(letter) => {
-                return self.page.press_with_control(&letter.to_string()).await;
+            Press::Key(character) => return self.page.press(character.to_string()).await,
+            Press::Control(character) => {
+                return self.page.press_with_control(&character.to_string()).await;
             }
             Press::BackTab => {
                 let keys = self.page.driver().action_chain().key_down(Key::Shift);
@@ -210,8 +226,7 @@ impl<'a> StepExecutor<'a> {
         self.page.press(key).await
     }
 
-    /// Sets the page's storage quota; `None` removes the limit.
-    async fn limit(&self, bytes: Option<u64>) -> WebDriverResult<()> {
+    async fn set_storage_quota(&self, bytes: u64) -> WebDriverResult<()> {
         let origin = self.page.script("return location.origin").await?;
         let quota = json!({ "origin": origin, "quotaSize": bytes });
         self.page.driver().cdp().send_raw("Storage.overrideQuotaForOrigin", quota).await.map(drop)
@@ -220,37 +235,39 @@ impl<'a> StepExecutor<'a> {
     /// Opens the same address in a second tab for a while, then closes that tab.
     async fn visit_in_another_tab(&self, millis: u64) -> WebDriverResult<()> {
         let driver = self.page.driver();
-        let (here, address) = (driver.window().await?, driver.current_url().await?);
-        let there = driver.new_tab().await?;
-        driver.switch_to_window(there).await?;
-        driver.goto(address.as_str()).await?;
+        let original_tab = driver.window().await?;
+        let url = driver.current_url().await?;
+
+        let new_tab = driver.new_tab().await?;
+        driver.switch_to_window(new_tab).await?;
+        driver.goto(url.as_str()).await?;
         sleep(Duration::from_millis(millis)).await;
-        self.close_all_but(here).await
+        self.close_tabs_except(original_tab).await
     }
 
-    async fn close_all_but(&self, here: WindowHandle) -> WebDriverResult<()> {
+    async fn close_tabs_except(&self, original_tab: WindowHandle) -> WebDriverResult<()> {
         let driver = self.page.driver();
         for tab in driver.windows().await? {
-            if tab != here {
+            if tab != original_tab {
                 driver.switch_to_window(tab).await?;
                 driver.close_window().await?;
             }
         }
-        driver.switch_to_window(here).await
+        driver.switch_to_window(original_tab).await
     }
 
-    pub async fn picture(&self, file: &Path) -> WebDriverResult<()> {
-        self.page.screenshot(file).await
+    pub(super) async fn screenshot(&self, path: &Path) -> WebDriverResult<()> {
+        self.page.screenshot(path).await
     }
 
     /// Closes any other tabs that a link has opened.
-    pub async fn close_other_tabs(&self) -> WebDriverResult<()> {
-        let here = self.page.driver().window().await?;
-        self.close_all_but(here).await
+    pub(super) async fn close_other_tabs(&self) -> WebDriverResult<()> {
+        let original_tab = self.page.driver().window().await?;
+        self.close_tabs_except(original_tab).await
     }
 }
 
 /// Whether the error is a timeout, as opposed to a missing element.
-pub fn is_timeout(error: &WebDriverErrorInner) -> bool {
+pub(super) fn is_timeout(error: &WebDriverErrorInner) -> bool {
     matches!(error, WebDriverErrorInner::ScriptTimeout(_) | WebDriverErrorInner::Timeout(_))
 }

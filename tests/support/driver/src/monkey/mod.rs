@@ -1,16 +1,16 @@
-//! Monkey testing: random input to the page, determined by a seed, with a report of what went wrong
-//! and how to reproduce it.
+//! Monkey testing, which gives the app random input and reports what went wrong and how to
+//! reproduce it.
 //!
-//! A finding is a page error, a crashed app, an unresponsive page, a cluster that stalls without
-//! explanation, or a lost focus. Steps (`step.rs`, `lines.rs`) are drawn from the seed and from the
-//! controls that the page currently offers, by name. The monkey rarely waits in real time, so that
-//! a seed visits the same states as far as a browser allows.
+//! `step.rs` draws each step from a seed and from the controls that are currently on the page,
+//! `executor.rs` performs it, and `play.rs` checks the result. A finding is a page error, a crash,
+//! an unresponsive page, a cluster that stalls without explanation, or a lost keyboard focus. The
+//! monkey rarely waits in real time, so that a seed visits the same states as far as possible.
 //!
-//! `cargo xtask monkey` (`tests/bench/monkey`) runs long sessions, and replays them.
+//! `cargo xtask monkey` (`tests/bench/monkey`) runs long sessions and replays them.
 
 pub mod executor;
-mod lines;
 pub mod play;
+mod random_input;
 pub mod snapshot;
 pub mod step;
 
@@ -22,20 +22,20 @@ use crate::files;
 use crate::site::Site;
 use play::{Report, StepSource};
 
-/// Runs the monkey on a site of its own.
-pub async fn run_monkey(script: &StepSource) -> Result<Report, Box<dyn Error + Send + Sync>> {
+/// Serves the app on a new site, and runs one monkey session on it in a laptop-sized window.
+pub async fn run_monkey(source: &StepSource) -> Result<Report, Box<dyn Error + Send + Sync>> {
     let site = Site::open().await;
-    let mut played = None;
+    let mut report = None;
     Window::LAPTOP
         .visit(&site.url(), async |page| {
-            played = Some(play::play(page, script).await?);
+            report = Some(play::run_session(page, source).await?);
             Ok(())
         })
         .await?;
-    played.ok_or_else(|| "the browser did not start".into())
+    report.ok_or_else(|| "the browser did not start".into())
 }
 
-/// Where steps and pictures are written.
+/// Returns the path to which a list of steps or a screenshot with this file name is written.
 pub fn file(name: &str) -> PathBuf {
     files::output_path(name)
 }

@@ -1,4 +1,4 @@
-//! One monkey session, up to its last step or first finding, and its report.
+//! Runs one monkey session, checks the page after each step, and collects the findings in a report.
 
 use std::path::Path;
 use std::time::Duration;
@@ -8,383 +8,487 @@ use thirtyfour::error::WebDriverResult;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::executor::{StepExecutor, is_timeout};
-use super::snapshot::{Control, Finding, Kind, PageSnapshot};
-use super::step::{Press, Step, StepGenerator};
+use super::snapshot::{Control, Finding, FindingKind, PageSnapshot};
+use super::step::{CENTER_PERCENT, Press, Step, StepGenerator};
 use crate::page::Page;
 
-/// The query with which every session starts.
 const START_QUERY: &str = "?seed=42&paused";
+const WINDOW_SIZE: (u32, u32) = (1440, 900);
 
-/// The number of steps between two checks that the page is alive.
+/// The number of steps between two liveness checks.
 const LIVENESS_CHECK_STEPS: usize = 25;
+const MAX_ESCAPE_PRESSES: usize = 6;
 
-/// A page that is silent for this long has hung, even on the slowest machine.
-const SILENCE_TIMEOUT: Duration = Duration::from_secs(40);
+/// A page that doesn't respond for this long has hung, even on the slowest machine.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// How long a job may run before the monkey stops it, and how long the cluster's clock may stall.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(40);
-const PAUSE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The source of the steps: a seed, or a recorded list.
+const SLOW_TASK_MILLIS: u32 = 200;
+const MEMORY_SAMPLE_INTERVAL_SECS: u64 = 20;
+
+/// Where a session's steps come from.
 pub enum StepSource {
+    /// Steps are drawn at random until the limit is reached.
     Drawn { seed: u64, limit: Limit },
+    /// The steps of an earlier session are replayed.
     Known(Vec<RecordedStep>),
 }
 
+/// When a session of random steps ends.
 #[derive(Clone, Copy, Debug)]
 pub enum Limit {
+    /// After this many steps, or at the first finding.
     Steps(usize),
-    /// With a time limit, the session continues after a finding.
+    /// After this much time, regardless of findings.
     Time(Duration),
 }
 
-/// A step, and whether the monkey waited for rendering after it.
+/// A step, and whether the monkey waits for rendering after it.
 pub type RecordedStep = (Step, bool);
 
-/// The steps and findings of a session.
+/// The steps, findings, and measurements of a session.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     pub steps: Vec<RecordedStep>,
-    /// Each finding, with the number of steps before it.
+    /// Each finding, preceded by the number of steps that led to it.
     pub findings: Vec<(usize, Finding)>,
-    /// How many steps could not be done.
-    pub missed: usize,
-    /// The longest task in milliseconds, and after how many steps.
+    /// The duration of the longest task in milliseconds, and the number of steps that led to it.
     pub longest: (u32, usize),
-    /// How many tasks there were of more than 200 ms.
-    pub over: usize,
-    /// Samples of elapsed seconds, JavaScript heap (MB), WebAssembly memory (MB) and DOM elements.
-    pub memory: Vec<(u64, f64, f64, u32)>,
+    /// The number of steps that couldn't be performed.
+    missed_steps: usize,
+    /// The number of tasks that took longer than `SLOW_TASK_MILLIS`.
+    slow_tasks: usize,
+    memory_samples: Vec<MemorySample>,
+}
+
+#[derive(Clone, Debug)]
+struct MemorySample {
+    elapsed_secs: u64,
+    heap_mb: f64,
+    wasm_mb: f64,
+    element_count: u32,
 }
 
 struct MonkeySession<'a> {
-    hands: StepExecutor<'a>,
+    executor: StepExecutor<'a>,
     report: Report,
-    before: Option<PageSnapshot>,
-    /// Whether a step since `before` did not wait for rendering.
-    was_hasty: bool,
-    began: Instant,
-    goes_on: bool,
-    /// Whether to print the steps that could not be performed.
-    tells: bool,
+    /// The latest snapshot that was taken after rendering, or `None` while the page is loading.
+    snapshot: Option<PageSnapshot>,
+    /// Whether a step since `snapshot` didn't wait for rendering.
+    is_snapshot_stale: bool,
+    started_at: Instant,
+    continues_after_finding: bool,
+    prints_missed_steps: bool,
 }
 
-pub async fn play(page: &Page, script: &StepSource) -> WebDriverResult<Report> {
-    page.driver().set_script_timeout(SILENCE_TIMEOUT).await?;
-    let hands = StepExecutor::on(page, (1440, 900), START_QUERY).await?;
-    let goes_on = matches!(script, StepSource::Drawn { limit: Limit::Time(_), .. });
-    let tells = matches!(script, StepSource::Known(_));
-    let report = Report::default();
-    let mut play = MonkeySession {
-        hands,
-        report,
-        before: None,
-        was_hasty: false,
-        began: Instant::now(),
-        goes_on,
-        tells,
+/// Opens the app in `page`, performs the steps from `source`, and reports what happened.
+pub(super) async fn run_session(page: &Page, source: &StepSource) -> WebDriverResult<Report> {
+    page.driver().set_script_timeout(RESPONSE_TIMEOUT).await?;
+    let mut session = MonkeySession {
+        executor: StepExecutor::on(page, WINDOW_SIZE, START_QUERY).await?,
+        report: Report::default(),
+        snapshot: None,
+        is_snapshot_stale: false,
+        started_at: Instant::now(),
+        continues_after_finding: matches!(source, StepSource::Drawn { limit: Limit::Time(_), .. }),
+        prints_missed_steps: matches!(source, StepSource::Known(_)),
     };
-    play.see(None, true).await?;
-    match script {
-        StepSource::Known(steps) => {
-            for (step, waits) in steps {
-                if play.is_over() {
-                    break;
-                }
-                play.step(step.clone(), *waits).await?;
-            }
-            play.hands.picture(&super::file("monkey-end.png")).await?;
-        }
-        StepSource::Drawn { seed, limit } => {
-            let mut drawer = StepGenerator::new(*seed);
-            while !play.is_over() && !play.reached(*limit) {
-                let Some(look) = play.before.clone() else {
-                    play.see(None, true).await?;
-                    sleep(PAUSE).await;
-                    continue;
-                };
-                let (step, waits) = drawer.draw(&look);
-                play.step(step, waits).await?;
-            }
-        }
+    session.refresh_snapshot().await?;
+
+    match source {
+        StepSource::Known(steps) => session.replay(steps).await?,
+        StepSource::Drawn { seed, limit } => session.run_random_steps(*seed, *limit).await?,
     }
-    Ok(play.report)
+    Ok(session.report)
 }
 
+/// Performing steps and checking their results.
 impl MonkeySession<'_> {
-    fn is_over(&self) -> bool {
-        !self.goes_on && !self.report.findings.is_empty()
+    /// Performs recorded steps up to the first finding, and takes a screenshot at the end.
+    async fn replay(&mut self, steps: &[RecordedStep]) -> WebDriverResult<()> {
+        for (step, waits_for_render) in steps {
+            if self.has_ended_at_finding() {
+                break;
+            }
+            self.run_step(step, *waits_for_render).await?;
+        }
+        self.executor.screenshot(&super::file("monkey-end.png")).await
     }
 
-    fn reached(&self, limit: Limit) -> bool {
+    async fn run_random_steps(&mut self, seed: u64, limit: Limit) -> WebDriverResult<()> {
+        let mut generator = StepGenerator::new(seed);
+        while !self.has_ended_at_finding() && !self.has_reached(limit) {
+            // A step depends on the page's controls, so we can't draw one until it has loaded.
+            let Some(snapshot) = &self.snapshot else {
+                self.refresh_snapshot().await?;
+                sleep(POLL_INTERVAL).await;
+                continue;
+            };
+
+            let (step, waits_for_render) = generator.draw(snapshot);
+            self.run_step(&step, waits_for_render).await?;
+        }
+        Ok(())
+    }
+
+    fn has_ended_at_finding(&self) -> bool {
+        !self.continues_after_finding && !self.report.findings.is_empty()
+    }
+
+    fn has_reached(&self, limit: Limit) -> bool {
         match limit {
             Limit::Steps(steps) => self.report.steps.len() >= steps,
-            Limit::Time(time) => self.began.elapsed() >= time,
+            Limit::Time(duration) => self.started_at.elapsed() >= duration,
         }
     }
 
-    async fn step(&mut self, step: Step, waits: bool) -> WebDriverResult<()> {
-        self.report.steps.push((step.clone(), waits));
-        let done = match timeout(SILENCE_TIMEOUT, self.hands.perform(&step)).await {
-            Ok(Ok(done)) => done,
-            Ok(Err(error)) if is_timeout(&error) => {
-                return self.silence(&step).await;
-            }
+    /// Records and performs one step, then checks the page.
+    async fn run_step(&mut self, step: &Step, waits_for_render: bool) -> WebDriverResult<()> {
+        self.report.steps.push((step.clone(), waits_for_render));
+
+        let result = timeout(RESPONSE_TIMEOUT, self.executor.perform(step)).await;
+        let was_performed = match result {
+            Ok(Ok(was_performed)) => was_performed,
             // The step's target has disappeared.
-            Ok(Err(_)) => false,
-            Err(_) => return self.silence(&step).await,
+            Ok(Err(error)) if !is_timeout(&error) => false,
+            // Either the driver's timeout or our own has expired.
+            Ok(Err(_)) | Err(_) => return self.on_hang(format!("no answer after {step:?}")).await,
         };
-        if !done {
-            self.report.missed += 1;
-            if self.tells {
+        if !was_performed {
+            self.report.missed_steps += 1;
+            if self.prints_missed_steps {
                 eprintln!("could not be done: {step:?}");
             }
         }
-        let is_time = self.report.steps.len().is_multiple_of(LIVENESS_CHECK_STEPS);
-        self.see(Some(&step), waits || is_time).await?;
-        if is_time && !self.is_over() {
-            self.check_alive().await?;
+
+        let is_liveness_check_due = self.report.steps.len().is_multiple_of(LIVENESS_CHECK_STEPS);
+        self.check_page(Some(step), waits_for_render || is_liveness_check_due).await?;
+        if is_liveness_check_due && !self.has_ended_at_finding() {
+            self.check_liveness().await?;
         }
         Ok(())
     }
 
-    async fn silence(&mut self, step: &Step) -> WebDriverResult<()> {
-        self.find(Finding::new(Kind::Silent, format!("no answer after {step:?}"))).await;
-        self.restart().await
+    /// Waits for rendering, then checks the page and updates `self.snapshot`.
+    async fn refresh_snapshot(&mut self) -> WebDriverResult<()> {
+        let waits_for_render = true;
+        self.check_page(None, waits_for_render).await
     }
 
-    /// Reads the page's state after a step, and checks it.
-    async fn see(&mut self, after: Option<&Step>, waits: bool) -> WebDriverResult<()> {
-        let look = if waits { self.hands.look().await } else { self.hands.glance().await };
-        let look = match look {
-            Ok(Some(look)) => look,
-            Ok(None) => {
-                self.before = None;
-                return Ok(());
-            }
+    /// Takes a snapshot of the page, and records any hang, error, crash, or misplaced focus.
+    async fn check_page(
+        &mut self,
+        last_step: Option<&Step>,
+        waits_for_render: bool,
+    ) -> WebDriverResult<()> {
+        let result = if waits_for_render {
+            self.executor.look().await
+        } else {
+            self.executor.snapshot_now().await
+        };
+        let snapshot = match result {
+            Ok(Some(snapshot)) => snapshot,
             Err(error) if is_timeout(&error) => {
-                self.find(Finding::new(Kind::Silent, format!("no answer after {after:?}"))).await;
-                return self.restart().await;
+                return self.on_hang(format!("no answer after {last_step:?}")).await;
             }
             // The page is loading.
-            Err(_) => {
-                self.before = None;
+            Ok(None) | Err(_) => {
+                self.snapshot = None;
                 return Ok(());
             }
         };
-        self.note(&look);
-        for words in &look.errors {
-            self.find(Finding::new(Kind::Error, words.as_str())).await;
+
+        self.record_measurements(&snapshot);
+        for error in &snapshot.errors {
+            self.record_finding(FindingKind::Error, error.clone()).await;
         }
-        if let Some(words) = &look.stopped {
-            self.find(Finding::new(Kind::Stopped, words.as_str())).await;
-            return self.restart().await;
+        if let Some(crash_message) = &snapshot.stopped {
+            self.record_finding(FindingKind::Stopped, crash_message.clone()).await;
+            return self.recover().await;
         }
-        if !waits {
-            // Keep `before`, so that the next step does not depend on the timing of rendering.
-            self.was_hasty = true;
+
+        // Keep the old snapshot, so that the next step doesn't depend on the timing of rendering.
+        if !waits_for_render {
+            self.is_snapshot_stale = true;
             return Ok(());
         }
-        if let (Some(Step::Press(press)), false, Some(before)) =
-            (after, self.was_hasty, &self.before)
-            && let Some(words) = lost(*press, before, &look)
+
+        // A key press can be blamed for the focus only if we know where it was right before.
+        if let Some(Step::Press(key)) = last_step
+            && !self.is_snapshot_stale
+            && let Some(before) = &self.snapshot
+            && let Some(problem) = focus_problem(*key, before, &snapshot)
         {
-            self.find(Finding::new(Kind::Focus, words)).await;
+            self.record_finding(FindingKind::Focus, problem).await;
         }
-        (self.before, self.was_hasty) = (Some(look), false);
+
+        self.snapshot = Some(snapshot);
+        self.is_snapshot_stale = false;
         Ok(())
     }
 
-    /// Records long tasks and memory use.
-    fn note(&mut self, look: &PageSnapshot) {
-        let steps = self.report.steps.len();
-        for &long in &look.long {
-            self.report.over += usize::from(long > 200);
-            if long > self.report.longest.0 {
-                self.report.longest = (long, steps);
+    /// Adds the snapshot's long tasks to the report, and its memory use if a sample is due.
+    fn record_measurements(&mut self, snapshot: &PageSnapshot) {
+        let report = &mut self.report;
+        for &task_millis in &snapshot.long {
+            if task_millis > SLOW_TASK_MILLIS {
+                report.slow_tasks += 1;
+            }
+            let (longest_millis, _) = report.longest;
+            if task_millis > longest_millis {
+                report.longest = (task_millis, report.steps.len());
             }
         }
-        let seconds = self.began.elapsed().as_secs();
-        let is_time = |last: &(u64, f64, f64, u32)| seconds >= last.0 + 20;
-        if look.wasm > 0.0 && self.report.memory.last().is_none_or(is_time) {
-            self.report.memory.push((seconds, look.heap, look.wasm, look.elements));
+
+        let elapsed_secs = self.started_at.elapsed().as_secs();
+        let is_sample_due = report
+            .memory_samples
+            .last()
+            .is_none_or(|last| elapsed_secs >= last.elapsed_secs + MEMORY_SAMPLE_INTERVAL_SECS);
+        let has_app_loaded = snapshot.wasm > 0.0;
+        if has_app_loaded && is_sample_due {
+            report.memory_samples.push(MemorySample {
+                elapsed_secs,
+                heap_mb: snapshot.heap,
+                wasm_mb: snapshot.wasm,
+                element_count: snapshot.elements,
+            });
         }
     }
 
-    async fn find(&mut self, finding: Finding) {
-        if !self.report.findings.iter().any(|(_, known)| known.is_like(&finding)) {
-            let steps = self.report.steps.len();
-            eprintln!("after {steps} steps: {finding}");
-            let picture = super::file(&format!("monkey-found-{}.png", self.report.findings.len()));
-            // The screenshot may fail if the page has crashed.
-            let _ = self.hands.picture(&picture).await;
-            self.report.findings.push((steps, finding));
+    /// Prints and records a finding with a screenshot, unless it looks like an earlier one.
+    async fn record_finding(&mut self, kind: FindingKind, message: String) {
+        let finding = Finding { kind, message };
+        if self.report.findings.iter().any(|(_, earlier)| earlier.is_like(&finding)) {
+            return;
         }
+
+        let step_count = self.report.steps.len();
+        eprintln!("after {step_count} steps: {finding}");
+
+        let path = super::file(&format!("monkey-found-{}.png", self.report.findings.len()));
+        // The screenshot may fail if the page has crashed.
+        let _ = self.executor.screenshot(&path).await;
+        self.report.findings.push((step_count, finding));
     }
 
-    /// Restarts the page after a fatal finding, if the session continues.
-    async fn restart(&mut self) -> WebDriverResult<()> {
-        self.before = None;
-        if self.goes_on {
-            self.hands.perform(&Step::Go(START_QUERY.to_owned())).await?;
-            self.hands.perform(&Step::Reload).await?;
+    /// Records that the page has stopped responding, and recovers from that.
+    async fn on_hang(&mut self, message: String) -> WebDriverResult<()> {
+        self.record_finding(FindingKind::Silent, message).await;
+        self.recover().await
+    }
+
+    /// Discards the snapshot of an unusable page, and reloads the app if the session continues.
+    async fn recover(&mut self) -> WebDriverResult<()> {
+        self.snapshot = None;
+        if self.continues_after_finding {
+            self.executor.perform(&Step::Go(START_QUERY.to_owned())).await?;
+            self.executor.perform(&Step::Reload).await?;
         }
         Ok(())
-    }
-
-    /// Checks that the page is alive: popups close, jobs finish, and cluster time advances.
-    async fn check_alive(&mut self) -> WebDriverResult<()> {
-        self.hands.close_other_tabs().await?;
-        for _ in 0..6 {
-            let Some(look) = self.before.clone() else { return Ok(()) };
-            if look.popups.is_empty() {
-                break;
-            }
-            self.hands.perform(&Step::Press(Press::Escape)).await?;
-            self.see(Some(&Step::Press(Press::Escape)), true).await?;
-            let Some(now) = self.before.as_ref() else { return Ok(()) };
-            // Escape reaches a popup only if the focus is inside it.
-            if look.within && now.popups == look.popups {
-                let words = format!("Escape does not close {:?}", look.popups);
-                self.find(Finding::new(Kind::Stands, words)).await;
-            }
-            if self.before.as_ref().is_some_and(|now| now.popups == look.popups) {
-                self.hands.close().await?;
-                self.see(None, true).await?;
-            }
-        }
-        self.waits_for_work().await?;
-        self.time_passes().await
-    }
-
-    /// Checks that a running job ends, pressing Stop if necessary.
-    async fn waits_for_work(&mut self) -> WebDriverResult<()> {
-        let began = Instant::now();
-        while let Some(words) = self.before.as_ref().and_then(|look| look.working.clone()) {
-            if began.elapsed() > 2 * PROGRESS_TIMEOUT {
-                self.find(Finding::new(Kind::Stands, format!("it does not end: {words}"))).await;
-                return self.restart().await;
-            }
-            if began.elapsed() > PROGRESS_TIMEOUT {
-                self.press_button("Stop").await?;
-            }
-            sleep(PAUSE).await;
-            self.see(None, true).await?;
-        }
-        Ok(())
-    }
-
-    /// Checks that cluster time advances after Play, unless the page explains why it does not.
-    async fn time_passes(&mut self) -> WebDriverResult<()> {
-        let Some(stood) = self.before.as_ref().map(|look| look.clock.clone()) else {
-            return Ok(());
-        };
-        let (began, mut pressed) = (Instant::now(), false);
-        loop {
-            let Some(look) = self.before.clone() else { return Ok(()) };
-            if look.clock != stood || !look.said.is_empty() || look.working.is_some() {
-                break;
-            }
-            if began.elapsed() > PROGRESS_TIMEOUT {
-                let why = if pressed { "though Play was pressed" } else { "there is no Play" };
-                let words = format!("{why}, time stands at {stood}; guide: {:?}", look.guided);
-                self.find(Finding::new(Kind::Stands, words)).await;
-                break;
-            }
-            if !look.plays {
-                pressed |= self.press_button("Play").await?;
-            }
-            sleep(PAUSE).await;
-            self.see(None, true).await?;
-        }
-        if self.before.as_ref().is_some_and(|look| look.plays) {
-            self.press_button("Pause").await?;
-            self.see(None, true).await?;
-        }
-        Ok(())
-    }
-
-    /// Returns whether the button exists and could be pressed.
-    async fn press_button(&mut self, name: &str) -> WebDriverResult<bool> {
-        // In a narrow layout, a button is named like its tooltip: `MonkeySession (Space)`.
-        let is_it = |it: &&Control| it.role == "button" && it.name.split(" (").next() == Some(name);
-        let Some(it) = self.before.as_ref().and_then(|look| look.usable.iter().find(is_it)) else {
-            return Ok(false);
-        };
-        let Control { role, name, nth, .. } = it.clone();
-        self.hands.perform(&Step::Click { role, name, nth, part: 50 }).await
     }
 }
 
-/// Describes the problem, if a key press has left the focus in the wrong place.
-fn lost(press: Press, before: &PageSnapshot, now: &PageSnapshot) -> Option<String> {
-    // At either end of the page, Tab legitimately leaves it.
-    let leads_out = matches!(press, Press::Tab | Press::BackTab);
-    if now.lost && !before.lost && !leads_out {
-        return Some(format!("{press:?} loses the focus, which was on {}", before.focus));
+/// The periodic liveness check.
+impl MonkeySession<'_> {
+    /// Checks that popups close, jobs finish, and cluster time advances.
+    async fn check_liveness(&mut self) -> WebDriverResult<()> {
+        self.executor.close_other_tabs().await?;
+        self.check_popups_close().await?;
+        self.check_job_finishes().await?;
+        self.check_time_advances().await
     }
-    let is_closed = press == Press::Escape && !before.popups.is_empty() && now.popups.is_empty();
-    if !is_closed {
+
+    /// Closes the open popups one by one, and records a finding if one ignores Escape.
+    async fn check_popups_close(&mut self) -> WebDriverResult<()> {
+        let escape = Step::Press(Press::Escape);
+        for _ in 0..MAX_ESCAPE_PRESSES {
+            let Some(before) = self.snapshot.clone() else { break };
+            if before.popups.is_empty() {
+                break;
+            }
+
+            let waits_for_render = true;
+            self.executor.perform(&escape).await?;
+            self.check_page(Some(&escape), waits_for_render).await?;
+            let Some(after) = &self.snapshot else { break };
+            if after.popups != before.popups {
+                continue;
+            }
+
+            // Escape reaches a popup only if the focus is inside it.
+            if before.is_focus_in_popup {
+                let message = format!("Escape does not close {:?}", before.popups);
+                self.record_finding(FindingKind::Stands, message).await;
+            }
+            self.executor.close_menu().await?;
+            self.refresh_snapshot().await?;
+        }
+        Ok(())
+    }
+
+    /// Waits for a running job to end. If it takes too long, clicks *Stop* and waits as long again.
+    async fn check_job_finishes(&mut self) -> WebDriverResult<()> {
+        let started_at = Instant::now();
+        while let Some(snapshot) = &self.snapshot
+            && let Some(progress) = &snapshot.job_progress
+        {
+            if started_at.elapsed() > 2 * PROGRESS_TIMEOUT {
+                let message = format!("it does not end: {progress}");
+                self.record_finding(FindingKind::Stands, message).await;
+                return self.recover().await;
+            }
+            if started_at.elapsed() > PROGRESS_TIMEOUT {
+                self.try_click_button("Stop").await?;
+            }
+
+            sleep(POLL_INTERVAL).await;
+            self.refresh_snapshot().await?;
+        }
+        Ok(())
+    }
+
+    /// Clicks *Play* and checks that cluster time advances, unless an alert or a running job
+    /// explains why it doesn't. Leaves the cluster paused.
+    async fn check_time_advances(&mut self) -> WebDriverResult<()> {
+        let Some(first_snapshot) = &self.snapshot else { return Ok(()) };
+        let start_clock = first_snapshot.clock.clone();
+        let started_at = Instant::now();
+        let mut has_clicked_play = false;
+
+        while let Some(snapshot) = &self.snapshot {
+            let has_explanation = !snapshot.alerts.is_empty() || snapshot.job_progress.is_some();
+            if snapshot.clock != start_clock || has_explanation {
+                break;
+            }
+            if started_at.elapsed() > PROGRESS_TIMEOUT {
+                let context =
+                    if has_clicked_play { "though Play was pressed" } else { "there is no Play" };
+                let guide = &snapshot.guide_text;
+                let message = format!("{context}, time stands at {start_clock}; guide: {guide:?}");
+                self.record_finding(FindingKind::Stands, message).await;
+                break;
+            }
+
+            if !snapshot.is_playing && self.try_click_button("Play").await? {
+                has_clicked_play = true;
+            }
+            sleep(POLL_INTERVAL).await;
+            self.refresh_snapshot().await?;
+        }
+
+        if self.snapshot.as_ref().is_some_and(|snapshot| snapshot.is_playing) {
+            self.try_click_button("Pause").await?;
+            self.refresh_snapshot().await?;
+        }
+        Ok(())
+    }
+
+    /// Clicks a button from the latest snapshot. Returns false if it's missing or covered.
+    async fn try_click_button(&mut self, label: &str) -> WebDriverResult<bool> {
+        let Some(snapshot) = &self.snapshot else { return Ok(false) };
+
+        // In a narrow layout, a button is named after its tooltip, as in "Play (Space)".
+        let button = snapshot.usable.iter().find(|control| {
+            control.role == "button" && control.name.split(" (").next() == Some(label)
+        });
+        let Some(Control { role, name, nth, .. }) = button.cloned() else { return Ok(false) };
+
+        self.executor.perform(&Step::Click { role, name, nth, part: CENTER_PERCENT }).await
+    }
+}
+
+/// Describes the problem if pressing `key` has lost the focus or left it in the wrong place.
+fn focus_problem(key: Press, before: &PageSnapshot, after: &PageSnapshot) -> Option<String> {
+    // At either end of the page, Tab legitimately moves the focus out of it.
+    let may_leave_page = matches!(key, Press::Tab | Press::BackTab);
+    if after.is_focus_lost && !before.is_focus_lost && !may_leave_page {
+        return Some(format!("{key:?} loses the focus, which was on {}", before.focus));
+    }
+
+    let has_closed_popups = !before.popups.is_empty() && after.popups.is_empty();
+    if key == Press::Escape && has_closed_popups {
+        return focus_problem_after_closing_popups(before, after);
+    }
+    None
+}
+
+/// Describes the problem if Escape has closed the popups but misplaced the focus. A focus inside a
+/// popup must return to its opener, and a focus outside must stay where it is.
+fn focus_problem_after_closing_popups(
+    before: &PageSnapshot,
+    after: &PageSnapshot,
+) -> Option<String> {
+    let popups = &before.popups;
+    let old_focus = &before.focus;
+    let new_focus = &after.focus;
+
+    if !before.is_focus_in_popup {
+        // The focus has to move if its element disappeared along with the popup.
+        let old_focus_exists = after.usable.iter().any(|control| {
+            format!("{} {}", control.role, control.name).starts_with(old_focus.as_str())
+        });
+        if new_focus == old_focus || !old_focus_exists {
+            return None;
+        }
+        return Some(format!(
+            "Escape closes {popups:?}, and the focus leaves {old_focus} for {new_focus}"
+        ));
+    }
+
+    // If one popup was opened by a click beside another, the focus may return to either opener.
+    let opener = after.opener.as_ref()?;
+    if new_focus == opener || before.last_focus_outside_popups.as_ref() == Some(new_focus) {
         return None;
     }
-    let (closed, focus) = (&before.popups, &now.focus);
-    if !before.within {
-        // A focus outside of the popup must stay, unless its element disappeared with the popup.
-        let stays = |it: &Control| format!("{} {}", it.role, it.name).starts_with(&before.focus);
-        let is_moved = focus != &before.focus && now.usable.iter().any(stays);
-        let (from, words) = (&before.focus, "and the focus leaves");
-        return is_moved.then(|| format!("Escape closes {closed:?}, {words} {from} for {focus}"));
-    }
-    // If one popup was opened by a click beside another, the focus may return to either opener.
-    let is_back = before.left.as_ref() == Some(focus);
-    let opener = now.opener.as_ref().filter(|opener| !is_back && *opener != focus)?;
-    Some(format!("Escape closes {closed:?}, and the focus goes to {focus}, not to {opener}"))
+    Some(format!("Escape closes {popups:?}, and the focus goes to {new_focus}, not to {opener}"))
 }
 
 impl Report {
-    /// The commands that reproduce the findings.
+    /// Returns the commands that reproduce the findings of the session with this seed.
     pub fn again(&self, seed: u64) -> String {
-        let steps = self.steps.len();
-        let file = super::file(&format!("monkey-{seed}.steps"));
+        let step_count = self.steps.len();
+        let steps_path = super::file(&format!("monkey-{seed}.steps"));
         format!(
-            "\nagain:   cargo xtask monkey 1 --first {seed} --steps {steps}\n\
+            "\nagain:   cargo xtask monkey 1 --first {seed} --steps {step_count}\n\
              shorter: cargo xtask monkey --replay {}",
-            file.display()
+            steps_path.display()
         )
     }
 
-    pub fn write(&self, file: &Path) -> io::Result<()> {
-        fs::write(file, text(&self.steps))
+    /// Saves the session's steps, so that they can be replayed.
+    pub fn write(&self, path: &Path) -> io::Result<()> {
+        fs::write(path, text(&self.steps))
     }
 }
 
-/// One line of JSON per step.
+/// Formats each step as a line of JSON.
 pub fn text(steps: &[RecordedStep]) -> String {
-    let line = |done: &RecordedStep| serde_json::to_string(done).unwrap_or_default() + "\n";
-    steps.iter().map(line).collect()
+    steps.iter().map(|step| serde_json::to_string(step).unwrap_or_default() + "\n").collect()
 }
 
-pub fn read(file: &Path) -> io::Result<Vec<RecordedStep>> {
-    let text = fs::read_to_string(file)?;
-    Ok(text.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
+/// Loads saved steps from a file that has one line of JSON for each.
+pub fn read(path: &Path) -> io::Result<Vec<RecordedStep>> {
+    let json_lines = fs::read_to_string(path)?;
+    Ok(json_lines.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
 }
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} steps, {} of them missed", self.steps.len(), self.missed)?;
-        let (longest, after) = self.longest;
-        write!(f, "; longest task {longest} ms after {after}, {} over 200 ms", self.over)?;
-        for (seconds, heap, wasm, elements) in &self.memory {
-            write!(f, "; {seconds} s: {heap} + {wasm} MB, {elements} elements")?;
-        }
-        self.findings
-            .iter()
-            .try_for_each(|(after, finding)| write!(f, "\n  after {after} steps: {finding}"))
-    }
-}
+        let (longest_millis, steps_before_longest) = self.longest;
+        write!(f, "{} steps, {} of them missed", self.steps.len(), self.missed_steps)?;
+        write!(f, "; longest task {longest_millis} ms after {steps_before_longest}")?;
+        write!(f, ", {} over {SLOW_TASK_MILLIS} ms", self.slow_tasks)?;
 
-impl fmt::Display for Finding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}: {}", self.kind, self.words)
+        for MemorySample { elapsed_secs, heap_mb, wasm_mb, element_count } in &self.memory_samples {
+            write!(f, "; {elapsed_secs} s: {heap_mb} + {wasm_mb} MB, {element_count} elements")?;
+        }
+        for (step_count, finding) in &self.findings {
+            write!(f, "\n  after {step_count} steps: {finding}")?;
+        }
+        Ok(())
     }
 }

@@ -1,78 +1,93 @@
-//! The page's state as `inside.js` reports it to the monkey, and the monkey's findings.
+//! What the monkey observes: the state of the page, and the problems that it finds there.
+
+use std::fmt;
 
 use serde::Deserialize;
 
-/// The page at one moment.
+/// The state of the page at one moment, as reported by `snapshot` in `inside.js`. Elements are
+/// described by their role and name, as in "button Play".
 #[derive(Clone, Debug, Deserialize)]
 pub struct PageSnapshot {
-    /// The errors since the previous report.
+    /// The errors since the previous snapshot.
     pub errors: Vec<String>,
     /// The crash message, if the app has crashed.
+    #[serde(rename = "stopped")]
     pub stopped: Option<String>,
-    /// The durations of tasks over 50 ms since the previous report, in milliseconds.
+    /// The durations of tasks over 50 ms since the previous snapshot, in milliseconds.
+    #[serde(rename = "long")]
     pub long: Vec<u32>,
-    /// The JavaScript heap and, below, the WebAssembly memory, in megabytes.
+    /// The used part of the JavaScript heap, in megabytes.
+    #[serde(rename = "heap")]
     pub heap: f64,
+    /// The size of the app's WebAssembly memory, in megabytes.
+    #[serde(rename = "wasm")]
     pub wasm: f64,
+    /// The number of elements in the document.
+    #[serde(rename = "elements")]
     pub elements: u32,
-    /// The role and name of the focused element.
+    /// The focused element.
     pub focus: String,
-    /// Whether no element has the focus.
-    pub lost: bool,
-    /// The element that had the focus when the first popup opened, if it can still take it.
+    #[serde(rename = "lost")]
+    pub is_focus_lost: bool,
+    /// The element that had the focus when the first popup opened, if it can still take the focus.
     pub opener: Option<String>,
-    /// The last focused element outside of the popups.
-    pub left: Option<String>,
-    /// The open popups.
+    #[serde(rename = "left")]
+    pub last_focus_outside_popups: Option<String>,
+    /// The open dialogs, menus, and list boxes.
     pub popups: Vec<String>,
-    /// Whether the focus is inside a popup.
-    pub within: bool,
+    #[serde(rename = "within")]
+    pub is_focus_in_popup: bool,
+    /// The cluster time, as it's displayed.
     pub clock: String,
-    /// Whether the run is playing, according to its button.
-    pub plays: bool,
-    /// The progress text of a running job.
-    pub working: Option<String>,
-    /// The texts of all alerts.
-    pub said: Vec<String>,
-    /// The guide's text.
-    pub guided: Option<String>,
-    /// The usable controls.
+    /// Whether the *Play* button has turned into *Pause*.
+    #[serde(rename = "plays")]
+    pub is_playing: bool,
+    /// The progress text of a job that's running.
+    #[serde(rename = "working")]
+    pub job_progress: Option<String>,
+    #[serde(rename = "said")]
+    pub alerts: Vec<String>,
+    #[serde(rename = "guided")]
+    pub guide_text: Option<String>,
+    /// The controls that are visible and enabled.
+    #[serde(rename = "usable")]
     pub usable: Vec<Control>,
 }
 
-/// A usable control. `nth` distinguishes controls with the same role and name.
+/// A control that's visible and enabled.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Control {
     pub role: String,
     pub name: String,
+    /// The control's index among those with the same role and name.
     pub nth: u32,
-    /// The options, if this is a list.
+    /// The options, if this is a drop-down list.
     pub options: Option<Vec<String>>,
 }
 
 impl Control {
-    /// Role and name without their numbers, so that "Kill n1" and "Kill n2" are one kind.
+    /// Returns the role and name with digits masked, so that "Kill n1" and "Kill n2" are one kind.
     pub fn kind(&self) -> String {
-        let plain: String =
+        let masked_name: String =
             self.name.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
-        format!("{} {}", self.role, plain.replace("00", "0"))
+        format!("{} {}", self.role, masked_name.replace("00", "0"))
     }
 }
 
 /// A problem that the monkey found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    pub kind: Kind,
-    pub words: String,
+    pub kind: FindingKind,
+    pub message: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    /// An error of the page.
+pub enum FindingKind {
+    /// The page raised or logged an error.
     Error,
     /// The app has crashed.
     Stopped,
-    /// The page does not answer a script.
+    /// The page doesn't respond to a script.
     Silent,
     /// The keyboard focus is lost or misplaced.
     Focus,
@@ -81,16 +96,19 @@ pub enum Kind {
 }
 
 impl Finding {
-    pub fn new(kind: Kind, words: impl Into<String>) -> Self {
-        Self { kind, words: words.into() }
-    }
-
-    /// Whether both are probably the same bug, judging by their text.
+    /// Whether two findings are probably the same bug, because they're of the same kind and their
+    /// messages start the same way apart from numbers.
     pub fn is_like(&self, other: &Self) -> bool {
-        let begin = |finding: &Self| {
-            let plain = finding.words.chars().filter(|letter| !letter.is_ascii_digit());
-            plain.take(60).collect::<String>()
+        const COMPARED_CHARS: usize = 60;
+        let prefix = |finding: &Self| -> String {
+            finding.message.chars().filter(|c| !c.is_ascii_digit()).take(COMPARED_CHARS).collect()
         };
-        self.kind == other.kind && begin(self) == begin(other)
+        self.kind == other.kind && prefix(self) == prefix(other)
+    }
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}: {}", self.kind, self.message)
     }
 }

@@ -1,17 +1,25 @@
-//! The monkey's steps. Each is drawn from a seed and the page's current controls, and saved as a
-//! line of JSON for replay.
+//! The steps that the monkey can take, and the generator that draws them at random.
+//!
+//! Steps are saved as JSON for replay. Changing the order of the random draws changes the steps
+//! that every seed produces.
+
+use std::collections::BTreeMap;
 
 use kvorum_determinism::rng::Rng;
 use serde::{Deserialize, Serialize};
 
-use super::lines;
+use super::random_input;
 use super::snapshot::{Control, PageSnapshot};
 use crate::translator::Translator;
 
+/// The position, in percent of its width, at which a control is normally clicked.
+pub(super) const CENTER_PERCENT: u32 = 50;
+
+/// One action of the monkey. Controls are identified as in [`Control`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
-    /// Clicks a control, at `part` percent of its width.
+    /// Clicks a control at `part` percent of its width.
     Click {
         role: String,
         name: String,
@@ -31,7 +39,7 @@ pub enum Step {
         option: String,
     },
     Press(Press),
-    /// Types a line into the console.
+    /// Runs a command in the console.
     Line(String),
     /// Drags the pointer between two points, in percent of the window's size.
     Drag {
@@ -40,32 +48,37 @@ pub enum Step {
     },
     /// Changes the URL's fragment without a reload.
     Link(String),
-    /// Loads the page with this query.
+    /// Loads the app with this query string.
     Go(String),
     Reload,
-    /// Tampers with the saved runs.
+    /// Tampers with the saved runs in one of the ways that `inside.js` knows by name.
     Storage(String),
     /// Sets the storage quota, in bytes.
     Quota(u64),
     /// Opens the same address in another tab for this many milliseconds.
     OtherTab(u64),
+    /// Resizes the window to this width and height.
     Resize(u32, u32),
+    /// Sets the preferred color scheme, and asks for reduced motion if `still` is set.
     Scheme {
         dark: bool,
         still: bool,
     },
-    /// Has the page translated until it is loaded again.
+    /// Turns on a simulated page translator until the next load.
     Translate(Translator),
     /// Waits for this many milliseconds.
     Wait(u64),
 }
 
+/// A key or key combination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Press {
     Key(char),
+    /// A character with Ctrl held down.
     Control(char),
     Tab,
+    /// Shift+Tab.
     BackTab,
     Escape,
     Enter,
@@ -80,7 +93,7 @@ pub enum Press {
     Delete,
 }
 
-const NAMED: [Press; 13] = [
+const SPECIAL_KEYS: [Press; 13] = [
     Press::Tab,
     Press::BackTab,
     Press::Escape,
@@ -96,11 +109,12 @@ const NAMED: [Press; 13] = [
     Press::Delete,
 ];
 
-/// A phone upright and on its side, a narrow window, a laptop, a projector.
-const SIZES: [(u32, u32); 6] =
+/// A small phone, a phone in portrait and landscape, a narrow window, a laptop, and a projector.
+const WINDOW_SIZES: [(u32, u32); 6] =
     [(320, 568), (390, 844), (844, 390), (800, 600), (1440, 900), (1920, 1080)];
 
-const STORAGE: [&str; 7] =
+/// The actions that `tamperWithStorage` in `inside.js` accepts.
+const STORAGE_ACTIONS: [&str; 7] =
     ["clear", "add nonsense", "delete one", "cut one", "alter one", "take one", "forget the tab"];
 
 const QUERIES: [&str; 8] = [
@@ -114,201 +128,236 @@ const QUERIES: [&str; 8] = [
     "?nodes=99&seed=x&speed=-1&paused",
 ];
 
-/// Generates random steps, favoring rarely used controls.
+/// Generates random steps, favoring the kinds of controls that it has used least.
 pub struct StepGenerator {
     rng: Rng,
-    /// How often a control of each kind was used.
-    used: std::collections::BTreeMap<String, u32>,
+    uses_by_control_kind: BTreeMap<String, u32>,
     /// The remaining steps of a sequence, in reverse order.
-    next: Vec<Step>,
-    links: Vec<String>,
+    queued_steps: Vec<Step>,
+    shared_run_links: &'static [String],
 }
 
 impl StepGenerator {
     pub fn new(seed: u64) -> Self {
-        let links = lines::links();
-        Self { rng: Rng::new(seed, 1), used: Default::default(), next: Vec::new(), links }
+        Self {
+            rng: Rng::new(seed, 1),
+            uses_by_control_kind: BTreeMap::new(),
+            queued_steps: Vec::new(),
+            shared_run_links: random_input::shared_run_links(),
+        }
     }
 
-    /// The next step for a page in this state, and whether to wait for rendering after it.
-    pub fn draw(&mut self, look: &PageSnapshot) -> (Step, bool) {
-        let waits = self.below(100) >= 20;
-        if let Some(step) = self.next.pop() {
-            return (step, waits);
+    /// Draws the next step for a page in this state, and whether to wait for rendering after it.
+    pub fn draw(&mut self, snapshot: &PageSnapshot) -> (Step, bool) {
+        let waits_for_render = self.random_below(100) >= 20;
+        if let Some(step) = self.queued_steps.pop() {
+            return (step, waits_for_render);
         }
-        let step = match self.below(1_000) {
-            0..400 => self.control(look),
-            400..620 => Step::Press(self.key()),
-            620..720 => Step::Line(lines::line(&mut self.rng)),
-            720..780 => self.seek(),
-            780..810 => Step::Drag { from: self.point(), to: self.point() },
-            810..930 => self.story(),
-            930..945 => Step::Link(self.link()),
-            945..950 => Step::Go(self.address()),
+
+        // The width of each range is that step's probability, in thousandths.
+        let step = match self.random_below(1_000) {
+            0..400 => self.random_control_step(snapshot),
+            400..620 => Step::Press(self.random_key()),
+            620..720 => Step::Line(random_input::any_command(&mut self.rng)),
+            720..780 => self.random_seek(),
+            780..810 => Step::Drag { from: self.random_point(), to: self.random_point() },
+            810..930 => self.start_random_sequence(),
+            930..945 => Step::Link(self.random_link()),
+            945..950 => Step::Go(self.random_query()),
             950..955 => Step::Reload,
-            955..968 => self.storage(),
-            968..970 => Step::OtherTab(300 + self.below(1_500)),
+            955..968 => self.random_storage_step(),
+            968..970 => Step::OtherTab(300 + self.random_below(1_500)),
             970..980 => {
-                let (width, height) = self.one(&SIZES);
+                let (width, height) = self.pick(&WINDOW_SIZES);
                 Step::Resize(width, height)
             }
-            980..985 => Step::Scheme { dark: self.below(2) == 0, still: self.below(2) == 0 },
-            985..993 => Step::Translate(self.one(&Translator::ALL)),
-            _ => Step::Wait(self.below(600)),
+            980..985 => Step::Scheme { dark: self.one_in(2), still: self.one_in(2) },
+            985..993 => Step::Translate(self.pick(&Translator::ALL)),
+            _ => Step::Wait(self.random_below(600)),
         };
-        (step, waits)
+        (step, waits_for_render)
     }
 
-    /// A step that uses a random control.
-    fn control(&mut self, look: &PageSnapshot) -> Step {
-        let Some(control) = self.pick(look) else { return Step::Wait(50) };
+    /// Draws a step that operates one of the page's controls, or a short wait if there are none.
+    fn random_control_step(&mut self, snapshot: &PageSnapshot) -> Step {
+        let Some(control) = self.pick_control(snapshot) else { return Step::Wait(50) };
         let Control { role, name, nth, options } = control;
+
         if let Some(option) = options.and_then(|options| self.rng.pick(&options).cloned()) {
             return Step::Choose { name, nth, option };
         }
-        if role == "field" && self.below(4) > 0 {
-            return Step::Fill { name, nth, text: lines::words(&mut self.rng) };
+        // A field is usually filled in, but sometimes it's only clicked.
+        if role == "field" && !self.one_in(4) {
+            return Step::Fill { name, nth, text: random_input::field_text(&mut self.rng) };
         }
-        let part = if role == "slider" { self.below(101) as u32 } else { 50 };
+
+        let part = if role == "slider" { self.random_percent() } else { CENTER_PERCENT };
         Step::Click { role, name, nth, part }
     }
 
-    /// Picks a control: half of the time of a least used kind, otherwise of any kind.
-    fn pick(&mut self, look: &PageSnapshot) -> Option<Control> {
-        let mut kinds: Vec<String> = look.usable.iter().map(Control::kind).collect();
+    /// Picks a kind of control and then a control of that kind. Half of the time, only the least
+    /// used kinds are considered.
+    fn pick_control(&mut self, snapshot: &PageSnapshot) -> Option<Control> {
+        let mut kinds: Vec<String> = snapshot.usable.iter().map(Control::kind).collect();
         kinds.sort_unstable();
         kinds.dedup();
-        if self.below(2) == 0 {
-            let times = |kind: &String| self.used.get(kind).copied().unwrap_or(0);
-            let least = kinds.iter().map(times).min().unwrap_or(0);
-            kinds.retain(|kind| self.used.get(kind).copied().unwrap_or(0) == least);
+
+        if self.one_in(2) {
+            let uses = |kind: &String| self.uses_by_control_kind.get(kind).copied().unwrap_or(0);
+            let fewest_uses = kinds.iter().map(uses).min().unwrap_or(0);
+            kinds.retain(|kind| uses(kind) == fewest_uses);
         }
         let kind = self.rng.pick(&kinds)?.clone();
-        *self.used.entry(kind.clone()).or_default() += 1;
-        let mut of_kind: Vec<&Control> =
-            look.usable.iter().filter(|control| control.kind() == kind).collect();
-        of_kind.sort_by_key(|control| (control.name.clone(), control.nth));
-        self.rng.pick(&of_kind).map(|control| (*control).clone())
+        *self.uses_by_control_kind.entry(kind.clone()).or_default() += 1;
+
+        let mut controls: Vec<&Control> =
+            snapshot.usable.iter().filter(|control| control.kind() == kind).collect();
+        controls.sort_by_key(|control| (control.name.clone(), control.nth));
+        self.rng.pick(&controls).map(|control| (*control).clone())
     }
 
-    fn key(&mut self) -> Press {
-        if self.below(3) == 0 {
-            return self.one(&NAMED);
+    fn random_key(&mut self) -> Press {
+        if self.one_in(3) {
+            return self.pick(&SPECIAL_KEYS);
         }
-        if self.below(20) == 0 {
-            return Press::Control(self.one(&['z', 'k']));
+        if self.one_in(20) {
+            return Press::Control(self.pick(&['z', 'k']));
         }
-        Press::Key(self.one(&lines::keys()))
+
+        let shortcuts: Vec<char> = random_input::SHORTCUT_KEYS.chars().collect();
+        Press::Key(self.pick(&shortcuts))
     }
 
-    fn seek(&mut self) -> Step {
-        let part = self.below(101) as u32;
-        if self.below(2) == 0 {
-            // Seek again before the first seek has finished.
-            let again = self.below(101) as u32;
-            self.next.push(timeline(again));
+    /// Draws a click on the timeline. Half of the time, it also queues a second one, to seek again
+    /// before the first seek has finished.
+    fn random_seek(&mut self) -> Step {
+        let first_seek = timeline(self.random_percent());
+        if self.one_in(2) {
+            let second_seek = timeline(self.random_percent());
+            self.queued_steps.push(second_seek);
         }
-        timeline(part)
+        first_seek
     }
 
-    /// Picks a sequence that reaches a deeper state. Returns its first step, and queues the rest.
-    fn story(&mut self) -> Step {
-        let letter = self.one(&["A", "B", "C", "D"]);
-        let click = |name: &str| Step::Click {
-            role: "button".to_owned(),
-            name: name.to_owned(),
-            nth: 0,
-            part: 50,
-        };
-        let key = |key: char| Step::Press(Press::Key(key));
-        let part = self.below(100) as u32;
-        let act = Step::Line(lines::act(&mut self.rng));
-        let compare = click(&format!("Compare with branch {letter}"));
-        let soon = Step::Wait(self.below(600));
-        let again = Step::Line(lines::act(&mut self.rng));
-        let mut steps = match self.below(8) {
+    /// Returns the first step of a random sequence, and queues the rest.
+    fn start_random_sequence(&mut self) -> Step {
+        self.queued_steps = self.random_sequence();
+        self.queued_steps.reverse();
+        self.queued_steps.pop().unwrap_or(Step::Wait(0))
+    }
+
+    /// Draws a sequence of steps that leads to a state that independent steps would rarely reach.
+    fn random_sequence(&mut self) -> Vec<Step> {
+        let branch = self.pick(&["A", "B", "C", "D"]);
+        let percent = self.random_below(100) as u32;
+        let action = Step::Line(random_input::cluster_action(&mut self.rng));
+        let short_wait = Step::Wait(self.random_below(600));
+        let second_action = Step::Line(random_input::cluster_action(&mut self.rng));
+
+        let press = |key: char| Step::Press(Press::Key(key));
+        let open_branches = press('b');
+        let compare = click_button(&format!("Compare with branch {branch}"));
+
+        match self.random_below(8) {
             // Fork in the past, and compare the branches.
-            0 | 1 => vec![timeline(part), act, key('b'), compare],
+            0 | 1 => vec![timeline(percent), action, open_branches, compare],
             // Fork at the very beginning, where little has happened.
             2 | 3 => vec![
-                click("Play"),
-                soon,
-                click("Pause"),
-                act,
+                click_button("Play"),
+                short_wait,
+                click_button("Pause"),
+                action,
                 timeline(0),
-                again,
-                key('b'),
+                second_action,
+                open_branches,
                 compare,
             ],
             // Show the branches side by side.
-            4 => vec![timeline(part), act, key('b'), compare, key('y')],
+            4 => vec![timeline(percent), action, open_branches, compare, press('y')],
             // Seek while a run is being opened.
             5 => vec![
-                Step::Link(self.link()),
-                timeline(part),
-                timeline(100 - part),
-                timeline(part / 2),
+                Step::Link(self.random_link()),
+                timeline(percent),
+                timeline(100 - percent),
+                timeline(percent / 2),
             ],
-            6 => vec![Step::Link(self.link()), act, key('u'), timeline(part)],
+            // Act on a shared run, undo that, and seek.
+            6 => vec![Step::Link(self.random_link()), action, press('u'), timeline(percent)],
             // Open a saved run.
-            _ => vec![key('r'), click(&self.kept()), timeline(part)],
-        };
-        steps.reverse();
-        let first = steps.pop();
-        self.next = steps;
-        first.unwrap_or(Step::Wait(0))
+            _ => vec![press('r'), click_button(&self.random_saved_run_label()), timeline(percent)],
+        }
     }
 
-    /// The name of the button that opens a saved run with its default title.
-    fn kept(&mut self) -> String {
-        let (nodes, seed) = self.one(&[(5, 42), (3, 7), (9, 3), (1, 1), (7, 5)]);
-        format!("Open {nodes} {}, seed {seed}", if nodes == 1 { "node" } else { "nodes" })
+    /// Draws the label of a button that opens a saved run, assuming that it has its default title.
+    fn random_saved_run_label(&mut self) -> String {
+        let (nodes, seed) = self.pick(&[(5, 42), (3, 7), (9, 3), (1, 1), (7, 5)]);
+        let noun = if nodes == 1 { "node" } else { "nodes" };
+        format!("Open {nodes} {noun}, seed {seed}")
     }
 
-    /// A link: valid, truncated, altered or nonsense.
-    fn link(&mut self) -> String {
-        let links = std::mem::take(&mut self.links);
-        let link = self.rng.pick(&links).cloned().unwrap_or_default();
-        self.links = links;
-        match self.below(6) {
-            0 => link[..link.len() - self.below(link.len() as u64 / 2) as usize].to_owned(),
-            1 => {
-                let at = self.below(link.len() as u64) as usize;
-                format!("{}x{}", &link[..at], &link[(at + 1).min(link.len())..])
+    /// Draws the fragment of a link to a shared run, and damages it half of the time.
+    fn random_link(&mut self) -> String {
+        let link = self.rng.pick(self.shared_run_links).cloned().unwrap_or_default();
+        match self.random_below(6) {
+            0 => {
+                let dropped_len = self.random_below(link.len() as u64 / 2) as usize;
+                link[..link.len() - dropped_len].to_owned()
             }
-            2 => format!("run={}", lines::words(&mut self.rng)),
+            1 => {
+                let replaced_index = self.random_below(link.len() as u64) as usize;
+                let rest_index = (replaced_index + 1).min(link.len());
+                format!("{}x{}", &link[..replaced_index], &link[rest_index..])
+            }
+            2 => format!("run={}", random_input::field_text(&mut self.rng)),
             _ => link,
         }
     }
 
-    fn address(&mut self) -> String {
-        let query = self.one(&QUERIES);
-        if self.below(4) == 0 { format!("{query}#{}", self.link()) } else { query.to_owned() }
+    /// Draws a query string, which is sometimes followed by the fragment of a shared run.
+    fn random_query(&mut self) -> String {
+        let query = self.pick(&QUERIES);
+        if self.one_in(4) { format!("{query}#{}", self.random_link()) } else { query.to_owned() }
     }
 
-    fn storage(&mut self) -> Step {
-        match self.below(10) {
+    /// Draws a step that restricts the storage quota or tampers with the saved runs.
+    fn random_storage_step(&mut self) -> Step {
+        match self.random_below(10) {
             0 => Step::Quota(20_000),
             1 => Step::Quota(0),
-            _ => Step::Storage(self.one(&STORAGE).to_owned()),
+            _ => Step::Storage(self.pick(&STORAGE_ACTIONS).to_owned()),
         }
     }
 
-    fn point(&mut self) -> (u32, u32) {
-        (self.below(101) as u32, self.below(101) as u32)
+    /// Draws a point, in percent of the window's width and height.
+    fn random_point(&mut self) -> (u32, u32) {
+        (self.random_percent(), self.random_percent())
     }
 
-    fn below(&mut self, end: u64) -> u64 {
-        self.rng.range(0..=end.max(1) - 1)
+    fn random_percent(&mut self) -> u32 {
+        self.rng.range(0..=100) as u32
     }
 
-    fn one<T: Copy>(&mut self, of: &[T]) -> T {
-        let last = of.len() as u64 - 1;
-        of[self.rng.range(0..=last) as usize]
+    /// Returns true with a probability of one in `odds`.
+    fn one_in(&mut self, odds: u64) -> bool {
+        self.random_below(odds) == 0
+    }
+
+    /// Draws a number in `0..end`, or 0 if that range is empty.
+    fn random_below(&mut self, end: u64) -> u64 {
+        self.rng.range(0..=end.saturating_sub(1))
+    }
+
+    /// Picks a random item of a slice, which must not be empty.
+    fn pick<T: Copy>(&mut self, items: &[T]) -> T {
+        items[self.random_below(items.len() as u64) as usize]
     }
 }
 
-/// A click on the slider over the timeline.
-pub fn timeline(part: u32) -> Step {
-    Step::Click { role: "slider".to_owned(), name: "Timeline".to_owned(), nth: 0, part }
+fn click_button(name: &str) -> Step {
+    Step::Click { role: "button".to_owned(), name: name.to_owned(), nth: 0, part: CENTER_PERCENT }
+}
+
+/// Returns the step that clicks the timeline at this percentage of its width.
+pub fn timeline(percent: u32) -> Step {
+    Step::Click { role: "slider".to_owned(), name: "Timeline".to_owned(), nth: 0, part: percent }
 }
