@@ -1,4 +1,4 @@
-//! The runs of *Build it* and of the teacher's desk.
+//! Sample homework submissions, and the setup of the runs for *Build it* and the gradebook.
 
 use std::rc::Rc;
 
@@ -8,69 +8,83 @@ use thirtyfour::error::WebDriverResult;
 
 use crate::page::Page;
 
-/// The button that tests the program of an exercise.
+/// The label of the button that tests an exercise's program.
 pub const TEST: &str = "Run 200 tests";
 
-/// The link of an answer.
+/// Returns the link that a student would hand in for this submission.
 pub fn link_of(answer: &Answer) -> String {
     format!("http://localhost/#{}", answer.to_fragment())
 }
 
-/// The answer with this program.
-pub fn built(stage: &'static Exercise, program: &str) -> Answer {
-    Answer::for_stage(&ExerciseProgram { stage, source: Source::new(program) })
+/// Returns a submission of `program` for a *Build it* exercise.
+pub fn built(exercise: &'static Exercise, program: &str) -> Answer {
+    Answer::for_stage(&ExerciseProgram { stage: exercise, source: Source::new(program) })
 }
 
-/// A form's CSV table with the answers of six students to a challenge and to exercises 1 and 4.
-/// Three of its seven links pass. In exercise 4, two programs vote twice; in exercise 1, one
-/// answers nobody.
+/// Returns a CSV table with six students' submissions for a challenge and for exercises 1 and 4.
+///
+/// Three of its seven links pass. In exercise 4, two programs vote twice, and in exercise 1, one
+/// never responds. The remaining link is cut off.
 pub fn class_table() -> String {
-    let text = Entry::named("quiet-election").expect("a challenge").text;
-    let challenge = Rc::new(Challenge::parse(text).expect("it is sound"));
-    let (grade, recording, _) = try_solution(&challenge).expect("it can be played");
-    let solved = Answer::new(&challenge, &recording, grade.solved.expect("it is solved"), 0);
-    let (store, vote) = (&EXERCISES[0], &EXERCISES[3]);
-    let twice = built(vote, &vote.solution().replace("this.votedFor && ", "false && "));
-    let link = |answer: &Answer, minutes, hints| {
-        link_of(&Answer { minutes: Some(minutes), hints, ..answer.clone() })
+    let store_exercise = &EXERCISES[0];
+    let vote_exercise = &EXERCISES[3];
+
+    let solved = solved_challenge();
+    let passing = built(store_exercise, &store_exercise.solution());
+    let unfinished = built(store_exercise, &store_exercise.start());
+    let double_voting_program = vote_exercise.solution().replace("this.votedFor && ", "false && ");
+    let votes_twice = built(vote_exercise, &double_voting_program);
+
+    let link = |submission: &Answer, minutes, hints| {
+        link_of(&Answer { minutes: Some(minutes), hints, ..submission.clone() })
     };
-    let passed = built(store, &store.solution());
     let rows = [
-        ("Ada Lovelace", format!("{} {}", link(&solved, 4, 0), link(&passed, 9, 1))),
-        ("Barbara Liskov", format!("{} {}", link(&solved, 6, 2), link(&twice, 31, 3))),
-        ("Edsger Wybe Dijkstra van Rotterdam", link(&twice, 12, 0)),
-        ("Frances Allen", link(&built(store, &store.start()), 2, 0)),
-        ("Grace Hopper", link(&passed, 5, 0)[..90].to_string()),
+        ("Ada Lovelace", format!("{} {}", link(&solved, 4, 0), link(&passing, 9, 1))),
+        ("Barbara Liskov", format!("{} {}", link(&solved, 6, 2), link(&votes_twice, 31, 3))),
+        ("Edsger Wybe Dijkstra van Rotterdam", link(&votes_twice, 12, 0)),
+        ("Frances Allen", link(&unfinished, 2, 0)),
+        ("Grace Hopper", link(&passing, 5, 0)[..90].to_string()),
         ("Leslie Lamport", String::new()),
     ];
     format!("Name;Links\n{}", rows.map(|(name, links)| format!("{name};{links}\n")).concat())
 }
 
-pub(super) async fn desk(page: &Page) -> WebDriverResult<()> {
+/// Returns a submission of the model solution to the challenge *A quiet election*.
+fn solved_challenge() -> Answer {
+    let text = Entry::named("quiet-election").expect("a challenge").text;
+    let challenge = Rc::new(Challenge::parse(text).expect("it is sound"));
+    let (grade, recording, _) = try_solution(&challenge).expect("it can be played");
+    Answer::new(&challenge, &recording, grade.solved.expect("it is solved"), 0)
+}
+
+/// Drops the sample submissions on the page, waits for them to be graded, and closes the gradebook.
+pub(super) async fn fill_gradebook(page: &Page) -> WebDriverResult<()> {
     page.drop_files(&[("week-3.csv", &class_table())]).await?;
     page.find("list", "Where students struggled").await?;
     page.click("button", "Close").await
 }
 
-/// Exercise 4 at its start, with all its hints shown.
-pub(super) async fn hints(page: &Page) -> WebDriverResult<()> {
-    for left in (1..=3).rev() {
-        page.click("button", &format!("Hint ({left} left)")).await?;
+/// Reveals all three hints of the open exercise.
+pub(super) async fn reveal_all_hints(page: &Page) -> WebDriverResult<()> {
+    for hints_left in (1..=3).rev() {
+        page.click("button", &format!("Hint ({hints_left} left)")).await?;
     }
     page.find("button", "No more hints").await.map(drop)
 }
 
-/// Exercise 4 after testing the unfinished program.
-pub(super) async fn failed(page: &Page) -> WebDriverResult<()> {
+/// Tests the open exercise's unfinished program, and waits for the failure report.
+pub(super) async fn fail_exercise(page: &Page) -> WebDriverResult<()> {
     page.click("button", TEST).await?;
     page.reports("First incorrect step").await
 }
 
-/// Exercise 2 after its solution has passed, and then lost a write in a partition.
-pub(super) async fn passed(page: &Page) -> WebDriverResult<()> {
-    page.has_program(&EXERCISES[1].start()).await?;
-    page.paste_program(&EXERCISES[1].solution()).await?;
+/// Passes exercise 2 with its solution, then cuts a link so that the program loses a write.
+pub(super) async fn pass_exercise(page: &Page) -> WebDriverResult<()> {
+    let exercise = &EXERCISES[1];
+    page.has_program(&exercise.start()).await?;
+    page.paste_program(&exercise.solution()).await?;
     page.click("button", TEST).await?;
+
     page.click("button", "Cut the link").await?;
     page.reports("partition n1").await
 }

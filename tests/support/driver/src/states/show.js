@@ -1,149 +1,156 @@
-// Takes the page through a list of states. The caller defines `judge`, which gets the shown element and returns its problems.
-const one = selector => document.querySelector(selector);
-const page = () => one('.page');
-const press = (key, on = document.body) => on?.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }));
-const click = selector => one(selector)?.click();
-const named = words => [...document.querySelectorAll('button')].find(it => (it.ariaLabel ?? it.innerText).trim() === words);
-const item = words => [...document.querySelectorAll('.menu-item')].find(it => it.innerText.replace(/^[\d★]+\s*/, '').startsWith(words));
-const shown = selector => [...document.querySelectorAll(selector)].find(it => it.checkVisibility({ visibilityProperty: true }));
-const isShown = selector => !!shown(selector);
-const frames = left => new Promise(over => {
-    const next = left => left ? requestAnimationFrame(() => next(left - 1)) : over();
-    next(left);
+// Helpers that the scripts in `table.rs` and `runs.rs` use to operate the app, and `visitStates`, which runs those scripts. The caller
+// defines `judge`, which receives a state's visible element and returns its problems.
+const query = selector => document.querySelector(selector);
+const page = () => query('.page');
+const press = (key, target = document.body) => target?.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }));
+const click = selector => query(selector)?.click();
+const findButton = text => [...document.querySelectorAll('button')].find(it => (it.ariaLabel ?? it.innerText).trim() === text);
+const findMenuItem = text => [...document.querySelectorAll('.menu-item')].find(it => it.innerText.replace(/^[\d★]+\s*/, '').startsWith(text));
+const findShown = selector => [...document.querySelectorAll(selector)].find(it => it.checkVisibility({ visibilityProperty: true }));
+const isShown = selector => !!findShown(selector);
+const waitFrames = remaining => new Promise(resolve => {
+    const next = remaining => remaining ? requestAnimationFrame(() => next(remaining - 1)) : resolve();
+    next(remaining);
 });
-// The timeout is long because a parallel build can slow the machine down.
-const comesTrue = async is => {
-    const end = Date.now() + 30_000;
-    while (!is()) {
-        if (Date.now() > end) return false;
-        await frames(1);
+
+// Waits for a condition, and returns false if that times out. The timeout is long because a parallel build can slow the machine down.
+const becomesTrue = async condition => {
+    const deadline = Date.now() + 30_000;
+    while (!condition()) {
+        if (Date.now() > deadline) return false;
+        await waitFrames(1);
     }
     return true;
 };
-const until = async is => {
-    if (!await comesTrue(is)) throw `it never comes to this: ${is}`;
+const waitUntil = async condition => {
+    if (!await becomesTrue(condition)) throw `it never comes to this: ${condition}`;
 };
-const pressNamed = async words => {
-    if (!await comesTrue(() => named(words))) throw `there is no button ${words}`;
-    named(words).click();
+const clickButton = async text => {
+    if (!await becomesTrue(() => findButton(text))) throw `there is no button ${text}`;
+    findButton(text).click();
 };
-const write = (selector, words) => {
-    one(selector).value = words;
-    one(selector).dispatchEvent(new Event('input', { bubbles: true }));
+const fill = (selector, text) => {
+    query(selector).value = text;
+    query(selector).dispatchEvent(new Event('input', { bubbles: true }));
 };
-// Runs a command in the console.
-const line = async words => {
+
+const runCommand = async text => {
     press('c');
-    await until(() => one('.console-form input'));
-    write('.console-form input', words);
-    one('.console-form').requestSubmit();
-    await frames(4);
+    await waitUntil(() => query('.console-form input'));
+    fill('.console-form input', text);
+    query('.console-form').requestSubmit();
+    await waitFrames(4);
 };
-// Starts a lesson or a challenge.
-const take = async words => {
+
+// Starts the lesson or challenge with this title.
+const startLesson = async text => {
     click('#lessons');
-    await until(() => item(words));
-    item(words).click();
-    await until(() => isShown('.guide'));
-    await frames(4);
+    await waitUntil(() => findMenuItem(text));
+    findMenuItem(text).click();
+    await waitUntil(() => isShown('.guide'));
+    await waitFrames(4);
 };
-// Opens a dialog of homework.
-const teach = async words => {
+
+// Opens one of the dialogs in the homework menu.
+const openTeacherTool = async text => {
     click('#lessons');
-    await until(() => isShown('.homework-menu'));
-    item(words).click();
+    await waitUntil(() => isShown('.homework-menu'));
+    findMenuItem(text).click();
 };
-// Opens the practice menu.
-const practice = async () => {
+
+const openPracticeMenu = async () => {
     click('#lessons');
-    await pressNamed('Practice');
+    await clickButton('Practice');
 };
-// Advances a lesson by at least `least` steps, until `isThere` holds. Reveals the answers to questions instead of guessing.
-const onward = async (isThere, least = 0) => {
-    for (let steps = 0; steps < 40 && (steps < least || !isThere()); steps += 1) {
+
+// Advances a lesson by at least `minSteps` steps, until `hasArrived` holds. Reveals the answers to questions instead of guessing.
+const advanceLesson = async (hasArrived, minSteps = 0) => {
+    for (let steps = 0; steps < 40 && (steps < minSteps || !hasArrived()); steps += 1) {
         click(isShown('.answers') ? '.show-me' : '#guide-next');
-        await frames(4);
+        await waitFrames(4);
     }
 };
-const repeat = async (times, act, pause = 1) => {
-    for (let left = times; left; left -= 1) {
-        act();
-        await frames(pause);
+
+const repeat = async (times, action, pauseFrames = 1) => {
+    for (let remaining = times; remaining; remaining -= 1) {
+        action();
+        await waitFrames(pauseFrames);
     }
 };
 
 // Sets the page's mode, projector mode and text size.
-const choose = async ({ mode, projector, large }) => {
+const setDisplayMode = async ({ mode, projector, large }) => {
     const { dataset } = page();
     const isProjector = () => page().dataset.projector !== undefined;
     document.documentElement.dataset.size = large ? 'large' : 'normal';
     if (mode === null) return;
     if (isProjector() && !projector) {
         press('p');
-        await until(() => !isProjector());
+        await waitUntil(() => !isProjector());
     }
     // During a lesson, "lesson" replaces the mode "watch". Code mode is "watch" with an editor, and is left as it is.
     if ('code' in dataset) mode = 'watch';
-    const wanted = mode === 'watch' && /lesson|after|challenge/.test(dataset.guided) ? 'lesson' : mode;
-    const now = () => page().dataset.mode;
-    for (let left = 3; left && !isProjector() && now() !== wanted; left -= 1) {
-        const before = now();
+    const targetMode = mode === 'watch' && /lesson|after|challenge/.test(dataset.guided) ? 'lesson' : mode;
+    const currentMode = () => page().dataset.mode;
+    for (let remaining = 3; remaining && !isProjector() && currentMode() !== targetMode; remaining -= 1) {
+        const before = currentMode();
         press('q');
         // Wait for the mode to change: a slow machine may need several frames, and another press would skip a mode.
-        await until(() => now() !== before);
+        await waitUntil(() => currentMode() !== before);
     }
     if (projector && !isProjector()) press('p');
-    await until(() => isProjector() === projector && now() === wanted);
+    await waitUntil(() => isProjector() === projector && currentMode() === targetMode);
 };
 
-// The app learns that a script has closed a dialog from its event, which comes later.
-const closeDialog = dialog => new Promise(over => {
-    dialog.addEventListener('close', over, { once: true });
+// Closes a dialog and waits for its `close` event, because that's how the app finds out.
+const closeDialog = dialog => new Promise(resolve => {
+    dialog.addEventListener('close', resolve, { once: true });
     dialog.close();
 });
 
-// Closes whatever is open.
-const tidy = async wanted => {
+// Closes whatever the previous state opened, and returns to the cluster view at the present time.
+const closeEverything = async display => {
     await Promise.all([...document.querySelectorAll('dialog[open]')].map(closeDialog));
     document.querySelectorAll(':popover-open').forEach(it => it.hidePopover());
-    named('Exit practice')?.click();
+    findButton('Exit practice')?.click();
     // Send Escape only to the menu: anywhere else it would end a lesson.
-    press('Escape', one('.stage .menu'));
+    press('Escape', query('.stage .menu'));
     if (isShown('.sheet-button') && isShown('.controls')) {
         // The header's button has left only the faults open, and would close them with their sheet.
         click('.sheet-button');
-        await until(() => one('.sheet-button[aria-expanded="true"]'));
-        if (wanted) await choose(wanted);
+        await waitUntil(() => query('.sheet-button[aria-expanded="true"]'));
+        if (display) await setDisplayMode(display);
     }
     click('.sheet-button[aria-expanded="true"]');
     click('.request-bar[data-more] .request-more');
-    if (page().dataset.request !== undefined && !isShown('.sheet-button')) press('Escape', one('#key'));
+    if (page().dataset.request !== undefined && !isShown('.sheet-button')) press('Escape', query('#key'));
     press('v');
-    if (one('.transport[data-past]')) press('n');
+    if (query('.transport[data-past]')) press('n');
     document.activeElement?.blur();
     scrollTo(0, 0);
-    await frames(1);
+    await waitFrames(1);
 };
 
-// Returns the problems of each state. With `stays`, leaves the last state open.
-const all = async (states, wanted, stays) => {
-    if (wanted) await choose(wanted);
-    const found = [];
-    for (const { name, opens, go, shows } of states) {
+// Opens each state in turn, and returns the name and problems of those that have any. With `leavesOpen`, the last one stays open.
+const visitStates = async (states, display, leavesOpen) => {
+    if (display) await setDisplayMode(display);
+    const problemsByState = [];
+    for (const { name, hasScript, open, selector } of states) {
         // A fresh page has nothing to close, and a key press would dismiss its notice about the run.
-        if (wanted && window.hasShown) await tidy(wanted);
-        window.hasShown = wanted && (window.hasShown || opens);
-        await go();
-        let wrong = await comesTrue(() => isShown(shows)) ? null : [`${shows} is not shown`];
-        await frames(2);
-        wrong ??= await judge(shown(shows));
+        if (display && window.hasShown) await closeEverything(display);
+        window.hasShown = display && (window.hasShown || hasScript);
+        await open();
+
+        let problems = await becomesTrue(() => isShown(selector)) ? null : [`${selector} is not shown`];
+        await waitFrames(2);
+        problems ??= await judge(findShown(selector));
         // An animation may still be running, so wait and check again.
-        if (wrong.length) {
-            await frames(15);
-            wrong = isShown(shows) ? await judge(shown(shows)) : wrong;
+        if (problems.length) {
+            await waitFrames(15);
+            problems = isShown(selector) ? await judge(findShown(selector)) : problems;
         }
-        if (wrong.length) found.push([name, wrong]);
+        if (problems.length) problemsByState.push([name, problems]);
     }
-    if (!stays) await tidy(wanted);
-    return found;
+    if (!leavesOpen) await closeEverything(display);
+    return problemsByState;
 };
