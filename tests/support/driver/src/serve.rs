@@ -43,7 +43,7 @@ impl DevServer {
         let polling = async {
             loop {
                 // Check for an exit first, so that the output we read includes the last lines.
-                let has_exited = self.process.ended().is_some();
+                let has_exited = self.process.exit_status().is_some();
                 let output = self.output();
 
                 let after_match = output.split(expected).nth(occurrence);

@@ -84,7 +84,7 @@ impl Participant {
     fn apply_message(&mut self, message: &ToParticipant) {
         match message {
             ToParticipant::Shows(update) => {
-                for input in follow(update, &mut self.mirror).unwrap() {
+                for input in inputs_for_mirror(update, &mut self.mirror).unwrap() {
                     self.mirror.apply(input).unwrap();
                 }
 

@@ -36,7 +36,7 @@ impl Tab {
     pub async fn begin(&mut self, message: FromFollower) -> Option<()> {
         self.say(message).await?;
         loop {
-            if let ToFollower::Run { run, text, .. } = self.hear().await? {
+            if let ToFollower::Run { run, text, .. } = self.on_message().await? {
                 self.playground.open_at_once(SavedRun::parse(&text).unwrap()).unwrap();
                 self.follower = Follower::new(run, &self.playground);
                 return Some(());
@@ -71,18 +71,18 @@ impl Tab {
     /// diverged from the store. If the server says that the tab is lost, this reloads the run.
     pub async fn follow(&mut self) -> Option<()> {
         self.poll().await?;
-        let message = self.hear().await?;
+        let message = self.on_message().await?;
         if matches!(message, ToFollower::Lost(_)) {
             return self.begin(FromFollower::Begin).await;
         }
 
-        self.follower.hear(message, &mut self.playground);
+        self.follower.on_message(message, &mut self.playground);
         for _ in 0..50 {
             self.follower.advance(RealTime::from_millis(20), &mut self.playground).unwrap();
         }
 
-        let has_diverged = self.follower.is_lost() || self.playground.differs_from().is_some();
-        assert!(self.follower.is_on(&self.playground) && !has_diverged);
+        let has_diverged = self.follower.needs_whole_run() || self.playground.differs_from().is_some();
+        assert!(self.follower.is_on_store_branch(&self.playground) && !has_diverged);
         Some(())
     }
 

@@ -59,7 +59,7 @@ const AUTOMATION_FLAGS: [&str; 14] = [
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The pool of unused browsers. They exit with the test process, and the next `Scratch` removes
+/// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder` removes
 /// their folders.
 static IDLE_BROWSERS: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
@@ -70,7 +70,7 @@ pub(crate) struct Browser {
     _processes: [Process; 2],
     /// Holds everything that the processes write. Fields are dropped in order, so this comes last
     /// to outlive them.
-    _folder: Scratch,
+    _folder: ScratchFolder,
 }
 
 impl Browser {
@@ -79,7 +79,7 @@ impl Browser {
     pub(crate) async fn start() -> Self {
         let chromium = program("CHROMIUM");
         let chromedriver = program("CHROMEDRIVER");
-        let scratch = Scratch::new().expect("a folder for the browser");
+        let scratch = ScratchFolder::new().expect("a folder for the browser");
         let folder = scratch.path();
         let profile = folder.join("profile");
 

@@ -165,7 +165,7 @@ fn start_virtual_display() -> VirtualDisplay {
 
     // `-displayfd 1` makes Xvfb choose a free display number and print it to stdout.
     let mut number = String::new();
-    let output = xvfb.child().stdout.take().expect("stdout is piped");
+    let output = xvfb.child_mut().stdout.take().expect("stdout is piped");
     let read = BufReader::new(output).read_line(&mut number);
     assert!(read.is_ok_and(|bytes| bytes > 0), "the screen does not start");
     VirtualDisplay { number: number.trim().to_owned(), _process: xvfb }

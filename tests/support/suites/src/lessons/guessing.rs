@@ -49,12 +49,12 @@ fn questions(entries: &[Entry]) -> Vec<Question> {
     let mut questions = Vec::new();
     for entry in entries {
         let lesson = Lesson::parse(entry.text).unwrap();
-        let feedback = Feedback::of(entry.text);
-        let outcomes = Rehearsal::of(&lesson).whole().unwrap();
+        let feedback = Feedback::parse(entry.text);
+        let outcomes = LessonTranscript::run(&lesson).into_all_steps().unwrap();
 
         for (number, (step, outcome)) in (1..).zip(lesson.steps.iter().zip(outcomes)) {
             let Some(choices) = &step.choices else { continue };
-            let Some(right_index) = outcome.right else { continue };
+            let Some(right_index) = outcome.right_choice else { continue };
 
             let previous_step = lesson.steps[..number - 1].last();
             questions.push(Question {
@@ -63,7 +63,7 @@ fn questions(entries: &[Entry]) -> Vec<Question> {
                 previous_sentence: previous_step.map(|it| it.sentence.clone()).unwrap_or_default(),
                 text: step.sentence.clone(),
                 labels: choices.iter().map(|choice| choice.label.clone()).collect(),
-                has_feedback: feedback.of_step(number).iter().map(Option::is_some).collect(),
+                has_feedback: feedback.for_step(number).iter().map(Option::is_some).collect(),
                 right_index,
             });
         }
