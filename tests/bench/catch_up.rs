@@ -11,7 +11,7 @@ use std::process::Command;
 use driver::{Outcome, files};
 use kvorum_hub_protocol::{FromFollower, PageMessage, Seen, add, write};
 use serde_json::json;
-use test_server::{Client, Server, in_parallel};
+use test_server::{Client, Server, send_in_parallel};
 
 /// Together, these make a snapshot of 38 MB, which is close to the store's limit.
 const KEYS: usize = 600;
@@ -48,38 +48,38 @@ fn measure(readers: usize) -> Outcome<PeakMegabytes> {
     fs::write(folder.path().join("index.html"), r#"<meta name="kvorum-hub" content="none">"#)?;
     let (server, mut client) = start_store(folder.path());
 
-    client.ok("POST /set?key=city&value=Oslo", "");
+    client.fetch_ok("POST /set?key=city&value=Oslo", "");
     kill_two_followers(&mut client)?;
     for key in 0..KEYS {
-        client.ok(&format!("POST /set?key=k{key}"), &format!("value={}", "x".repeat(VALUE_BYTES)));
+        client.fetch_ok(&format!("POST /set?key=k{key}"), &format!("value={}", "x".repeat(VALUE_BYTES)));
     }
 
-    client.ok("POST /repair", "");
-    let read = |reader: &mut Client, _| reader.expect("GET /get?key=city", 200, "Oslo");
-    in_parallel(readers, || Client::new(client.address), 0..readers * READS_PER_READER, read);
+    client.fetch_ok("POST /repair", "");
+    let read = |reader: &mut Client, _| reader.assert_response("GET /get?key=city", 200, "Oslo");
+    send_in_parallel(readers, || Client::new(client.address), 0..readers * READS_PER_READER, read);
 
     // Reads don't reach the journal until there's a write.
-    client.ok("POST /set?key=city&value=Rome", "");
+    client.fetch_ok("POST /set?key=city&value=Rome", "");
     let serving = peak_megabytes(&server)?;
     drop(server);
 
     let (server, mut client) = start_store(folder.path());
-    client.expect("GET /get?key=city", 200, "Rome");
+    client.assert_response("GET /get?key=city", 200, "Rome");
     Ok(PeakMegabytes { serving, replaying: peak_megabytes(&server)? })
 }
 
 fn start_store(folder: &Path) -> (Server, Client) {
-    let mut command = Command::new(files::program("KVORUM_PROGRAM"));
+    let mut command = Command::new(files::path_from_env("KVORUM_PROGRAM"));
     command.args(["--no-open", "--with-parent", "--port", "0", "--page"]).arg(folder);
     let mut server = Server::start(command.arg("--data").arg(folder.join("data")));
 
-    let client = server.wait_for(|line| Some(Client::at(line.split_once("runs at ")?.1)));
+    let client = server.wait_for_line(|line| Some(Client::from_url(line.split_once("runs at ")?.1)));
     (server, client)
 }
 
 /// The HTTP API can't inject faults, so this acts as a tab.
 fn kill_two_followers(client: &mut Client) -> Outcome {
-    let cluster = client.json("GET /cluster");
+    let cluster = client.fetch_json("GET /cluster");
     let followers = (1..=5).map(|id| format!("n{id}")).filter(|name| cluster["leader"] != *name);
     let lines = followers.take(2).map(|name| format!("kill {name}")).collect();
 

@@ -3,10 +3,10 @@
 use std::fs;
 use std::path::Path;
 
-use driver::states::frames;
-use driver::{Outcome, Page, Scheme};
+use driver::states::wait_for_frames;
+use driver::{Outcome, Page, ColorScheme};
 use kvorum_render::drawing::film::{Animation, SIZE};
-use similarity::read;
+use similarity::decode_png;
 
 const FRAME_CENTISECONDS: u16 = 20;
 
@@ -28,8 +28,8 @@ const ENTRY_OF_SECOND_LEADER: &str = ".block[data-entry='3'][data-safety=committ
 /// Opens the first screen, and steps through its election without recording it. A distinct
 /// `name` keeps the app from resuming an earlier run.
 pub(crate) async fn open_with_leader(page: &Page, name: &str) -> Outcome {
-    page.go(&format!("?seed=42&mode=watch&paused&state={name}")).await?;
-    page.media(Scheme::Light, false).await?;
+    page.open_app(&format!("?seed=42&mode=watch&paused&state={name}")).await?;
+    page.emulate_media(ColorScheme::Light, false).await?;
     step_until(page, FIRST_ENTRY, 5).await
 }
 
@@ -59,7 +59,7 @@ pub(crate) async fn record(page: &Page, file: &Path) -> Outcome {
     page.click("button", "Set").await?;
     camera.record_until(APPLIED_VALUE, 5).await?;
 
-    page.press_on(page.leader(&[]).await?, "Kill").await?;
+    page.click_node_button(page.wait_for_leader_except(&[]).await?, "Kill").await?;
     camera.add_frames(REST_FRAMES).await?;
     camera.record_until(ENTRY_OF_SECOND_LEADER, 4).await?;
 
@@ -96,12 +96,12 @@ impl Camera<'_> {
 
     async fn pixels(&self) -> Outcome<Vec<u8>> {
         // Let the app finish drawing the latest event.
-        frames(self.page, 5).await?;
-        Ok(read(&self.page.driver().screenshot_as_png().await?)?.into_raw())
+        wait_for_frames(self.page, 5).await?;
+        Ok(decode_png(&self.page.driver().screenshot_as_png().await?)?.into_raw())
     }
 }
 
 async fn has_matches(page: &Page, selector: &str, count: usize) -> Outcome<bool> {
     let script = format!("return document.querySelectorAll({selector:?}).length >= {count}");
-    Ok(page.script(&script).await? == true)
+    Ok(page.run_js(&script).await? == true)
 }

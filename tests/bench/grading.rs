@@ -48,18 +48,18 @@ pub(crate) async fn run() -> Outcome {
         let table = class_table(count)?;
         Window::LAPTOP
             .open("?seed=42&paused", async |page| {
-                page.script(STOPWATCH).await?;
+                page.run_js(STOPWATCH).await?;
                 page.drop_files(&[("class.csv", &table)]).await?;
                 // A slow result should be reported, so this waits longer than the driver would.
                 for _ in 0..MAX_WAIT_SECONDS {
-                    if page.script("return window.gradedIn > 0").await? == true {
+                    if page.run_js("return window.gradedIn > 0").await? == true {
                         break;
                     }
                     tokio::time::sleep(Duration::from_secs(1)).await;
                 }
-                page.sees(&format!("{STUDENTS} of {STUDENTS} submissions passed")).await?;
-                let total = page.script("return Math.round(gradedIn)").await?;
-                let gap = page.script("return Math.round(longestGap)").await?;
+                page.wait_for_text(&format!("{STUDENTS} of {STUDENTS} submissions passed")).await?;
+                let total = page.run_js("return Math.round(gradedIn)").await?;
+                let gap = page.run_js("return Math.round(longestGap)").await?;
                 let name = format!("grading_{STUDENTS}_sets_of_{count}");
                 let (total_key, gap_key) =
                     (format!("{name}_ms"), format!("{name}_longest_pause_ms"));

@@ -13,20 +13,20 @@ const STOPWATCH: &str = "(function look() {
 })()";
 
 pub(crate) async fn run() -> Outcome {
-    let (site, html) = (Site::open().await, handout::export(&[]));
+    let (site, html) = (Site::start().await, handout::export_html(&[]));
     let mut pages =
-        [site.url(), handout::save("measured.html", &html)].map(|address| (address, Vec::new()));
+        [site.url(), handout::save_html("measured.html", &html)].map(|address| (address, Vec::new()));
     for _ in 0..VISITS {
         for (address, times) in &mut pages {
             let visit = async |page: &Page| {
-                page.load(address).await?;
-                page.awaits("the first frame", "() => window.playedAt > 0", &[]).await?;
+                page.load_url(address).await?;
+                page.wait_for_js("the first frame", "() => window.playedAt > 0", &[]).await?;
                 times.push(
-                    page.script("return Math.round(playedAt)").await?.as_u64().ok_or("no time")?,
+                    page.run_js("return Math.round(playedAt)").await?.as_u64().ok_or("no time")?,
                 );
                 Ok(())
             };
-            Window { is_first: true, script: STOPWATCH, ..Window::LAPTOP }.on_site(visit).await?;
+            Window { needs_fresh_browser: true, init_script: STOPWATCH, ..Window::LAPTOP }.with_site(visit).await?;
         }
     }
     let [served, file] = pages.map(|(_, mut times)| {

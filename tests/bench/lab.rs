@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 use std::{env, fs};
 
-use driver::{Hub, Outcome, Page, Window, files};
+use driver::{KvorumServer, Outcome, Page, Window, files};
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 
@@ -46,17 +46,17 @@ pub(crate) async fn run() -> Outcome {
     };
     let (first_verdict_s, report_s) = time_verdicts(kvorum("test"))?;
     let mut nodes = kvorum("nodes");
-    nodes.args(["--nodes", "5", "--no-open", "--port", "0", "--page", &files::page()]);
-    let (_hub, addresses) = Hub::spawn(&mut nodes, 1).await;
+    nodes.args(["--nodes", "5", "--no-open", "--port", "0", "--page", &files::app_folder()]);
+    let (_hub, addresses) = KvorumServer::start_on_own_port(&mut nodes, 1).await;
     let address =
         format!("{}/?seed=4&speed=1000000&paused", addresses.first().ok_or("no address")?);
     let measure = async |page: &Page| {
         // Kvorum's own Raft, which can grow, is shown until the module has arrived.
         page.wait_until_text_gone("Add node").await?;
         page.click("button", "Play").await?;
-        page.leader(&[]).await?;
-        page.command("clients 1 keys 3 writes 60% every 200ms").await?;
-        page.awaits("a minute of history", HAS_PLAYED_A_MINUTE, &[]).await?;
+        page.wait_for_leader_except(&[]).await?;
+        page.submit_palette_command("clients 1 keys 3 writes 60% every 200ms").await?;
+        page.wait_for_js("a minute of history", HAS_PLAYED_A_MINUTE, &[]).await?;
         page.click("button", "Pause").await?;
         let mut slowest_ms = 0.0_f64;
         for place in REWINDS {
@@ -73,7 +73,7 @@ pub(crate) async fn run() -> Outcome {
         println!("{figures}");
         Ok(())
     };
-    Window::FIRST.visit(&address, measure).await
+    Window::FRESH_BROWSER.open_at(&address, measure).await
 }
 
 /// The seconds until the verdict on the first part, which may be that it had too few runs, and
@@ -97,11 +97,11 @@ fn time_verdicts(mut test: Command) -> io::Result<(f64, f64)> {
 }
 
 async fn rewind_ms(page: &Page, place: f64) -> WebDriverResult<f64> {
-    let [x, y, width]: [f64; 3] = serde_json::from_value(page.script(TIME_NEXT_PRESS).await?)?;
+    let [x, y, width]: [f64; 3] = serde_json::from_value(page.run_js(TIME_NEXT_PRESS).await?)?;
     for kind in ["mousePressed", "mouseReleased"] {
-        page.mouse(kind, (x + width * place, y)).await?;
+        page.send_mouse_event(kind, (x + width * place, y)).await?;
     }
-    let milliseconds = page.awaits("a rewind", "() => window.rewind", &[]).await?;
+    let milliseconds = page.wait_for_js("a rewind", "() => window.rewind", &[]).await?;
     Ok(serde_json::from_value(milliseconds)?)
 }
 

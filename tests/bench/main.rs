@@ -20,7 +20,7 @@ use driver::Outcome;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Outcome {
-    driver::draw_whole_windows();
+    driver::always_render_full_viewport();
     match std::env::args().nth(1).as_deref() {
         Some("catch-up") => catch_up::run()?,
         Some("frames") => frames::run().await?,

@@ -6,20 +6,20 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use driver::states::{DisplayMode, STATES, Size, fit, paint, picture};
-use driver::{Hub, Outcome, Page, Scheme, Window, files};
+use driver::states::{DisplayMode, STATES, WindowSize, resize_and_wait_for_layout, set_scheme_and_wait_for_paint, screenshot_name};
+use driver::{KvorumServer, Outcome, Page, ColorScheme, Window, files};
 use thirtyfour::error::WebDriverResult;
 
 use crate::film;
 
-const SIZES: [Size; 3] = [(1440, 900), (1280, 720), (390, 844)];
+const SIZES: [WindowSize; 3] = [(1440, 900), (1280, 720), (390, 844)];
 
 pub(crate) async fn run() -> Outcome {
     let folder = env::var_os("KVORUM_PICTURES").map(PathBuf::from);
     let folder = folder.expect("set KVORUM_PICTURES, or run `cargo xtask screenshots`");
     fs::create_dir_all(&folder)?;
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             let only = env::var("KVORUM_STATE").ok();
             let wanted =
                 |name: &str| only.as_ref().is_none_or(|only| only.split(',').any(|it| it == name));
@@ -34,7 +34,7 @@ pub(crate) async fn run() -> Outcome {
                 );
                 let shown = if is_projected { DisplayMode::Projector } else { DisplayMode::Study };
                 state.show(page, shown).await?;
-                take(page, &folder, |size, scheme| state.picture(size, scheme)).await?;
+                take(page, &folder, |size, scheme| state.screenshot_name(size, scheme)).await?;
             }
             if wanted("film") {
                 film::record(page, &folder.join("film.gif")).await?;
@@ -57,7 +57,7 @@ async fn of_first_screen(page: &Page, folder: &Path) -> Outcome {
     page.fill("Value", "Rome").await?;
     page.click("button", "Set").await?;
     film::step_until(page, ".block[data-entry='3'][data-safety=disk]", 1).await?;
-    take(page, folder, |size, scheme| picture("first-screen", size, scheme)).await?;
+    take(page, folder, |size, scheme| screenshot_name("first-screen", size, scheme)).await?;
     Ok(())
 }
 
@@ -66,15 +66,15 @@ async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
     let temporary = tempfile::tempdir()?;
     let (etcd, data) = (env::var("ETCD")?, temporary.path().display().to_string());
     let arguments =
-        ["--etcd", &etcd, "--page", &files::page(), "--data", &data, "--fast", "--latency", "250"];
-    let (_hub, addresses) = Hub::start(&arguments, 1).await;
-    page.goto(&format!("{}/?mode=watch", addresses[0])).await?;
-    let leader = page.leader(&[]).await?;
+        ["--etcd", &etcd, "--page", &files::app_folder(), "--data", &data, "--fast", "--latency", "250"];
+    let (_hub, addresses) = KvorumServer::start(&arguments, 1).await;
+    page.open_app_at(&format!("{}/?mode=watch", addresses[0])).await?;
+    let leader = page.wait_for_leader_except(&[]).await?;
     page.click("button", "Set").await?;
-    page.answered("set city Oslo", "success").await?;
+    page.wait_for_response("set city Oslo", "success").await?;
     page.click("button", "Split network").await?;
-    page.leader(&[leader]).await?;
-    take(page, folder, |size, scheme| picture("etcd", size, scheme)).await?;
+    page.wait_for_leader_except(&[leader]).await?;
+    take(page, folder, |size, scheme| screenshot_name("etcd", size, scheme)).await?;
     Ok(())
 }
 
@@ -82,18 +82,18 @@ async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
 async fn take(
     page: &Page,
     folder: &Path,
-    name: impl Fn(Size, Scheme) -> String,
+    name: impl Fn(WindowSize, ColorScheme) -> String,
 ) -> WebDriverResult<()> {
-    for scheme in [Scheme::Light, Scheme::Dark] {
-        paint(page, scheme).await?;
+    for scheme in [ColorScheme::Light, ColorScheme::Dark] {
+        set_scheme_and_wait_for_paint(page, scheme).await?;
         for size in SIZES {
-            fit(page, size).await?;
+            resize_and_wait_for_layout(page, size).await?;
             let file = folder.join(name(size, scheme));
-            page.screenshot(&file).await?;
+            page.save_screenshot(&file).await?;
             println!("{}", file.display());
         }
     }
     // Restore the size and the scheme that the next state expects.
     page.resize(SIZES[0].0, SIZES[0].1).await?;
-    page.media(Scheme::Light, true).await
+    page.emulate_media(ColorScheme::Light, true).await
 }

@@ -19,7 +19,7 @@ use std::process::Command;
 use std::time::Instant;
 use std::{env, fs};
 
-use driver::serve::{DevServer, GET, SET, SUCCESS, VALUE, typed};
+use driver::serve::{DevServer, CURL_GET, CURL_SET, SET_RESPONSE, GET_RESPONSE, run_curl};
 use driver::{Outcome, Page, Window, files};
 use serde_json::json;
 
@@ -31,41 +31,41 @@ pub(crate) async fn run() -> Outcome {
     let started = Instant::now();
     let seconds = |since: Instant| since.elapsed().as_secs_f64().round();
     let mut serve = DevServer::start(&mut command, "first-serve");
-    serve.says("The app is ready", 1).await;
+    serve.wait_for_output("The app is ready", 1).await;
     let measure = async |page: &Page| {
-        page.leader(&[]).await?;
+        page.wait_for_leader_except(&[]).await?;
         let first_page = seconds(started);
-        let early = typed(SET).await;
+        let early = run_curl(CURL_SET).await;
         assert!(early.contains("still building"), "{early}");
 
         add_kill_set_get(page).await?;
         page.click("button", "Pause").await?;
-        serve.says("server: ready", 1).await;
+        serve.wait_for_output("server: ready", 1).await;
         page.click("button", "Play").await?;
-        assert_eq!(typed(SET).await, SUCCESS);
-        assert_eq!(typed(GET).await, VALUE);
+        assert_eq!(run_curl(CURL_SET).await, SET_RESPONSE);
+        assert_eq!(run_curl(CURL_GET).await, GET_RESPONSE);
         let first_curl = seconds(started);
         // The hub has joined the cluster that the page had.
-        assert_eq!(typed(&GET.replace("myKey", "color")).await, r#"{"value":"blue"}"#);
+        assert_eq!(run_curl(&CURL_GET.replace("myKey", "color")).await, r#"{"value":"blue"}"#);
 
         page.click("button", "Pause").await?;
-        page.menu("Code").await?;
-        page.sees("The JavaScript engine is still building").await?;
-        serve.says("app: optimized", 1).await;
-        serve.says("engine: ready", 1).await;
+        page.click_menu_item("Code").await?;
+        page.wait_for_text("The JavaScript engine is still building").await?;
+        serve.wait_for_output("app: optimized", 1).await;
+        serve.wait_for_output("engine: ready", 1).await;
         page.click("button", "Play").await?;
         page.click("button", "Run the program on a new cluster").await?;
-        page.reports("No violations so far").await?;
+        page.wait_for_report("No violations so far").await?;
         let first_code = seconds(started);
 
-        page.go("?paused").await?;
-        serve.says("server: the JavaScript engine is ready", 1).await;
+        page.open_app("?paused").await?;
+        serve.wait_for_output("server: the JavaScript engine is ready", 1).await;
         let changed = Instant::now();
         change_one_line(&folder.join("kvorum"))?;
         // Not `find`, whose script would wait in the page that reloads.
         let heading = "return document.querySelector('h1')?.innerText";
-        let is_changed = async || Ok((page.script(heading).await? == "Changed").then_some(()));
-        page.until("the changed heading", is_changed).await?;
+        let is_changed = async || Ok((page.run_js(heading).await? == "Changed").then_some(()));
+        page.wait_until("the changed heading", is_changed).await?;
         let change = seconds(changed);
 
         let figures = json!({
@@ -77,7 +77,7 @@ pub(crate) async fn run() -> Outcome {
         println!("{figures}");
         Ok(())
     };
-    Window::FIRST.visit(ADDRESS, measure).await?;
+    Window::FRESH_BROWSER.open_at(ADDRESS, measure).await?;
     drop(serve);
     Ok(fs::remove_dir_all(folder)?)
 }
@@ -113,12 +113,12 @@ fn change_one_line(clone: &Path) -> std::io::Result<()> {
 }
 
 async fn add_kill_set_get(page: &Page) -> Outcome {
-    let first = page.leader(&[]).await?;
+    let first = page.wait_for_leader_except(&[]).await?;
     page.click("button", "Add node").await?;
-    page.shows("list", "The cluster now", "of 6").await?;
-    page.press_on(first, "Kill").await?;
-    page.set("color", "blue", page.leader(&[first]).await?).await?;
-    page.answered("set color blue", "success").await?;
-    page.get("color").await?;
-    Ok(page.answered("get color", "blue").await?)
+    page.wait_for_text_in("list", "The cluster now", "of 6").await?;
+    page.click_node_button(first, "Kill").await?;
+    page.submit_set("color", "blue", page.wait_for_leader_except(&[first]).await?).await?;
+    page.wait_for_response("set color blue", "success").await?;
+    page.submit_get("color").await?;
+    Ok(page.wait_for_response("get color", "blue").await?)
 }

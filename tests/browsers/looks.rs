@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use driver::layout::{CUT_OFF, fits};
+use driver::layout::{FIND_TRUNCATED_CONTROLS, poll_cards_fit};
 use driver::{Outcome, Page, Site};
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
@@ -73,9 +73,9 @@ const MISPLACED: &str = "const wrong = [];
 
 /// A first visit: few parts are shown, the tour is offered, and the cluster runs.
 pub(crate) async fn first_visit(page: &Page) -> Outcome {
-    page.go("?mode=watch&speed=1000").await?;
+    page.open_app("?mode=watch&speed=1000").await?;
     page.find("button", "Take the tour").await?;
-    page.leader(&[]).await?;
+    page.wait_for_leader_except(&[]).await?;
     page.find("textbox", "Key").await?;
     assert!(page.find_all("tab", "Events").await?.is_empty(), "a first visit shows no panel");
     is_in_order(page, "a first visit").await
@@ -84,45 +84,45 @@ pub(crate) async fn first_visit(page: &Page) -> Outcome {
 /// The page with all panels, while messages travel.
 pub(crate) async fn all_of_it(page: &Page, site: &Site) -> Outcome {
     let driver = page.driver();
-    driver.goto(site.blank()).await?;
+    driver.goto(site.blank_page_url()).await?;
     let address = format!("{}?mode=study&speed=1000&seed=4", site.url());
     let frame = driver.execute(FRAME, vec![json!(address)]).await?.element()?;
     for (width, height) in SIZES {
         driver.enter_default_frame().await?;
         driver.execute(RESIZE, vec![frame.to_json()?, json!(width), json!(height)]).await?;
         frame.clone().enter_frame().await?;
-        page.leader(&[]).await?;
+        page.wait_for_leader_except(&[]).await?;
         let context = format!("{width}x{height}");
         is_in_order(page, &context).await?;
         if width > PHONE {
             page.click("tab", "Inspector").await?;
         }
-        assert_eq!(page.script(CUT_OFF).await?, json!([]), "{context}");
+        assert_eq!(page.run_js(FIND_TRUNCATED_CONTROLS).await?, json!([]), "{context}");
     }
     driver.enter_default_frame().await?;
     Ok(())
 }
 
 async fn is_in_order(page: &Page, context: &str) -> Outcome {
-    let width = page.script("return innerWidth").await?.as_f64().unwrap_or_default();
-    page.until(&format!("cards on the stage, {context}"), async || fits(page, 5, width).await)
+    let width = page.run_js("return innerWidth").await?.as_f64().unwrap_or_default();
+    page.wait_until(&format!("cards on the stage, {context}"), async || poll_cards_fit(page, 5, width).await)
         .await?;
-    page.until(&format!("something painted on the stage, {context}"), async || {
+    page.wait_until(&format!("something painted on the stage, {context}"), async || {
         is(page, PAINTED).await
     })
     .await?;
     // Sheets may still be moving after a resize.
     let mut misplaced = json!(null);
     for _ in 0..MAX_LAYOUT_CHECKS {
-        misplaced = page.script(MISPLACED).await?;
+        misplaced = page.run_js(MISPLACED).await?;
         if misplaced == json!([]) {
             return Ok(());
         }
         sleep(PAUSE).await;
     }
-    panic!("misplaced, {context}: {misplaced}; {}", page.state().await);
+    panic!("misplaced, {context}: {misplaced}; {}", page.describe_for_failure().await);
 }
 
 async fn is(page: &Page, question: &str) -> WebDriverResult<Option<()>> {
-    Ok((page.script(question).await? == Value::Bool(true)).then_some(()))
+    Ok((page.run_js(question).await? == Value::Bool(true)).then_some(()))
 }

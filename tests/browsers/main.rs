@@ -59,34 +59,34 @@ async fn webkit_plays_the_page_as_one_file() -> Outcome {
 }
 
 async fn play_handout(engine: Engine) -> Outcome {
-    let address = handout::save(&format!("{engine:?}.html"), &handout::PLAIN);
+    let address = handout::save_html(&format!("{engine:?}.html"), &handout::PLAIN_HTML);
     let play = async |page: &Page| {
         let told = StoryRunner { engine, page };
         if sweep::is_full() {
-            told.story("a reload and a lesson in one file", handout::reload_and_lesson(page)).await;
+            told.story("a reload and a lesson in one file", handout::check_reload_and_lesson(page)).await;
         }
-        told.story("a search in one file", handout::search(page)).await;
+        told.story("a search in one file", handout::check_offline_search(page)).await;
         Ok(())
     };
-    engine.start("handout").await.visit(&address, play).await
+    engine.start_driver("handout").await.with_browser(&address, play).await
 }
 
 async fn play(engine: Engine) -> Outcome {
-    let site = Site::open().await;
-    let running = engine.start("stories").await;
+    let site = Site::start().await;
+    let running = engine.start_driver("stories").await;
     let play = async |page: &Page| {
         let told = StoryRunner { engine, page };
-        told.story("early input", stories::early_input(page)).await;
+        told.story("early input", stories::check_early_input(page)).await;
         told.story("a first visit", looks::first_visit(page)).await;
         told.story("a lesson", lesson(page)).await;
         told.story("a reload", reload(page)).await;
-        told.story("the search", stories::search_without(page, Rule::ElectionRestriction)).await;
+        told.story("the search", stories::check_search_with_rule_toggled(page, Rule::ElectionRestriction)).await;
         if sweep::is_full() {
             told.story("the main journey", main_journey(page)).await;
             told.story("rewind and a link", rewind_and_link(page)).await;
-            told.story("a program", code::counterexample(page)).await;
-            told.story("Paxos", code::paxos_lesson(page)).await;
-            told.story("Paxos's duel", code::paxos_duel(page)).await;
+            told.story("a program", code::check_counterexample_search(page)).await;
+            told.story("Paxos", code::check_paxos_lesson(page)).await;
+            told.story("Paxos's duel", code::check_paxos_duel(page)).await;
             told.story("a stage", course::stage(page)).await;
             told.story("the desk", course::desk(page)).await;
             told.story("a Go lab", go_lab(page, engine)).await;
@@ -94,35 +94,35 @@ async fn play(engine: Engine) -> Outcome {
         told.story("looks", looks::all_of_it(page, &site)).await;
         Ok(())
     };
-    running.visit(&site.url(), play).await
+    running.with_browser(&site.url(), play).await
 }
 
 async fn main_journey(page: &Page) -> Outcome {
-    page.go("?seed=2&speed=2000").await?;
-    stories::main_journey(page).await
+    page.open_app("?seed=2&speed=2000").await?;
+    stories::check_main_journey(page).await
 }
 
 async fn go_lab(page: &Page, engine: Engine) -> Outcome {
     let (kvorum, copy) = (env!("CARGO_BIN_EXE_kvorum"), format!("{engine:?}"));
-    lab::runs_and_searches(page, &Lab::serve(kvorum, "fixed-leader", &copy, &[]).await).await
+    lab::check_run_and_search(page, &Lab::serve(kvorum, "fixed-leader", &copy, &[]).await).await
 }
 
 async fn lesson(page: &Page) -> Outcome {
-    page.go("?seed=1&speed=2000").await?;
-    stories::lesson(page, LESSONS[1].text).await
+    page.open_app("?seed=1&speed=2000").await?;
+    stories::check_lesson(page, LESSONS[1].text).await
 }
 
 async fn rewind_and_link(page: &Page) -> Outcome {
-    page.go("?seed=3&speed=2000").await?;
-    stories::rewind_and_fork(page).await?;
-    let (link, digest, time) = stories::shared(page).await?;
-    page.goto(&link).await?;
-    stories::same_run_from_link(page, (&link, &digest, &time)).await
+    page.open_app("?seed=3&speed=2000").await?;
+    stories::check_rewind_and_fork(page).await?;
+    let (link, digest, time) = stories::read_share_dialog(page).await?;
+    page.open_app_at(&link).await?;
+    stories::check_same_run_from_link(page, (&link, &digest, &time)).await
 }
 
 async fn reload(page: &Page) -> Outcome {
-    page.go(stories::FAST).await?;
-    stories::reload_and_go_on(page).await
+    page.open_app(stories::FAST_QUERY).await?;
+    stories::check_run_survives_reload(page).await
 }
 
 /// Plays stories in one browser engine, and prints their progress.
@@ -146,7 +146,7 @@ impl StoryRunner<'_> {
             Err(_) => Some(format!("it has not ended after {STORY_TIMEOUT:?}")),
         };
         if let Some(failure) = failure {
-            let seen = timeout(SCREENSHOT_TIMEOUT, page.state()).await;
+            let seen = timeout(SCREENSHOT_TIMEOUT, page.describe_for_failure()).await;
             let seen = seen.unwrap_or_else(|_| "the browser does not answer".to_owned());
             panic!("{engine:?}, {name}: {failure}; {seen}");
         }

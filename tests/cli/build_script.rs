@@ -46,7 +46,7 @@ fn the_page_is_built_with_the_settings_of_the_user_and_not_with_those_of_the_pro
 #[test]
 fn no_package_here_depends_on_the_program() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let crates = test_support::folder::entries(root.join("crates"));
+    let crates = test_support::folder::list_entries(root.join("crates"));
     let crates = crates.into_iter().filter(|path| path.is_dir());
     for package in crates.chain(
         ["tests/support/driver", "tests/support/similarity", "xtask"].map(|it| root.join(it)),

@@ -44,7 +44,7 @@ fn loaded_lines_come_out_of_the_server_and_its_folder() {
         "--data",
     ]);
     let mut server = Server::start(serve.arg(folder.path()));
-    let url = server.wait_for(|line| Some(line[line.find("http://")?..].to_owned()));
+    let url = server.wait_for_line(|line| Some(line[line.find("http://")?..].to_owned()));
     let long = "x".repeat(60_000);
     let values = [long.as_str(); 6].into_iter().chain(["", "Київ ❤️", "a\r\n\"b\"\\\0", "& # ; {"]);
     let line =

@@ -14,14 +14,14 @@ use kvorum_raft::NodeId;
 use kvorum_script::{Failure, Runner, Verbosity};
 use kvorum_sim::cluster::Server;
 use serde_json::Value;
-use test_support::folder::entries;
+use test_support::folder::list_entries;
 
 use crate::binary;
 
 /// The files of a folder, all of which must have this extension.
 fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
-    let files = entries(place);
+    let files = list_entries(place);
     for file in &files {
         let is_one = file.is_file() && file.extension().is_some_and(|name| name == extension);
         assert!(is_one, "{} would never be run", file.display());
@@ -124,7 +124,7 @@ fn says_one_of_many(line: &str) -> bool {
 /// The golden scripts of the protocol alone.
 fn raft_stories() -> Vec<PathBuf> {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/raft_scripts");
-    entries(place)
+    list_entries(place)
         .into_iter()
         .filter(|file| file.extension().is_some_and(|name| name == "txt"))
         .collect()
@@ -146,7 +146,7 @@ fn has_its_golden_output(file: &Path, golden: &str) {
 fn every_lesson_and_challenge_passes_as_a_script_and_is_offered() {
     kvorum_sim::program::install(&kvorum_js::JavaScript);
     for (folder, entries) in [("content/lessons", LESSONS), ("content/challenges", CHALLENGES)] {
-        let mut offered: Vec<&str> = entries.iter().map(|offered| offered.id).collect();
+        let mut offered: Vec<&str> = list_entries.iter().map(|offered| offered.id).collect();
         offered.sort_unstable();
         let files = scripts(folder);
         assert_eq!(files.iter().map(|file| name(file)).collect::<Vec<_>>(), offered);
@@ -173,7 +173,7 @@ fn the_teachers_list_is_that_of_the_files() {
             format!("| {chapter} | {title} | `{id}` | {effort} | {} |\n", entry.about())
         };
         let head = "| Chapter | Title | ID | Effort | Description |\n|---|---|---|---|---|\n";
-        head.to_string() + &entries.iter().map(row).collect::<String>()
+        head.to_string() + &list_entries.iter().map(row).collect::<String>()
     };
     let list =
         format!("\n### Lessons\n\n{}\n### Challenges\n\n{}", rows(LESSONS), rows(CHALLENGES));

@@ -23,14 +23,14 @@ fn done(arguments: &[&str]) -> (Option<i32>, String) {
 
 /// The answer to a request, as `curl` would print it.
 fn ask(host: &str, path: &str) -> String {
-    Client::at(host).send(&format!("GET {path}"), "").expect("an answer").1
+    Client::from_url(host).fetch_text(&format!("GET {path}"), "").expect("an answer").1
 }
 
 #[test]
 fn without_a_command_it_serves_the_page_and_answers_a_terminal() {
     let mut command = kvorum(&["--no-open", "--with-parent", "--port", "0", "--page", page()]);
     let mut server = Server::start(&mut command);
-    let first = server.first_line();
+    let first = server.wait_for_first_line();
     let host = first.strip_prefix("Kvorum runs at http://").expect("its address");
     assert_eq!(ask(host, "/set?key=myKey&value=myValue"), "{\"status\":\"success\"}\n");
     assert_eq!(ask(host, "/get?key=myKey"), "{\"value\":\"myValue\"}\n");
@@ -56,7 +56,7 @@ fn the_smallest_program_is_served_with_flags_before_and_after_it() {
     let mut command = kvorum(&words);
     command.args(["--with-parent", "--page", page(), "--", "--nodes"]);
     let mut server = Server::start(&mut command);
-    let first = server.first_line();
+    let first = server.wait_for_first_line();
     let (_, host) = first.split_once(" --nodes` runs as a cluster of 2, at http://").expect(&first);
     assert_eq!(ask(host, "/set?key=1&value=2"), "{\"status\":\"success\"}\n");
     assert_eq!(ask(host, "/get?key=1"), "{\"value\":\"2\"}\n");

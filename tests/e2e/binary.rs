@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use driver::{Hub, files};
+use driver::{KvorumServer, files};
 
 /// Returns a command that hasn't been started yet, so that a test can adjust it first.
 pub(crate) fn command(arguments: &[&str]) -> Command {
@@ -12,8 +12,8 @@ pub(crate) fn command(arguments: &[&str]) -> Command {
 }
 
 /// Starts a command that serves the app on a free port, and returns the server and its address.
-pub(crate) async fn serve(command: &mut Command) -> (Hub, String) {
-    command.args(["--no-open", "--port", "0", "--page"]).arg(files::page());
-    let (hub, mut addresses) = Hub::spawn(command, 1).await;
+pub(crate) async fn serve(command: &mut Command) -> (KvorumServer, String) {
+    command.args(["--no-open", "--port", "0", "--page"]).arg(files::app_folder());
+    let (hub, mut addresses) = KvorumServer::start_on_own_port(command, 1).await;
     (hub, addresses.remove(0))
 }

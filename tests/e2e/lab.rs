@@ -17,34 +17,34 @@ const KVORUM: &str = env!("CARGO_BIN_EXE_kvorum");
 /// One test, because each build of a module takes seconds.
 #[tokio::test]
 async fn a_lab_runs_is_built_again_and_its_module_runs_on_a_static_page() -> Outcome {
-    let (lab, site) = (Lab::serve(KVORUM, "fixed-leader", "page", &[]).await, Site::open().await);
+    let (lab, site) = (Lab::serve(KVORUM, "fixed-leader", "page", &[]).await, Site::start().await);
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            let (link, digest, time) = lab::stores_a_value(page, &lab).await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            let (link, digest, time) = lab::check_stores_a_value(page, &lab).await?;
             page.click("button", "Step back").await?;
-            page.shows("list", "The cluster now", "In the past").await?;
-            assert_ne!(stories::shared(page).await?.1, digest);
-            page.menu("Share…").await?;
+            page.wait_for_text_in("list", "The cluster now", "In the past").await?;
+            assert_ne!(stories::read_share_dialog(page).await?.1, digest);
+            page.click_menu_item("Share…").await?;
             let run = saved_by(page, "Save as file").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             is_built_again(page, &lab).await?;
 
             let fragment = &link[link.find('#').ok_or("no fragment")?..];
-            let module = lab::module_of(&link);
-            page.goto(&format!("{}?mode=study{fragment}", site.url())).await?;
-            page.sees("This run needs its Go module").await?;
+            let module = lab::read_cached_module(&link);
+            page.open_app_at(&format!("{}?mode=study{fragment}", site.url())).await?;
+            page.wait_for_text("This run needs its Go module").await?;
             refuses_other_files(page, &module).await?;
             drop_module(page, &module).await?;
-            page.shows("timer", "Cluster time", &time).await?;
-            assert_eq!(stories::shared(page).await?.1, digest);
+            page.wait_for_text_in("timer", "Cluster time", &time).await?;
+            assert_eq!(stories::read_share_dialog(page).await?.1, digest);
 
-            page.goto(&format!("{}?seed=1&mode=study", site.url())).await?;
+            page.open_app_at(&format!("{}?seed=1&mode=study", site.url())).await?;
             page.drop_files(&[("run.kvorum", &run)]).await?;
-            page.sees("You're seeing a trace of this run").await?;
+            page.wait_for_text("You're seeing a trace of this run").await?;
             drop_module(page, &module).await?;
-            page.shows_value(2, "blue").await?;
-            page.menu("Code").await?;
-            page.shows("group", "Source", "peer 0 always leads").await?;
+            page.wait_for_stored_value(2, "blue").await?;
+            page.click_menu_item("Code").await?;
+            page.wait_for_text_in("group", "Source", "peer 0 always leads").await?;
             Ok(())
         })
         .await
@@ -52,22 +52,22 @@ async fn a_lab_runs_is_built_again_and_its_module_runs_on_a_static_page() -> Out
 
 async fn is_built_again(page: &Page, lab: &Lab) -> Outcome {
     const STATE: &str = "return 1, rf.me == 0";
-    page.menu("Code").await?;
-    page.shows("group", "Source", STATE).await?;
-    lab.edit("raft/raft.go", STATE, "return seven, rf.me == 0");
-    page.reports("undefined: seven").await?;
-    page.shows_value(2, "blue").await?;
+    page.click_menu_item("Code").await?;
+    page.wait_for_text_in("group", "Source", STATE).await?;
+    lab.replace_in_file("raft/raft.go", STATE, "return seven, rf.me == 0");
+    page.wait_for_report("undefined: seven").await?;
+    page.wait_for_stored_value(2, "blue").await?;
 
-    lab.edit("raft/raft.go", "return seven,", "return 7,");
-    page.reports("currentTerm 1 → 7").await?;
-    page.shows("group", "Source", "return 7,").await?;
-    page.shows_value(2, "blue").await?;
+    lab.replace_in_file("raft/raft.go", "return seven,", "return 7,");
+    page.wait_for_report("currentTerm 1 → 7").await?;
+    page.wait_for_text_in("group", "Source", "return 7,").await?;
+    page.wait_for_stored_value(2, "blue").await?;
 
     page.reload().await?;
-    page.shows_value(2, "blue").await?;
+    page.wait_for_stored_value(2, "blue").await?;
     page.click("button", "Play").await?;
     page.wait_until_text_gone("In the past").await?;
-    let answer = Client::at(&lab.address).fetch_async("GET /get?key=color", b"").await?.text();
+    let answer = Client::from_url(&lab.url).fetch_async("GET /get?key=color", b"").await?.into_text();
     assert_eq!(answer.trim_end(), r#"{"value":"blue"}"#);
     Ok(())
 }
@@ -80,7 +80,7 @@ async fn refuses_other_files(page: &Page, module: &[u8]) -> Outcome {
     ];
     for (file, sentence) in files {
         drop_module(page, file).await?;
-        page.sees(sentence).await?;
+        page.wait_for_text(sentence).await?;
     }
     Ok(())
 }
@@ -100,9 +100,9 @@ async fn saved_by(page: &Page, button: &str) -> WebDriverResult<String> {
     const CATCH: &str = "const create = URL.createObjectURL;
         URL.createObjectURL = blob => (blob.text().then(text => window.saved = text), create(blob));
         HTMLAnchorElement.prototype.click = () => {};";
-    page.script(CATCH).await?;
+    page.run_js(CATCH).await?;
     page.click("button", button).await?;
-    let text = page.awaits("a saved file", "() => window.saved", &[]).await?;
+    let text = page.wait_for_js("a saved file", "() => window.saved", &[]).await?;
     Ok(text.as_str().unwrap_or_default().to_owned())
 }
 
@@ -111,20 +111,20 @@ async fn workers_find_a_second_vote_in_a_lab_and_its_line_is_marked_in_its_file(
     let mistake = ["raft1/calls.go", " && rf.votedFor == -1", ""];
     let lab = Lab::serve(KVORUM, "elections", "search", &[mistake]).await;
     Window::LAPTOP
-        .visit(&format!("{}?seed=5&mode=code&paused", lab.address), async |page| {
-            page.shows("group", "Source", "Package raft elects leaders").await?;
+        .open_at(&format!("{}?seed=5&mode=code&paused", lab.url), async |page| {
+            page.wait_for_text_in("group", "Source", "Package raft elects leaders").await?;
             page.click("button", "Find a counterexample").await?;
-            page.reports("has already voted for").await?;
-            page.reports("calls.go:").await?;
-            page.shows("group", "Source", "func (rf *Raft) RequestVote").await?;
-            page.shows("group", "Source", "has already voted for").await?;
+            page.wait_for_report("has already voted for").await?;
+            page.wait_for_report("calls.go:").await?;
+            page.wait_for_text_in("group", "Source", "func (rf *Raft) RequestVote").await?;
+            page.wait_for_text_in("group", "Source", "has already voted for").await?;
 
-            let (link, digest, _) = stories::shared(page).await?;
+            let (link, digest, _) = stories::read_share_dialog(page).await?;
             let replayed = lab.replay(&link).await;
             assert_eq!(replayed["digest"], digest);
             assert_eq!(replayed["wrong_step"]["lines"][0]["file"], "calls.go");
             let requests = "return performance.getEntriesByType('resource').map(it => it.name)";
-            let requests = page.script(requests).await?.to_string();
+            let requests = page.run_js(requests).await?.to_string();
             assert!(!requests.contains("/code-e"), "it needs no engine or editor: {requests}");
             Axe::new().judge_both(page, "a lab with a wrong step").await?;
             fits(page).await

@@ -9,15 +9,15 @@ async fn a_condition_that_fails_at_first_is_asked_again() -> Outcome {
     /// Fails twice, as a script does that reads the body of a frame which is still loading.
     const LATE: &str =
         "((window.asked = (window.asked ?? 0) + 1) < 3 ? null : document).body.localName";
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.awaits("the blank page", "() => document.title === 'Frame'", &[]).await?;
-            assert_eq!(page.awaits("a body", &format!("() => {LATE}"), &[]).await?, "body");
-            page.script("window.asked = 0").await?;
-            let ask = async || page.script(&format!("return {LATE}")).await.map(Some);
-            assert_eq!(page.until("a body", ask).await?, "body");
-            assert_eq!(page.script("return window.asked").await?, 3);
+        .open_at(&site.blank_page_url(), async |page| {
+            page.wait_for_js("the blank page", "() => document.title === 'Frame'", &[]).await?;
+            assert_eq!(page.wait_for_js("a body", &format!("() => {LATE}"), &[]).await?, "body");
+            page.run_js("window.asked = 0").await?;
+            let ask = async || page.run_js(&format!("return {LATE}")).await.map(Some);
+            assert_eq!(page.wait_until("a body", ask).await?, "body");
+            assert_eq!(page.run_js("return window.asked").await?, 3);
             Ok(())
         })
         .await
@@ -33,14 +33,14 @@ async fn a_click_reaches_a_button_that_moves_away_and_no_other() -> Outcome {
         document.body.firstChild.addEventListener(
             arguments[0], () => document.body.prepend(button('Another one')), { once: true }
         );";
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.awaits("the blank page", "() => document.title === 'Frame'", &[]).await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            page.wait_for_js("the blank page", "() => document.title === 'Frame'", &[]).await?;
             for event in ["pointermove", "pointerdown"] {
                 page.driver().execute(BUTTONS, vec![json!(event)]).await?;
                 page.click("button", "Wanted").await?;
-                assert_eq!(page.script("return clicked").await?, json!(["Wanted"]), "{event}");
+                assert_eq!(page.run_js("return clicked").await?, json!(["Wanted"]), "{event}");
             }
             Ok(())
         })

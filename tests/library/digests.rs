@@ -16,22 +16,22 @@ use suites::recorded;
 
 #[test]
 fn a_recorded_run_has_its_digests() {
-    expect_file!["../recorded/digests.txt"].assert_eq(&recorded::digests());
+    expect_file!["../recorded/digests.txt"].assert_eq(&recorded::scripted_run_digests());
 }
 
 #[test]
 fn a_run_with_a_base_leads_to_the_recorded_next_one() {
-    expect_file!["../recorded/base-next.kvorum"].assert_eq(&recorded::next_run());
+    expect_file!["../recorded/base-next.kvorum"].assert_eq(&recorded::run_after_base());
 }
 
 #[test]
 fn fifty_runs_of_the_swarm_have_their_digests() {
-    expect_file!["../recorded/swarm.txt"].assert_eq(&recorded::swarm(recorded::SEEDS));
+    expect_file!["../recorded/swarm.txt"].assert_eq(&recorded::swarm_digests(recorded::SWARM_SEEDS));
 }
 
 #[test]
 fn solutions_of_challenges_are_graded_as_recorded() {
-    expect_file!["../recorded/grades.txt"].assert_eq(&recorded::grades());
+    expect_file!["../recorded/grades.txt"].assert_eq(&recorded::solution_grades());
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn runs_of_every_behavior_play_as_they_were_recorded() {
             expect_file![file].assert_eq(&new_runs());
             continue;
         }
-        let now = recorded::replayed(runs);
+        let now = recorded::replay_links(runs);
         for (line, recorded) in now.lines().zip(runs.lines()) {
             assert_eq!(line, recorded, "behavior {number} has changed");
         }
@@ -83,5 +83,5 @@ fn new_runs() -> String {
         let bookmark = Bookmark { digest, ..Bookmark::new(recording, shown) };
         format!("swarm-{seed} {}\n", bookmark.to_fragment())
     };
-    recorded::SEEDS.map(line).collect()
+    recorded::SWARM_SEEDS.map(line).collect()
 }

@@ -13,7 +13,7 @@ use std::{fmt, fs};
 
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use test_support::folder::entries;
+use test_support::folder::list_entries;
 
 /// A module's path below the crate: `playground`, `jobs`, `seek`.
 type Module = Vec<String>;
@@ -233,7 +233,7 @@ fn files_below(root: &Path) -> Vec<(PathBuf, Module)> {
     let mut files = Vec::new();
     let mut folders = vec![root.to_owned()];
     while let Some(folder) = folders.pop() {
-        for path in entries(&folder) {
+        for path in list_entries(&folder) {
             if path.is_dir() {
                 folders.push(path);
                 continue;

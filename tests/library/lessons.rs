@@ -4,30 +4,30 @@ use std::fs;
 
 use kvorum_course::{Entry, LESSONS};
 use suites::lessons::{self, choices, guessing, naming, random, subjects, waiting};
-use test_support::folder::entries;
+use test_support::folder::list_entries;
 
 fn playable_lessons() -> Vec<Entry> {
     LESSONS.iter().copied().filter(|entry| !entry.text.contains("\nprogram ")).collect()
 }
 
 #[test]
-fn at_any_speed_a_lesson_ends_in_the_state_of_its_script() {
-    lessons::at_any_speed_a_lesson_ends_in_the_state_of_its_script(&playable_lessons());
+fn a_lesson_ends_in_the_same_state_as_its_script_at_any_speed() {
+    lessons::a_lesson_ends_in_the_same_state_as_its_script_at_any_speed(&playable_lessons());
 }
 
 #[test]
-fn each_step_back_and_forth_again_shows_the_same() {
-    lessons::each_step_back_and_forth_again_shows_the_same(&playable_lessons());
+fn revisiting_a_step_shows_the_same_state() {
+    lessons::revisiting_a_step_shows_the_same_state(&playable_lessons());
 }
 
 #[test]
-fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before() {
-    lessons::a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before(&playable_lessons());
+fn skipping_to_a_step_matches_taking_every_step() {
+    lessons::skipping_to_a_step_matches_taking_every_step(&playable_lessons());
 }
 
 #[test]
-fn of_each_question_exactly_one_choice_comes_true() {
-    choices::of_each_question_exactly_one_choice_comes_true(&playable_lessons());
+fn every_question_has_exactly_one_right_choice() {
+    choices::every_question_has_exactly_one_right_choice(&playable_lessons());
 }
 
 #[test]
@@ -56,8 +56,8 @@ fn all_choices_of_a_question_give_a_reason_or_none_does() {
 }
 
 #[test]
-fn a_question_that_offers_none_says_if_any() {
-    guessing::a_question_that_offers_none_says_if_any(&playable_lessons());
+fn a_question_with_a_none_choice_includes_the_words_if_any() {
+    guessing::a_question_with_a_none_choice_includes_the_words_if_any(&playable_lessons());
 }
 
 #[test]
@@ -71,25 +71,25 @@ fn a_named_node_acts_in_its_step_or_is_highlighted() {
 }
 
 #[test]
-fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording() {
-    random::whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording(
+fn whatever_a_user_does_the_run_matches_its_recording() {
+    random::whatever_a_user_does_the_run_matches_its_recording(
         &playable_lessons(),
     );
 }
 
 #[test]
-fn every_step_states_its_subject() {
-    subjects::every_step_states_its_subject(&playable_lessons());
+fn every_step_has_a_show_line() {
+    subjects::every_step_has_a_show_line(&playable_lessons());
 }
 
 #[test]
-fn the_nodes_entries_and_message_of_each_step_exist() {
-    subjects::the_nodes_entries_and_message_of_each_step_exist(&playable_lessons());
+fn everything_that_a_step_highlights_exists() {
+    subjects::everything_that_a_step_highlights_exists(&playable_lessons());
 }
 
 #[test]
-fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting() {
-    waiting::at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting(&playable_lessons());
+fn no_step_takes_too_long_at_the_automatic_speed() {
+    waiting::no_step_takes_too_long_at_the_automatic_speed(&playable_lessons());
 }
 
 /// The compiler doesn't warn about a public function that nothing calls.
@@ -98,7 +98,7 @@ fn both_test_programs_run_every_function_of_the_suite() {
     let callers = ["tests/library/lessons.rs", "crates/js/tests/programs/lessons.rs"];
     for caller in callers {
         let calls = fs::read_to_string(format!("{}/{caller}", crate::ROOT)).unwrap();
-        for file in entries(format!("{}/tests/support/suites/src/lessons", crate::ROOT)) {
+        for file in list_entries(format!("{}/tests/support/suites/src/lessons", crate::ROOT)) {
             let source = fs::read_to_string(file).unwrap();
             for function in source.split("\npub fn ").skip(1) {
                 let (name, _) = function.split_once('(').unwrap();

@@ -8,7 +8,7 @@ use std::{fs, thread};
 
 use base64ct::{Base64, Encoding};
 use serde_json::{Value, json};
-use test_server::{Client, Response, in_parallel};
+use test_server::{Client, Response, send_in_parallel};
 
 use crate::servers::{KINDS, Kind, Member, Server, TOKEN, kvorum, until, with_token};
 
@@ -56,14 +56,14 @@ fn routes_statuses_and_answers_are_equal() {
         let server = Server::of(kind, 3);
         let mut client = server.client();
         for (request, status, body) in EXCHANGES {
-            let answer = client.send(request, "").unwrap();
+            let answer = client.fetch_text(request, "").unwrap();
             assert_eq!((answer.0, answer.1.trim_end()), (*status, *body), "{request}");
         }
         let longest = "x".repeat(65_536);
-        client.ok("POST /set", &format!("key=long&value={longest}"));
-        assert_eq!(client.send("POST /set", &format!("key=long&value={longest}y")).unwrap().0, 413);
-        assert_eq!(client.json("GET /get?key=long")["value"], longest);
-        let cluster = client.json("GET /cluster");
+        client.fetch_ok("POST /set", &format!("key=long&value={longest}"));
+        assert_eq!(client.fetch_text("POST /set", &format!("key=long&value={longest}y")).unwrap().0, 413);
+        assert_eq!(client.fetch_json("GET /get?key=long")["value"], longest);
+        let cluster = client.fetch_json("GET /cluster");
         let leader = cluster["nodes"][server.leader()].as_object().unwrap();
         assert_eq!((&leader["state"], &cluster["broken"]), (&json!("leader"), &json!([])));
         assert!(leader.keys().eq(["name", "state", "term", "member", "address", "problem"]));
@@ -76,23 +76,23 @@ fn members_change_unless_somebody_else_runs_them() {
         let server = Server::of(kind, 1);
         let mut client = server.client();
         if kind == Kind::RunningEtcd {
-            let status = server.etcd(0).json("POST /v3/maintenance/status");
+            let status = server.etcd(0).fetch_json("POST /v3/maintenance/status");
             let id: u64 = status["leader"].as_str().unwrap().parse().unwrap();
-            client.expect("POST /nodes", 403, "`etcdctl member add ");
+            client.assert_response("POST /nodes", 403, "`etcdctl member add ");
             let member = server.members[0].address;
             let command = format!("`etcdctl member remove {id:x} --endpoints=http://{member}`");
-            client.expect("DELETE /nodes/n1", 403, &command);
+            client.assert_response("DELETE /nodes/n1", 403, &command);
             continue;
         }
-        let last = client.json("GET /cluster")["nodes"].as_array().unwrap().len() + 1;
+        let last = client.fetch_json("GET /cluster")["nodes"].as_array().unwrap().len() + 1;
         assert_eq!(
-            client.json("POST /nodes"),
+            client.fetch_json("POST /nodes"),
             json!({ "status": "success", "node": format!("n{last}") })
         );
         for node in 2..=last {
-            client.expect(&format!("DELETE /nodes/n{node}"), 200, SUCCESS);
+            client.assert_response(&format!("DELETE /nodes/n{node}"), 200, SUCCESS);
         }
-        client.expect("DELETE /nodes/n1", 409, "add another node first");
+        client.assert_response("DELETE /nodes/n1", 409, "add another node first");
     }
 }
 
@@ -110,7 +110,7 @@ fn a_dump_moves_from_one_kind_to_the_next() {
             .output()
             .unwrap();
         assert!(load.status.success(), "{load:?}");
-        assert_eq!(server.client().json("GET /keys")["keys"].as_array().unwrap().len(), 1_001);
+        assert_eq!(server.client().fetch_json("GET /keys")["keys"].as_array().unwrap().len(), 1_001);
         let mut dump = kvorum(folder, &format!("dump {address}"));
         let refused = dump.output().unwrap();
         assert!(
@@ -128,7 +128,7 @@ fn a_dump_has_many_of_the_longest_values() {
     for number in 0..70 {
         server.members[0].put(format!("{number:0256}").as_bytes(), &vec![b'x'; 65_536]);
     }
-    assert_eq!(server.client().ok("GET /dump", "").lines().count(), 70);
+    assert_eq!(server.client().fetch_ok("GET /dump", "").lines().count(), 70);
 }
 
 /// The writer sets the first key before the last, so no revision has a newer last key.
@@ -139,25 +139,25 @@ fn the_pages_of_a_listing_are_of_one_revision() {
     let key = |number: usize| Base64::encode_string(format!("m{number:05}").as_bytes());
     let puts: Vec<_> =
         (0..KEYS).map(|number| json!({ "requestPut": { "key": key(number) } })).collect();
-    server.etcd(0).ok("POST /v3/kv/txn", &json!({ "success": puts }).to_string());
+    server.etcd(0).fetch_ok("POST /v3/kv/txn", &json!({ "success": puts }).to_string());
     let (mut reader, mut writer) = (server.client(), server.client());
     let mut write = |round: u64| {
         for key in ["a", "z"] {
-            writer.ok(&format!("GET /set?key={key}&value={round:09}"), "");
+            writer.fetch_ok(&format!("GET /set?key={key}&value={round:09}"), "");
         }
     };
     write(0);
     let is_read = AtomicBool::new(false);
     let dump = thread::scope(|scope| {
         scope.spawn(|| (1..).take_while(|_| !is_read.load(Ordering::Relaxed)).for_each(write));
-        let dump = reader.send("GET /dump", "");
+        let dump = reader.fetch_text("GET /dump", "");
         is_read.store(true, Ordering::Relaxed);
         dump.unwrap().1
     });
     let lines: Vec<Value> = dump.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!(lines.len(), KEYS + 2);
     assert!(lines[KEYS + 1]["value"].as_str() <= lines[0]["value"].as_str());
-    let listed = reader.json("GET /keys?prefix=m&limit=10001");
+    let listed = reader.fetch_json("GET /keys?prefix=m&limit=10001");
     assert_eq!((&listed["keys"][10_000], &listed["more"]), (&json!("m10000"), &json!(true)));
 }
 
@@ -165,18 +165,18 @@ fn the_pages_of_a_listing_are_of_one_revision() {
 fn the_token_opens_the_store_and_nothing_else() {
     for kind in KINDS {
         let server = Server::of(kind, 1);
-        server.client().ok("GET /set?key=k&value=secret", "");
+        server.client().fetch_ok("GET /set?key=k&value=secret", "");
         for token in [None, Some("open"), Some("")] {
             for (request, _, _) in &EXCHANGES[1..] {
                 let mut stranger = match token {
                     Some(token) => with_token(server.address, token),
                     None => Client::new(server.address),
                 };
-                stranger.expect(request, 401, "token");
-                stranger.expect("GET /cluster", 401, "token");
+                stranger.assert_response(request, 401, "token");
+                stranger.assert_response("GET /cluster", 401, "token");
             }
         }
-        Client::new(server.address).expect("GET /health", 200, "healthy");
+        Client::new(server.address).assert_response("GET /health", 200, "healthy");
         for request in [
             "GET /",
             "GET /index.html",
@@ -184,11 +184,11 @@ fn the_token_opens_the_store_and_nothing_else() {
             "GET /hub/etcd",
             "POST /hub/page/poll?id=1",
         ] {
-            server.client().expect(request, 404, "this path doesn't exist");
+            server.client().assert_response(request, 404, "this path doesn't exist");
         }
         let mut local = Client::new(server.page);
-        local.expect("GET /", 200, "kvorum-hub");
-        local.expect("GET /keys", 200, r#"{"keys":["k"]}"#);
+        local.assert_response("GET /", 200, "kvorum-hub");
+        local.assert_response("GET /keys", 200, r#"{"keys":["k"]}"#);
     }
 }
 
@@ -197,7 +197,7 @@ fn sigterm_lets_an_open_request_finish() {
     for kind in KINDS {
         let mut server = Server::of(kind, 1);
         let mut idle = server.client();
-        idle.ok("GET /keys", "");
+        idle.fetch_ok("GET /keys", "");
         let mut stream = BufReader::new(TcpStream::connect(server.address).unwrap());
         let headers =
             format!("authorization: Bearer {TOKEN}\r\nexpect: 100-continue\r\ncontent-length: 13");
@@ -208,7 +208,7 @@ fn sigterm_lets_an_open_request_finish() {
         assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
         until("the closed port", || TcpStream::connect(server.address).is_err());
         write!(stream.get_mut(), "key=k&value=v").unwrap();
-        assert_eq!(Response::read(&mut stream).unwrap().status, 200);
+        assert_eq!(Response::read_from(&mut stream).unwrap().status, 200);
         assert!(server.process.child.wait().unwrap().success());
     }
 }
@@ -218,11 +218,11 @@ fn overwrites_do_not_fill_the_etcd_that_kvorum_starts() {
     let server = Server::of(Kind::StartedEtcd, 1);
     let body = json!({ "key": "a2V5", "value": "QUFB".repeat(100_000) }).to_string();
     // 30 MB.
-    in_parallel(1, || server.etcd(0), 0..100, |etcd, _| drop(etcd.ok("POST /v3/kv/put", &body)));
+    send_in_parallel(1, || server.etcd(0), 0..100, |etcd, _| drop(etcd.fetch_ok("POST /v3/kv/put", &body)));
     until("a compaction", || {
-        let status = server.etcd(0).json("POST /v3/maintenance/status");
+        let status = server.etcd(0).fetch_json("POST /v3/maintenance/status");
         // Etcd counts its free pages at the next write.
-        server.client().ok("GET /set?key=small&value=1", "");
+        server.client().fetch_ok("GET /set?key=small&value=1", "");
         status["dbSizeInUse"].as_str().unwrap().parse::<u64>().unwrap() < 20_000_000
     });
 }
@@ -254,10 +254,10 @@ fn a_null_expectation_points_to_the_lock_recipe_and_writes_nothing() {
     let mut client = server.client();
 
     let request = json!({ "key": "lock", "value": "mine", "expected": null });
-    let (status, body) = client.send("POST /set", &request.to_string()).unwrap();
+    let (status, body) = client.fetch_text("POST /set", &request.to_string()).unwrap();
 
     assert_eq!(status, 400);
     assert!(body.contains("`expected`") && body.contains("docs/clients.md#a-lock"), "{body}");
     assert!(include_str!("../../docs/clients.md").contains("\n## A lock\n"));
-    client.expect("GET /get?key=lock", 404, "Key not found");
+    client.assert_response("GET /get?key=lock", 404, "Key not found");
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use kvorum_process::system::supervisor::Process;
-use test_server::Gateway;
+use test_server::ReverseProxy;
 
 use crate::servers::{Kind, Server, TOKEN, kvorum, until};
 
@@ -72,8 +72,8 @@ impl Language {
 }
 
 fn create_counter_and_lock(server: &Server) {
-    server.client().ok("POST /set", "key=visits&value=0");
-    server.client().ok("POST /set", "key=report-lock&value=free");
+    server.client().fetch_ok("POST /set", "key=visits&value=0");
+    server.client().fetch_ok("POST /set", "key=report-lock&value=free");
 }
 
 #[test]
@@ -97,14 +97,14 @@ fn the_examples_in_the_guide_work() {
             "city/ch Zürich\ncity/no Oslo\ncity/pe Lima\nVisits: 1\n\
              Only one client at a time gets here.\n"
         );
-        server.client().expect("GET /get?key=report-lock", 200, "freed by");
+        server.client().assert_response("GET /get?key=report-lock", 200, "freed by");
     }
 }
 
 #[test]
 fn the_clients_keep_a_path_prefix() {
     let server = Server::of(Kind::BuiltIn, 1);
-    let gateway = Gateway::to(&server.page.to_string());
+    let gateway = ReverseProxy::forwarding_to(&server.page.to_string());
 
     for language in LANGUAGES {
         for prefix in ["/kv", "/kv/"] {
@@ -125,7 +125,7 @@ fn the_clients_keep_a_path_prefix() {
 #[test]
 fn only_the_stores_own_404_means_that_a_key_is_missing() {
     let server = Server::of(Kind::BuiltIn, 1);
-    let gateway = Gateway::to(&server.page.to_string());
+    let gateway = ReverseProxy::forwarding_to(&server.page.to_string());
     let wrong_url = format!("http://{}/other", gateway.address);
 
     for language in LANGUAGES {
@@ -141,7 +141,7 @@ fn requests_to_this_machine_bypass_the_proxy() {
     let server = Server::of(Kind::BuiltIn, 1);
     let address = server.page.to_string();
     // A gateway responds with 404 when it's used as a proxy.
-    let proxy = Gateway::to(&address);
+    let proxy = ReverseProxy::forwarding_to(&address);
 
     for language in LANGUAGES {
         let example = language.read("content/clients/example");
@@ -208,7 +208,7 @@ fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
         // them.
         let mut contenders = start_contenders(&server);
         until("every increment of the counter", || {
-            server.client().json("GET /get?key=visits")["value"] == CONTENDERS.to_string().as_str()
+            server.client().fetch_json("GET /get?key=visits")["value"] == CONTENDERS.to_string().as_str()
         });
 
         for contender in &mut contenders {

@@ -74,7 +74,7 @@ impl Clients {
             )
         };
         self.judge.lock().unwrap().began(RequestId(id), &operation);
-        let answer = match client.send(&request, "") {
+        let answer = match client.fetch_text(&request, "") {
             Ok((200, _)) if writes => Answer::Outcome(Outcome::Written),
             Ok((200, body)) => Answer::Value(Value::new(body.split('"').nth(3).unwrap()).ok()),
             Ok((404, _)) => Answer::Value(None),
@@ -124,7 +124,7 @@ fn cause_faults(network: &Network, processes: &mut [Vec<Process>], clients: &Cli
     clients.wait_for_progress(3);
     processes[2] = vec![replace_third_member(network), network.start_kvorum(3)];
     clients.wait_for_progress(0);
-    with_token(network.address(2, 8080), TOKEN).expect("GET /cluster", 200, r#""name":"n4""#);
+    with_token(network.address(2, 8080), TOKEN).assert_response("GET /cluster", 200, r#""name":"n4""#);
     // Now every majority needs the new member.
     clients.away.store(1, SeqCst);
     processes[0].clear();

@@ -98,7 +98,7 @@ impl Network {
 
     pub(crate) fn wait_for_health(&self, host: usize, port: u16) {
         until("a healthy host", || {
-            Client::new(self.address(host, port)).status("GET /health") == 200
+            Client::new(self.address(host, port)).fetch_status("GET /health") == 200
         });
     }
 
@@ -117,7 +117,7 @@ impl Network {
     pub(crate) fn leader(&self) -> usize {
         let mut leader = None;
         until("a leader", || {
-            let cluster = with_token(self.address(1, 8080), TOKEN).json("GET /cluster");
+            let cluster = with_token(self.address(1, 8080), TOKEN).fetch_json("GET /cluster");
             leader = HOSTS.into_iter().find(|host| cluster["leader"] == format!("n{host}"));
             leader.is_some()
         });

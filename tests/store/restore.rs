@@ -15,7 +15,7 @@ fn client(network: &Network, host: usize) -> Client {
 
 /// Retries a write, because a busy machine can cause an election at any time.
 fn set(client: &mut Client, key: &str, value: &str) {
-    until("a write", || client.status(&format!("POST /set?key={key}&value={value}")) == 200);
+    until("a write", || client.fetch_status(&format!("POST /set?key={key}&value={value}")) == 200);
 }
 
 fn start_members(network: &Network) -> Vec<Process> {
@@ -41,7 +41,7 @@ fn enable_authentication(network: &Network) {
         ("user/grant", json!({ "user": name, "role": "root" })),
         ("enable", json!({})),
     ] {
-        etcd.ok(&format!("POST /v3/auth/{path}"), &body.to_string());
+        etcd.fetch_ok(&format!("POST /v3/auth/{path}"), &body.to_string());
     }
 }
 
@@ -73,11 +73,11 @@ fn a_gateway_logs_in_again_after_a_restore() {
 
     // A load balancer sends nothing but health checks until one succeeds.
     network.wait_for_health(2, 8080);
-    assert_eq!(client(&network, 2).json("GET /keys"), json!({ "keys": ["city"] }));
+    assert_eq!(client(&network, 2).fetch_json("GET /keys"), json!({ "keys": ["city"] }));
 
     // The third gateway has to recover from writes alone.
     set(&mut client(&network, 3), "city", "Lima");
-    client(&network, 2).expect("GET /get?key=city", 200, "Lima");
+    client(&network, 2).assert_response("GET /get?key=city", 200, "Lima");
 }
 
 /// Restoring resets the term and gives the third member its original ID back.
@@ -96,14 +96,14 @@ fn a_gateway_finds_a_replaced_member_after_a_restore() {
     drop(members);
     let members = start_members(&network);
     set(&mut client, "city", "Oslo");
-    until("the new member", || client.status("GET /get?key=city&from=n4") == 200);
+    until("the new member", || client.fetch_status("GET /get?key=city&from=n4") == 200);
 
     network.output(1, "snapshot save");
     set(&mut client, "city", "Rome");
     let _members = restore_snapshot(&network, members);
 
-    until("the original member", || client.status("GET /get?key=city&from=n3") == 200);
-    client.expect("GET /get?key=city", 200, "Oslo");
+    until("the original member", || client.fetch_status("GET /get?key=city&from=n3") == 200);
+    client.assert_response("GET /get?key=city", 200, "Oslo");
     set(&mut client, "city", "Lima");
 }
 
@@ -121,5 +121,5 @@ fn a_copy_of_a_running_stores_journal_is_a_complete_backup() {
     let flags = "--listen 10.0.0.1:8080 --token-file token";
     let _server = start_quietly(&mut network.command_with_flags(1, "--data my-backup", flags));
     network.wait_for_health(1, 8080);
-    client(&network, 1).expect("GET /get?key=city", 200, "Oslo");
+    client(&network, 1).assert_response("GET /get?key=city", 200, "Oslo");
 }

@@ -97,7 +97,7 @@ impl Member {
         };
         let members: Vec<_> = peers.iter().map(start).collect();
         for member in &members {
-            until("etcd", || Client::new(member.address).status("GET /health") == 200);
+            until("etcd", || Client::new(member.address).fetch_status("GET /health") == 200);
         }
         members
     }
@@ -105,7 +105,7 @@ impl Member {
     pub(crate) fn put(&self, key: &[u8], value: &[u8]) {
         let body =
             json!({ "key": Base64::encode_string(key), "value": Base64::encode_string(value) });
-        Client::new(self.address).ok("POST /v3/kv/put", &body.to_string());
+        Client::new(self.address).fetch_ok("POST /v3/kv/put", &body.to_string());
     }
 }
 
@@ -151,9 +151,9 @@ impl Server {
         );
         let mut process =
             test_server::Server::start(kvorum(folder.path(), &arguments).arg("--with-parent"));
-        let address = process.address_after("the store at http://");
+        let address = process.wait_for_address_after("the store at http://");
         let server = Self { address, process, page, members: Vec::new(), folder };
-        until("a healthy store", || server.client().status("GET /health") == 200);
+        until("a healthy store", || server.client().fetch_status("GET /health") == 200);
         server
     }
 
@@ -163,7 +163,7 @@ impl Server {
 
     /// The leader's place among the members.
     pub(crate) fn leader(&self) -> usize {
-        let cluster = self.client().json("GET /cluster");
+        let cluster = self.client().fetch_json("GET /cluster");
         cluster["nodes"]
             .as_array()
             .unwrap()
@@ -174,8 +174,8 @@ impl Server {
 
     /// A client of a member's own JSON API.
     pub(crate) fn etcd(&self, place: usize) -> Client {
-        let cluster = self.client().json("GET /cluster");
+        let cluster = self.client().fetch_json("GET /cluster");
         let url = cluster["nodes"][place]["address"].as_str().unwrap();
-        Client::at(url)
+        Client::from_url(url)
     }
 }

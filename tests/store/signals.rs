@@ -14,9 +14,9 @@ fn start_store(launcher: &str, folder: &Path) -> (Server, Client) {
     command.arg(program()).args(["--no-open", "--with-parent", "--port", "0", "--data", "data"]);
     let mut server = Server::start(command.current_dir(folder));
 
-    let url = server.wait_for(|line| Some(line.split_once("runs at ")?.1.to_string()));
-    let mut client = Client::at(&url);
-    client.ok("POST /set?key=city&value=Oslo", "");
+    let url = server.wait_for_line(|line| Some(line.split_once("runs at ")?.1.to_string()));
+    let mut client = Client::from_url(&url);
+    client.fetch_ok("POST /set?key=city&value=Oslo", "");
     (server, client)
 }
 
@@ -48,6 +48,6 @@ fn a_server_that_was_started_with_nohup_ignores_sighup() {
 
     // A server that's stopping would close the connection after the first of these.
     for _ in 0..10 {
-        client.expect("GET /get?key=city", 200, "Oslo");
+        client.assert_response("GET /get?key=city", 200, "Oslo");
     }
 }

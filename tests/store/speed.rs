@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::time::Instant;
 use std::{env, fs};
 
-use test_server::{Client, in_parallel};
+use test_server::{Client, send_in_parallel};
 
 use crate::servers::{KINDS, Kind, Server, TOKEN};
 
@@ -33,7 +33,7 @@ fn ask(client: &mut Client, request: &str, number: usize) {
     } else {
         ""
     };
-    client.ok(request, &format!(r#"{{"key":"k{:07}"{value}}}"#, number % 1_000));
+    client.fetch_ok(request, &format!(r#"{{"key":"k{:07}"{value}}}"#, number % 1_000));
 }
 
 /// Kvorum and etcd take turns, so that a change in the machine's speed meets both.
@@ -51,7 +51,7 @@ fn requests_a_second_are_measured() {
             ] {
                 let time = |connect: &dyn Fn() -> Client, request| {
                     seconds(|| {
-                        in_parallel(clients, connect, 0..requests, |client, number| {
+                        send_in_parallel(clients, connect, 0..requests, |client, number| {
                             ask(client, request, number)
                         })
                     })
@@ -84,24 +84,24 @@ fn memory_and_listings_are_measured() {
     let keys = size();
     let request = |client: &mut Client, number: usize| {
         if number < keys || number.is_multiple_of(4) {
-            client.ok(&format!("POST /set?key=k{}&value={number:0100}", number % keys), "");
+            client.fetch_ok(&format!("POST /set?key=k{}&value={number:0100}", number % keys), "");
         } else {
-            assert_eq!(client.status(&format!("GET /get?key=k{number}")), 404);
+            assert_eq!(client.fetch_status(&format!("GET /get?key=k{number}")), 404);
         }
     };
     for kind in [Kind::StartedEtcd, Kind::RunningEtcd] {
         let mut server = Server::of(kind, 3);
         for (from, to) in [(0, keys), (keys, 10 * keys)] {
-            in_parallel(64, || server.client(), from..to, request);
+            send_in_parallel(64, || server.client(), from..to, request);
             report(kind, &format!("memory_{to}_requests_mb"), megabytes(&mut server));
         }
         for (path, separator) in [("keys", ','), ("dump", '\n')] {
             let mut body = String::new();
-            let time = seconds(|| body = server.client().ok(&format!("GET /{path}"), ""));
+            let time = seconds(|| body = server.client().fetch_ok(&format!("GET /{path}"), ""));
             assert_eq!(body.trim_end().split(separator).count(), keys);
             report(kind, &format!("{path}_{keys}_keys_seconds"), time);
         }
-        server.client().expect("GET /cluster", 200, r#""broken":[]"#);
+        server.client().assert_response("GET /cluster", 200, r#""broken":[]"#);
     }
 }
 
@@ -110,11 +110,11 @@ fn latencies(connect: impl Fn() -> Client, request: &str, keys: Range<usize>) ->
     // Etcd decodes its values from Base64.
     let bytes = if request.ends_with("put") { 400 } else { 300 };
     let times = Mutex::new(Vec::new());
-    in_parallel(20, connect, keys, |client, number| {
+    send_in_parallel(20, connect, keys, |client, number| {
         // Neighbors in time are far apart in the store.
         let body =
             format!(r#"{{"key":"k{:07}","value":"{number:x<bytes$}"}}"#, number * 7_919 % size());
-        let time = seconds(|| drop(client.ok(request, &body)));
+        let time = seconds(|| drop(client.fetch_ok(request, &body)));
         times.lock().unwrap().push(time * 1_000.0);
     });
     times.into_inner().unwrap()

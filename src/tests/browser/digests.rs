@@ -15,28 +15,28 @@ fn assert_same(played: &str, recorded: &str) {
 
 #[wasm_bindgen_test]
 fn a_run_has_the_native_digest_after_every_event() {
-    assert_same(&recorded::digests(), include_str!("../../../tests/recorded/digests.txt"));
+    assert_same(&recorded::scripted_run_digests(), include_str!("../../../tests/recorded/digests.txt"));
 }
 
 #[wasm_bindgen_test]
 fn a_run_with_a_base_leads_to_the_native_next_one() {
-    assert_same(&recorded::next_run(), include_str!("../../../tests/recorded/base-next.kvorum"));
+    assert_same(&recorded::run_after_base(), include_str!("../../../tests/recorded/base-next.kvorum"));
 }
 
 #[wasm_bindgen_test]
 fn fifty_random_runs_have_the_native_digests() {
     let native = include_str!("../../../tests/recorded/swarm.txt");
-    assert_same(&recorded::swarm(recorded::SEEDS), native);
+    assert_same(&recorded::swarm_digests(recorded::SWARM_SEEDS), native);
 }
 
 #[wasm_bindgen_test]
 fn solutions_get_the_native_grades() {
-    assert_same(&recorded::grades(), include_str!("../../../tests/recorded/grades.txt"));
+    assert_same(&recorded::solution_grades(), include_str!("../../../tests/recorded/grades.txt"));
 }
 
 #[wasm_bindgen_test]
 fn links_of_every_behavior_reach_the_native_digests() {
     for runs in recorded::RUNS {
-        assert_same(&recorded::replayed(runs), runs);
+        assert_same(&recorded::replay_links(runs), runs);
     }
 }

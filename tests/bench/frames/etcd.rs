@@ -5,7 +5,7 @@ use std::env;
 use std::error::Error;
 use std::time::Duration;
 
-use driver::{Hub, Page, Window, files};
+use driver::{KvorumServer, Page, Window, files};
 use serde_json::Value;
 use thirtyfour::error::WebDriverResult;
 use tokio::time::sleep;
@@ -40,11 +40,11 @@ pub(crate) async fn wire_to_stage() -> Result<f64, Box<dyn Error + Send + Sync>>
     let (etcd, folder) =
         (env::var("ETCD").expect("$ETCD names the program"), data.path().display().to_string());
     let arguments =
-        ["--etcd", &etcd, "--page", &files::page(), "--data", &folder, "--fast", "--new"];
-    let (hub, addresses) = Hub::start(&arguments, 1).await;
+        ["--etcd", &etcd, "--page", &files::app_folder(), "--data", &folder, "--fast", "--new"];
+    let (hub, addresses) = KvorumServer::start(&arguments, 1).await;
     let mut p95 = 0.0;
-    Window::FIRST
-        .on_site(async |page| {
+    Window::FRESH_BROWSER
+        .with_site(async |page| {
             p95 = measure(page, &addresses[0]).await?;
             Ok(())
         })
@@ -54,13 +54,13 @@ pub(crate) async fn wire_to_stage() -> Result<f64, Box<dyn Error + Send + Sync>>
 }
 
 async fn measure(page: &Page, address: &str) -> WebDriverResult<f64> {
-    page.before_each_page(WATCH).await?;
-    page.goto(address).await?;
-    page.leader(&[]).await?;
+    page.add_init_script(WATCH).await?;
+    page.open_app_at(address).await?;
+    page.wait_for_leader_except(&[]).await?;
     sleep(Duration::from_secs(1)).await;
-    page.script("return marksSoFar().length").await?;
+    page.run_js("return marksSoFar().length").await?;
     sleep(MEASURE_DURATION).await;
-    let times = page.script("return marksSoFar()").await?;
+    let times = page.run_js("return marksSoFar()").await?;
     let mut times: Vec<f64> =
         times.as_array().into_iter().flatten().filter_map(Value::as_f64).collect();
     times.sort_by(f64::total_cmp);

@@ -70,8 +70,8 @@ pub(crate) async fn run() -> Outcome {
     let mut report = Map::new();
     for case in CASES.iter().filter(|case| only.as_ref().is_none_or(|only| only == case.name)) {
         for &speed in case.speeds {
-            Window::FIRST
-                .on_site(async |page| {
+            Window::FRESH_BROWSER
+                .with_site(async |page| {
                     let (frames, flights) = measure(page, case, speed).await?;
                     eprintln!(
                         "{} nodes at speed {speed}: {frames}; {flights} in flight",
@@ -86,8 +86,8 @@ pub(crate) async fn run() -> Outcome {
         }
     }
     if only.as_ref().is_none_or(|only| only == SEARCHING) {
-        Window::FIRST
-            .on_site(async |page| {
+        Window::FRESH_BROWSER
+            .with_site(async |page| {
                 let (frames, runs) = search(page).await?;
                 eprintln!(
                     "5 nodes while the page searches: {frames}; {runs:.0} runs a second and worker"
@@ -138,23 +138,23 @@ const SEARCHING: &str = "searching";
 async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
     let case = &CASES[0];
     watch(page).await?;
-    page.go("?seed=7&speed=1000").await?;
+    page.open_app("?seed=7&speed=1000").await?;
     for line in case.lines {
-        page.type_line(line).await?;
+        page.submit_console_command(line).await?;
     }
-    page.leader(&[]).await?;
-    page.view("Rules").await?;
+    page.wait_for_leader_except(&[]).await?;
+    page.switch_view("Rules").await?;
     page.click("button", "Search options").await?;
-    page.choose("Maximum runs", "1,000,000").await?;
+    page.select_option("Maximum runs", "1,000,000").await?;
     page.click("button", "Find a failure").await?;
     sleep(SETTLE).await;
-    page.view("Cluster").await?;
+    page.switch_view("Cluster").await?;
     let frames = Frames::during(page, sleep(MEASURE_DURATION)).await?;
-    page.view("Rules").await?;
+    page.switch_view("Rules").await?;
     page.click("button", "Stop").await?;
     // `1,234 runs, 5,678,901 events, 99 runs per second, 2 workers, 12.3 s`
-    let said = page.text("region", "Find a counterexample").await?;
-    let number = |words: &str| counterexample_search::number(&said, words).unwrap_or(f64::NAN);
+    let said = page.text_of("region", "Find a counterexample").await?;
+    let number = |words: &str| counterexample_search::number_before(&said, words).unwrap_or(f64::NAN);
     Ok((frames, number(" runs per second") / number(" worker")))
 }
 
@@ -162,19 +162,19 @@ async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
 /// flight.
 async fn measure(page: &Page, case: &Case, speed: u32) -> WebDriverResult<(Frames, String)> {
     watch(page).await?;
-    page.go(&format!("?seed=7&nodes={}&speed={speed}&paused", case.nodes)).await?;
-    page.shows("list", "The cluster now", &format!("of {}", case.nodes)).await?;
+    page.open_app(&format!("?seed=7&nodes={}&speed={speed}&paused", case.nodes)).await?;
+    page.wait_for_text_in("list", "The cluster now", &format!("of {}", case.nodes)).await?;
     for line in case.lines {
-        page.type_line(line).await?;
+        page.submit_console_command(line).await?;
     }
     page.click("button", "Next election").await?;
-    page.leader(&[]).await?;
-    page.choose("What to jump to", "commit").await?;
+    page.wait_for_leader_except(&[]).await?;
+    page.select_option("What to jump to", "commit").await?;
     for _ in 0..COMMITS {
-        let before = page.text("timer", "Cluster time").await?;
+        let before = page.text_of("timer", "Cluster time").await?;
         page.click("button", "Next commit").await?;
-        page.until("the next commit", async || {
-            Ok((page.text("timer", "Cluster time").await? != before).then_some(()))
+        page.wait_until("the next commit", async || {
+            Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
         })
         .await?;
     }
@@ -182,8 +182,8 @@ async fn measure(page: &Page, case: &Case, speed: u32) -> WebDriverResult<(Frame
     sleep(SETTLE).await;
     let frames = Frames::during(page, sleep(MEASURE_DURATION)).await?;
     page.click("main", "Cluster view").await?;
-    page.press("m").await?;
-    let list = page.text("dialog", "Messages in flight").await?;
+    page.press_keys("m").await?;
+    let list = page.text_of("dialog", "Messages in flight").await?;
     // `12 in flight, oldest first.` or `Showing the oldest of 500 messages.`
     let flights = list.split(|c: char| !c.is_ascii_digit()).find(|digits| !digits.is_empty());
     Ok((frames, flights.unwrap_or("0").to_owned()))

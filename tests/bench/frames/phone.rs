@@ -35,14 +35,14 @@ const WATCH: &str = "(() => {
 /// The measured times in milliseconds, by their names in the report.
 pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::Error + Send + Sync>>
 {
-    let site = Site::open().await;
+    let site = Site::start().await;
     let mut report = Map::new();
-    Window { is_first: true, ..Window::PHONE }
-        .visit(&site.blank(), async |page| -> Outcome {
+    Window { needs_fresh_browser: true, ..Window::PHONE }
+        .open_at(&site.blank_page_url(), async |page| -> Outcome {
             let slower = json!({ "rate": CPU_SLOWDOWN });
             page.driver().cdp().send_raw("Emulation.setCPUThrottlingRate", slower).await?;
-            page.before_each_page(&format!("{WATCH}{}", crate::frames::start::WATCH)).await?;
-            page.load(&site.url()).await?;
+            page.add_init_script(&format!("{WATCH}{}", crate::frames::start::WATCH)).await?;
+            page.load_url(&site.url()).await?;
             let first = crate::frames::start::first_card(page).await?;
             report.insert("phone_first_cards_ms".to_owned(), first.round().into());
             let started = crate::frames::start::started(page).await?;
@@ -69,8 +69,8 @@ async fn watch(page: &Page) -> thirtyfour::error::WebDriverResult<(Vec<f64>, Vec
     sleep(MEASURE_DURATION).await;
     // After a split vote it takes longer.
     let saved = "return sessionStorage.getItem('kvorum-run')";
-    page.until("a saved run", async || Ok(page.script(saved).await?.as_str().map(drop))).await?;
-    let seen = page.script("return phoneSoFar()").await?;
+    page.wait_until("a saved run", async || Ok(page.run_js(saved).await?.as_str().map(drop))).await?;
+    let seen = page.run_js("return phoneSoFar()").await?;
     assert_eq!(seen[2], true, "the rest of the program arrives and saves the run meanwhile");
     let numbers = |place: usize| -> Vec<f64> {
         seen[place].as_array().into_iter().flatten().filter_map(Value::as_f64).collect()

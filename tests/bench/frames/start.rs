@@ -34,17 +34,17 @@ pub(crate) async fn started(page: &Page) -> WebDriverResult<f64> {
 /// The instant that a script has noted under this name, once it has.
 pub(crate) async fn noted(page: &Page, name: &str) -> WebDriverResult<f64> {
     let ask = format!("return window.{name} ?? null");
-    page.until(name, async || Ok(page.script(&ask).await?.as_f64())).await
+    page.wait_until(name, async || Ok(page.run_js(&ask).await?.as_f64())).await
 }
 
 /// Milliseconds from navigation to the first picture and to the running module, with a cold cache,
 /// by their names in the report.
 pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::Error + Send + Sync>>
 {
-    let site = Site::open().await;
+    let site = Site::start().await;
     let mut report = Map::new();
-    Window::FIRST
-        .visit(&site.blank(), async |page| -> Outcome {
+    Window::FRESH_BROWSER
+        .open_at(&site.blank_page_url(), async |page| -> Outcome {
             let cdp = page.driver().cdp();
             cdp.send_raw("Network.enable", json!({})).await?;
             let link = json!({
@@ -54,8 +54,8 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
                 "uploadThroughput": BYTES_PER_SECOND,
             });
             cdp.send_raw("Network.emulateNetworkConditions", link).await?;
-            page.before_each_page(WATCH).await?;
-            page.load(&site.url()).await?;
+            page.add_init_script(WATCH).await?;
+            page.load_url(&site.url()).await?;
             let picture = first_card(page).await?.round();
             report.insert("first_picture_ms_throttled".to_owned(), picture.into());
             let started = started(page).await?.round();

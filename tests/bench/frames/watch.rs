@@ -55,7 +55,7 @@ pub(crate) struct Frames {
 /// Measures all pages that are opened from now on.
 pub(crate) async fn watch(page: &Page) -> WebDriverResult<()> {
     page.driver().cdp().send_raw("Performance.enable", json!({})).await?;
-    page.before_each_page(WATCH).await
+    page.add_init_script(WATCH).await
 }
 
 impl Frames {
@@ -65,7 +65,7 @@ impl Frames {
         wait: impl Future<Output = ()>,
     ) -> WebDriverResult<Self> {
         let read = "return window.framesSoFar()";
-        page.script(read).await?;
+        page.run_js(read).await?;
         let before = counts(page).await?;
         wait.await;
         let after = counts(page).await?;

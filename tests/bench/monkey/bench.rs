@@ -4,10 +4,10 @@
 use std::error::Error;
 
 use driver::monkey::executor::StepExecutor;
-use driver::monkey::play::{Limit, StepSource};
+use driver::monkey::play::{SessionLimit, StepSource};
 use driver::monkey::run_monkey;
 use driver::monkey::snapshot::PageSnapshot;
-use driver::monkey::step::{Press, Step, timeline};
+use driver::monkey::step::{KeyPress, Step, click_timeline_at};
 use driver::{Outcome, Page, Site, Window};
 use serde_json::{Map, Value, json};
 use thirtyfour::error::WebDriverResult;
@@ -26,8 +26,8 @@ pub(crate) async fn measure() -> Outcome {
     let mut report = Map::new();
     let mut longest = 0;
     for seed in SEEDS {
-        let play = run_monkey(&StepSource::Drawn { seed, limit: Limit::Steps(STEPS) }).await?;
-        longest = longest.max(play.longest.0);
+        let play = run_monkey(&StepSource::Random { seed, limit: SessionLimit::Steps(STEPS) }).await?;
+        longest = longest.max(play.longest_task.0);
     }
     report.insert("monkey_longest_task_ms".to_owned(), longest.into());
     report.insert("logs_51_longest_task_ms".to_owned(), logs().await?.into());
@@ -42,11 +42,11 @@ pub(crate) async fn measure() -> Outcome {
 
 /// The longest task in milliseconds while the logs of 51 busy nodes are shown; 0 if none takes 50.
 async fn logs() -> Result<u32, Box<dyn Error + Send + Sync>> {
-    let (site, mut longest) = (Site::open().await, 0);
-    Window::FIRST
-        .visit(&site.url(), async |page| {
+    let (site, mut longest) = (Site::start().await, 0);
+    Window::FRESH_BROWSER
+        .open_at(&site.url(), async |page| {
             let query = "?seed=42&nodes=51&speed=1000&paused";
-            let mut hands = StepExecutor::on(page, (1440, 900), query).await?;
+            let mut hands = StepExecutor::open_app(page, (1440, 900), query).await?;
             let click = |role: &str, name: &str| Step::Click {
                 role: role.to_owned(),
                 name: name.to_owned(),
@@ -57,10 +57,10 @@ async fn logs() -> Result<u32, Box<dyn Error + Send + Sync>> {
             hands.perform(&click("button", "Play")).await?;
             hands.perform(&Step::Wait(2_000)).await?;
             // Discard the tasks from before the logs were shown.
-            while hands.look().await?.is_none() {}
+            while hands.snapshot_after_render().await?.is_none() {}
             hands.perform(&click("radio", "Logs")).await?;
             hands.perform(&Step::Wait(6_000)).await?;
-            longest = settled(page, &hands).await?.long.into_iter().max().unwrap_or(0);
+            longest = settled(page, &hands).await?.long_task_millis.into_iter().max().unwrap_or(0);
             Ok(())
         })
         .await?;
@@ -69,19 +69,19 @@ async fn logs() -> Result<u32, Box<dyn Error + Send + Sync>> {
 
 /// The memory of the page's JavaScript and its module after each round, in megabytes.
 async fn repeat() -> Result<Vec<f64>, Box<dyn Error + Send + Sync>> {
-    let (site, mut sizes) = (Site::open().await, Vec::new());
-    Window::FIRST
-        .visit(&site.url(), async |page| {
+    let (site, mut sizes) = (Site::start().await, Vec::new());
+    Window::FRESH_BROWSER
+        .open_at(&site.url(), async |page| {
             let query = "?seed=1&speed=1000000&paused";
-            let mut hands = StepExecutor::on(page, (1440, 900), query).await?;
+            let mut hands = StepExecutor::open_app(page, (1440, 900), query).await?;
             for round in 1..=ROUNDS {
                 do_the_same(&mut hands).await?;
                 let look = settled(page, &hands).await?;
                 eprintln!(
                     "round {round}: {} + {} MB, {} elements",
-                    look.heap, look.wasm, look.elements
+                    look.heap_mb, look.wasm_mb, look.element_count
                 );
-                sizes.push(((look.heap + look.wasm) * 10.0).round() / 10.0);
+                sizes.push(((look.heap_mb + look.wasm_mb) * 10.0).round() / 10.0);
             }
             Ok(())
         })
@@ -106,16 +106,16 @@ async fn do_the_same(hands: &mut StepExecutor<'_>) -> WebDriverResult<()> {
     ];
     for branch in 1..=BRANCHES {
         steps.extend([
-            timeline(branch * 90 / BRANCHES),
+            click_timeline_at(branch * 90 / BRANCHES),
             Step::Line(format!("set story {branch}")),
-            Step::Press(Press::Key('b')),
+            Step::Press(KeyPress::Key('b')),
             click("button", "Compare with branch A"),
         ]);
-        steps.extend("ywdoCDv".chars().map(|key| Step::Press(Press::Key(key))));
+        steps.extend("ywdoCDv".chars().map(|key| Step::Press(KeyPress::Key(key))));
     }
     for step in &steps {
         hands.perform(step).await?;
-        while hands.is_working().await? {}
+        while hands.is_busy().await? {}
     }
     Ok(())
 }
@@ -126,7 +126,7 @@ async fn settled(page: &Page, hands: &StepExecutor<'_>) -> WebDriverResult<PageS
         page.driver().cdp().send_raw("HeapProfiler.collectGarbage", json!({})).await?;
     }
     loop {
-        if let Some(look) = hands.look().await? {
+        if let Some(look) = hands.snapshot_after_render().await? {
             return Ok(look);
         }
     }

@@ -15,9 +15,9 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use driver::Outcome;
-use driver::monkey::play::{self, Limit, Report, StepSource};
+use driver::monkey::play::{self, SessionLimit, MonkeyReport, StepSource};
 use driver::monkey::snapshot::Finding;
-use driver::monkey::{file, run_monkey};
+use driver::monkey::{output_path, run_monkey};
 
 /// The default number of steps.
 const STEPS: usize = 500;
@@ -27,22 +27,22 @@ const MAX_SHRINK_TRIES: usize = 80;
 
 pub(crate) async fn run() -> Outcome {
     if let Some(file) = env::var_os("KVORUM_MONKEY_REPLAY") {
-        return again(Path::new(&file)).await;
+        return again(Path::new(&output_path)).await;
     }
     if env::var_os("KVORUM_MONKEY_BENCH").is_some() {
         return bench::measure().await;
     }
     let seconds = number("KVORUM_MONKEY_SECONDS").map(Duration::from_secs);
     let steps = number("KVORUM_MONKEY_STEPS").unwrap_or(STEPS);
-    let limit = seconds.map_or(Limit::Steps(steps), Limit::Time);
+    let limit = seconds.map_or(SessionLimit::Steps(steps), SessionLimit::Time);
     let first = number("KVORUM_MONKEY_SEED").unwrap_or(1);
     let mut found = 0;
     for seed in first..first + number("KVORUM_MONKEY_SEEDS").unwrap_or(1) {
-        let report = run_monkey(&StepSource::Drawn { seed, limit }).await?;
-        report.write(&file(&format!("monkey-{seed}.steps")))?;
+        let report = run_monkey(&StepSource::Random { seed, limit }).await?;
+        report.save_steps(&output_path(&format!("monkey-{seed}.steps")))?;
         println!("seed {seed}: {report}");
         if !report.findings.is_empty() {
-            println!("{}", report.again(seed));
+            println!("{}", report.reproduction_commands(seed));
         }
         found += report.findings.len();
     }
@@ -51,19 +51,19 @@ pub(crate) async fn run() -> Outcome {
 
 /// Replays the steps of a file, and shortens them.
 async fn again(from: &Path) -> Outcome {
-    let report = run_monkey(&StepSource::Known(play::read(from)?)).await?;
+    let report = run_monkey(&StepSource::Recorded(play::load_steps(from)?)).await?;
     println!("{report}");
     let Some((_, finding)) = report.findings.first().cloned() else { return Ok(()) };
     let short = shorten(report, &finding).await?;
-    let file = file("monkey-short.steps");
-    short.write(&file)?;
-    println!("{finding}, in {}:\n{}", file.display(), play::text(&short.steps));
+    let file = output_path("monkey-short.steps");
+    short.save_steps(&output_path)?;
+    println!("{finding}, in {}:\n{}", file.display(), play::steps_to_json_lines(&short.steps));
     Err("the monkey has found it again".into())
 }
 
 /// Shortens the steps that lead to a finding: leaves out parts, ever smaller ones, as long as the
 /// finding stays.
-async fn shorten(found: Report, finding: &Finding) -> Result<Report, Box<dyn Error + Send + Sync>> {
+async fn shorten(found: MonkeyReport, finding: &Finding) -> Result<MonkeyReport, Box<dyn Error + Send + Sync>> {
     let mut best = found;
     let (mut part, mut tries) = (best.steps.len().div_ceil(2), 0);
     while part > 0 {
@@ -72,8 +72,8 @@ async fn shorten(found: Report, finding: &Finding) -> Result<Report, Box<dyn Err
             let mut steps = best.steps.clone();
             steps.drain(at..(at + part).min(best.steps.len()));
             tries += 1;
-            let report = run_monkey(&StepSource::Known(steps)).await?;
-            if report.findings.iter().any(|(_, other)| other.is_like(finding)) {
+            let report = run_monkey(&StepSource::Recorded(steps)).await?;
+            if report.findings.iter().any(|(_, other)| other.is_probably_same_bug(finding)) {
                 best = report;
                 eprintln!("{} steps", best.steps.len());
             } else {

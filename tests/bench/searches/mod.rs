@@ -31,14 +31,14 @@ pub(crate) async fn run() -> Outcome {
          | shrunk in | nodes, actions, events |\n|---|---|---|---|---|---|---|"
     );
     for about in Rule::TABLE.iter().filter(|about| is_wanted(about.name)) {
-        Window { script: TWO_CORES, ..Window::FIRST }
-            .on_site(async |page| {
-                page.without(about.rule).await?;
+        Window { init_script: TWO_CORES, ..Window::FRESH_BROWSER }
+            .with_site(async |page| {
+                page.open_with_rule_toggled(about.rule).await?;
                 rules += 1;
-                let words = match page.finds(STALL_TIMEOUT).await? {
+                let words = match page.run_search(STALL_TIMEOUT).await? {
                     Some(find) => {
                         found += 1;
-                        longest = longest.max(find.searched);
+                        longest = longest.max(find.search_seconds);
                         find.to_string()
                     }
                     None => "nothing".to_owned(),
@@ -54,7 +54,7 @@ pub(crate) async fn run() -> Outcome {
             programs::speed(page, &mut report).await?;
             programs::mistakes(page, &mut report).await
         };
-        Window { script: TWO_CORES, ..Window::FIRST }.on_site(measure).await?;
+        Window { init_script: TWO_CORES, ..Window::FRESH_BROWSER }.with_site(measure).await?;
     }
     report.insert("search_rules_found".to_owned(), found.into());
     report.insert("search_rules".to_owned(), rules.into());

@@ -1,8 +1,8 @@
 //! The mode *Code*: how fast `raft.js` plays, and how soon the search finds each deliberate mistake
 //! in it.
 
-use driver::code::RAFT;
-use driver::counterexample_search::number;
+use driver::code::RAFT_PROGRAM;
+use driver::counterexample_search::number_before;
 use driver::{Outcome, Page};
 use serde_json::{Map, Value};
 use thirtyfour::error::WebDriverResult;
@@ -11,7 +11,7 @@ const MISTAKES: &str = include_str!("../../../content/programs/mistakes.json");
 
 /// The page's own clock, in seconds.
 async fn now(page: &Page) -> WebDriverResult<f64> {
-    Ok(page.script("return performance.now() / 1000").await?.as_f64().unwrap_or_default())
+    Ok(page.run_js("return performance.now() / 1000").await?.as_f64().unwrap_or_default())
 }
 
 /// Plays five nodes until their clock has passed this second, pauses, and returns their clock.
@@ -26,16 +26,16 @@ async fn play_until(page: &Page, second: f64) -> WebDriverResult<f64> {
             done(clock());
         }})"
     );
-    Ok(page.script(&play).await?.as_f64().unwrap_or_default())
+    Ok(page.run_js(&play).await?.as_f64().unwrap_or_default())
 }
 
 pub(crate) async fn speed(page: &Page, report: &mut Map<String, Value>) -> Outcome {
-    page.go("?seed=1&mode=code&paused&speed=100000").await?;
-    page.has_program(RAFT).await?;
+    page.open_app("?seed=1&mode=code&paused&speed=100000").await?;
+    page.wait_for_program(RAFT_PROGRAM).await?;
     let from = play_until(page, 10.0).await?;
     let began = now(page).await?;
-    page.paste_program(&format!("{RAFT}\n")).await?;
-    page.reports("Your last edit").await?;
+    page.paste_program(&format!("{RAFT_PROGRAM}\n")).await?;
+    page.wait_for_report("Your last edit").await?;
     let changed = now(page).await?;
     // It includes the pause after the last key.
     report.insert("program_rerun_seconds".to_owned(), (changed - began).into());
@@ -50,16 +50,16 @@ pub(crate) async fn mistakes(page: &Page, report: &mut Map<String, Value>) -> Ou
     eprintln!("| mistake | seconds, with shrinking | actions | right line |\n|---|---|---|---|");
     for (seed, mistake) in all.iter().enumerate() {
         let field = |name: &str| mistake[name].as_str().unwrap_or_default();
-        page.go(&format!("?seed={seed}&mode=code&paused")).await?;
-        page.paste_program(&RAFT.replacen(field("from"), field("to"), 1)).await?;
-        page.reports("Your last edit").await?;
+        page.open_app(&format!("?seed={seed}&mode=code&paused")).await?;
+        page.paste_program(&RAFT_PROGRAM.replacen(field("from"), field("to"), 1)).await?;
+        page.wait_for_report("Your last edit").await?;
         let began = now(page).await?;
         page.click("button", "Find a counterexample").await?;
-        page.sees("Found after").await?;
-        page.reports("First incorrect ").await?;
-        let (seconds, said) = (now(page).await? - began, page.text("group", "Report").await?);
+        page.wait_for_text("Found after").await?;
+        page.wait_for_report("First incorrect ").await?;
+        let (seconds, said) = (now(page).await? - began, page.text_of("group", "Report").await?);
         let is_right = said.contains(field("line")) && said.contains(field("said"));
-        let actions = number(&said, " action").unwrap_or_default();
+        let actions = number_before(&said, " action").unwrap_or_default();
         eprintln!("| {} | {seconds:.1} | {actions} | {is_right} |", field("name"));
         (named, longest) = (named + u32::from(is_right), longest.max(seconds));
     }

@@ -212,7 +212,7 @@ fn famous(rule: Rule) -> Situation {
 
 #[test]
 fn every_incident_has_a_walkthrough_with_the_name_of_its_script() {
-    for incident in Incident::all() {
+    for incident in Incident::load_all() {
         let name = incident.name();
         assert!(Entry::named(name).is_some(), "?lesson={name} opens nothing");
     }
@@ -221,8 +221,8 @@ fn every_incident_has_a_walkthrough_with_the_name_of_its_script() {
 /// Each link is to the run without the incident's rules, at the instant at which its script stops.
 #[test]
 fn a_link_to_an_incident_opens_at_its_failure() {
-    for incident in Incident::all() {
-        let (runner, _) = incident.play_without(&incident.rules());
+    for incident in Incident::load_all() {
+        let (runner, _) = incident.run_without_rules(&incident.protective_rules());
         let cluster = runner.run().cluster();
         let shown = Instant { events: cluster.events(), at: cluster.now() };
         let mut playground = open(&format!("#{}", Bookmark::of(&runner).to_fragment()));

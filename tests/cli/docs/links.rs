@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use test_support::folder::entries;
+use test_support::folder::list_entries;
 
 use super::made::{path, read};
 
@@ -41,7 +41,7 @@ pub(super) fn documents() -> Vec<String> {
     let mut documents = Vec::new();
     let mut folders = vec![".".to_string(), "docs".to_string()];
     while let Some(folder) = folders.pop() {
-        for file in entries(path(&folder)) {
+        for file in list_entries(path(&folder)) {
             let name = file.file_name().expect("a name").to_string_lossy();
             let file = format!("{folder}/{name}");
             if name.ends_with(".md") {

@@ -1,6 +1,6 @@
 //! How `dump` and `load` reach the store at an address.
 
-use test_server::Gateway;
+use test_server::ReverseProxy;
 
 use super::{DUMP, start_store};
 use crate::binary;
@@ -10,7 +10,7 @@ use crate::folder::{Folder, assert_has, expect_status};
 fn a_path_prefix_is_kept() {
     let folder = Folder::with(&[("data", DUMP)]);
     let (_server, address) = start_store(&folder);
-    let gateway = Gateway::to(&address);
+    let gateway = ReverseProxy::forwarding_to(&address);
     let host = gateway.address;
 
     for url in [format!("http://{host}/kv"), format!("http://{host}/kv/"), format!("{host}/kv")] {
@@ -39,7 +39,7 @@ fn localhost_is_reached_without_the_proxy() {
     let (_server, address) = start_store(&folder);
     let url = address.replace("127.0.0.1", "http://localhost");
     // A gateway responds with 404 when it's used as a proxy.
-    let proxy = Gateway::to(&address);
+    let proxy = ReverseProxy::forwarding_to(&address);
 
     for arguments in [format!("load {url} data"), format!("dump {url}")] {
         let mut command = folder.command(&arguments);

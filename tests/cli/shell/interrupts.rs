@@ -90,7 +90,7 @@ fn a_class_finishes_its_open_requests() {
     let arguments = "class --data store --listen 127.0.0.1:0 --no-open --with-parent --page .";
     let mut server = Server::start(&mut folder.command(arguments));
     let address =
-        server.wait_for(|line| Some(line.split_once("http://")?.1.split_once('/')?.0.to_owned()));
+        server.wait_for_line(|line| Some(line.split_once("http://")?.1.split_once('/')?.0.to_owned()));
 
     assert_finishes_open_write(&folder, server, &address);
 }
@@ -103,8 +103,8 @@ fn assert_finishes_open_write(folder: &Folder, mut server: Server, address: &str
     wait_until(|| TcpStream::connect(address).is_err());
     request.write_all(DUMP.as_bytes()).expect("an open connection");
 
-    let response = Response::read(&mut BufReader::new(request)).expect("a response");
-    assert_has(&response.text(), &["success"]);
+    let response = Response::read_from(&mut BufReader::new(request)).expect("a response");
+    assert_has(&response.into_text(), &["success"]);
     assert_eq!(server.child.wait().expect("an exit status").code(), Some(0));
     assert_eq!(folder.text("dump store", 0), DUMP);
 }
@@ -143,13 +143,13 @@ fn load_reports_exactly_how_many_keys_it_stored() {
     let folder = Folder::with(&[("data", &dump)]);
     let (_server, address) = start_store(&folder);
     let load = spawn(&folder, &format!("load {address} data"));
-    let mut client = Client::at(&address);
-    wait_until(|| client.status("GET /get?key=0") == 200);
+    let mut client = Client::from_url(&address);
+    wait_until(|| client.fetch_status("GET /get?key=0") == 200);
 
     send_interrupt(load.id()).unwrap();
     let (_, error) = expect_status(load.wait_with_output().unwrap(), 2);
 
-    let stored = client.ok("GET /dump", "").lines().count();
+    let stored = client.fetch_ok("GET /dump", "").lines().count();
     assert_has(&error.replace(',', ""), &[&format!("interrupted after {stored} of 30000 keys")]);
 }
 

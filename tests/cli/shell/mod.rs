@@ -25,6 +25,6 @@ const SUBMISSIONS: (&str, &str) =
 fn start_store(folder: &Folder) -> (Server, String) {
     let mut command = folder.command("--data store --port 0 --no-open --with-parent --page");
     let mut server = Server::start(command.arg(env!("CARGO_MANIFEST_DIR")));
-    let port = server.wait_for(|line| Some(line.split_once("localhost:")?.1.to_owned()));
+    let port = server.wait_for_line(|line| Some(line.split_once("localhost:")?.1.to_owned()));
     (server, format!("127.0.0.1:{port}"))
 }

@@ -51,10 +51,10 @@ fn a_test_that_cannot_run_replaces_an_earlier_result() {
 fn opened_link(folder: &Folder, file: &str) -> String {
     let mut command = folder.command("open --no-open --port 0");
     let mut server = Server::start(command.args([file, "--page", ROOT]));
-    let first = server.first_line();
+    let first = server.wait_for_first_line();
     let address = first.strip_prefix("Kvorum shows the run at http://localhost:").expect(&first);
     let (port, path) = address.split_once('/').expect(&first);
-    let answer = Client::at(&format!("localhost:{port}")).ok(&format!("GET /{path}"), "");
+    let answer = Client::from_url(&format!("localhost:{port}")).fetch_ok(&format!("GET /{path}"), "");
     let (_, link) = answer.split_once("url=/#").expect(&answer);
     link.split_once('"').expect(&answer).0.to_owned()
 }

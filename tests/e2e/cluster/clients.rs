@@ -8,22 +8,22 @@ use thirtyfour::error::WebDriverResult;
 /// Shows the operations of a run with some history.
 async fn history(page: &Page) -> WebDriverResult<()> {
     Run::History.open(page).await?;
-    page.press("o").await?;
-    page.sees("Linearizable:").await
+    page.press_keys("o").await?;
+    page.wait_for_text("Linearizable:").await
 }
 
 #[tokio::test]
 async fn operations_are_told_in_an_order_and_lead_to_their_instants_by_keyboard() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             history(page).await?;
             let bars = page.driver().find(thirtyfour::By::Id("clients-canvas")).await?;
             let said = bars.attr("aria-label").await?.unwrap_or_default();
             assert!(said.starts_with("Chart of 5 operations on 4 keys"), "{said}");
             page.tab_to("group", "Scrollable chart of operations").await?;
-            page.press(Key::Tab + "").await?;
-            page.press(Key::Enter + "").await?;
-            let table = page.text("table", "The latest operations").await?;
+            page.press_keys(Key::Tab + "").await?;
+            page.press_keys(Key::Enter + "").await?;
+            let table = page.text_of("table", "The latest operations").await?;
             for words in
                 ["set taste sweet … pending It may never have taken effect.", "set color green"]
             {
@@ -31,15 +31,15 @@ async fn operations_are_told_in_an_order_and_lead_to_their_instants_by_keyboard(
             }
             assert!(table.contains("It's number 2 in the order."), "{table}");
             // The newest comes first: its button leads to the instant of its request.
-            let now = page.text("timer", "Cluster time").await?;
-            page.press(Key::Tab + "").await?;
-            page.press(Key::Tab + "").await?;
-            page.press(Key::Enter + "").await?;
-            page.until("an earlier instant", async || {
-                Ok((page.text("timer", "Cluster time").await? != now).then_some(()))
+            let now = page.text_of("timer", "Cluster time").await?;
+            page.press_keys(Key::Tab + "").await?;
+            page.press_keys(Key::Tab + "").await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_until("an earlier instant", async || {
+                Ok((page.text_of("timer", "Cluster time").await? != now).then_some(()))
             })
             .await?;
-            page.shows("list", "The cluster now", "In the past").await?;
+            page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             Ok(())
         })
         .await
@@ -48,7 +48,7 @@ async fn operations_are_told_in_an_order_and_lead_to_their_instants_by_keyboard(
 #[tokio::test]
 async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             Run::Unordered.open(page).await?;
             page.click("tab", "Checks").await?;
             page.click("button", "Show client operations").await?;
@@ -58,12 +58,12 @@ async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() 
                 "set color green and got a response",
                 "get color and got a response",
             ] {
-                page.shows("list", list, words).await?;
+                page.wait_for_text_in("list", list, words).await?;
             }
-            page.shows("list", list, "later: blue.").await?;
+            page.wait_for_text_in("list", list, "later: blue.").await?;
             let few = page.find("list", list).await?;
             assert_eq!(few.find_all(thirtyfour::By::Tag("li")).await?.len(), 3);
-            page.sees(
+            page.wait_for_text(
                 "For color, these 3 operations can't be put in a valid order, no matter what the \
                  others did:",
             )
@@ -74,13 +74,13 @@ async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() 
             let at = asked.text().await?;
             asked.focus().await?;
             let lit = "return document.querySelector('.journey[data-lit]') !== null";
-            page.until("the request is marked", async || {
-                Ok((page.script(lit).await? == true).then_some(()))
+            page.wait_until("the request is marked", async || {
+                Ok((page.run_js(lit).await? == true).then_some(()))
             })
             .await?;
-            page.press(Key::Enter + "").await?;
-            page.shows("timer", "Cluster time", at.trim_end_matches(" s")).await?;
-            page.sees("Linearizable:").await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_for_text_in("timer", "Cluster time", at.trim_end_matches(" s")).await?;
+            page.wait_for_text("Linearizable:").await?;
             Ok(())
         })
         .await
@@ -90,19 +90,19 @@ async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() 
 async fn a_stale_read_is_reported_even_though_the_checker_skips_it() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
-            let follower = page.leader(&[]).await? % 5 + 1;
-            page.command(&format!("partition n{follower}")).await?;
-            page.shows("list", "The cluster now", "Split ").await?;
-            page.command("set city Oslo").await?;
-            page.answered("set city Oslo", "success").await?;
-            page.command(&format!("get city from n{follower} stale")).await?;
-            page.answered("get city", "stale: Oslo was saved").await?;
+            let follower = page.wait_for_leader_except(&[]).await? % 5 + 1;
+            page.submit_palette_command(&format!("partition n{follower}")).await?;
+            page.wait_for_text_in("list", "The cluster now", "Split ").await?;
+            page.submit_palette_command("set city Oslo").await?;
+            page.wait_for_response("set city Oslo", "success").await?;
+            page.submit_palette_command(&format!("get city from n{follower} stale")).await?;
+            page.wait_for_response("get city", "stale: Oslo was saved").await?;
 
-            page.view("Clients").await?;
-            page.sees("1 read was stale").await?;
-            page.shows("list", "Latest stale reads", "because Oslo was already acknowledged")
+            page.switch_view("Clients").await?;
+            page.wait_for_text("1 read was stale").await?;
+            page.wait_for_text_in("list", "Latest stale reads", "because Oslo was already acknowledged")
                 .await?;
-            page.sees("The linearizability checker skipped 1 weaker read: get city").await?;
+            page.wait_for_text("The linearizability checker skipped 1 weaker read: get city").await?;
             Ok(())
         })
         .await
@@ -127,22 +127,22 @@ const FIRST_BAR: &str = "
 async fn bars_are_pointed_at_where_they_are_drawn_also_after_clients_have_done_nothing_for_long()
 -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             history(page).await?;
             // At this speed each number of the clock is a second or more without requests.
             page.click("button", "Play").await?;
-            page.press("+++++++").await?;
-            page.until("ten seconds of cluster time", async || {
-                let now = page.text("timer", "Cluster time").await?;
+            page.press_keys("+++++++").await?;
+            page.wait_until("ten seconds of cluster time", async || {
+                let now = page.text_of("timer", "Cluster time").await?;
                 let now: f64 = now.trim_end_matches(" s").parse().expect("seconds");
                 Ok((now > 10.0).then_some(()))
             })
             .await?;
             page.click("button", "Pause").await?;
             page.find("button", "Play").await?;
-            let bar: Option<(f64, f64)> = serde_json::from_value(page.script(FIRST_BAR).await?)?;
-            page.point_at(bar.expect("a bar that is filled")).await?;
-            page.sees("set color blue and got a response").await?;
+            let bar: Option<(f64, f64)> = serde_json::from_value(page.run_js(FIRST_BAR).await?)?;
+            page.move_mouse_to(bar.expect("a bar that is filled")).await?;
+            page.wait_for_text("set color blue and got a response").await?;
             Ok(())
         })
         .await

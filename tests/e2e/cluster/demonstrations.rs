@@ -7,7 +7,7 @@ use thirtyfour::error::WebDriverResult;
 const START: &str = "?seed=42&mode=watch&speed=1000&projector";
 
 async fn start_from_menu(page: &Page, leader: u32, demonstration: &str) -> WebDriverResult<()> {
-    page.press_on(leader, "Actions for").await?;
+    page.click_node_button(leader, "Actions for").await?;
     page.click("button", demonstration).await
 }
 
@@ -18,22 +18,22 @@ async fn follow(page: &Page, suggestion: &str) -> WebDriverResult<()> {
 }
 
 async fn read_caption(page: &Page, text: &str) -> WebDriverResult<()> {
-    page.shows("region", "What has just happened", text).await?;
+    page.wait_for_text_in("region", "What has just happened", text).await?;
     Ok(())
 }
 
 /// Returns the leader that has replaced `old`.
 async fn show_two_leaders(page: &Page, old: u32) -> WebDriverResult<u32> {
     start_from_menu(page, old, "Show two leaders").await?;
-    page.shows("list", "The cluster now", "No check-quorum").await?;
+    page.wait_for_text_in("list", "The cluster now", "No check-quorum").await?;
     read_caption(page, &format!("n{old} is the leader of term 1 and")).await?;
-    let new = page.leader(&[old]).await?;
+    let new = page.wait_for_leader_except(&[old]).await?;
 
     follow(page, &format!("Set city = Oslo on n{old}")).await?;
     follow(page, &format!("Set city = Rome on n{new}")).await?;
     follow(page, "Heal the network").await?;
     read_caption(page, &format!("replace city = Oslo with n{new}'s entries")).await?;
-    page.shows_value(old, "city = Rome").await?;
+    page.wait_for_stored_value(old, "city = Rome").await?;
 
     follow(page, "Get city").await?;
     follow(page, "Turn check-quorum back on").await?;
@@ -44,7 +44,7 @@ async fn show_two_leaders(page: &Page, old: u32) -> WebDriverResult<u32> {
 /// Returns the leader that has replaced `old`.
 async fn show_lost_write(page: &Page, old: u32) -> WebDriverResult<u32> {
     start_from_menu(page, old, "Show a lost write").await?;
-    let new = page.leader(&[old]).await?;
+    let new = page.wait_for_leader_except(&[old]).await?;
 
     follow(page, &format!("Set city = Cairo on n{new}")).await?;
     follow(page, &format!("Bring n{old} back")).await?;
@@ -59,15 +59,15 @@ async fn show_lost_write(page: &Page, old: u32) -> WebDriverResult<u32> {
 async fn a_lecturer_gives_the_three_demonstrations_with_the_mouse() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
-            let first_leader = page.leader(&[]).await?;
+            let first_leader = page.wait_for_leader_except(&[]).await?;
             let second_leader = show_two_leaders(page, first_leader).await?;
             let third_leader = show_lost_write(page, second_leader).await?;
 
             start_from_menu(page, third_leader, "Show rising terms").await?;
             read_caption(page, "the terms keep rising").await?;
-            page.press_on(third_leader, "Restart").await?;
+            page.click_node_button(third_leader, "Restart").await?;
             follow(page, "Turn pre-vote back on").await?;
-            page.shows_value(third_leader, "city = Cairo").await?;
+            page.wait_for_stored_value(third_leader, "city = Cairo").await?;
             Ok(())
         })
         .await
@@ -77,21 +77,21 @@ async fn a_lecturer_gives_the_three_demonstrations_with_the_mouse() -> Outcome {
 async fn the_next_step_is_one_tab_away_and_sharing_does_not_warn() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
-            let old = page.leader(&[]).await?;
+            let old = page.wait_for_leader_except(&[]).await?;
             start_from_menu(page, old, "Show two leaders").await?;
-            let new = page.leader(&[old]).await?;
+            let new = page.wait_for_leader_except(&[old]).await?;
             let first_step = format!("Set city = Oslo on n{old}");
             let second_step = format!("Set city = Rome on n{new}");
 
             page.fast_forward(page.find("button", &first_step)).await?;
             page.tab_to("button", &first_step).await?;
-            page.press(Key::Enter + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             page.fast_forward(page.find("button", &second_step)).await?;
-            page.press(Key::Tab).await?;
+            page.press_keys(Key::Tab).await?;
             page.wait_for_focus("button", &second_step).await?;
 
-            page.menu("Share…").await?;
-            page.shows("dialog", "Share this run", "Raft is still safe").await?;
+            page.click_menu_item("Share…").await?;
+            page.wait_for_text_in("dialog", "Share this run", "Raft is still safe").await?;
             Ok(())
         })
         .await
@@ -105,23 +105,23 @@ async fn a_short_phone_fits_both_values_and_the_explanation() -> Outcome {
 
     Window { height: 664, ..Window::PHONE }
         .open("?seed=42&mode=watch&speed=1000", async |page| {
-            let old = page.leader(&[]).await?;
+            let old = page.wait_for_leader_except(&[]).await?;
             follow(page, "Set city = Oslo").await?;
-            page.shows_value(old, "city = Oslo").await?;
+            page.wait_for_stored_value(old, "city = Oslo").await?;
             start_from_menu(page, old, "Show two leaders").await?;
-            let new = page.leader(&[old]).await?;
+            let new = page.wait_for_leader_except(&[old]).await?;
 
             follow(page, &format!("Set city = Rome on n{old}")).await?;
             follow(page, &format!("Set city = Lima on n{new}")).await?;
-            assert_eq!(page.script(CLIPPED_VALUES).await?, 0);
+            assert_eq!(page.run_js(CLIPPED_VALUES).await?, 0);
 
             follow(page, "Heal the network").await?;
             read_caption(page, "replace city = Rome").await?;
-            assert_eq!(page.script(CLIPPED_VALUES).await?, 0);
+            assert_eq!(page.run_js(CLIPPED_VALUES).await?, 0);
 
             page.click("button", "Why?").await?;
             page.find("group", "Why").await?;
-            assert_eq!(page.script(OVERFLOW).await?, 0);
+            assert_eq!(page.run_js(OVERFLOW).await?, 0);
             Ok(())
         })
         .await

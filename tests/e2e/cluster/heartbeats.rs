@@ -1,6 +1,6 @@
 //! The leader's pulse, and the agreement between the canvas and the cards.
 
-use driver::{Outcome, Page, Scheme, Window};
+use driver::{Outcome, Page, ColorScheme, Window};
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
 
@@ -42,29 +42,29 @@ async fn slow_down_processor(page: &Page, rate: u32) -> WebDriverResult<Value> {
 }
 
 async fn wait_for_new_pulse(page: &Page) -> WebDriverResult<Value> {
-    let count = page.script("return seen.pulses.length").await?;
-    page.awaits("a pulse", "count => seen.pulses.length > count", &[count]).await
+    let count = page.run_js("return seen.pulses.length").await?;
+    page.wait_for_js("a pulse", "count => seen.pulses.length > count", &[count]).await
 }
 
 #[tokio::test]
 async fn on_a_slow_device_the_cards_keep_up_with_the_messages() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=50&paused", async |page| {
-            page.script(WATCH_CANVAS).await?;
+            page.run_js(WATCH_CANVAS).await?;
             slow_down_processor(page, 6).await?;
 
             page.click("button", "Play").await?;
-            let first_leader = page.leader(&[]).await?;
+            let first_leader = page.wait_for_leader_except(&[]).await?;
             wait_for_new_pulse(page).await?;
-            page.press_on(first_leader, "Kill").await?;
-            page.leader(&[first_leader]).await?;
+            page.click_node_button(first_leader, "Kill").await?;
+            page.wait_for_leader_except(&[first_leader]).await?;
             wait_for_new_pulse(page).await?;
             slow_down_processor(page, 1).await?;
 
-            let terms = page.script("return Object.values(seen.terms)").await?;
+            let terms = page.run_js("return Object.values(seen.terms)").await?;
             let terms = terms.as_array().expect("a list");
             assert!(terms.len() >= 2 && terms.iter().all(|shown| shown == true), "{terms:?}");
-            assert_eq!(page.script("return [...new Set(seen.pulses)]").await?, json!(["leader"]));
+            assert_eq!(page.run_js("return [...new Set(seen.pulses)]").await?, json!(["leader"]));
             Ok(())
         })
         .await
@@ -74,17 +74,17 @@ async fn on_a_slow_device_the_cards_keep_up_with_the_messages() -> Outcome {
 async fn with_reduced_motion_the_leader_does_not_pulse() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=100", async |page| {
-            page.script(WATCH_CANVAS).await?;
+            page.run_js(WATCH_CANVAS).await?;
             wait_for_new_pulse(page).await?;
 
-            page.media(Scheme::Light, true).await?;
+            page.emulate_media(ColorScheme::Light, true).await?;
 
             let has_been_quiet = "() => {
                 const now = parseFloat(document.getElementById('clock').textContent);
                 if (seen.pulses.splice(0).length > 0) seen.lastPulseAt = now;
                 return now - seen.lastPulseAt > 0.2;
             }";
-            page.awaits("four rounds of heartbeats without a pulse", has_been_quiet, &[]).await?;
+            page.wait_for_js("four rounds of heartbeats without a pulse", has_been_quiet, &[]).await?;
             Ok(())
         })
         .await

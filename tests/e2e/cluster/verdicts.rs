@@ -1,7 +1,7 @@
 //! Verdicts and explanations: of a run that was broken elsewhere, and of any value that a node
 //! shows.
 
-use driver::states::{broken_link, broken_run};
+use driver::states::{link_to_run_with_violation, run_with_violation};
 use driver::{Outcome, Page, Window};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground};
@@ -19,15 +19,15 @@ fn go(playground: &mut Playground, input: Input) {
 
 async fn is_shown(page: &Page, events: u64) -> Outcome {
     let wanted = format!("after {events} events");
-    page.menu("Share…").await?;
-    page.shows("dialog", "Share this run", &wanted).await?;
+    page.click_menu_item("Share…").await?;
+    page.wait_for_text_in("dialog", "Share this run", &wanted).await?;
     page.click("button", "Close").await?;
     Ok(())
 }
 
 #[tokio::test]
 async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outcome {
-    let mut native = broken_run();
+    let mut native = run_with_violation();
     go(&mut native, Input::Why(Question::Broken(PROPERTY)));
     let explanation = native.explanation().expect("an explanation");
     let steps = explanation.answer.clone().expect("it is broken");
@@ -36,16 +36,16 @@ async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outc
     let turning = native.turning_point().and_then(|turning| turning.at).expect("it can be avoided");
     let turning_events = native.instant().events;
     Window::LAPTOP
-        .open(&broken_link(), async |page| {
+        .open(&link_to_run_with_violation(), async |page| {
             // It is paused where it broke, and says so; the panel is a click away.
-            page.shows("list", "The cluster now", PROPERTY).await?;
+            page.wait_for_text_in("list", "The cluster now", PROPERTY).await?;
             page.find("button", "Play").await?;
             page.click("button", "Safety violated: committed entry lost. Show the checks").await?;
-            page.shows("tabpanel", "verdicts panel", "1 of 17 properties is violated.").await?;
+            page.wait_for_text_in("tabpanel", "verdicts panel", "1 of 17 properties is violated.").await?;
             assert_eq!(facts.len(), 2);
             for fact in &facts {
                 let title = fact.title.replace('`', "");
-                page.shows("group", &format!("Evidence that {PROPERTY} is violated"), &title)
+                page.wait_for_text_in("group", &format!("Evidence that {PROPERTY} is violated"), &title)
                     .await?;
             }
 
@@ -53,18 +53,18 @@ async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outc
             let (writes, events): (Vec<_>, Vec<_>) =
                 steps[..steps.len() - 1].iter().partition(|step| step.kind.is_detail());
             let counted = format!("{} events and {} disk writes", events.len(), writes.len());
-            page.sees(&format!("{counted} led to this: {PROPERTY} is violated")).await?;
+            page.wait_for_text(&format!("{counted} led to this: {PROPERTY} is violated")).await?;
             // The focus moves to the explanation.
             page.wait_for_focus("region", &format!("Why: {PROPERTY} is violated")).await?;
-            page.sees(&steps[0].text.replace('`', "")).await?;
+            page.wait_for_text(&steps[0].text.replace('`', "")).await?;
             page.click("button", &format!("Go to event 1, {}", steps[0].at)).await?;
-            page.shows("list", "The cluster now", "In the past").await?;
+            page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             is_shown(page, steps[0].events).await?;
-            page.shows("tabpanel", "verdicts panel", "violated later").await?;
+            page.wait_for_text_in("tabpanel", "verdicts panel", "violated later").await?;
 
             // From the past the turning point is found, too, and shown.
             page.click("button", &format!("Find when it became unavoidable: {PROPERTY}")).await?;
-            page.sees("One event later, it's too late.").await?;
+            page.wait_for_text("One event later, it's too late.").await?;
             is_shown(page, turning_events).await?;
             page.find("button", &format!("Go to {turning}")).await?;
             Ok(())
@@ -78,14 +78,14 @@ async fn a_check_is_one_line_until_it_is_expanded() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.click("button", "Next election").await?;
             page.click("tab", "Checks").await?;
-            page.shows("group", "Property checks", "One leader per term").await?;
-            let collapsed = page.text("group", "Property checks").await?;
+            page.wait_for_text_in("group", "Property checks", "One leader per term").await?;
+            let collapsed = page.text_of("group", "Property checks").await?;
             assert!(!collapsed.contains("Evidence:"), "{collapsed}");
 
             page.driver().find(By::Css(".verdict summary")).await?.focus().await?;
-            page.press(Key::Enter + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             for words in ["Evidence:", "election-safety", "paper §5.2"] {
-                page.shows("group", "Property checks", words).await?;
+                page.wait_for_text_in("group", "Property checks", words).await?;
             }
             Ok(())
         })
@@ -96,22 +96,22 @@ async fn a_check_is_one_line_until_it_is_expanded() -> Outcome {
 async fn the_inspector_explains_any_value_by_keyboard() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.press("]").await?;
-            let leader = page.leader(&[]).await?;
-            page.press_on(leader, "Actions for").await?;
+            page.press_keys("]").await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
+            page.click_node_button(leader, "Actions for").await?;
             page.click("button", &format!("Explain n{leader}…")).await?;
             // The first of the buttons has the focus: the one for the role.
             page.wait_for_focus("button", &format!("Why Leader on n{leader}?")).await?;
-            page.press(Key::Enter + "").await?;
-            page.sees(&format!("led to this: n{leader}'s role")).await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_for_text(&format!("led to this: n{leader}'s role")).await?;
             let why = format!("Why: n{leader}'s role");
             page.wait_for_focus("region", &why).await?;
-            page.shows("region", &why, &format!("n{leader} becomes leader of term 1")).await?;
-            page.shows("region", &why, "timer").await?;
+            page.wait_for_text_in("region", &why, &format!("n{leader} becomes leader of term 1")).await?;
+            page.wait_for_text_in("region", &why, "timer").await?;
 
             // A missing value has an answer too.
             page.click("button", &format!("Why commit index none on n{leader}?")).await?;
-            page.sees(&format!("n{leader} doesn't know of any committed entries.")).await?;
+            page.wait_for_text(&format!("n{leader} doesn't know of any committed entries.")).await?;
             Ok(())
         })
         .await
@@ -130,18 +130,18 @@ async fn an_observed_violation_shows_the_events_that_contradict_each_other() -> 
     Window::LAPTOP
         .open("?mode=study&paused", async |page| {
             page.drop_files(&[("story.kvorum", TRACE)]).await?;
-            page.sees("myraft").await?;
-            page.press("n").await?;
+            page.wait_for_text("myraft").await?;
+            page.press_keys("n").await?;
             page.click("tab", "Checks").await?;
             for (property, fact) in [
                 ("election-safety", "n3 is the leader of term 1"),
                 ("one-vote", "n2 votes for n3 in term 1"),
             ] {
                 let facts = format!("Evidence that {property} is violated");
-                page.shows("group", &facts, fact).await?;
+                page.wait_for_text_in("group", &facts, fact).await?;
             }
             page.click("button", "Go to 0.100s").await?;
-            page.shows("timer", "Cluster time", "0.100").await?;
+            page.wait_for_text_in("timer", "Cluster time", "0.100").await?;
             Ok(())
         })
         .await

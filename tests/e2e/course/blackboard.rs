@@ -9,19 +9,19 @@ async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outco
         .open("?seed=5&speed=300", async |page| {
             page.click("button", "Explore").await?;
             page.click("button", "Figure 8 (c)").await?;
-            page.shows(
+            page.wait_for_text_in(
                 "region",
                 "Which entries are safe?",
                 "(a majority), but S5 could win without it",
             )
             .await?;
             page.click("button", "Show me").await?;
-            page.shows("region", "Guide", "Term 5: S5 is elected by").await?;
+            page.wait_for_text_in("region", "Guide", "Term 5: S5 is elected by").await?;
             page.reload().await?;
-            page.shows("region", "Guide", "Term 5: S5 is elected by").await?;
+            page.wait_for_text_in("region", "Guide", "Term 5: S5 is elected by").await?;
             page.click("button", "Back to the blackboard").await?;
             page.click("button", "Show how it becomes safe").await?;
-            page.shows("region", "Guide", "Term 4 continues").await?;
+            page.wait_for_text_in("region", "Guide", "Term 4 continues").await?;
             Ok(())
         })
         .await
@@ -31,18 +31,18 @@ async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outco
 async fn typed_logs_are_answered_staged_and_continued_by_hand() -> Outcome {
     Window::LAPTOP
         .open("?logs=5+6+7/5+8/567", async |page| {
-            page.sees("put spaces between the terms").await?;
+            page.wait_for_text("put spaces between the terms").await?;
             page.fill("n3, entry 1", "5").await?;
-            page.press(Key::Right + "8").await?;
-            page.shows("region", "Who can win?", "n2 and n3.").await?;
+            page.press_keys(Key::Right + "8").await?;
+            page.wait_for_text_in("region", "Who can win?", "n2 and n3.").await?;
             page.click("button", "Load into a cluster").await?;
-            page.sees("Basic Raft (as in Figure 2)").await?;
-            page.menu("Manual mode").await?;
+            page.wait_for_text("Basic Raft (as in Figure 2)").await?;
+            page.click_menu_item("Manual mode").await?;
             page.click("button", "n3 times out").await?;
             page.click("button", "Drop: n3 → n2 requests a vote, term 9").await?;
             page.click("button", "Deliver: n3 → n1 requests a vote, term 9").await?;
             page.wait_for_focus("button", "Deliver: n1 → n3 votes yes, term 9").await?;
-            page.press(Key::Enter + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             page.find("button", "n3 sends heartbeats").await?;
             Ok(())
         })
@@ -59,7 +59,7 @@ async fn an_example_replaces_the_typed_logs_until_the_user_goes_back_to_them() -
 
             page.click("button", "Back to my logs").await?;
             page.click("button", "Reveal answers").await?;
-            page.shows("region", "Who can win?", "n2 and n3.").await?;
+            page.wait_for_text_in("region", "Who can win?", "n2 and n3.").await?;
 
             page.click("button", "Cluster logs").await?;
             page.find("button", "Enter your own logs…").await?;

@@ -2,7 +2,7 @@
 //! worksheet.
 
 use driver::code::native_verdict;
-use driver::states::{built, class_table, link_of};
+use driver::states::{exercise_submission, sample_submissions_csv, submission_link};
 use driver::{HoldMode, Outcome, Page, Site, Window, files};
 use kvorum_course::{Answer, Assignment, EXERCISES, Entry, Part};
 use roxmltree::{Document, ParsingOptions};
@@ -18,28 +18,28 @@ async fn a_student_who_is_stuck_at_a_locked_challenge_is_seen_on_the_desk() -> O
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             open(page, "Make an assignment").await?;
-            page.tick("One copy is not enough", true).await?;
-            page.tick("Two nodes believe they lead", true).await?;
+            page.set_checked("One copy is not enough", true).await?;
+            page.set_checked("Two nodes believe they lead", true).await?;
             let minutes = |id| Entry::named(id).map_or(0, Entry::minutes);
             let sum = minutes("one-copy") + minutes("two-believe");
-            page.sees(&format!("2 parts selected (about {sum} minutes)")).await?;
-            page.tick("Lock the solutions", true).await?;
+            page.wait_for_text(&format!("2 parts selected (about {sum} minutes)")).await?;
+            page.set_checked("Lock the solutions", true).await?;
             let is_locked = |link: &str| {
                 link.contains("#assignment=")
                     && Assignment::parse(link).is_ok_and(|parsed| parsed.locks_solutions)
             };
             let assignment = link_where(page, "Link to the assignment", is_locked).await?;
-            page.goto(&assignment).await?;
+            page.open_app_at(&assignment).await?;
             page.click("button", "Start: Two nodes believe they lead").await?;
             assert!(!page.find("button", "Solution locked").await?.is_enabled().await?);
             page.click("button", "Hint (2 left)").await?;
-            page.command("kill n2").await?;
+            page.submit_palette_command("kill n2").await?;
             open(page, "Hand in a solution").await?;
-            page.sees("You haven't solved “Two nodes believe they lead” yet").await?;
+            page.wait_for_text("You haven't solved “Two nodes believe they lead” yet").await?;
             let answer = link(page, "Link to your submission", "#answer=").await?;
             assert!(Answer::parse(&answer)?.minutes.is_some());
-            page.press(Key::Escape + "").await?;
-            page.go("?seed=42&paused&challenge=quiet-election").await?;
+            page.press_keys(Key::Escape + "").await?;
+            page.open_app("?seed=42&paused&challenge=quiet-election").await?;
             page.find("button", "Show the solution").await?;
             desk(page, &answer, &assignment).await
         })
@@ -51,14 +51,14 @@ async fn desk(page: &Page, answer: &str, assignment: &str) -> Outcome {
     let table = format!("Name;Link\nAda;{answer}\nBob;{answer}\nCleo;\n");
     choose_file(page, "stuck.csv", &table).await?;
     let words = "Of 3 students: 2 didn't pass, 1 handed nothing in.";
-    page.shows("list", "Where students struggled", words).await?;
-    page.shows("group", "Students", "min, 1 hint").await?;
+    page.wait_for_text_in("list", "Where students struggled", words).await?;
+    page.wait_for_text_in("group", "Students", "min, 1 hint").await?;
     page.fill("Assignment link (to count only assigned tasks)", &assignment[..80]).await?;
-    page.sees("This link is damaged").await?;
+    page.wait_for_text("This link is damaged").await?;
     Axe::new().judge_both(page, "the desk").await?;
     page.click("button", "Show this mistake: Two nodes believe they lead").await?;
-    page.sees("You're viewing the end of the submitted run").await?;
-    page.shows("group", "n2", "Down").await?;
+    page.wait_for_text("You're viewing the end of the submitted run").await?;
+    page.wait_for_text_in("group", "n2", "Down").await?;
     Ok(())
 }
 
@@ -67,16 +67,16 @@ async fn desk(page: &Page, answer: &str, assignment: &str) -> Outcome {
 async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
     let parts = vec![Part::Known(EXERCISES[0].slug())];
     let fragment = Assignment { parts, ..Assignment::default() }.to_fragment();
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&format!("{}?mode=watch&seed=1#{fragment}", site.url()), async |page| {
-            page.shows("dialog", "My assignment", "0 of 1 part done").await?;
-            page.go("?mode=watch&seed=2&paused").await?;
-            page.script(&format!("location.hash = '{fragment}'")).await?;
+        .open_at(&format!("{}?mode=watch&seed=1#{fragment}", site.url()), async |page| {
+            page.wait_for_text_in("dialog", "My assignment", "0 of 1 part done").await?;
+            page.open_app("?mode=watch&seed=2&paused").await?;
+            page.run_js(&format!("location.hash = '{fragment}'")).await?;
             page.find("dialog", "My assignment").await?;
-            page.go("?mode=watch&seed=3&paused").await?;
+            page.open_app("?mode=watch&seed=3&paused").await?;
             page.drop_files(&[("Ada.txt", "I could not do it."), ("Bob.txt", "")]).await?;
-            page.sees("0 of 2 submissions passed").await?;
+            page.wait_for_text("0 of 2 submissions passed").await?;
             Ok(())
         })
         .await
@@ -85,38 +85,38 @@ async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
 #[tokio::test]
 async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard() -> Outcome {
     let (store, vote) = (&EXERCISES[0], &EXERCISES[3]);
-    let site = Site::open_holding("code-engine", HoldMode::Missing).await;
+    let site = Site::start_holding_files("code-engine", HoldMode::NotFound).await;
     Window::LAPTOP
-        .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
-            page.drop_files(&[("week-3.csv", &class_table())]).await?;
-            page.sees("Can't grade because the JavaScript engine didn't load").await?;
-            site.hold(HoldMode::Not);
+        .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
+            page.drop_files(&[("week-3.csv", &sample_submissions_csv())]).await?;
+            page.wait_for_text("Can't grade because the JavaScript engine didn't load").await?;
+            site.set_hold_mode(HoldMode::Serve);
             press(page, "Try again").await?;
-            page.sees("3 of 8 submissions passed").await?;
-            page.shows("list", "Where students struggled", "mistake (2 students): line ").await?;
+            page.wait_for_text("3 of 8 submissions passed").await?;
+            page.wait_for_text_in("list", "Where students struggled", "mistake (2 students): line ").await?;
 
             // Only the new program is played.
             let count = "window.hired = 0; window.Worker = class extends Worker { \
                 constructor(...all) { super(...all); hired += 1; } }";
-            page.script(count).await?;
-            let late = link_of(&built(store, &store.solution().replace("before", "was")));
+            page.run_js(count).await?;
+            let late = submission_link(&exercise_submission(store, &store.solution().replace("before", "was")));
             page.drop_files(&[("Niklaus.txt", &late)]).await?;
-            page.sees("4 of 9 submissions passed").await?;
-            page.shows("group", "Students", "Niklaus.txt 1 of 3").await?;
-            assert_eq!(page.script("return hired").await?, 1);
+            page.wait_for_text("4 of 9 submissions passed").await?;
+            page.wait_for_text_in("group", "Students", "Niklaus.txt 1 of 3").await?;
+            assert_eq!(page.run_js("return hired").await?, 1);
 
             press(page, &format!("Show this mistake: {}", store.heading())).await?;
             press(page, "Run the program").await?;
             // No property is broken, so only the notice tells what is wrong.
-            let gaps = built(store, &store.start()).trial().expect("a program");
+            let gaps = exercise_submission(store, &store.start()).trial().expect("a program");
             let why = native_verdict(&gaps).failed.expect("the gaps fail");
-            page.sees(&format!("Not passed: {why}.").replace('`', "\"")).await?;
-            page.has_program(&store.start()).await?;
+            page.wait_for_text(&format!("Not passed: {why}.").replace('`', "\"")).await?;
+            page.wait_for_program(&store.start()).await?;
             press(page, "Lessons").await?;
             press(page, "Grade submissions").await?;
             press(page, &format!("Show this mistake: {}", vote.heading())).await?;
             page.click("button", "Run the program").await?;
-            page.marks_line("wrong", "this.votedFor = from").await?;
+            page.wait_for_marked_line("wrong", "this.votedFor = from").await?;
             Ok(())
         })
         .await
@@ -126,9 +126,9 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
 async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.script(CAPTURE_DOWNLOADS).await?;
+            page.run_js(CAPTURE_DOWNLOADS).await?;
             open(page, "Printable worksheets").await?;
-            page.choose("Lesson", "Stale read").await?;
+            page.select_option("Lesson", "Stale read").await?;
             let mut file = String::new();
             for (button, keys) in [("Save worksheet", 0), ("Save with answer key", 3)] {
                 file = saved(page, button).await?;
@@ -143,11 +143,11 @@ async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outc
             Axe::new().judge_both(page, "sheets to print").await?;
             let path = files::output_path("sheet.html");
             std::fs::write(&path, file)?;
-            page.load(&format!("file://{}", path.display())).await?;
-            page.sees("Answer key: Stale read").await?;
+            page.load_url(&format!("file://{}", path.display())).await?;
+            page.wait_for_text("Answer key: Stale read").await?;
             page.resize(390, 844).await?;
             assert_eq!(
-                page.script("return document.documentElement.scrollWidth <= 390").await?,
+                page.run_js("return document.documentElement.scrollWidth <= 390").await?,
                 true
             );
             Axe::new().judge_both(page, "a sheet").await

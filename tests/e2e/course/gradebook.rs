@@ -56,7 +56,7 @@ async fn open_sheet(page: &Page, name: &str, text: &str) -> Outcome {
 
 async fn click_first(page: &Page, selector: &str) -> Outcome {
     let button = page.driver().find(By::Css(selector)).await?;
-    Ok(page.click_on(&button).await?)
+    Ok(page.click_element(&button).await?)
 }
 
 #[tokio::test]
@@ -65,13 +65,13 @@ async fn a_teacher_opens_answers_from_a_result_or_a_common_misconception() -> Ou
         drop_class(page).await?;
         let misconception = Misconception::DenialKeepsTheTerm;
         page.click("button", &format!("Show an example: {}", misconception.belief())).await?;
-        page.sees("Answers by Ada Okafor").await?;
-        page.shows("region", "Feedback", misconception.description()).await?;
+        page.wait_for_text("Answers by Ada Okafor").await?;
+        page.wait_for_text_in("region", "Feedback", misconception.description()).await?;
 
         page.click("button", "Back to the gradebook").await?;
         page.find("group", "Students").await?;
         click_first(page, "button.desk-mark").await?;
-        Ok(page.sees("problem 1 of 8").await?)
+        Ok(page.wait_for_text("problem 1 of 8").await?)
     };
     Window::LAPTOP.open("?seed=42&paused", story).await
 }
@@ -80,30 +80,30 @@ async fn a_teacher_opens_answers_from_a_result_or_a_common_misconception() -> Ou
 async fn an_accepted_late_submission_gets_its_points_in_the_teachers_sheet() -> Outcome {
     let story = async |page: &Page| {
         drop_class(page).await?;
-        page.shows("group", "Students", "Late").await?;
-        page.shows("group", "Grades", &set().title()).await?;
+        page.wait_for_text_in("group", "Students", "Late").await?;
+        page.wait_for_text_in("group", "Grades", &set().title()).await?;
         page.fill(&set().title(), "many").await?;
         assert!(!page.find("button", "Save gradebook as CSV").await?.is_enabled().await?);
         page.fill(&set().title(), "60").await?;
-        page.shows("group", "Students", "Points: 0 of 60").await?;
+        page.wait_for_text_in("group", "Students", "Points: 0 of 60").await?;
 
         click_first(page, "[aria-label^='Accept:']").await?;
-        page.shows("group", "Students", "Points: 60 of 60").await?;
+        page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
         let remark = format!("{}: accepted by the teacher", set().title());
-        page.shows("group", "Students", &remark).await?;
-        assert!(!page.text("group", "Students").await?.contains("answer.txt"));
+        page.wait_for_text_in("group", "Students", &remark).await?;
+        assert!(!page.text_of("group", "Students").await?.contains("answer.txt"));
 
         open_sheet(page, "canvas-sheet.csv", CANVAS_SHEET).await?;
-        page.shows("group", "Your sheet", "can't tell which column").await?;
-        page.choose("Column for the grades", "Homework (77)").await?;
-        page.script(CAPTURE_DOWNLOADS).await?;
+        page.wait_for_text_in("group", "Your sheet", "can't tell which column").await?;
+        page.select_option("Column for the grades", "Homework (77)").await?;
+        page.run_js(CAPTURE_DOWNLOADS).await?;
         let sheet = saved(page, "Save filled-in sheet").await?;
         assert!(sheet.starts_with("Student,ID,SIS User ID,SIS Login ID,Section,Homework (77)\n"));
         assert_eq!(sheet.lines().last(), Some("\"Li, Ben\",12,,ben@example.org,A,60"));
         Axe::new().judge_both(page, "a gradebook with a sheet").await?;
 
         click_first(page, "[aria-label^='Undo:']").await?;
-        Ok(page.shows("group", "Students", "Points: 0 of 60").await?)
+        Ok(page.wait_for_text_in("group", "Students", "Points: 0 of 60").await?)
     };
     Window::LAPTOP.open("?seed=42&paused", story).await
 }
@@ -113,11 +113,11 @@ async fn points_and_acceptances_survive_a_reload_without_storing_students_work()
     let story = async |page: &Page| {
         drop_class(page).await?;
         page.fill(&set().title(), "60").await?;
-        page.shows("group", "Students", "Points: 0 of 60").await?;
+        page.wait_for_text_in("group", "Students", "Points: 0 of 60").await?;
         click_first(page, "[aria-label^='Accept:']").await?;
-        page.shows("group", "Students", "Points: 60 of 60").await?;
+        page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
 
-        let storage = page.script("return JSON.stringify([localStorage, sessionStorage])").await?;
+        let storage = page.run_js("return JSON.stringify([localStorage, sessionStorage])").await?;
         for students_text in ["okafor", "liben", "sparky", "answer="] {
             assert!(!storage.to_string().to_lowercase().contains(students_text), "{storage}");
         }
@@ -125,8 +125,8 @@ async fn points_and_acceptances_survive_a_reload_without_storing_students_work()
         page.reload().await?;
         page.find("button", "Lessons").await?;
         drop_class(page).await?;
-        page.shows("group", "Students", "Points: 60 of 60").await?;
-        Ok(page.sees("You accepted this submission.").await?)
+        page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
+        Ok(page.wait_for_text("You accepted this submission.").await?)
     };
     Window::LAPTOP.open("?seed=42&paused", story).await
 }

@@ -34,7 +34,7 @@ pub(crate) async fn link_where(
     is_ready: impl Fn(&str) -> bool,
 ) -> WebDriverResult<String> {
     let field = page.find("textbox", name).await?;
-    page.until("a link", async || {
+    page.wait_until("a link", async || {
         let link = field.prop("value").await?.unwrap_or_default();
         Ok(is_ready(&link).then_some(link))
     })
@@ -47,7 +47,7 @@ pub(crate) async fn choose_file(page: &Page, name: &str, text: &str) -> WebDrive
     std::fs::write(&file, text).expect("a file can be written");
     let field = thirtyfour::By::Css("dialog[open] input[type=file]:not(.desk-export *)");
     let find = async || page.driver().find(field.clone()).await.map(Some);
-    let input = page.until("a dialog that takes a file", find).await?;
+    let input = page.wait_until("a dialog that takes a file", find).await?;
     input.send_keys(file.to_string_lossy()).await
 }
 
@@ -59,29 +59,29 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
     }";
 
     page.find("button", "Play").await?;
-    page.press("]").await?;
-    let old = page.leader(&[]).await?;
+    page.press_keys("]").await?;
+    let old = page.wait_for_leader_except(&[]).await?;
     open(page, "Build a challenge").await?;
     page.click("button", "Check and finish").await?;
-    page.shows("dialog", "Build a challenge", "Not ready yet. The challenge has no start").await?;
-    page.awaits("the result above the dialog's buttons", IS_RESULT_VISIBLE, &[]).await?;
+    page.wait_for_text_in("dialog", "Build a challenge", "Not ready yet. The challenge has no start").await?;
+    page.wait_for_js("the result above the dialog's buttons", IS_RESULT_VISIBLE, &[]).await?;
     page.click("button", "Use this moment as the start").await?;
-    page.shows("dialog", "Build a challenge", "Starts with 5 nodes").await?;
-    page.press(Key::Escape + "").await?;
-    page.press_on(old, "Kill").await?;
+    page.wait_for_text_in("dialog", "Build a challenge", "Starts with 5 nodes").await?;
+    page.press_keys(Key::Escape + "").await?;
+    page.click_node_button(old, "Kill").await?;
     page.click("button", "Play").await?;
-    let new = page.fast_forward(page.leader(&[old])).await?;
+    let new = page.fast_forward(page.wait_for_leader_except(&[old])).await?;
     page.click("button", "Pause").await?;
     open(page, "Build a challenge").await?;
     page.click("button", "Use this moment as the goal").await?;
-    page.tick(&format!("n{new} is the leader (new since the start)"), true).await?;
+    page.set_checked(&format!("n{new} is the leader (new since the start)"), true).await?;
     page.fill("Title", "Somebody else").await?;
     page.fill("Task", &format!("Make n{new} lead.")).await?;
     page.reload().await?;
     open(page, "Build a challenge").await?;
-    page.shows("dialog", "Build a challenge", "Starts with 5 nodes").await?;
+    page.wait_for_text_in("dialog", "Build a challenge", "Starts with 5 nodes").await?;
     page.click("button", "Check and finish").await?;
-    page.shows(
+    page.wait_for_text_in(
         "dialog",
         "Build a challenge",
         "The challenge works, and your solution takes 1 action.",
@@ -93,21 +93,21 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
 
 #[tokio::test]
 async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome {
-    let site = Site::open().await;
+    let site = Site::start().await;
     let (mut old, mut assignment) = (0, String::new());
     Window::LAPTOP
-        .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
+        .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
             let (leader, link_of_one) = build(page).await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             let Part::Own(text) = Assignment::parse(&link_of_one)?.parts.remove(0) else {
                 panic!("the file of the challenge is in the link");
             };
             open(page, "Make an assignment").await?;
             page.fill("Assignment title", "Week 1").await?;
             page.fill("Note", "Until Friday").await?;
-            page.tick(LESSONS[0].title(), true).await?;
+            page.set_checked(LESSONS[0].title(), true).await?;
             choose_file(page, "own.kvorum", &text).await?;
-            page.shows("list", "Your own files", "Somebody else").await?;
+            page.wait_for_text_in("list", "Your own files", "Somebody else").await?;
             (old, assignment) =
                 (leader, link(page, "Link to the assignment", "#assignment=").await?);
             Ok(())
@@ -116,14 +116,14 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
 
     let mut answer = String::new();
     Window::LAPTOP
-        .visit(&assignment, async |page| {
-            page.shows("dialog", "Week 1", "Until Friday").await?;
-            page.shows("dialog", "Week 1", "0 of 2 parts done").await?;
+        .open_at(&assignment, async |page| {
+            page.wait_for_text_in("dialog", "Week 1", "Until Friday").await?;
+            page.wait_for_text_in("dialog", "Week 1", "0 of 2 parts done").await?;
             page.click("button", "Start: Somebody else").await?;
-            page.shows("region", "Challenge", "lead.").await?;
-            page.press_on(old, "Kill").await?;
+            page.wait_for_text_in("region", "Challenge", "lead.").await?;
+            page.click_node_button(old, "Kill").await?;
             page.click("button", "Play").await?;
-            page.fast_forward(page.shows("region", "Challenge", "Solved in 1 action")).await?;
+            page.fast_forward(page.wait_for_text_in("region", "Challenge", "Solved in 1 action")).await?;
             page.click("button", "Hand in…").await?;
             page.fill("Your name", "Ada").await?;
             let is_adas = |link: &str| {
@@ -132,20 +132,20 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
             };
             answer = link_where(page, "Link to your submission", is_adas).await?;
             page.reload().await?;
-            page.shows("dialog", "Week 1", "Solved in 1 action, without hints").await?;
+            page.wait_for_text_in("dialog", "Week 1", "Solved in 1 action, without hints").await?;
             page.click("button", "Hand in a solution").await?;
-            page.shows("dialog", "Hand in a solution", "You solved “Somebody else”").await?;
+            page.wait_for_text_in("dialog", "Hand in a solution", "You solved “Somebody else”").await?;
             assert_eq!(link(page, "Link to your submission", "#answer=").await?, answer);
             Ok(())
         })
         .await?;
 
     Window::LAPTOP
-        .visit(&answer, async |page| {
-            page.shows("dialog", "Grade submissions", "Passed").await?;
-            page.shows("dialog", "Grade submissions", "Ada").await?;
+        .open_at(&answer, async |page| {
+            page.wait_for_text_in("dialog", "Grade submissions", "Passed").await?;
+            page.wait_for_text_in("dialog", "Grade submissions", "Ada").await?;
             page.click("button", "Watch it").await?;
-            page.shows("group", &format!("n{old}"), "Down").await?;
+            page.wait_for_text_in("group", &format!("n{old}"), "Down").await?;
             Ok(())
         })
         .await?;
@@ -188,15 +188,15 @@ async fn a_table_of_a_class_is_graded_as_in_the_terminal_and_each_answer_can_be_
         .open("?seed=42&paused", async |page| {
             open(page, "Grade submissions").await?;
             choose_file(page, "class.csv", &table()).await?;
-            page.shows("dialog", "Grade submissions", "140 of 200 submissions passed").await?;
+            page.wait_for_text_in("dialog", "Grade submissions", "140 of 200 submissions passed").await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')]
                 .map(row => [row.cells[0].firstChild.data, row.cells[1].innerText,
                     row.cells[2].firstChild.data])";
-            rows = page.script(read).await?;
+            rows = page.run_js(read).await?;
             Axe::new().judge_both(page, "the grades of a class").await?;
             page.click("button", "Watch Person 1").await?;
             page.wait_until_gone("dialog", "Grade submissions").await?;
-            page.sees("You're viewing the end of the submitted run").await?;
+            page.wait_for_text("You're viewing the end of the submitted run").await?;
             Ok(())
         })
         .await?;
@@ -227,11 +227,11 @@ async fn the_files_of_a_class_are_dropped_on_the_page() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.drop_files(&files).await?;
-            page.shows("dialog", "Grade submissions", "2 of 3 submissions passed").await?;
-            page.shows("dialog", "Grade submissions", "this file is empty").await?;
+            page.wait_for_text_in("dialog", "Grade submissions", "2 of 3 submissions passed").await?;
+            page.wait_for_text_in("dialog", "Grade submissions", "this file is empty").await?;
             page.click("button", "Close").await?;
             page.drop_files(&[("class.xlsx", "PK\u{3}\u{4}")]).await?;
-            page.sees("class.xlsx: this archive is damaged").await?;
+            page.wait_for_text("class.xlsx: this archive is damaged").await?;
             Ok(())
         })
         .await
@@ -289,14 +289,14 @@ async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chose
                         open(page, "Grade submissions").await?;
                         page.find("dialog", "Grade submissions").await?;
                     }
-                    page.script(way).await?;
+                    page.run_js(way).await?;
                     page.driver()
                         .find(thirtyfour::By::Id("file"))
                         .await?
                         .send_keys(files.join("\n"))
                         .await?;
                     page.find("group", "Students").await?;
-                    assert_eq!(page.script(STUDENTS).await?, expected, "{names:?}");
+                    assert_eq!(page.run_js(STUDENTS).await?, expected, "{names:?}");
                     page.click("button", "Clear gradebook").await?;
                     page.click("button", "Close").await?;
                     page.wait_until_gone("dialog", "Grade submissions").await?;
@@ -322,18 +322,18 @@ async fn what_is_damaged_is_refused_and_the_cluster_stays() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.find("button", "Play").await?;
-            page.press("]").await?;
-            let leader = page.leader(&[]).await?;
+            page.press_keys("]").await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             for (fragment, why) in [
                 ("assignment=1.AAAA", "This link is damaged"),
                 ("assignment=9.AAAA", "This link has version 9"),
                 ("answer=1.AAAA", "This link is damaged"),
             ] {
-                page.script(&format!("location.hash = '{fragment}'")).await?;
-                page.sees(why).await?;
-                page.press(Key::Escape + "").await?;
+                page.run_js(&format!("location.hash = '{fragment}'")).await?;
+                page.wait_for_text(why).await?;
+                page.press_keys(Key::Escape + "").await?;
             }
-            assert_eq!(page.leader(&[]).await?, leader);
+            assert_eq!(page.wait_for_leader_except(&[]).await?, leader);
             Ok(())
         })
         .await
@@ -346,16 +346,16 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             open(page, "Progress as a file").await?;
-            page.shows("dialog", "Your progress", "You've finished 0 lessons").await?;
+            page.wait_for_text_in("dialog", "Your progress", "You've finished 0 lessons").await?;
             choose_file(page, "bad.json", &DONE[..40]).await?;
-            page.shows("dialog", "Your progress", "This file isn't a progress file").await?;
+            page.wait_for_text_in("dialog", "Your progress", "This file isn't a progress file").await?;
             choose_file(page, "progress.json", DONE).await?;
-            page.shows("dialog", "Your progress", "Progress loaded. You've finished 1 lesson")
+            page.wait_for_text_in("dialog", "Your progress", "Progress loaded. You've finished 1 lesson")
                 .await?;
             page.reload().await?;
             open(page, "Progress as a file").await?;
-            page.shows("dialog", "Your progress", "You've finished 1 lesson").await?;
-            page.script(
+            page.wait_for_text_in("dialog", "Your progress", "You've finished 1 lesson").await?;
+            page.run_js(
                 "const make = URL.createObjectURL;
                 URL.createObjectURL = blob => {
                     blob.text().then(text => window.saved = text);
@@ -364,17 +364,17 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
             )
             .await?;
             page.click("button", "Save progress as a file").await?;
-            page.until("the file", async || {
-                let saved = page.script("return window.saved").await?;
+            page.wait_until("the file", async || {
+                let saved = page.run_js("return window.saved").await?;
                 Ok((saved.as_str() == Some(DONE)).then_some(()))
             })
             .await?;
             page.click("button", "Start over…").await?;
             page.click("button", "Keep it").await?;
-            page.shows("dialog", "Your progress", "You've finished 1 lesson").await?;
+            page.wait_for_text_in("dialog", "Your progress", "You've finished 1 lesson").await?;
             page.click("button", "Start over…").await?;
             page.click("button", "Delete progress").await?;
-            page.shows("dialog", "Your progress", "You've finished 0 lessons").await?;
+            page.wait_for_text_in("dialog", "Your progress", "You've finished 0 lessons").await?;
             Ok(())
         })
         .await
@@ -387,7 +387,7 @@ async fn axe_finds_nothing_in_the_dialogs_of_homework() -> Outcome {
         .open("?seed=42&paused", async |page| {
             let (_, assignment) = build(page).await?;
             axe.judge_both(page, "a challenge that is built").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             for (item, dialog) in [
                 ("Hand in a solution", "Hand in a solution"),
                 ("Make an assignment", "Make an assignment"),
@@ -397,10 +397,10 @@ async fn axe_finds_nothing_in_the_dialogs_of_homework() -> Outcome {
                 open(page, item).await?;
                 page.find("dialog", dialog).await?;
                 axe.judge_both(page, dialog).await?;
-                page.press(Key::Escape + "").await?;
+                page.press_keys(Key::Escape + "").await?;
                 page.wait_until_gone("dialog", dialog).await?;
             }
-            page.goto(&assignment).await?;
+            page.open_app_at(&assignment).await?;
             page.find("dialog", "Somebody else").await?;
             axe.judge_both(page, "an assignment").await
         })

@@ -13,46 +13,46 @@ const QUESTION: &str = "?lesson=split-vote&step=3&speed=2000&mode=watch";
 
 async fn count_visible(page: &Page, selector: &str) -> WebDriverResult<Value> {
     let elements = format!("[...document.querySelectorAll('{selector}')]");
-    page.script(&format!("return {elements}.filter(it => it.checkVisibility()).length")).await
+    page.run_js(&format!("return {elements}.filter(it => it.checkVisibility()).length")).await
 }
 
 async fn wait_until_guide_fits(page: &Page) -> WebDriverResult<()> {
     let fits = "() => { const it = document.querySelector('.guide');
         return it.scrollHeight <= it.clientHeight + 1 }";
-    page.awaits("a guide that needs no scrolling", fits, &[]).await.map(drop)
+    page.wait_for_js("a guide that needs no scrolling", fits, &[]).await.map(drop)
 }
 
 #[tokio::test]
 async fn a_question_is_beside_the_cluster_and_above_the_log_table() -> Outcome {
     let story = async |page: &Page| {
-        let answers = page.area("group", "Answers").await?;
-        let guide = page.area("region", "Guide").await?;
-        let cluster = page.area("main", "Cluster view").await?;
-        let table = page.area("region", "Log table").await?;
+        let answers = page.bounds_of("group", "Answers").await?;
+        let guide = page.bounds_of("region", "Guide").await?;
+        let cluster = page.bounds_of("main", "Cluster view").await?;
+        let table = page.bounds_of("region", "Log table").await?;
         assert!(guide.x >= cluster.x + cluster.width, "{guide:?}, {cluster:?}");
         assert!(table.y >= guide.y + guide.height, "{table:?}, {guide:?}");
 
         // Each answer has its own row, and the other buttons share the row below them.
-        let nobody = page.area("button", "Nobody will be elected in this term").await?;
-        let both = page.area("button", "Both n1 and n2").await?;
+        let nobody = page.bounds_of("button", "Nobody will be elected in this term").await?;
+        let both = page.bounds_of("button", "Both n1 and n2").await?;
         for answer in [nobody, both] {
             assert!((answer.width - answers.width).abs() < 0.5, "{answer:?}, {answers:?}");
         }
-        let back = page.area("button", "Back").await?;
+        let back = page.bounds_of("button", "Back").await?;
         assert!(back.y >= answers.y + answers.height, "{back:?}, {answers:?}");
-        let show_me = page.area("button", "Show me").await?;
+        let show_me = page.bounds_of("button", "Show me").await?;
         assert!((show_me.y - back.y).abs() < 0.5, "{show_me:?}, {back:?}");
 
         // There's one callout, and no control that the step doesn't use.
-        page.sees("lastLogIndex").await?;
+        page.wait_for_text("lastLogIndex").await?;
         assert_eq!(count_visible(page, ".message-callout, .panel-callout").await?, json!(1));
         assert_eq!(count_visible(page, ".stage-button, .client").await?, json!(0));
 
         // The chosen answer stays, and the cluster doesn't move.
         page.click("button", "Both n1 and n2").await?;
-        page.fast_forward(page.shows("region", "Guide", "Not quite.")).await?;
-        page.shows("region", "Guide", "Both n1 and n2").await?;
-        let later = page.area("main", "Cluster view").await?;
+        page.fast_forward(page.wait_for_text_in("region", "Guide", "Not quite.")).await?;
+        page.wait_for_text_in("region", "Guide", "Both n1 and n2").await?;
+        let later = page.bounds_of("main", "Cluster view").await?;
         assert_eq!(
             (later.y, later.width, later.height),
             (cluster.y, cluster.width, cluster.height)
@@ -70,7 +70,7 @@ async fn a_short_window_keeps_the_table_only_for_steps_about_the_logs() -> Outco
         wait_until_guide_fits(page).await?;
 
         page.resize(1280, 640).await?;
-        page.go("?lesson=first-election&step=8&projector&speed=2000&mode=watch").await?;
+        page.open_app("?lesson=first-election&step=8&projector&speed=2000&mode=watch").await?;
         page.find("group", "Answers").await?;
         page.wait_until_gone("table", "Logs of all nodes").await?;
         Ok(wait_until_guide_fits(page).await?)
@@ -81,7 +81,7 @@ async fn a_short_window_keeps_the_table_only_for_steps_about_the_logs() -> Outco
 #[tokio::test]
 async fn a_phone_shows_the_callout_in_the_panel() -> Outcome {
     let story = async |page: &Page| {
-        page.shows("region", "Guide", "lastLogIndex").await?;
+        page.wait_for_text_in("region", "Guide", "lastLogIndex").await?;
         assert_eq!(count_visible(page, ".message-callout").await?, json!(0));
         Ok(wait_until_guide_fits(page).await?)
     };
@@ -93,7 +93,7 @@ async fn a_phone_lists_the_first_lesson_in_the_upper_half() -> Outcome {
     let story = async |page: &Page| {
         page.click("button", "Lessons").await?;
 
-        let first_lesson = page.area("button", kvorum_course::LESSONS[0].title()).await?;
+        let first_lesson = page.bounds_of("button", kvorum_course::LESSONS[0].title()).await?;
         assert!(first_lesson.y < 664.0 / 2.0, "{first_lesson:?}");
         Ok(())
     };
@@ -105,12 +105,12 @@ async fn a_solved_challenge_states_its_result_once() -> Outcome {
     let story = async |page: &Page| {
         page.find("region", "Challenge").await?;
         page.find("group", "n2").await?.focus().await?;
-        page.press("l").await?;
+        page.press_keys("l").await?;
         page.click("button", "Play").await?;
 
-        page.shows("region", "Challenge", "Solved in 1 action, without hints.").await?;
-        assert!(!page.text("region", "Challenge").await?.contains("Your best"));
-        page.shows("region", "Challenge", "§5.2").await?;
+        page.wait_for_text_in("region", "Challenge", "Solved in 1 action, without hints.").await?;
+        assert!(!page.text_of("region", "Challenge").await?.contains("Your best"));
+        page.wait_for_text_in("region", "Challenge", "§5.2").await?;
         Ok(())
     };
     Window::LAPTOP.open("?challenge=quiet-election&speed=2000&mode=watch", story).await
@@ -122,7 +122,7 @@ async fn the_question_about_the_solution_takes_and_returns_the_focus() -> Outcom
         page.click("button", "Show the solution").await?;
         page.wait_for_focus("button", "No, keep trying").await?;
 
-        page.press(Key::Enter + "").await?;
+        page.press_keys(Key::Enter + "").await?;
         Ok(page.wait_for_focus("button", "Show the solution").await?)
     };
     Window::LAPTOP.open("?challenge=quiet-election&mode=watch", story).await
@@ -132,8 +132,8 @@ async fn the_question_about_the_solution_takes_and_returns_the_focus() -> Outcom
 async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome {
     let story = async |page: &Page| {
         page.click("button", "Glossary").await?;
-        let glossary = page.area("region", "Glossary").await?;
-        let guide = page.area("region", "Guide").await?;
+        let glossary = page.bounds_of("region", "Glossary").await?;
+        let guide = page.bounds_of("region", "Guide").await?;
         assert!(glossary.x + glossary.width <= guide.x, "{glossary:?}, {guide:?}");
 
         page.click("button", "Close").await?;
@@ -148,25 +148,25 @@ async fn keys_leave_the_lesson_alone_while_the_glossary_is_open() -> Outcome {
         page.find("group", "Answers").await?;
         page.click("button", "Glossary").await?;
         page.find("region", "Glossary").await?;
-        page.press("1").await?;
-        page.press(Key::Escape + "").await?;
+        page.press_keys("1").await?;
+        page.press_keys(Key::Escape + "").await?;
         page.wait_until_gone("region", "Glossary").await?;
         page.find("group", "Answers").await?;
 
         // The panel and the page each listen for these keys, so try them with the focus in both.
         page.click("button", "Back").await?;
-        page.shows("region", "Guide", "Step 2 of").await?;
+        page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
         page.click("button", "Glossary").await?;
-        page.press(Key::PageDown + "").await?;
+        page.press_keys(Key::PageDown + "").await?;
         page.find("region", "Glossary").await?.focus().await?;
-        page.press(Key::PageDown + "").await?;
+        page.press_keys(Key::PageDown + "").await?;
         page.click("button", "Close").await?;
         page.wait_until_gone("region", "Glossary").await?;
-        page.shows("region", "Guide", "Step 2 of").await?;
+        page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
 
-        page.press(Key::PageDown + "").await?;
+        page.press_keys(Key::PageDown + "").await?;
         page.find("group", "Answers").await?;
-        page.press("1").await?;
+        page.press_keys("1").await?;
         Ok(page.wait_until_gone("group", "Answers").await?)
     };
     SMALL_LAPTOP.open(QUESTION, story).await
@@ -175,13 +175,13 @@ async fn keys_leave_the_lesson_alone_while_the_glossary_is_open() -> Outcome {
 #[tokio::test]
 async fn a_tap_on_the_dimmed_page_only_closes_the_glossary() -> Outcome {
     let story = async |page: &Page| {
-        let show_me = page.area("button", "Show me").await?;
+        let show_me = page.bounds_of("button", "Show me").await?;
         let place = (show_me.x + show_me.width / 2.0, show_me.y + show_me.height / 2.0);
         page.tap("button", "Glossary").await?;
         page.find("region", "Glossary").await?;
 
-        page.touch("touchStart", Some(place)).await?;
-        page.touch("touchEnd", None).await?;
+        page.send_touch_event("touchStart", Some(place)).await?;
+        page.send_touch_event("touchEnd", None).await?;
         page.wait_until_gone("region", "Glossary").await?;
         page.find("group", "Answers").await?;
 

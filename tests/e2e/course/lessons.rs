@@ -1,6 +1,6 @@
 //! The tour, lessons and challenges.
 
-use driver::stories::{self, choose, shared, step};
+use driver::stories::{self, open_lesson, read_share_dialog, finish_lesson_step};
 use driver::{Outcome, Page, Window};
 use kvorum_course::{ACTS, Entry, Lesson, LessonTranscript};
 use thirtyfour::Key;
@@ -14,10 +14,10 @@ async fn lessons_end_in_the_state_of_their_scripts() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
             for id in ["split-vote", "stale-read"] {
-                stories::lesson(page, Entry::named(id).ok_or("no such lesson")?.text).await?;
+                stories::check_lesson(page, Entry::named(id).ok_or("no such lesson")?.text).await?;
             }
             page.click("button", "Play").await?;
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             Ok(())
         })
         .await
@@ -28,36 +28,36 @@ async fn a_lesson_is_stepped_back_by_keyboard_and_goes_on_the_same_way() -> Outc
     Window::LAPTOP
         .open(FAST, async |page| {
             let lesson = named("leader-lost")?;
-            choose(page, &lesson.heading.title).await?;
-            step(page, 1, &lesson).await?;
-            page.shows("group", "n1", "Leader").await?;
+            open_lesson(page, &lesson.heading.title).await?;
+            finish_lesson_step(page, 1, &lesson).await?;
+            page.wait_for_text_in("group", "n1", "Leader").await?;
             // The bar has the focus, so the arrow keys are its own.
             page.wait_for_focus("button", "Next").await?;
-            page.press(Key::Enter + "").await?;
-            step(page, 2, &lesson).await?;
-            page.shows("group", "n1", "Down").await?;
-            page.press(Key::Right + "").await?;
-            step(page, 3, &lesson).await?;
-            let (_, digest, time) = shared(page).await?;
+            page.press_keys(Key::Enter + "").await?;
+            finish_lesson_step(page, 2, &lesson).await?;
+            page.wait_for_text_in("group", "n1", "Down").await?;
+            page.press_keys(Key::Right + "").await?;
+            finish_lesson_step(page, 3, &lesson).await?;
+            let (_, digest, time) = read_share_dialog(page).await?;
 
-            page.press(Key::PageUp + "").await?;
-            step(page, 2, &lesson).await?;
-            page.shows("group", "n1", "Down").await?;
-            page.press(Key::PageDown + "").await?;
-            step(page, 3, &lesson).await?;
-            let (_, same, also) = shared(page).await?;
+            page.press_keys(Key::PageUp + "").await?;
+            finish_lesson_step(page, 2, &lesson).await?;
+            page.wait_for_text_in("group", "n1", "Down").await?;
+            page.press_keys(Key::PageDown + "").await?;
+            finish_lesson_step(page, 3, &lesson).await?;
+            let (_, same, also) = read_share_dialog(page).await?;
             assert_eq!((same, also), (digest, time));
             page.click("button", "Back").await?;
-            step(page, 2, &lesson).await?;
-            page.press(Key::Left + "").await?;
-            step(page, 1, &lesson).await?;
+            finish_lesson_step(page, 2, &lesson).await?;
+            page.press_keys(Key::Left + "").await?;
+            finish_lesson_step(page, 1, &lesson).await?;
 
             // Left in the middle, by Escape: the cluster stays under the user's control.
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
-            page.press_on(1, "Kill").await?;
+            page.click_node_button(1, "Kill").await?;
             page.click("button", "Play").await?;
-            page.leader(&[1]).await?;
+            page.wait_for_leader_except(&[1]).await?;
             Ok(())
         })
         .await
@@ -68,20 +68,20 @@ async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
             let lesson = named("leader-lost")?;
-            choose(page, &lesson.heading.title).await?;
-            step(page, 1, &lesson).await?;
-            page.press_on(1, "Kill").await?;
-            page.shows("region", "Guide", "You changed this run").await?;
+            open_lesson(page, &lesson.heading.title).await?;
+            finish_lesson_step(page, 1, &lesson).await?;
+            page.click_node_button(1, "Kill").await?;
+            page.wait_for_text_in("region", "Guide", "You changed this run").await?;
             page.wait_until_gone("button", "Next").await?;
             page.click("button", "Resume lesson").await?;
-            step(page, 1, &lesson).await?;
-            page.shows("group", "n1", "Leader").await?;
+            finish_lesson_step(page, 1, &lesson).await?;
+            page.wait_for_text_in("group", "n1", "Leader").await?;
             page.click("button", "Next").await?;
-            step(page, 2, &lesson).await?;
-            page.press_on(2, "Kill").await?;
+            finish_lesson_step(page, 2, &lesson).await?;
+            page.click_node_button(2, "Kill").await?;
             page.click("button", "Keep exploring").await?;
             page.wait_until_gone("region", "Guide").await?;
-            page.shows("group", "n2", "Down").await?;
+            page.wait_for_text_in("group", "n2", "Down").await?;
             Ok(())
         })
         .await
@@ -91,16 +91,16 @@ async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
 async fn a_lesson_that_is_disturbed_at_a_question_can_be_resumed() -> Outcome {
     let story = async |page: &Page| {
         page.find("group", "Answers").await?;
-        page.press_on(2, "Kill").await?;
-        page.shows("region", "Guide", "You changed this run").await?;
+        page.click_node_button(2, "Kill").await?;
+        page.wait_for_text_in("region", "Guide", "You changed this run").await?;
         page.wait_until_gone("group", "Answers").await?;
         page.wait_until_gone("button", "Show me").await?;
 
         page.click("button", "Resume lesson").await?;
         page.wait_for_focus("group", "Answers").await?;
-        page.shows("group", "n2", "Follower").await?;
+        page.wait_for_text_in("group", "n2", "Follower").await?;
         page.click("button", "None, since no log has everything").await?;
-        Ok(page.fast_forward(page.shows("region", "Guide", "Not quite.")).await?)
+        Ok(page.fast_forward(page.wait_for_text_in("region", "Guide", "Not quite.")).await?)
     };
     Window::LAPTOP.open("?lesson=log-repair&step=5&speed=2000&mode=watch", story).await
 }
@@ -111,25 +111,25 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
     Window::LAPTOP
         .open("?seed=1&speed=2000&mode=watch", async |page| {
             let lesson = named("one-copy")?;
-            page.press("L").await?;
+            page.press_keys("L").await?;
             page.tab_to("button", &lesson.heading.title).await?;
-            page.press(Key::Enter + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             page.wait_until_gone("complementary", "Faults").await?;
             let played = LessonTranscript::run(&lesson).into_all_steps()?;
             let mut answered = 0;
             for (place, wanted) in lesson.steps.iter().enumerate() {
-                page.shows("region", "Guide", &wanted.sentence.replace('`', "")).await?;
+                page.wait_for_text_in("region", "Guide", &wanted.sentence.replace('`', "")).await?;
                 if let Some((choices, right)) =
                     wanted.choices.as_ref().zip(played[place].right_choice)
                 {
-                    page.shows("region", "Guide", "time is paused").await?;
-                    page.press("1").await?;
+                    page.wait_for_text_in("region", "Guide", "time is paused").await?;
+                    page.press_keys("1").await?;
                     let verdict = match right {
                         0 => "Correct.".to_string(),
                         _ => format!("Not quite. The answer is “{}”.", choices[right].label),
                     };
-                    page.fast_forward(page.shows("region", "Guide", &verdict)).await?;
-                    page.shows("region", "Guide", &choices[0].label).await?;
+                    page.fast_forward(page.wait_for_text_in("region", "Guide", &verdict)).await?;
+                    page.wait_for_text_in("region", "Guide", &choices[0].label).await?;
                     answered += 1;
                 }
                 page.fast_forward(page.find("button", "Play")).await?;
@@ -137,33 +137,33 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                 if answered == 1 && wanted.choices.is_some() {
                     // “What happened” lists the events, and leads to their instants and back.
                     page.click("button", "What happened").await?;
-                    page.shows("group", "What happened since the question", "n1").await?;
-                    page.press(Key::Escape + "").await?;
+                    page.wait_for_text_in("group", "What happened since the question", "n1").await?;
+                    page.press_keys(Key::Escape + "").await?;
                     page.wait_until_gone("group", "What happened since the question").await?;
                 }
                 assert!(place < lesson.steps.len());
                 page.find("button", "Next").await?.focus().await?;
-                page.press(Key::Enter + "").await?;
+                page.press_keys(Key::Enter + "").await?;
             }
             assert_eq!(answered, 3);
-            page.shows("region", "Guide", "What to remember").await?;
+            page.wait_for_text_in("region", "Guide", "What to remember").await?;
             page.tab_to("button", "Next lesson: Who leads?").await?;
-            page.press(Key::Enter + "").await?;
-            page.shows("region", "Guide", "Who leads?").await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_for_text_in("region", "Guide", "Who leads?").await?;
 
             // Progress survives a reload. The lesson continues, and after leaving it resumes at the
             // same step.
             page.fast_forward(page.find("button", "Play")).await?;
-            page.press(Key::PageDown + "").await?;
-            page.shows("region", "Guide", "Step 2 of").await?;
+            page.press_keys(Key::PageDown + "").await?;
+            page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
             page.reload().await?;
-            page.shows("region", "Guide", "Step 2 of").await?;
-            page.press(Key::Escape + "").await?;
+            page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.click("button", "Lessons").await?;
-            page.shows("dialog", "Lessons and challenges", "Completed 1 of").await?;
+            page.wait_for_text_in("dialog", "Lessons and challenges", "Completed 1 of").await?;
             page.click("button", "Who leads?").await?;
-            page.shows("region", "Guide", "Step 2 of").await?;
+            page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
             Ok(())
         })
         .await
@@ -175,12 +175,12 @@ async fn out_of_a_frame_a_lesson_goes_on_at_its_present_step() -> Outcome {
     Window::LAPTOP
         .open("?embed&lesson=leader-lost&step=1&speed=2000", async |page| {
             let lesson = named("leader-lost")?;
-            step(page, 1, &lesson).await?;
+            finish_lesson_step(page, 1, &lesson).await?;
             page.click("button", "Next").await?;
-            step(page, 2, &lesson).await?;
+            finish_lesson_step(page, 2, &lesson).await?;
             let way_out = page.find("link", "Open in Kvorum").await?.prop("href").await?;
-            page.goto(&way_out.ok_or("it leads somewhere")?).await?;
-            step(page, 2, &lesson).await?;
+            page.open_app_at(&way_out.ok_or("it leads somewhere")?).await?;
+            finish_lesson_step(page, 2, &lesson).await?;
             page.find("button", "Lessons").await?;
             Ok(())
         })
@@ -192,30 +192,30 @@ async fn a_challenge_is_solved_with_a_hint_and_kept() -> Outcome {
     Window::LAPTOP
         .open("?challenge=quiet-election&mode=watch&speed=2000", async |page| {
             let challenge = ("region", "Challenge");
-            page.shows(challenge.0, challenge.1, "Another node is elected").await?;
-            page.shows(challenge.0, challenge.1, "0 of 4 actions").await?;
+            page.wait_for_text_in(challenge.0, challenge.1, "Another node is elected").await?;
+            page.wait_for_text_in(challenge.0, challenge.1, "0 of 4 actions").await?;
             // A forbidden action's button is disabled and says why; its key is refused with a
             // message.
             can_kill(page, false).await?;
-            let why = page.script("return document.querySelector('.card .not-permitted').title");
+            let why = page.run_js("return document.querySelector('.card .not-permitted').title");
             let why = why.await?.to_string();
             assert!(why.contains("Only these actions are allowed here: timeout, "), "{why}");
             page.find("group", "n1").await?.focus().await?;
-            page.press("k").await?;
-            page.sees("Only these actions are allowed here").await?;
+            page.press_keys("k").await?;
+            page.wait_for_text("Only these actions are allowed here").await?;
             page.click("button", "Hint (2 left)").await?;
-            page.shows(challenge.0, challenge.1, "Hint: ").await?;
+            page.wait_for_text_in(challenge.0, challenge.1, "Hint: ").await?;
             page.find("group", "n2").await?.focus().await?;
-            page.press("l").await?;
+            page.press_keys("l").await?;
             page.click("button", "Play").await?;
-            page.shows(challenge.0, challenge.1, "Solved in 1 action").await?;
+            page.wait_for_text_in(challenge.0, challenge.1, "Solved in 1 action").await?;
             page.find("button", "Hand in…").await?;
             page.click("button", "Exit").await?;
             can_kill(page, true).await?;
             page.reload().await?;
             assert!(page.find_all(challenge.0, challenge.1).await?.is_empty(), "It began again.");
             page.click("button", "Lessons").await?;
-            page.shows("dialog", "Lessons and challenges", "best: 1").await?;
+            page.wait_for_text_in("dialog", "Lessons and challenges", "best: 1").await?;
             Ok(())
         })
         .await
@@ -227,34 +227,34 @@ async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt
     Window::LAPTOP
         .open("?speed=2000&paused", async |page| {
             let lesson = named("who-leads")?;
-            choose(page, &lesson.heading.title).await?;
+            open_lesson(page, &lesson.heading.title).await?;
             for number in 1..4 {
-                step(page, number, &lesson).await?;
+                finish_lesson_step(page, number, &lesson).await?;
                 page.click("button", "Next").await?;
             }
             let asked = &lesson.steps[3].sentence;
-            page.shows("region", "Guide", asked).await?;
+            page.wait_for_text_in("region", "Guide", asked).await?;
             page.reload().await?;
-            page.shows("region", "Guide", asked).await?;
-            page.press("1").await?;
-            page.fast_forward(page.shows("region", "Guide", "Not quite")).await?;
-            page.leave().await?;
-            page.back().await?;
-            page.shows("region", "Guide", asked).await?;
-            page.press(Key::Escape + "").await?;
+            page.wait_for_text_in("region", "Guide", asked).await?;
+            page.press_keys("1").await?;
+            page.fast_forward(page.wait_for_text_in("region", "Guide", "Not quite")).await?;
+            page.open_blank_page().await?;
+            page.go_back().await?;
+            page.wait_for_text_in("region", "Guide", asked).await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             // Leaving restores the rule that the lesson switched, so a leader is elected.
             page.click("button", "Play").await?;
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
 
-            choose(page, "A quiet election").await?;
-            page.shows("region", "Challenge", "0 of 4 actions").await?;
+            open_lesson(page, "A quiet election").await?;
+            page.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
             page.click("button", "Hint (2 left)").await?;
             page.find("group", "n3").await?.focus().await?;
-            page.press("t").await?;
-            page.shows("region", "Challenge", "1 of 4 actions").await?;
+            page.press_keys("t").await?;
+            page.wait_for_text_in("region", "Challenge", "1 of 4 actions").await?;
             page.reload().await?;
-            page.shows("region", "Challenge", "1 of 4 actions").await?;
+            page.wait_for_text_in("region", "Challenge", "1 of 4 actions").await?;
             page.find("button", "Hint (1 left)").await?;
             Ok(())
         })
@@ -263,7 +263,7 @@ async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt
 
 /// Whether the button that kills n1 can be pressed.
 async fn can_kill(page: &Page, wanted: bool) -> WebDriverResult<()> {
-    page.until("the button as it should be", async || {
+    page.wait_until("the button as it should be", async || {
         let is_enabled = page.find("button", "Kill n1").await?.is_enabled().await?;
         Ok((is_enabled == wanted).then_some(()))
     })
@@ -274,11 +274,11 @@ async fn can_kill(page: &Page, wanted: bool) -> WebDriverResult<()> {
 async fn a_damaged_storage_costs_a_notice_and_not_the_lesson() -> Outcome {
     Window::LAPTOP
         .open("?seed=1&speed=2000", async |page| {
-            page.script("localStorage.setItem('kvorum-progress', '{')").await?;
+            page.run_js("localStorage.setItem('kvorum-progress', '{')").await?;
             let lesson = named("one-copy")?;
-            choose(page, &lesson.heading.title).await?;
-            page.sees("Your saved progress couldn't be read").await?;
-            step(page, 1, &lesson).await?;
+            open_lesson(page, &lesson.heading.title).await?;
+            page.wait_for_text("Your saved progress couldn't be read").await?;
+            finish_lesson_step(page, 1, &lesson).await?;
             Ok(())
         })
         .await
@@ -294,38 +294,38 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
         .open("?mode=watch&speed=1000", async |page| {
             page.click("button", "Take the tour").await?;
             let act = async |number: usize| {
-                page.shows("region", "Guide", &format!("Step {number} of {}", ACTS.len())).await?;
-                page.shows("region", "Guide", ACTS[number - 1].title).await
+                page.wait_for_text_in("region", "Guide", &format!("Step {number} of {}", ACTS.len())).await?;
+                page.wait_for_text_in("region", "Guide", ACTS[number - 1].title).await
             };
             act(1).await?;
-            page.shows("region", "Guide", ACTS[0].answer).await?;
+            page.wait_for_text_in("region", "Guide", ACTS[0].answer).await?;
             page.click("button", "Next").await?;
             act(2).await?;
-            page.shows("region", "Guide", ACTS[1].ask).await?;
+            page.wait_for_text_in("region", "Guide", ACTS[1].ask).await?;
             page.click("button", "Set").await?;
-            page.shows("region", "Guide", ACTS[1].answer).await?;
-            page.shows_value(page.leader(&[]).await?, "city = Oslo").await?;
+            page.wait_for_text_in("region", "Guide", ACTS[1].answer).await?;
+            page.wait_for_stored_value(page.wait_for_leader_except(&[]).await?, "city = Oslo").await?;
             page.click("button", "Next").await?;
             act(3).await?;
-            page.shows("region", "Guide", ACTS[2].ask).await?;
-            page.press_on(page.leader(&[]).await?, "Kill").await?;
-            page.shows("region", "Guide", ACTS[2].answer).await?;
+            page.wait_for_text_in("region", "Guide", ACTS[2].ask).await?;
+            page.click_node_button(page.wait_for_leader_except(&[]).await?, "Kill").await?;
+            page.wait_for_text_in("region", "Guide", ACTS[2].answer).await?;
             page.click("button", "Next").await?;
             act(4).await?;
-            page.shows("region", "Guide", ACTS[3].ask).await?;
+            page.wait_for_text_in("region", "Guide", ACTS[3].ask).await?;
             // The partition also works without a pointer.
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             page.click("button", "Split network").await?;
-            page.shows("list", "The cluster now", "Split").await?;
-            page.shows("region", "Guide", ACTS[3].meanwhile).await?;
+            page.wait_for_text_in("list", "The cluster now", "Split").await?;
+            page.wait_for_text_in("region", "Guide", ACTS[3].meanwhile).await?;
             page.click("button", "Heal").await?;
-            page.shows("region", "Guide", ACTS[3].answer).await?;
+            page.wait_for_text_in("region", "Guide", ACTS[3].answer).await?;
             page.click("button", "First lesson").await?;
-            page.shows("region", "Guide", "Step 1 of").await?;
+            page.wait_for_text_in("region", "Guide", "Step 1 of").await?;
             // A lesson that is left in the middle of a step goes on playing.
-            page.shows("group", "n1", "Leader").await?;
+            page.wait_for_text_in("group", "n1", "Leader").await?;
             page.find("button", "Play").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.reload().await?;
             // The lesson's run is kept, as it was left.
@@ -334,13 +334,13 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.wait_until_gone("button", "Take the tour").await?;
 
             // The tour is still available, in a cluster of its own, and can be left at any act.
-            page.press("?").await?;
+            page.press_keys("?").await?;
             page.click("button", "Take the tour").await?;
             act(1).await?;
-            page.shows("region", "Guide", ACTS[0].answer).await?;
+            page.wait_for_text_in("region", "Guide", ACTS[0].answer).await?;
             page.click("button", "Next").await?;
             act(2).await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             Ok(())
         })
@@ -354,11 +354,11 @@ const NO_STORAGE: &str = "Object.defineProperty(window, 'localStorage', { get() 
 async fn no_tour_is_offered_with_a_query_or_without_storage() -> Outcome {
     Window::LAPTOP
         .open("?seed=1", async |page| {
-            page.fast_forward(page.leader(&[])).await?;
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
             page.wait_until_gone("region", "Guide").await?;
-            page.before_each_page(NO_STORAGE).await?;
-            page.go("").await?;
-            page.fast_forward(page.leader(&[])).await?;
+            page.add_init_script(NO_STORAGE).await?;
+            page.open_app("").await?;
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
             page.wait_until_gone("region", "Guide").await?;
             Ok(())
         })

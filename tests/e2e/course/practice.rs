@@ -1,6 +1,6 @@
 //! A student solves practice problems, makes mistakes, watches a problem, and keeps their progress.
 
-use driver::handout::{PLAIN, save};
+use driver::handout::{PLAIN_HTML, save_html};
 use driver::{Outcome, Page, Window};
 use kvorum_practice::{
     AppendQuestion, AppendResponse, Kind, Kinds, Link, Logs, Outcome as Checked, Problem,
@@ -42,7 +42,7 @@ async fn mark(page: &Page, names: Option<Vec<String>>) -> WebDriverResult<()> {
         names.push("None of them".to_string());
     }
     for name in names {
-        page.tick(&name, true).await?;
+        page.set_checked(&name, true).await?;
     }
     Ok(())
 }
@@ -57,7 +57,7 @@ async fn edit_log(
     for (verb, index, entry) in deleted.chain(taken) {
         let entry = entry.expect("an entry at that index");
         let name = format!("{verb} entry {index} (term {}, {})", entry.term, entry.command);
-        page.tick(&name, true).await?;
+        page.set_checked(&name, true).await?;
     }
     Ok(())
 }
@@ -131,12 +131,12 @@ fn headline(problem: &Problem, response: &Response) -> String {
 /// Enters a response, checks it with Enter, and waits until its feedback has the focus.
 async fn answer(page: &Page, problem: &Problem, response: &Response) -> WebDriverResult<()> {
     enter(page, problem, response).await?;
-    page.press(Key::Enter).await?;
+    page.press_keys(Key::Enter).await?;
     page.wait_for_focus("heading", &headline(problem, response)).await
 }
 
 async fn shows_progress(page: &Page, kind: Kind, text: &str) -> WebDriverResult<()> {
-    page.shows("button", kind.title(), text).await
+    page.wait_for_text_in("button", kind.title(), text).await
 }
 
 #[tokio::test]
@@ -144,9 +144,9 @@ async fn every_kind_can_be_solved_and_ends_with_a_summary() -> Outcome {
     let story = async |page: &Page| {
         for kind in Kind::ALL {
             let (link, problems) = set(kind, 3);
-            page.go(&link).await?;
+            page.open_app(&link).await?;
             for (number, problem) in (1..).zip(&problems) {
-                page.sees(&format!("{} · problem {number} of 3", kind.title())).await?;
+                page.wait_for_text(&format!("{} · problem {number} of 3", kind.title())).await?;
                 answer(page, problem, problem.key()).await?;
                 page.click("button", if number < 3 { "Next problem" } else { "See results" })
                     .await?;
@@ -154,10 +154,10 @@ async fn every_kind_can_be_solved_and_ends_with_a_summary() -> Outcome {
             page.wait_for_focus("heading", "You solved 3 of 3 problems.").await?;
         }
         page.click("button", "Practice menu").await?;
-        page.shows("button", "Mixed problems", "18 of 18 solved").await?;
+        page.wait_for_text_in("button", "Mixed problems", "18 of 18 solved").await?;
         Ok(())
     };
-    Window::LAPTOP.on_site(story).await
+    Window::LAPTOP.with_site(story).await
 }
 
 #[tokio::test]
@@ -171,19 +171,19 @@ async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Out
     };
     let story = async |page: &Page| {
         page.click("button", "Check answer").await?;
-        page.sees(&prompt).await?;
+        page.wait_for_text(&prompt).await?;
         page.click("button", "Practice menu").await?;
         shows_progress(page, Kind::Vote, "In progress").await?;
         page.click("button", "Continue").await?;
 
         answer(page, problem, &Response::Vote(wrong)).await?;
-        page.shows("region", "Feedback", "Correct answer:").await?;
+        page.wait_for_text_in("region", "Feedback", "Correct answer:").await?;
         let marked = "return [...document.querySelectorAll('.practice-wrong')]
             .map(tag => tag.parentElement.querySelector('legend').textContent).join()";
-        assert_eq!(page.script(marked).await?, "Reply");
-        page.sees("0 of 1 problem solved").await?;
+        assert_eq!(page.run_js(marked).await?, "Reply");
+        page.wait_for_text("0 of 1 problem solved").await?;
         page.click("button", "Try a similar problem").await?;
-        page.sees("problem 2 of 3").await?;
+        page.wait_for_text("problem 2 of 3").await?;
         Ok(())
     };
     Window::PHONE.open(&link, story).await
@@ -200,11 +200,11 @@ async fn a_correct_answer_keeps_its_steps_folded_until_they_are_opened() -> Outc
 
     let story = async |page: &Page| {
         answer(page, problem, problem.key()).await?;
-        assert!(!page.text("region", "Feedback").await?.contains(first_step));
+        assert!(!page.text_of("region", "Feedback").await?.contains(first_step));
 
         page.tab_to("summary", feedback.steps_title).await?;
-        page.press(Key::Enter).await?;
-        page.shows("region", "Feedback", first_step).await?;
+        page.press_keys(Key::Enter).await?;
+        page.wait_for_text_in("region", "Feedback", first_step).await?;
         Ok(())
     };
     Window::LAPTOP.open(&link, story).await
@@ -216,22 +216,22 @@ async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Out
     let problem = &problems[0];
     let story = async |page: &Page| {
         page.click("button", "Exit practice").await?;
-        page.press_on(2, "Kill").await?;
+        page.click_node_button(2, "Kill").await?;
         page.click("button", "Lessons").await?;
         page.click("button", "Practice").await?;
         page.wait_for_focus("heading", "Practice being a Raft node").await?;
         // This shortcut would restart n2 if it reached the hidden cluster.
-        page.press("u").await?;
+        page.press_keys("u").await?;
         page.click("button", "Continue").await?;
         answer(page, problem, problem.key()).await?;
 
         page.tab_to("button", "Watch it in the cluster").await?;
-        page.press(" ").await?;
+        page.press_keys(" ").await?;
         page.wait_for_focus("button", "Deliver the message").await?;
-        page.sees("Basic Raft").await?;
-        page.press(Key::Enter).await?;
+        page.wait_for_text("Basic Raft").await?;
+        page.press_keys(Key::Enter).await?;
         page.wait_for_focus("button", "Back to the problem").await?;
-        page.press(Key::Enter).await?;
+        page.press_keys(Key::Enter).await?;
         page.wait_for_focus("heading", &headline(problem, problem.key())).await?;
 
         page.click("button", "Exit practice").await?;
@@ -247,10 +247,10 @@ async fn watching_an_outdated_reply_shows_that_the_leader_ignores_it() -> Outcom
     let story = async |page: &Page| {
         page.click("button", "Check answer").await?;
         page.click("button", "Watch it in the cluster").await?;
-        page.sees("reply from term").await?;
+        page.wait_for_text("reply from term").await?;
         page.click("button", "Deliver the message").await?;
-        page.sees("so it ignored").await?;
-        page.shows("region", "Practice problem", "matchIndex").await?;
+        page.wait_for_text("so it ignored").await?;
+        page.wait_for_text_in("region", "Practice problem", "matchIndex").await?;
         Ok(())
     };
     Window::LAPTOP.open("?practice=leader&problem=7-4242&generator=1", story).await
@@ -276,21 +276,21 @@ async fn the_set_survives_a_reload_and_two_tabs_share_their_progress() -> Outcom
     let story = async |page: &Page| {
         answer(page, &votes[0], votes[0].key()).await?;
         page.reload().await?;
-        page.shows("region", "Feedback", &headline(&votes[0], votes[0].key())).await?;
+        page.wait_for_text_in("region", "Feedback", &headline(&votes[0], votes[0].key())).await?;
         page.click("button", "Next problem").await?;
 
         let first = page.driver().window().await?;
         let second = page.driver().new_window().await?;
-        page.switch_to(second.clone()).await?;
-        page.go(&safe_link).await?;
+        page.switch_to_tab(second.clone()).await?;
+        page.open_app(&safe_link).await?;
         answer(page, &safes[0], safes[0].key()).await?;
         page.click("button", "Practice menu").await?;
 
-        page.switch_to(first.clone()).await?;
+        page.switch_to_tab(first.clone()).await?;
         answer(page, &votes[1], votes[1].key()).await?;
         page.click("button", "Practice menu").await?;
         for tab in [second, first] {
-            page.switch_to(tab).await?;
+            page.switch_to_tab(tab).await?;
             shows_progress(page, Kind::Vote, "2 of 2").await?;
             shows_progress(page, Kind::Safe, "1 of 1").await?;
         }
@@ -308,15 +308,15 @@ async fn damaged_links_and_damaged_progress_are_reported_and_lose_nothing() -> O
             ("?practice=vote&problem=3-", "This practice link is damaged"),
             ("?practice=mixed&set=1&count=99999999", "must have between 1 and"),
         ] {
-            page.go(link).await?;
-            page.sees(error).await?;
+            page.open_app(link).await?;
+            page.wait_for_text(error).await?;
             shows_progress(page, Kind::Vote, "1 of 1").await?;
         }
-        page.script(&format!("localStorage.setItem('{PROGRESS_KEY}', 'garbage')")).await?;
-        page.go("?practice").await?;
-        page.sees("couldn't be read").await?;
+        page.run_js(&format!("localStorage.setItem('{PROGRESS_KEY}', 'garbage')")).await?;
+        page.open_app("?practice").await?;
+        page.wait_for_text("couldn't be read").await?;
         let backup = format!("return localStorage.getItem('{PROGRESS_KEY}-unreadable')");
-        assert_eq!(page.script(&backup).await?, "garbage");
+        assert_eq!(page.run_js(&backup).await?, "garbage");
         Ok(())
     };
     Window::LAPTOP.open(&link, story).await
@@ -325,17 +325,17 @@ async fn damaged_links_and_damaged_progress_are_reported_and_lose_nothing() -> O
 #[tokio::test]
 async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outcome {
     let story = async |page: &Page| {
-        page.shows("region", "Guide", "The cluster is yours now.").await?;
+        page.wait_for_text_in("region", "Guide", "The cluster is yours now.").await?;
         page.click("button", "Next").await?;
         page.click("button", "Solve problems").await?;
         page.click("button", "Get a link…").await?;
         page.find("button", "Copy link").await?;
         let statement = "return document.querySelector('#practice-form').innerText";
-        let shown = page.script(statement).await?;
-        let link = page.script("return document.querySelector('#practice-link').value").await?;
-        page.goto(link.as_str().expect("a link")).await?;
-        page.sees("Handle RequestVote · problem 1 of 1").await?;
-        assert_eq!(page.script(statement).await?, shown);
+        let shown = page.run_js(statement).await?;
+        let link = page.run_js("return document.querySelector('#practice-link').value").await?;
+        page.open_app_at(link.as_str().expect("a link")).await?;
+        page.wait_for_text("Handle RequestVote · problem 1 of 1").await?;
+        assert_eq!(page.run_js(statement).await?, shown);
         Ok(())
     };
     Window::LAPTOP.open("?lesson=split-vote&step=99&speed=2000", story).await
@@ -344,15 +344,15 @@ async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outco
 #[tokio::test]
 async fn practice_works_in_the_standalone_file() -> Outcome {
     let (link, problems) = set(Kind::Leader, 1);
-    let address = format!("{}{link}", save("practice.html", &PLAIN));
+    let address = format!("{}{link}", save_html("practice.html", &PLAIN_HTML));
     let story = async |page: &Page| {
         answer(page, &problems[0], problems[0].key()).await?;
         page.reload().await?;
         page.click("button", "Watch it in the cluster").await?;
         page.click("button", "Deliver the message").await?;
         page.click("button", "Back to the problem").await?;
-        page.sees("1 of 1 problem solved").await?;
+        page.wait_for_text("1 of 1 problem solved").await?;
         Ok(())
     };
-    Window::LAPTOP.visit(&address, story).await
+    Window::LAPTOP.open_at(&address, story).await
 }

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use driver::handout::{PLAIN, save};
+use driver::handout::{PLAIN_HTML, save_html};
 use driver::{Outcome, Page, Window};
 use kvorum_course::{AssignedSet, Assignment};
 use kvorum_practice::Kind;
@@ -14,7 +14,7 @@ use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
 /// All local files share one storage, so each person gets a new browser.
-const NEW_PROFILE: Window = Window { is_first: true, ..Window::LAPTOP };
+const NEW_PROFILE: Window = Window { needs_fresh_browser: true, ..Window::LAPTOP };
 
 const NAME: &str = "Ada Okafor";
 const SET: &str = "Practice: Handle RequestVote (4 problems)";
@@ -24,34 +24,34 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
     let story = async |teacher: &Page| {
         open(teacher, "Make an assignment").await?;
         teacher.fill("Assignment title", "Week 3").await?;
-        teacher.tick("Add a practice set", true).await?;
-        teacher.sees("homework rather than exams").await?;
+        teacher.set_checked("Add a practice set", true).await?;
+        teacher.wait_for_text("homework rather than exams").await?;
         for kind in Kind::ALL {
-            teacher.tick(kind.title(), kind == Kind::Vote).await?;
+            teacher.set_checked(kind.title(), kind == Kind::Vote).await?;
         }
         teacher.fill("Number of problems", "4000").await?;
-        teacher.sees("Enter a number of practice problems between 1 and 50.").await?;
+        teacher.wait_for_text("Enter a number of practice problems between 1 and 50.").await?;
         teacher.fill("Number of problems", "4").await?;
-        teacher.sees("1 part selected").await?;
-        teacher.script(CAPTURE_DOWNLOADS).await?;
+        teacher.wait_for_text("1 part selected").await?;
+        teacher.run_js(CAPTURE_DOWNLOADS).await?;
         teacher.click("button", "Save as a web page").await?;
-        teacher.sees("You can now upload it or send it to others.").await?;
-        let handout = teacher.script("return window.blob.text()").await?;
+        teacher.wait_for_text("You can now upload it or send it to others.").await?;
+        let handout = teacher.run_js("return window.blob.text()").await?;
         let handout = handout.as_str().ok_or("the page wasn't saved")?;
-        teacher.press(Key::Escape + "").await?;
+        teacher.press_keys(Key::Escape + "").await?;
 
         let set = AssignedSet::from_part(&Assignment::parse(handout)?.parts[0]).ok_or("no set")?;
         assert_eq!(set.problems().version(), 2);
-        let submission = solve(&save("practice-homework.html", handout)).await?;
+        let submission = solve(&save_html("practice-homework.html", handout)).await?;
         teacher.drop_files(&[("ada.txt", &submission), ("week-3.html", handout)]).await?;
-        teacher.sees("week-3.html: this file was used as your assignment").await?;
-        teacher.shows("group", "Students", "2 of 4 correct").await?;
-        teacher.shows("group", "Grades", "Not passed: the set wasn't finished").await?;
+        teacher.wait_for_text("week-3.html: this file was used as your assignment").await?;
+        teacher.wait_for_text_in("group", "Students", "2 of 4 correct").await?;
+        teacher.wait_for_text_in("group", "Grades", "Not passed: the set wasn't finished").await?;
         let table = saved(teacher, "Save gradebook as CSV").await?;
         assert!(table.contains(&format!("\n{NAME},0,,0,2 of 4 correct,0.5\n")), "{table}");
         Ok(())
     };
-    NEW_PROFILE.visit(&format!("{}?paused", save("practice-teacher.html", &PLAIN)), story).await
+    NEW_PROFILE.open_at(&format!("{}?paused", save_html("practice-teacher.html", &PLAIN_HTML)), story).await
 }
 
 /// A student answers two problems correctly and one incorrectly, and hands in the unfinished set.
@@ -59,29 +59,29 @@ async fn solve(address: &str) -> Result<String, Box<dyn Error + Send + Sync>> {
     let mut submission = String::new();
     let story = async |student: &Page| {
         student.click("button", &format!("Start: {SET}")).await?;
-        student.sees("Enter your name before you start").await?;
+        student.wait_for_text("Enter your name before you start").await?;
         student.fill("Your name", NAME).await?;
         student.wait_until_text_gone("Enter your name before you start").await?;
         student.click("button", &format!("Start: {SET}")).await?;
         answer_votes(student, &[true, false, true]).await?;
         student.click("button", "Back to the assignment").await?;
-        student.shows("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
+        student.wait_for_text_in("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
 
         student.fill("Your name", "Ada").await?;
-        student.sees("This browser also has work by “Ada Okafor”").await?;
+        student.wait_for_text("This browser also has work by “Ada Okafor”").await?;
         Axe::new().judge_both(student, "an assignment with a practice set").await?;
         student.click("button", "Switch to that name").await?;
-        student.shows("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
+        student.wait_for_text_in("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
 
         student.click("button", "Hand in a solution").await?;
-        student.sees("Your best attempt at the practice set is included").await?;
+        student.wait_for_text("Your best attempt at the practice set is included").await?;
         student.fill("Your name", "Ada").await?;
         student.click("button", "That work is mine").await?;
-        student.sees("Your practice set will be handed in as “Ada Okafor”").await?;
-        student.script(CAPTURE_DOWNLOADS).await?;
+        student.wait_for_text("Your practice set will be handed in as “Ada Okafor”").await?;
+        student.run_js(CAPTURE_DOWNLOADS).await?;
         submission = saved(student, "Save as file").await?;
         Ok(())
     };
-    NEW_PROFILE.visit(address, story).await?;
+    NEW_PROFILE.open_at(address, story).await?;
     Ok(submission)
 }

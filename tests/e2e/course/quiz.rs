@@ -14,10 +14,10 @@ const QUIZ: &str = "# Majorities\n#\n#id majorities\n#chapter mine\ncluster 3 se
     #: That was all.\nwait 0s\n#after A majority is more than half.\n";
 
 async fn answer(page: &Page, question: &str, key: &str, verdict: &str) -> WebDriverResult<()> {
-    page.shows("region", "Guide", question).await?;
+    page.wait_for_text_in("region", "Guide", question).await?;
     page.find("group", "Answers").await?;
-    page.press(key).await?;
-    page.shows("region", "Guide", verdict).await
+    page.press_keys(key).await?;
+    page.wait_for_text_in("region", "Guide", verdict).await
 }
 
 #[tokio::test]
@@ -25,29 +25,29 @@ async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outco
     Window::LAPTOP
         .open(&format!("?speed=2000#{}", walkthrough_fragment(QUIZ)), async |page| {
             answer(page, "How many of three", "1", "One node could be cut off.").await?;
-            assert!(!page.text("region", "Guide").await?.contains("Two is more than half."));
+            assert!(!page.text_of("region", "Guide").await?.contains("Two is more than half."));
             page.click("button", "What happened").await?;
             let popover = "What happened since the question";
-            page.shows("group", popover, "Two is more than half.").await?;
-            page.press(Key::Escape + "").await?;
+            page.wait_for_text_in("group", popover, "Two is more than half.").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("group", popover).await?;
             page.click("button", "Next").await?;
 
             // The first result survives a reload.
-            page.shows("region", "Guide", "How many of five").await?;
+            page.wait_for_text_in("region", "Guide", "How many of five").await?;
             page.reload().await?;
             answer(page, "How many of five", "2", "Correct").await?;
             page.click("button", "Next").await?;
-            page.shows("region", "Guide", "The cluster is yours now.").await?;
+            page.wait_for_text_in("region", "Guide", "The cluster is yours now.").await?;
             page.click("button", "Next").await?;
-            page.shows("region", "Guide", "You answered 1 of 2 questions correctly.").await?;
+            page.wait_for_text_in("region", "Guide", "You answered 1 of 2 questions correctly.").await?;
 
             page.click("button", "Retry missed question").await?;
-            page.shows("region", "Guide", "Question 1 of 1").await?;
+            page.wait_for_text_in("region", "Guide", "Question 1 of 1").await?;
             answer(page, "How many of three", "2", "Two is more than half.").await?;
             page.click("button", "Next").await?;
             let score = "You answered 2 of 2 questions correctly (1 on the first try).";
-            page.shows("region", "Guide", score).await?;
+            page.wait_for_text_in("region", "Guide", score).await?;
             page.wait_until_gone("button", "Retry missed question").await?;
             Ok(())
         })
@@ -58,7 +58,7 @@ async fn begin_part(page: &Page, part: usize) -> WebDriverResult<()> {
     let part = &LECTURE_PLANS[0].parts[part];
     page.click("button", "Lessons").await?;
     page.find("dialog", "Lessons and challenges").await?;
-    page.script("document.querySelector('.plans details').open = true").await?;
+    page.run_js("document.querySelector('.plans details').open = true").await?;
     page.click("button", &format!("{} at minute {}", part.title(), part.start_minute)).await
 }
 
@@ -69,9 +69,9 @@ async fn a_lecture_plan_offers_projector_mode() -> Outcome {
         .open("?seed=1&speed=2000", async |page| {
             begin_part(page, 0).await?;
             page.click("button", "Use projector mode").await?;
-            page.awaits("projector mode", IS_PROJECTOR, &[]).await?;
+            page.wait_for_js("projector mode", IS_PROJECTOR, &[]).await?;
             page.wait_until_gone("button", "Use projector mode").await?;
-            page.shows("region", "Guide", "Step 1 of").await?;
+            page.wait_for_text_in("region", "Guide", "Step 1 of").await?;
             Ok(())
         })
         .await
@@ -85,16 +85,16 @@ async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
             let plan = &LECTURE_PLANS[0];
             begin_part(page, plan.parts.len() - 1).await?;
             page.click("button", "Show the link").await?;
-            page.shows("dialog", "Homework", "This link works only on this computer.").await?;
+            page.wait_for_text_in("dialog", "Homework", "This link works only on this computer.").await?;
             assert!(page.find_all("img", CODE).await?.is_empty());
             let local = link(page, "Link to the homework", "#assignment=").await?;
             assert_eq!(Assignment::parse(&local).ok(), Some(plan.assignment()));
 
             // A remote closes the dialog, and the end of the plan opens it again.
-            page.press(Key::PageDown + "").await?;
+            page.press_keys(Key::PageDown + "").await?;
             page.wait_until_gone("dialog", "Homework").await?;
-            page.script("localStorage.setItem('kvorum-home', 'example.org/k/')").await?;
-            page.press(Key::PageDown + "").await?;
+            page.run_js("localStorage.setItem('kvorum-home', 'example.org/k/')").await?;
+            page.press_keys(Key::PageDown + "").await?;
             page.find("img", CODE).await?;
             let public = link(page, "Link to the homework", "#assignment=").await?;
             assert!(public.starts_with("https://example.org/k/#assignment="), "{public}");
@@ -109,7 +109,7 @@ async fn a_story_waits_for_a_prediction_and_lets_the_student_go_back_first() -> 
         .open("?lesson=log-on-disk&step=4&speed=2000", async |page| {
             page.find("group", "Answers").await?;
             page.click("button", "Back").await?;
-            page.shows("region", "Guide", "Step 3 of 5").await?;
+            page.wait_for_text_in("region", "Guide", "Step 3 of 5").await?;
             page.wait_for_focus("button", "Next").await?;
 
             page.click("button", "Next").await?;
@@ -126,7 +126,7 @@ async fn a_lesson_shows_the_history_only_during_the_steps_that_discuss_it() -> O
         .open("?lesson=linearizability&step=6&speed=2000", async |page| {
             page.find("group", CHART).await?;
             answer(page, "still in progress", "2", "Correct").await?;
-            page.sees("Not linearizable").await?;
+            page.wait_for_text("Not linearizable").await?;
 
             page.click("button", "Next").await?;
             page.find("main", "Cluster view").await?;

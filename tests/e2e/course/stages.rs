@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use driver::states::{TEST, built, link_of};
+use driver::states::{RUN_TESTS_LABEL, exercise_submission, submission_link};
 use driver::{Outcome, Page, Window};
 use kvorum_course::{Answer, Assignment, EXERCISES, ExerciseProgram, Part};
 use kvorum_determinism::text::counts::counted;
@@ -24,44 +24,44 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
         .open("?seed=5&mode=code", async |page| {
             page.click("button", "Lessons").await?;
             page.click("button", stage.title).await?;
-            page.has_program(&stage.start()).await?;
+            page.wait_for_program(&stage.start()).await?;
             page.wait_for_focus("group", "Task").await?;
-            page.tab_to("button", TEST).await?;
-            page.press(Key::Enter + "").await?;
-            page.reports("has acknowledged a write that the backup doesn't have").await?;
-            page.marks_line("wrong", "node.reply(id, before)").await?;
+            page.tab_to("button", RUN_TESTS_LABEL).await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_for_report("has acknowledged a write that the backup doesn't have").await?;
+            page.wait_for_marked_line("wrong", "node.reply(id, before)").await?;
             page.click("button", "Hint (3 left)").await?;
-            page.shows("group", "Task", "the backup should call").await?;
+            page.wait_for_text_in("group", "Task", "the backup should call").await?;
             page.wait_until_gone("button", "Show all causes").await?;
             fits(page).await?;
             Axe::new().judge_both(page, "a stage that has failed").await?;
 
             page.paste_program(&own).await?;
-            page.reports("The same run now passes every check").await?;
+            page.wait_for_report("The same run now passes every check").await?;
             page.reload().await?;
-            page.has_program(&own).await?;
+            page.wait_for_program(&own).await?;
             page.find("button", "Hint (2 left)").await?;
-            page.click("button", TEST).await?;
-            page.reports("Passed all 200 tests").await?;
+            page.click("button", RUN_TESTS_LABEL).await?;
+            page.wait_for_report("Passed all 200 tests").await?;
             page.click("button", "Cut the link").await?;
-            page.reports("there are two primaries").await?;
-            page.reports("partition n1").await?;
+            page.wait_for_report("there are two primaries").await?;
+            page.wait_for_report("partition n1").await?;
 
             page.click("button", "Hand in…").await?;
             let link = page.find("textbox", "Link to your submission").await?.prop("value").await?;
             let answer = Answer::parse(&link.unwrap_or_default())?;
             assert_eq!(answer.trial(), Some(ExerciseProgram { stage, source: Source::new(&*own) }));
             assert_eq!((answer.hints, answer.watched), (1, false));
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
 
             page.click("button", "Next: Elect a leader").await?;
-            page.has_program(&EXERCISES[2].start()).await?;
-            page.sees("Speed auto").await?;
+            page.wait_for_program(&EXERCISES[2].start()).await?;
+            page.wait_for_text("Speed auto").await?;
             page.click("button", "Solution…").await?;
             page.click("button", "Show it").await?;
-            page.has_program(&EXERCISES[2].solution()).await?;
-            page.choose("Exercise", "Exercise 2: Copy to a backup ✓").await?;
-            page.has_program(&own).await?;
+            page.wait_for_program(&EXERCISES[2].solution()).await?;
+            page.select_option("Exercise", "Exercise 2: Copy to a backup ✓").await?;
+            page.wait_for_program(&own).await?;
             page.click("button", "Exit").await?;
             page.find("button", "Find a counterexample").await?;
             Ok(())
@@ -90,39 +90,39 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
                 let link = format!(
                     "return document.querySelectorAll('.workbench-task .place')[{place}].innerText"
                 );
-                press(page, page.script(&link).await?.as_str().unwrap_or_default()).await?;
-                page.press(line).await?;
-                page.press(Key::Escape + "").await?;
-                page.wait_for_focus("button", TEST).await?;
+                press(page, page.run_js(&link).await?.as_str().unwrap_or_default()).await?;
+                page.press_keys(line).await?;
+                page.press_keys(Key::Escape + "").await?;
+                page.wait_for_focus("button", RUN_TESTS_LABEL).await?;
             }
-            page.press(Key::Enter + "").await?;
-            page.reports("Passed all 200 tests").await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_for_report("Passed all 200 tests").await?;
             page.find("button", &format!("Next part: {}", EXERCISES[1].heading())).await?;
-            let own = page.script("return document.querySelector('code-editor').value").await?;
+            let own = page.run_js("return document.querySelector('code-editor').value").await?;
             let own = own.as_str().unwrap_or_default();
 
             press(page, "Solution…").await?;
             press(page, "Show it").await?;
-            page.has_program(&stage.solution()).await?;
+            page.wait_for_program(&stage.solution()).await?;
             press(page, "Hand in…").await?;
-            page.sees("It passed the tests.").await?;
+            page.wait_for_text("It passed the tests.").await?;
             let answer = Answer::parse(&link(page, "Link to your submission", "#answer=").await?)?;
-            assert_eq!((answer.trial(), answer.watched), (built(stage, own).trial(), false));
-            page.press(Key::Escape + "").await?;
+            assert_eq!((answer.trial(), answer.watched), (exercise_submission(stage, own).trial(), false));
+            page.press_keys(Key::Escape + "").await?;
             press(page, "My program").await?;
-            page.has_program(own).await?;
-            page.shows("group", "Task", "✓ Solved. The problem was: A single node").await?;
+            page.wait_for_program(own).await?;
+            page.wait_for_text_in("group", "Task", "✓ Solved. The problem was: A single node").await?;
             press(page, "Reset").await?;
-            page.has_program(&stage.start()).await?;
+            page.wait_for_program(&stage.start()).await?;
             page.wait_for_focus("button", "Undo reset").await?;
-            page.press(Key::Enter + "").await?;
-            page.has_program(own).await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_for_program(own).await?;
 
-            page.choose("Exercise", &EXERCISES[1].heading()).await?;
+            page.select_option("Exercise", &EXERCISES[1].heading()).await?;
             page.find("button", "Solution locked").await?;
-            page.script(CAPTURE_DOWNLOADS).await?;
+            page.run_js(CAPTURE_DOWNLOADS).await?;
             press(page, "Hand in…").await?;
-            page.sees("This version hasn't passed the tests yet.").await?;
+            page.wait_for_text("This version hasn't passed the tests yet.").await?;
             let file = saved(page, "Save all 2 in one file").await?;
             let stages = file.lines().map(|link| Answer::parse(link).ok()?.stage());
             assert_eq!(stages.collect::<Vec<_>>(), [Some(stage), Some(&EXERCISES[1])]);
@@ -150,13 +150,13 @@ async fn a_small_screen_shows_the_wrong_line_and_the_contradicting_facts_togethe
             page.click("button", "Lessons").await?;
             page.click("button", vote.title).await?;
             for (stage, program) in [(vote, vote.start()), (commit, figure_8.clone())] {
-                page.choose("Exercise", &stage.heading()).await?;
-                page.has_program(&stage.start()).await?;
+                page.select_option("Exercise", &stage.heading()).await?;
+                page.wait_for_program(&stage.start()).await?;
                 page.paste_program(&program).await?;
-                page.click("button", TEST).await?;
-                page.reports("These facts contradict each other").await?;
-                page.until("the line and the facts in sight", async || {
-                    Ok((page.script(IS_IN_SIGHT).await? == true).then_some(()))
+                page.click("button", RUN_TESTS_LABEL).await?;
+                page.wait_for_report("These facts contradict each other").await?;
+                page.wait_until("the line and the facts in sight", async || {
+                    Ok((page.run_js(IS_IN_SIGHT).await? == true).then_some(()))
                 })
                 .await?;
             }
@@ -169,41 +169,41 @@ async fn a_small_screen_shows_the_wrong_line_and_the_contradicting_facts_togethe
 pub(super) async fn press(page: &Page, button: &str) -> Outcome {
     page.find("button", button).await?;
     page.tab_to("button", button).await?;
-    Ok(page.press(Key::Enter + "").await?)
+    Ok(page.press_keys(Key::Enter + "").await?)
 }
 
 #[tokio::test]
 async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
     let [store, backup, _, vote, _, _, commit, once] = &EXERCISES;
     let mut answers = vec![
-        built(store, &store.solution()),
-        built(store, "({\n  request() {\n    for (;;) {}\n  },\n})"),
-        built(vote, &vote.solution().replace("this.votedFor && ", "false && ")),
-        built(backup, "({ oops"),
-        built(backup, &backup.start()),
-        built(store, HANGS),
+        exercise_submission(store, &store.solution()),
+        exercise_submission(store, "({\n  request() {\n    for (;;) {}\n  },\n})"),
+        exercise_submission(vote, &vote.solution().replace("this.votedFor && ", "false && ")),
+        exercise_submission(backup, "({ oops"),
+        exercise_submission(backup, &backup.start()),
+        exercise_submission(store, HANGS),
     ];
     // Each of these takes seconds, on the page and again in the terminal.
     if sweep::is_full() {
         let figure_8 = commit.solution().replace("!== this.currentTerm) continue", "< 0) continue");
-        answers.extend([built(commit, &figure_8), built(once, &once.solution())]);
+        answers.extend([exercise_submission(commit, &figure_8), exercise_submission(once, &once.solution())]);
     }
-    let links: String = answers.iter().map(|answer| link_of(answer) + "\n").collect();
+    let links: String = answers.iter().map(|answer| submission_link(answer) + "\n").collect();
     let mut rows = Value::Null;
     Window::LAPTOP
         .open("?seed=5&paused", async |page| {
-            page.go(&format!("?seed=6&paused#{}", answers[0].to_fragment())).await?;
-            page.sees("1 of 1 submission passed").await?;
+            page.open_app(&format!("?seed=6&paused#{}", answers[0].to_fragment())).await?;
+            page.wait_for_text("1 of 1 submission passed").await?;
             page.click("button", "Clear gradebook").await?;
             choose_file(page, "programs.txt", &links).await?;
-            page.sees(sweep::size("1 of 6 submissions passed", "2 of 8 submissions passed"))
+            page.wait_for_text(sweep::size("1 of 6 submissions passed", "2 of 8 submissions passed"))
                 .await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')].map(row \
                 => row.cells[2].innerText)";
-            rows = page.script(read).await?;
+            rows = page.run_js(read).await?;
             page.click("button", "Watch programs.txt:3").await?;
             page.click("button", "Run the program").await?;
-            page.reports("has already voted for").await?;
+            page.wait_for_report("has already voted for").await?;
             Ok(())
         })
         .await?;

@@ -36,19 +36,19 @@ fn query(assignment: &Assignment) -> String {
 
 async fn solve_challenge(page: &Page) -> Outcome {
     page.click("button", "Start: A quiet election").await?;
-    page.shows("region", "Challenge", "0 of 4 actions").await?;
+    page.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
     page.click("button", "Actions for n2").await?;
     let menu = page.find("group", "Menu for n2").await?;
-    page.click_on(&menu.find(By::XPath(".//button[contains(., 'Make n2 leader')]")).await?).await?;
+    page.click_element(&menu.find(By::XPath(".//button[contains(., 'Make n2 leader')]")).await?).await?;
     page.click("button", "Play").await?;
-    page.fast_forward(page.shows("region", "Challenge", "Solved in 1 action")).await?;
+    page.fast_forward(page.wait_for_text_in("region", "Challenge", "Solved in 1 action")).await?;
     Ok(())
 }
 
 /// Attempts are random, so a test has to ask the tab which problems it got.
 async fn current_variant(page: &Page) -> TestResult<ProblemSet> {
     page.find("button", "Check answer").await?;
-    let text = page.script("return sessionStorage.getItem('kvorum-practice')").await?;
+    let text = page.run_js("return sessionStorage.getItem('kvorum-practice')").await?;
     let state: Value = serde_json::from_str(text.as_str().ok_or("no saved set")?)?;
     Ok(serde_json::from_value(state["round"]["source"]["Homework"].clone())?)
 }
@@ -87,7 +87,7 @@ async fn save_with_main_button(page: &Page) -> TestResult<String> {
     let dialog = page.find("dialog", "Hand in a solution").await?;
     let label = dialog.find(By::Css(".primary")).await?.text().await?;
 
-    page.script(CAPTURE_DOWNLOADS).await?;
+    page.run_js(CAPTURE_DOWNLOADS).await?;
     Ok(saved(page, &label).await?)
 }
 
@@ -120,7 +120,7 @@ async fn a_set_fills_the_window_after_a_challenge_and_both_are_handed_in_togethe
         assert_eq!(field_value(page, "Your name").await?, ADA);
 
         open_set(page, "Start").await?;
-        assert!(page.area("main", "Practice").await?.width >= 1280.0);
+        assert!(page.bounds_of("main", "Practice").await?.width >= 1280.0);
         assert!(page.find_all("button", "Set").await?.is_empty());
         answer_and_return(page, &[true, true]).await?;
 
@@ -129,17 +129,17 @@ async fn a_set_fills_the_window_after_a_challenge_and_both_are_handed_in_togethe
         assert_eq!(names, [ADA, ADA]);
         Axe::new().judge_both(page, "handing in a whole assignment").await?;
 
-        page.press(Key::Escape + "").await?;
+        page.press_keys(Key::Escape + "").await?;
         open(page, "Grade submissions").await?;
         paste(page, "Submission link", &file).await?;
-        Ok(page.sees("2 of 2 submissions passed").await?)
+        Ok(page.wait_for_text("2 of 2 submissions passed").await?)
     };
     SMALL_LAPTOP.open(&query(&assignment(1)), story).await
 }
 
 async fn paste(page: &Page, label: &str, text: &str) -> Outcome {
     page.click("textbox", label).await?;
-    page.script(&format!(
+    page.run_js(&format!(
         "document.activeElement.value = {};
          document.activeElement.dispatchEvent(new InputEvent('input', {{ bubbles: true }}))",
         Value::from(text)
@@ -154,11 +154,11 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         page.fill("Your name", ADA).await?;
         let first = open_set(page, "Start").await?;
         answer_votes(page, &[true, false]).await?;
-        page.sees("This attempt doesn't pass. To pass, you need at least 75% correct").await?;
-        page.sees("You can also start a new attempt").await?;
+        page.wait_for_text("This attempt doesn't pass. To pass, you need at least 75% correct").await?;
+        page.wait_for_text("You can also start a new attempt").await?;
         page.click("button", "Back to the assignment").await?;
-        page.shows("dialog", "Week 3", "1 of 2 parts done (1 not passed)").await?;
-        page.shows("dialog", "Week 3", "Not passed. Best attempt: 2 of 2 answered").await?;
+        page.wait_for_text_in("dialog", "Week 3", "1 of 2 parts done (1 not passed)").await?;
+        page.wait_for_text_in("dialog", "Week 3", "Not passed. Best attempt: 2 of 2 answered").await?;
 
         let second = open_set(page, "New attempt").await?;
         assert_ne!(second.problem_ids(), first.problem_ids());
@@ -170,9 +170,9 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         page.click("button", "Review attempt 1").await?;
         page.find("button", "Problem 1, correct").await?;
         page.click("button", "Problem 2, wrong").await?;
-        page.shows("region", "Feedback", "Correct answer:").await?;
+        page.wait_for_text_in("region", "Feedback", "Correct answer:").await?;
         assert_eq!(
-            page.script("return document.querySelector('.practice-number input').value").await?,
+            page.run_js("return document.querySelector('.practice-number input').value").await?,
             "99"
         );
         Axe::new().judge_both(page, "a reviewed answer").await?;
@@ -181,7 +181,7 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         assert_eq!(hand_in_only_set(page).await?.variant(), first);
 
         // A private window starts with empty storage.
-        page.script("localStorage.clear(); sessionStorage.clear()").await?;
+        page.run_js("localStorage.clear(); sessionStorage.clear()").await?;
         page.reload().await?;
         page.fill("Your name", ADA).await?;
         assert_ne!(open_set(page, "Start").await?.problem_ids(), first.problem_ids());
@@ -198,17 +198,17 @@ async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
         page.click("button", &format!("Next part: {SET_TITLE}")).await?;
 
         page.fill("Your name", "Ben Li").await?;
-        page.sees("This browser also has work by “Ada Okafor”").await?;
+        page.wait_for_text("This browser also has work by “Ada Okafor”").await?;
         page.reload().await?;
-        page.shows("dialog", "Week 3", "0 of 2 parts done").await?;
+        page.wait_for_text_in("dialog", "Week 3", "0 of 2 parts done").await?;
         open_set(page, "Start").await?;
         answer_and_return(page, &[true]).await?;
         assert_eq!(hand_in_only_set(page).await?.name, "Ben Li");
-        page.sees("Still to do: “A quiet election”").await?;
+        page.wait_for_text("Still to do: “A quiet election”").await?;
 
         page.click("button", "Switch to that name").await?;
-        page.shows("list", "Included work", "You solved “A quiet election” without hints").await?;
-        Ok(page.sees(&format!("Still to do: “{SET_TITLE}”")).await?)
+        page.wait_for_text_in("list", "Included work", "You solved “A quiet election” without hints").await?;
+        Ok(page.wait_for_text(&format!("Still to do: “{SET_TITLE}”")).await?)
     };
     SMALL_LAPTOP.open(&query(&assignment(2)), story).await
 }
@@ -222,7 +222,7 @@ async fn a_respelled_name_keeps_its_problems() -> Outcome {
 
         for spelling in ["Jose\u{301}", " JOSE "] {
             page.fill("Your name", spelling).await?;
-            assert!(!page.text("dialog", "Week 3").await?.contains("also has work"));
+            assert!(!page.text_of("dialog", "Week 3").await?.contains("also has work"));
             assert_eq!(open_set(page, "Continue").await?, variant, "{spelling}");
             page.click("button", "Back to the assignment").await?;
         }
@@ -261,15 +261,15 @@ async fn an_edited_assignment_keeps_its_set() -> Outcome {
 async fn make_and_open_week_3(page: &Page) -> Outcome {
     open(page, "Make an assignment").await?;
     page.fill("Assignment title", "Week 3").await?;
-    page.tick("Add a practice set", true).await?;
+    page.set_checked("Add a practice set", true).await?;
     for kind in Kind::ALL {
-        page.tick(kind.title(), kind == Kind::Vote).await?;
+        page.set_checked(kind.title(), kind == Kind::Vote).await?;
     }
     page.fill("Number of problems", "2").await?;
-    page.sees("about 4 minutes").await?;
+    page.wait_for_text("about 4 minutes").await?;
 
     let made = Assignment::parse(&link(page, "Link to the assignment", "#assignment=").await?)?;
-    page.script(&format!("location.hash = '{}'", made.to_fragment())).await?;
+    page.run_js(&format!("location.hash = '{}'", made.to_fragment())).await?;
     Ok(())
 }
 
@@ -280,12 +280,12 @@ async fn next_years_identical_assignment_starts_afresh() -> Outcome {
         page.fill("Your name", ADA).await?;
         open_set(page, "Start").await?;
         answer_and_return(page, &[true, true]).await?;
-        page.shows("dialog", "Week 3", "Passed. Best attempt: 2 of 2").await?;
+        page.wait_for_text_in("dialog", "Week 3", "Passed. Best attempt: 2 of 2").await?;
 
-        page.script("history.replaceState(null, '', '?paused')").await?;
+        page.run_js("history.replaceState(null, '', '?paused')").await?;
         page.reload().await?;
         make_and_open_week_3(page).await?;
-        page.shows("dialog", "Week 3", "0 of 1 part done").await?;
+        page.wait_for_text_in("dialog", "Week 3", "0 of 1 part done").await?;
         assert!(open_set(page, "Start").await?.allows_retakes());
         Ok(())
     };
@@ -297,8 +297,8 @@ async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
     let story = async |page: &Page| {
         solve_challenge(page).await?;
 
-        let button = page.area("button", &format!("Next part: {SET_TITLE}")).await?;
-        let guide = page.area("region", "Challenge").await?;
+        let button = page.bounds_of("button", &format!("Next part: {SET_TITLE}")).await?;
+        let guide = page.bounds_of("region", "Challenge").await?;
         assert!(button.y + button.height <= guide.y + guide.height, "{button:?} in {guide:?}");
         Ok(())
     };
@@ -311,15 +311,15 @@ async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outco
     const SESSION: &str = include_str!("../../recorded/0.6.0/session-storage.json");
     const SUBMISSIONS: &str = include_str!("../../recorded/0.6.0/answers-zoe.txt");
 
-    let site = Site::open().await;
+    let site = Site::start().await;
     let story = async |page: &Page| {
-        page.script(&format!(
+        page.run_js(&format!(
             "for (const item of ({STORAGE}).origins[0].localStorage) localStorage[item.name] = item.value"
         ))
         .await?;
-        page.goto(&format!("{}?seed=11", site.url())).await?;
+        page.open_app_at(&format!("{}?seed=11", site.url())).await?;
         open(page, "My assignment").await?;
-        page.sees("1 of 3 parts done").await?;
+        page.wait_for_text("1 of 3 parts done").await?;
         assert_eq!(answers_in(&save_with_main_button(page).await?), answers_in(SUBMISSIONS));
 
         page.click("button", "Show my assignment").await?;
@@ -328,16 +328,16 @@ async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outco
         enter(page, &fifth, fifth.key()).await?;
         page.click("button", "Check answer").await?;
         page.click("button", "Back to the assignment").await?;
-        page.sees("5 of 8 answered, 4 correct").await?;
+        page.wait_for_text("5 of 8 answered, 4 correct").await?;
 
         // A tab that was open during the upgrade returns straight to its problem.
-        page.script(&format!(
+        page.run_js(&format!(
             "const saved = ({SESSION})['kvorum-practice'];
              sessionStorage['kvorum-practice'] = saved.replace('?seed=11', location.search)"
         ))
         .await?;
         page.reload().await?;
-        Ok(page.sees("problem 5 of 8").await?)
+        Ok(page.wait_for_text("problem 5 of 8").await?)
     };
-    SMALL_LAPTOP.visit(&site.blank(), story).await
+    SMALL_LAPTOP.open_at(&site.blank_page_url(), story).await
 }

@@ -17,30 +17,30 @@ const TALK: &str = "# Takeover\n#\n#id takeover\n#chapter mine\ncluster 3 seed 7
     #: The leader dies.\nkill leader\nwait leader\n";
 
 async fn at_step(page: &Page, number: usize, words: &str) -> WebDriverResult<()> {
-    page.shows("region", "Guide", &format!("Step {number} of")).await?;
-    page.fast_forward(page.shows("region", "Guide", words)).await
+    page.wait_for_text_in("region", "Guide", &format!("Step {number} of")).await?;
+    page.fast_forward(page.wait_for_text_in("region", "Guide", words)).await
 }
 
 /// Waits for the end of the step, and presses a key of a clicker.
 async fn click_through(page: &Page, key: Key) -> WebDriverResult<()> {
     let has_ended = "() => !document.querySelector('.guide[data-state=waiting]')";
-    page.fast_forward(page.awaits("the end of the step", has_ended, &[])).await?;
-    page.press(key + "").await
+    page.fast_forward(page.wait_for_js("the end of the step", has_ended, &[])).await?;
+    page.press_keys(key + "").await
 }
 
 /// Records an election, a write and the leader's death, and edits them.
 async fn record(page: &Page) -> Outcome {
     open(page, "Record a walkthrough").await?;
-    page.shows("region", "Recording", "Do something to the cluster").await?;
-    let old = page.leader(&[]).await?;
+    page.wait_for_text_in("region", "Recording", "Do something to the cluster").await?;
+    let old = page.wait_for_leader_except(&[]).await?;
     page.click("button", "Set").await?;
-    page.shows_value(old, "Oslo").await?;
-    page.press_on(old, "Kill").await?;
-    page.shows("region", "Recording", &format!("2 actions recorded, most recently kill n{old}"))
+    page.wait_for_stored_value(old, "Oslo").await?;
+    page.click_node_button(old, "Kill").await?;
+    page.wait_for_text_in("region", "Recording", &format!("2 actions recorded, most recently kill n{old}"))
         .await?;
-    let new = page.leader(&[old]).await?;
+    let new = page.wait_for_leader_except(&[old]).await?;
     page.reload().await?;
-    page.shows("region", "Recording", "2 actions").await?;
+    page.wait_for_text_in("region", "Recording", "2 actions").await?;
     page.click("button", "Done: write captions").await?;
     let suggested =
         page.find("textbox", "Caption for step 3").await?.prop("value").await?.unwrap_or_default();
@@ -53,7 +53,7 @@ async fn record(page: &Page) -> Outcome {
     page.fill("Private notes for step 2", "Only for me").await?;
     page.click("button", "Ask a question: step 3").await?;
     page.wait_for_focus("textbox", "Question for step 3").await?;
-    page.sees("Step 3 has a blank answer.").await?;
+    page.wait_for_text("Step 3 has a blank answer.").await?;
     page.fill("Question for step 3", "Who leads next?").await?;
     page.fill("Answer 1 for step 3", "Nobody").await?;
     page.fill("Answer 2 for step 3", "Another node").await?;
@@ -81,8 +81,8 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
             click_through(page, Key::PageUp).await?;
             at_step(page, 2, CAPTION).await?;
 
-            page.script(CAPTURE_DOWNLOADS).await?;
-            page.menu("Share…").await?;
+            page.run_js(CAPTURE_DOWNLOADS).await?;
+            page.click_menu_item("Share…").await?;
             let link = link(page, "Link", "#talk=").await?;
             let shared = walkthrough_from_link(&link).expect("a talk")?;
             assert!(shared.contains(CAPTION) && !shared.contains("Only for me"), "{shared}");
@@ -103,12 +103,12 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
                 parsed.descendants().any(|it| it.text() == Some(CAPTION))
                     && !deck.contains("Only for me")
             );
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
 
             let file = files::output_path("deck.html");
             std::fs::write(&file, deck)?;
             Window::LAPTOP
-                .visit(&link.replacen("#talk", "?projector#talk", 1), async |room| {
+                .open_at(&link.replacen("#talk", "?projector#talk", 1), async |room| {
                     at_step(room, 1, "Monday").await?;
                     click_through(room, Key::PageDown).await?;
                     at_step(room, 2, CAPTION).await?;
@@ -119,17 +119,17 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
                     click_through(room, Key::PageUp).await?;
                     at_step(room, 2, CAPTION).await?;
 
-                    room.load(&format!("file://{}", file.display())).await?;
+                    room.load_url(&format!("file://{}", file.display())).await?;
                     // Chromium drops keys until it has painted a new page, and the deck's script is
                     // at its end.
                     let first = "() => document.readyState === 'complete' && \
                         performance.getEntriesByType('paint').length > 0";
-                    room.awaits("the first slide", first, &[]).await?;
-                    room.press(Key::Right + "").await?;
+                    room.wait_for_js("the first slide", first, &[]).await?;
+                    room.press_keys(Key::Right + "").await?;
                     let second = "() => Math.abs(
                         document.querySelectorAll('section')[1].getBoundingClientRect().top
                     ) < 1";
-                    room.awaits("the second slide", second, &[]).await?;
+                    room.wait_for_js("the second slide", second, &[]).await?;
                     assert_eq!(room.driver().title().await?, "Monday");
                     Ok(())
                 })
@@ -141,7 +141,7 @@ async fn a_recorded_talk_survives_a_reload_and_plays_from_its_link_and_as_a_deck
 #[tokio::test]
 async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Outcome {
     let has_caption = async |page: &Page, step: usize, caption: &str| {
-        page.until(caption, async || {
+        page.wait_until(caption, async || {
             let field = page.find("textbox", &format!("Caption for step {step}")).await?;
             Ok(field.prop("value").await?.filter(|value| value.contains(caption)))
         })
@@ -149,12 +149,12 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
     };
     Window::LAPTOP
         .open("?seed=5&speed=300", async |page| {
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             page.drop_files(&[("takeover.kvorum", &TALK.replace("kill leader", "kill n9"))])
                 .await?;
-            page.sees("Step 3 of the lesson can't be run").await?;
+            page.wait_for_text("Step 3 of the lesson can't be run").await?;
             page.drop_files(&[("takeover.kvorum", TALK)]).await?;
-            page.awaits(
+            page.wait_for_js(
                 "no stale notice",
                 "() => !document.body.innerText.includes('be run')",
                 &[],
@@ -164,8 +164,8 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
             open(page, "Edit “Takeover”").await?;
             page.click("button", "Move up: step 3").await?;
             page.wait_for_focus("button", "Move up: step 2").await?;
-            page.press(Key::Enter + "").await?;
-            page.sees("This step can't be run here").await?;
+            page.press_keys(Key::Enter + "").await?;
+            page.wait_for_text("This step can't be run here").await?;
             page.click("button", "Remove: step 1").await?;
             page.wait_until_gone("textbox", "Caption for step 3").await?;
             for _ in 0..3 {
@@ -175,7 +175,7 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
 
             page.click("button", "Record from here: step 2").await?;
             page.click("button", "Add node").await?;
-            page.shows("region", "Recording", "add n4").await?;
+            page.wait_for_text_in("region", "Recording", "add n4").await?;
             page.click("button", "Done: write captions").await?;
             has_caption(page, 1, "An election.").await?;
             has_caption(page, 2, "n4").await?;
@@ -184,7 +184,7 @@ async fn a_file_is_listed_and_its_steps_are_arranged_and_recorded_again() -> Out
             page.click("button", "Close").await?;
 
             open(page, "Make an assignment").await?;
-            page.tick("Takeover", true).await?;
+            page.set_checked("Takeover", true).await?;
             let assignment =
                 Assignment::parse(&link(page, "Link to the assignment", "#assignment=").await?)?;
             assert!(matches!(
@@ -208,12 +208,12 @@ async fn a_link_with_a_program_waits_for_consent_and_a_cut_one_is_explained() ->
     );
     Window::LAPTOP
         .open(&format!("#{link}"), async |page| {
-            page.sees("This walkthrough runs a JavaScript program").await?;
+            page.wait_for_text("This walkthrough runs a JavaScript program").await?;
             assert!(page.find_all("region", "Guide").await?.is_empty());
             page.click("button", "Run it").await?;
             at_step(page, 1, "An election.").await?;
-            page.script(&format!("location.hash = '{}'", &link[..40])).await?;
-            page.sees("This walkthrough link is damaged").await?;
+            page.run_js(&format!("location.hash = '{}'", &link[..40])).await?;
+            page.wait_for_text("This walkthrough link is damaged").await?;
             Ok(())
         })
         .await
@@ -232,10 +232,10 @@ async fn an_assignment_leads_on_to_its_next_part_and_takes_an_attempt() -> Outco
                 click_through(page, Key::PageDown).await?;
             }
             page.click("button", "Next part: A quiet election").await?;
-            page.shows("region", "Challenge", "0 of 4 actions").await?;
-            page.command("cut n4 -> n5").await?;
+            page.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
+            page.submit_palette_command("cut n4 -> n5").await?;
             page.click("button", "Hand in attempt…").await?;
-            page.shows("dialog", "Hand in a solution", "A quiet election").await?;
+            page.wait_for_text_in("dialog", "Hand in a solution", "A quiet election").await?;
             Ok(())
         })
         .await
@@ -249,10 +249,10 @@ async fn a_caption_runs_in_the_direction_of_its_script() -> Outcome {
         "return getComputedStyle(document.querySelector('.guide-text, .caption')).direction";
     Window::LAPTOP
         .open("?seed=5&speed=300", async |page| {
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             page.drop_files(&[("votes.kvorum", HEBREW)]).await?;
-            page.shows("region", "Guide", "מבקש קולות").await?;
-            assert_eq!(page.script(DIRECTION).await?, "rtl");
+            page.wait_for_text_in("region", "Guide", "מבקש קולות").await?;
+            assert_eq!(page.run_js(DIRECTION).await?, "rtl");
             let lesson = kvorum_course::Lesson::parse(HEBREW)?;
             let played = kvorum_course::LessonTranscript::run(&lesson).steps;
             let file = files::output_path("votes.html");
@@ -261,11 +261,11 @@ async fn a_caption_runs_in_the_direction_of_its_script() -> Outcome {
                 &file,
                 kvorum_render::drawing::lesson::deck::deck(&lesson, &feedback, &played),
             )?;
-            page.load(&format!("file://{}", file.display())).await?;
+            page.load_url(&format!("file://{}", file.display())).await?;
             let is_loaded =
                 "() => location.protocol === 'file:' && document.readyState === 'complete'";
-            page.awaits("the deck", is_loaded, &[]).await?;
-            assert_eq!(page.script(DIRECTION).await?, "rtl");
+            page.wait_for_js("the deck", is_loaded, &[]).await?;
+            assert_eq!(page.run_js(DIRECTION).await?, "rtl");
             Ok(())
         })
         .await

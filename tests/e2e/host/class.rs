@@ -3,8 +3,8 @@
 
 use std::cell::Cell;
 
-use driver::stories::choose;
-use driver::{Hub, Outcome, Page, Window, files};
+use driver::stories::open_lesson;
+use driver::{KvorumServer, Outcome, Page, Window, files};
 use kvorum_course::for_all;
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
@@ -21,7 +21,7 @@ const RUN: &str = "?seed=42&speed=1000&mode=watch";
 
 /// The hub as `cargo xtask class` starts it.
 pub(super) struct Class {
-    _hub: Hub,
+    _hub: KvorumServer,
     /// The host's address, with its token.
     pub(super) host: String,
     /// The address of everybody else.
@@ -30,14 +30,14 @@ pub(super) struct Class {
 
 impl Class {
     pub(super) async fn start() -> Self {
-        let (hub, addresses) = Hub::start(&["--class", &files::page()], 2).await;
+        let (hub, addresses) = KvorumServer::start(&["--class", &files::app_folder()], 2).await;
         let [host, class] = &addresses[..] else { panic!("it says {addresses:?}") };
         Self { host: host.clone(), class: class.clone(), _hub: hub }
     }
 
     /// The host's first screen has the address of the class and its QR code. Closes it.
     pub(super) async fn invites(&self, host: &Page) -> WebDriverResult<()> {
-        host.shows("dialog", "QR code for this link", &self.class).await?;
+        host.wait_for_text_in("dialog", "QR code for this link", &self.class).await?;
         host.click("button", "Close").await
     }
 
@@ -111,17 +111,17 @@ async fn pass_on(listener: TcpListener, hub: String) {
 async fn a_class_follows_asks_and_answers() -> Outcome {
     let hub = Class::start().await;
     Window::LAPTOP
-        .visit(&hub.lead(), async |host| {
+        .open_at(&hub.lead(), async |host| {
             hub.invites(host).await?;
-            host.shows("button", "Class 0", "Class").await?;
-            let address = host.script("return location.href").await?;
+            host.wait_for_text_in("button", "Class 0", "Class").await?;
+            let address = host.run_js("return location.href").await?;
             assert!(!address.to_string().contains("host"), "the token is seen in {address}");
-            let leader = host.leader(&[]).await?;
+            let leader = host.wait_for_leader_except(&[]).await?;
             let network = Network::to(&hub.class).await;
             Window::PHONE
-                .visit(&network.url(), async |anna| {
+                .open_at(&network.url(), async |anna| {
                     Window::LAPTOP
-                        .visit(&hub.class, async |ben| {
+                        .open_at(&hub.class, async |ben| {
                             host.find("button", "Class 2").await?;
                             followed(host, anna, ben, leader).await?;
                             asked(host, anna, ben).await?;
@@ -130,15 +130,15 @@ async fn a_class_follows_asks_and_answers() -> Outcome {
                             host.click("button", "Class 2").await?;
                             host.click("button", "End the class").await?;
                             host.click("button", "Yes, end it for everyone").await?;
-                            anna.sees("The class has ended").await?;
-                            ben.sees("The class has ended").await?;
-                            assert_eq!(ben.console_errors().await?, Vec::<String>::new());
+                            anna.wait_for_text("The class has ended").await?;
+                            ben.wait_for_text("The class has ended").await?;
+                            assert_eq!(ben.take_console_errors().await?, Vec::<String>::new());
                             Ok(())
                         })
                         .await
                 })
                 .await?;
-            assert_eq!(host.console_errors().await?, Vec::<String>::new());
+            assert_eq!(host.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -146,23 +146,23 @@ async fn a_class_follows_asks_and_answers() -> Outcome {
 
 /// Participants see the host's actions; one takes a copy, continues alone, and comes back.
 async fn followed(host: &Page, anna: &Page, ben: &Page, leader: u32) -> WebDriverResult<()> {
-    host.command("kill n3").await?;
+    host.submit_palette_command("kill n3").await?;
     for page in [anna, ben] {
-        page.sees("Following the host").await?;
-        page.shows("group", "n3", "Down").await?;
+        page.wait_for_text("Following the host").await?;
+        page.wait_for_text_in("group", "n3", "Down").await?;
     }
-    ben.command(&format!("kill n{leader}")).await?;
-    ben.sees("make your own copy").await?;
-    ben.press(thirtyfour::Key::Escape + "").await?;
+    ben.submit_palette_command(&format!("kill n{leader}")).await?;
+    ben.wait_for_text("make your own copy").await?;
+    ben.press_keys(thirtyfour::Key::Escape + "").await?;
     ben.click("button", "Make my own copy").await?;
-    ben.command("restart n3").await?;
-    ben.until("a copy of its own", async || {
-        Ok((!ben.text("group", "n3").await?.contains("Down")).then_some(()))
+    ben.submit_palette_command("restart n3").await?;
+    ben.wait_until("a copy of its own", async || {
+        Ok((!ben.text_of("group", "n3").await?.contains("Down")).then_some(()))
     })
     .await?;
-    host.shows("group", "n3", "Down").await?;
+    host.wait_for_text_in("group", "n3", "Down").await?;
     ben.click("button", "Back to class").await?;
-    ben.shows("group", "n3", "Down").await
+    ben.wait_for_text_in("group", "n3", "Down").await
 }
 
 /// A participant's request reaches the host's cluster under the participant's name.
@@ -174,14 +174,14 @@ async fn asked(host: &Page, anna: &Page, ben: &Page) -> WebDriverResult<()> {
     anna.fill("Value", "Bergen").await?;
     anna.click("button", "Set").await?;
     for page in [host, anna, ben] {
-        page.sees("city = Bergen").await?;
+        page.wait_for_text("city = Bergen").await?;
     }
-    anna.sees("success").await?;
+    anna.wait_for_text("success").await?;
     anna.click("button", "Close").await?;
-    host.press("o").await?;
-    host.script("document.querySelector('.diagram-table').open = true").await?;
-    host.sees("Anna (c1)").await?;
-    host.press("v").await
+    host.press_keys("o").await?;
+    host.run_js("document.querySelector('.diagram-table').open = true").await?;
+    host.wait_for_text("Anna (c1)").await?;
+    host.press_keys("v").await
 }
 
 /// A question of the host's own, counted and revealed.
@@ -195,18 +195,18 @@ async fn answered(host: &Page, anna: &Page, ben: &Page) -> Outcome {
     axe.judge_both(host, "a question to the class").await?;
     anna.click("button", "n1").await?;
     axe.judge_both(anna, "an answer to the host").await?;
-    host.sees("1 of 2 have answered").await?;
-    ben.press("2").await?;
-    host.sees("2 of 2 have answered").await?;
+    host.wait_for_text("1 of 2 have answered").await?;
+    ben.press_keys("2").await?;
+    host.wait_for_text("2 of 2 have answered").await?;
     host.click("button", "Show all answers").await?;
     for page in [host, anna, ben] {
-        page.shows("list", "How the class answered", "✓ n2").await?;
+        page.wait_for_text_in("list", "How the class answered", "✓ n2").await?;
     }
     axe.judge_both(anna, "the answers of the class").await?;
     host.click("button", "Remove the question").await?;
     host.click("button", "Class 2").await?;
     host.find("button", "Ask").await?;
-    host.press(thirtyfour::Key::Escape + "").await?;
+    host.press_keys(thirtyfour::Key::Escape + "").await?;
     Ok(())
 }
 
@@ -219,20 +219,20 @@ async fn lost_and_found(
 ) -> WebDriverResult<()> {
     host.reload().await?;
     host.find("button", "Class 2").await?;
-    host.shows("group", "n3", "Down").await?;
+    host.wait_for_text_in("group", "n3", "Down").await?;
     network.fail().await;
-    anna.sees("Connection lost").await?;
-    host.command("restart n3").await?;
+    anna.wait_for_text("Connection lost").await?;
+    host.submit_palette_command("restart n3").await?;
     for page in [host, ben] {
-        page.until("n3 runs", async || {
-            Ok((!page.text("group", "n3").await?.contains("Down")).then_some(()))
+        page.wait_until("n3 runs", async || {
+            Ok((!page.text_of("group", "n3").await?.contains("Down")).then_some(()))
         })
         .await?;
     }
     network.work().await;
-    anna.sees("Following the host").await?;
-    anna.until("n3 runs", async || {
-        Ok((!anna.text("group", "n3").await?.contains("Down")).then_some(()))
+    anna.wait_for_text("Following the host").await?;
+    anna.wait_until("n3 runs", async || {
+        Ok((!anna.text_of("group", "n3").await?.contains("Down")).then_some(()))
     })
     .await
 }
@@ -243,27 +243,27 @@ async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Out
         Why: Three are left.\r\n";
     let hub = Class::start().await;
     Window::LAPTOP
-        .visit(&hub.lead(), async |host| {
+        .open_at(&hub.lead(), async |host| {
             hub.invites(host).await?;
             host.click("button", "Class 0").await?;
             choose_file(host, "questions.txt", FILE).await?;
-            host.shows("region", "Prepared questions", "How many may fail?").await?;
+            host.wait_for_text_in("region", "Prepared questions", "How many may fail?").await?;
             choose_file(host, "bad-questions.txt", "Who?\n- n1").await?;
-            host.sees("Couldn't open the file: line 1").await?;
+            host.wait_for_text("Couldn't open the file: line 1").await?;
             host.reload().await?;
             Window::PHONE
-                .visit(&hub.class, async |anna| {
+                .open_at(&hub.class, async |anna| {
                     host.click("button", "Class 1").await?;
                     host.click("button", "Ask: How many may fail?").await?;
                     anna.click("button", "One").await?;
-                    host.sees("1 of 1 have answered").await?;
-                    assert!(!anna.text("region", "Class").await?.contains("Three are left."));
+                    host.wait_for_text("1 of 1 have answered").await?;
+                    assert!(!anna.text_of("region", "Class").await?.contains("Three are left."));
                     host.click("button", "Show all answers").await?;
-                    anna.shows("list", "How the class answered", "✓ Two").await?;
-                    anna.sees("Three are left.").await?;
+                    anna.wait_for_text_in("list", "How the class answered", "✓ Two").await?;
+                    anna.wait_for_text("Three are left.").await?;
                     host.click("button", "Remove the question").await?;
                     host.reload().await?;
-                    host.script(CAPTURE_DOWNLOADS).await?;
+                    host.run_js(CAPTURE_DOWNLOADS).await?;
                     host.click("button", "Class 1").await?;
                     host.click("button", "End the class").await?;
                     let table = saved(host, "Yes, end it for everyone").await?;
@@ -282,13 +282,13 @@ async fn answers_are_tallied_before_the_host_has_opened_any_dialog() -> Outcome 
     let hub = Class::start().await;
     let lead = hub.host.replace("/#", "/?lesson=one-copy&step=3&projector&mode=watch&speed=2000#");
     Window::LAPTOP
-        .visit(&lead, async |host| {
+        .open_at(&lead, async |host| {
             Window::PHONE
-                .visit(&hub.class, async |anna| {
+                .open_at(&hub.class, async |anna| {
                     anna.click("button", "The city is Rome").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
                     let kept = "() => localStorage.getItem('kvorum-tallies')?.includes('Rome')";
-                    host.awaits("a tally", kept, &[]).await?;
+                    host.wait_for_js("a tally", kept, &[]).await?;
                     Ok(())
                 })
                 .await
@@ -300,27 +300,27 @@ async fn answers_are_tallied_before_the_host_has_opened_any_dialog() -> Outcome 
 async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> Outcome {
     let hub = Class::start().await;
     Window::LAPTOP
-        .visit(&hub.lead(), async |host| {
+        .open_at(&hub.lead(), async |host| {
             hub.invites(host).await?;
-            host.shows("button", "Class 0", "Class").await?;
+            host.wait_for_text_in("button", "Class 0", "Class").await?;
             Window::PHONE
-                .visit(&hub.class, async |anna| {
+                .open_at(&hub.class, async |anna| {
                     host.find("button", "Class 1").await?;
-                    choose(host, "One copy is not enough").await?;
+                    open_lesson(host, "One copy is not enough").await?;
                     for step in 1..=2 {
-                        host.shows("region", "Guide", &format!("Step {step} of")).await?;
+                        host.wait_for_text_in("region", "Guide", &format!("Step {step} of")).await?;
                         host.find("button", "Play").await?;
                         host.click("button", "Next").await?;
                     }
-                    host.shows("region", "Guide", "Step 3 of").await?;
-                    anna.sees("After it restarts, we ask it for the city.").await?;
+                    host.wait_for_text_in("region", "Guide", "Step 3 of").await?;
+                    anna.wait_for_text("After it restarts, we ask it for the city.").await?;
                     anna.click("button", "The city is Rome").await?;
                     host.reload().await?;
-                    host.shows("region", "Guide", "Step 3 of").await?;
+                    host.wait_for_text_in("region", "Guide", "Step 3 of").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
                     host.click("button", "The city is Rome").await?;
-                    host.shows("region", "Guide", "Correct.").await?;
-                    host.shows("region", "Guide", "The city is Rome").await?;
+                    host.wait_for_text_in("region", "Guide", "Correct.").await?;
+                    host.wait_for_text_in("region", "Guide", "The city is Rome").await?;
                     Ok(())
                 })
                 .await
@@ -346,23 +346,23 @@ async fn the_question_of_a_talk_is_a_poll_that_fits_small_phones() -> Outcome {
     }";
     let (hub, phone) = (Class::start().await, Window { height: 664, ..Window::PHONE });
     Window::LAPTOP
-        .visit(&hub.lead(), async |host| {
+        .open_at(&hub.lead(), async |host| {
             hub.invites(host).await?;
             host.drop_files(&[("majorities.kvorum", TALK)]).await?;
             phone
-                .visit(&hub.class, async |anna| {
-                    anna.awaits("all answers in sight", IN_SIGHT, &[]).await?;
+                .open_at(&hub.class, async |anna| {
+                    anna.wait_for_js("all answers in sight", IN_SIGHT, &[]).await?;
                     anna.click("button", "Three votes, its own included").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
-                    host.press(thirtyfour::Key::PageDown + "").await?;
+                    host.press_keys(thirtyfour::Key::PageDown + "").await?;
                     let prompts = [(host, "Watch what happens"), (anna, "Now watch what happens.")];
                     for (page, prompt) in prompts {
-                        page.sees(prompt).await?;
+                        page.wait_for_text(prompt).await?;
                         assert!(page.find_all("list", "How the class answered").await?.is_empty());
                     }
-                    host.press(thirtyfour::Key::PageDown + "").await?;
+                    host.press_keys(thirtyfour::Key::PageDown + "").await?;
                     for page in [host, anna] {
-                        page.shows("list", "How the class answered", "✓ Three votes").await?;
+                        page.wait_for_text_in("list", "How the class answered", "✓ Three votes").await?;
                     }
                     Ok(())
                 })
@@ -375,18 +375,18 @@ async fn the_question_of_a_talk_is_a_poll_that_fits_small_phones() -> Outcome {
 async fn a_host_who_reloads_in_a_challenge_goes_on_with_it() -> Outcome {
     let hub = Class::start().await;
     Window::LAPTOP
-        .visit(&hub.lead(), async |host| {
+        .open_at(&hub.lead(), async |host| {
             hub.invites(host).await?;
-            host.shows("button", "Class 0", "Class").await?;
-            choose(host, "A quiet election").await?;
-            host.shows("region", "Challenge", "0 of 4 actions").await?;
-            host.command("cut n4 -> n5").await?;
-            host.shows("region", "Challenge", "1 of 4 actions").await?;
+            host.wait_for_text_in("button", "Class 0", "Class").await?;
+            open_lesson(host, "A quiet election").await?;
+            host.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
+            host.submit_palette_command("cut n4 -> n5").await?;
+            host.wait_for_text_in("region", "Challenge", "1 of 4 actions").await?;
             host.reload().await?;
-            host.shows("region", "Challenge", "1 of 4 actions").await?;
-            host.command("transfer n2").await?;
+            host.wait_for_text_in("region", "Challenge", "1 of 4 actions").await?;
+            host.submit_palette_command("transfer n2").await?;
             host.click("button", "Play").await?;
-            host.shows("region", "Challenge", "Solved in 2 actions").await?;
+            host.wait_for_text_in("region", "Challenge", "Solved in 2 actions").await?;
             Ok(())
         })
         .await
@@ -396,10 +396,10 @@ async fn a_host_who_reloads_in_a_challenge_goes_on_with_it() -> Outcome {
 async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> Outcome {
     Window::LAPTOP
         .open("?lesson=leader-lost&speed=20000", async |page| {
-            page.command("Class").await?;
+            page.submit_palette_command("Class").await?;
             page.click("button", "Open a projector window").await?;
             let windows = page
-                .until("another window", async || {
+                .wait_until("another window", async || {
                     let windows = page.driver().windows().await?;
                     Ok((windows.len() == 2).then_some(windows))
                 })
@@ -408,13 +408,13 @@ async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> O
             let other = windows.into_iter().find(|window| *window != here).expect("two of them");
             page.click("button", "Close").await?;
             let notes = "For the teacher";
-            page.shows("complementary", notes, "Next:").await?;
-            let sentence = page.text("region", "Guide").await?;
+            page.wait_for_text_in("complementary", notes, "Next:").await?;
+            let sentence = page.text_of("region", "Guide").await?;
 
-            page.switch_to(other).await?;
-            let shown = page.until("the same sentence", async || {
+            page.switch_to_tab(other).await?;
+            let shown = page.wait_until("the same sentence", async || {
                 let shown =
-                    page.script("return document.querySelector('.guide-text').innerText").await?;
+                    page.run_js("return document.querySelector('.guide-text').innerText").await?;
                 Ok(shown.as_str().filter(|shown| !shown.is_empty()).map(str::to_owned))
             });
             let shown = shown.await?;
@@ -422,7 +422,7 @@ async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> O
             assert!(told.contains(&shown), "{shown:?} is not in {told:?}");
             page.wait_until_gone("button", "Make my own copy").await?;
 
-            page.switch_to(here).await?;
+            page.switch_to_tab(here).await?;
             page.click("button", "Next").await?;
             Ok(())
         })
@@ -437,39 +437,39 @@ async fn a_phone_shows_the_board_of_the_host_with_the_answers_that_are_revealed(
     let hub = Class::start().await;
     let network = Network::to(&hub.class).await;
     let teach = async |host: &Page, phone: &Page| {
-        host.command("Figure 7").await?;
-        phone.shows("table", "The logs on the board", "(b) 1 1 1 4 (c)").await?;
+        host.submit_palette_command("Figure 7").await?;
+        phone.wait_for_text_in("table", "The logs on the board", "(b) 1 1 1 4 (c)").await?;
         for question in ["Can this happen?", "Who can win?", "Which entries are safe?"] {
             host.find("button", &format!("Reveal: {question}")).await?;
-            host.press(thirtyfour::Key::PageDown + "").await?;
+            host.press_keys(thirtyfour::Key::PageDown + "").await?;
         }
-        phone.sees("Entries 1 to 9.").await?;
+        phone.wait_for_text("Entries 1 to 9.").await?;
         host.click("button", "Hide answers").await?;
         phone.wait_until_text_gone("Entries 1 to 9.").await?;
         host.click("button", "Reveal: Who can win?").await?;
-        phone.shows("region", "Who can win?", "leader, (a), (c) and (d).").await?;
-        assert_eq!(phone.text("region", "Can this happen?").await?.trim(), "Can this happen?");
+        phone.wait_for_text_in("region", "Who can win?", "leader, (a), (c) and (d).").await?;
+        assert_eq!(phone.text_of("region", "Can this happen?").await?.trim(), "Can this happen?");
         Axe::new().judge_both(phone, "the board of the host").await?;
 
         host.click("button", "Load into a cluster").await?;
         for page in [host, phone] {
             let logs = ("complementary", "Logs from the blackboard");
             let row = json!("n5 (d) 1 1 1 4 4 5 5 6 6 6 7 7");
-            page.asks("the log of n5", logs, HAS_ROW, row).await?;
-            assert_eq!(page.leader(&[]).await?, 1);
+            page.wait_for_js_on_element("the log of n5", logs, HAS_ROW, row).await?;
+            assert_eq!(page.wait_for_leader_except(&[]).await?, 1);
         }
         host.click("button", "Back to the blackboard").await?;
         phone.find("table", "The logs on the board").await?;
 
         network.fail().await;
-        host.sees("Can't reach the class").await?;
+        host.wait_for_text("Can't reach the class").await?;
         network.work().await;
         host.wait_until_text_gone("Can't reach the class").await?;
         Outcome::Ok(())
     };
     let story = async |host: &Page| {
         hub.invites(host).await?;
-        Window::PHONE.visit(&hub.class, async |phone| teach(host, phone).await).await
+        Window::PHONE.open_at(&hub.class, async |phone| teach(host, phone).await).await
     };
-    Window::LAPTOP.visit(&hub.lead().replace(&hub.class, &network.url()), story).await
+    Window::LAPTOP.open_at(&hub.lead().replace(&hub.class, &network.url()), story).await
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
-use driver::{Hub, Outcome, Page, Window, files};
+use driver::{KvorumServer, Outcome, Page, Window, files};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -34,27 +34,27 @@ async fn a_real_cluster_is_seen_and_broken() -> Outcome {
     let data = TempDir::new()?;
     let (etcd, folder) =
         (env::var("ETCD").expect("$ETCD names the program"), data.path().display().to_string());
-    let page = files::page();
+    let page = files::app_folder();
     let arguments =
         ["--etcd", &etcd, "--page", &page, "--data", &folder, "--fast", "--latency", "250"];
-    let (hub, addresses) = Hub::start(&arguments, 1).await;
+    let (hub, addresses) = KvorumServer::start(&arguments, 1).await;
     Window::LAPTOP
-        .visit(&format!("{}/?mode=study", addresses[0]), async |page| {
+        .open_at(&format!("{}/?mode=study", addresses[0]), async |page| {
             // At this latency, a first leader may lose its place before the others hear of it.
             super::nodes::logs_agree(page).await?;
-            let leader = page.leader(&[]).await?;
-            page.sees("etcd 3.").await?;
-            page.set("city", "Oslo", leader).await?;
-            page.answered("set city Oslo", "success").await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
+            page.wait_for_text("etcd 3.").await?;
+            page.submit_set("city", "Oslo", leader).await?;
+            page.wait_for_response("set city Oslo", "success").await?;
             assert_eq!(read_by_etcdctl(data.path(), &leader.to_string(), "city"), "Oslo");
-            page.press_on(leader, "Kill").await?;
-            let next = page.leader(&[leader]).await?;
-            page.press_on(leader, "Restart").await?;
+            page.click_node_button(leader, "Kill").await?;
+            let next = page.wait_for_leader_except(&[leader]).await?;
+            page.click_node_button(leader, "Restart").await?;
             drops_a_message(page).await?;
             cuts_by_hand(page, next).await?;
-            page.set("city", "Rome", next).await?;
-            page.answered("set city Rome", "success").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            page.submit_set("city", "Rome", next).await?;
+            page.wait_for_response("set city Rome", "success").await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await?;
@@ -75,25 +75,25 @@ pub(super) const CLOSE_IF_LATE: &str = "const card = document.querySelector('.fa
 
 /// A message is held while its card is open, and dropped there.
 async fn drops_a_message(page: &Page) -> Outcome {
-    page.until("a message that was dropped", async || {
-        page.script(CLOSE_IF_LATE).await?;
-        if page.script("return !document.querySelector('.opened :is(.menu, .fault-card)')").await?
+    page.wait_until("a message that was dropped", async || {
+        page.run_js(CLOSE_IF_LATE).await?;
+        if page.run_js("return !document.querySelector('.opened :is(.menu, .fault-card)')").await?
             == Value::Bool(true)
         {
-            page.press("m").await?;
+            page.press_keys("m").await?;
         }
         // Take the newest message, so that it is held before it arrives.
-        page.script(
+        page.run_js(
             "[...document.querySelectorAll('.message-list .menu-item:has(small)')].at(-1)?.click()",
         )
         .await?;
         let drop = "[...document.querySelectorAll('.fault-card button')].find(it => \
             it.textContent === 'Drop')";
-        page.script(&format!("{drop}?.click()")).await?;
+        page.run_js(&format!("{drop}?.click()")).await?;
         // On a busy machine the message may arrive before the click does, and another one is tried.
         let is_lost =
             "return document.body.innerText.includes('is lost because it was dropped manually')";
-        Ok((page.script(is_lost).await? == Value::Bool(true)).then_some(()))
+        Ok((page.run_js(is_lost).await? == Value::Bool(true)).then_some(()))
     })
     .await?;
     Ok(())
@@ -102,7 +102,7 @@ async fn drops_a_message(page: &Page) -> Outcome {
 /// A line between the cards cuts the network, and a button heals it.
 async fn cuts_by_hand(page: &Page, leader: u32) -> Outcome {
     let others: Vec<u32> = (1..=3).filter(|node| *node != leader).collect();
-    let (own, other) = (page.middle(leader).await?, page.between(others[0], others[1]).await?);
+    let (own, other) = (page.card_center(leader).await?, page.midpoint_between_cards(others[0], others[1]).await?);
     // The line crosses between the leader and the others, and is short enough to begin on the stage
     // for any leader.
     let middle = (own.0.midpoint(other.0), own.1.midpoint(other.1));
@@ -110,10 +110,10 @@ async fn cuts_by_hand(page: &Page, leader: u32) -> Outcome {
     let end = |by: f64| (middle.0 - dy * by, middle.1 + dx * by);
     page.drag([end(-0.4), middle, end(0.4)]).await?;
     // The side of n1 is counted first.
-    page.sees(if leader == 1 { "1 | 2" } else { "2 | 1" }).await?;
-    let new = page.leader(&[leader]).await?;
+    page.wait_for_text(if leader == 1 { "1 | 2" } else { "2 | 1" }).await?;
+    let new = page.wait_for_leader_except(&[leader]).await?;
     assert!(others.contains(&new));
-    page.press("h").await?;
-    page.agree(&[1, 2, 3]).await?;
+    page.press_keys("h").await?;
+    page.wait_for_same_digest(&[1, 2, 3]).await?;
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The page as one file: from the teacher to a student and back, and in bad shape.
 
-use driver::handout::{PLAIN, export, reload_and_lesson, save, search};
-use driver::states::{built, link_of};
+use driver::handout::{PLAIN_HTML, export_html, check_reload_and_lesson, save_html, check_offline_search};
+use driver::states::{exercise_submission, submission_link};
 use driver::{Outcome, Page, Window, files};
 use kvorum_course::{Assignment, EXERCISES, Part, walkthrough_from_link};
 use kvorum_handout::{Content, to_html};
@@ -15,7 +15,7 @@ use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
 /// All local files share one storage, so each person gets a new browser.
-const NEW_PROFILE: Window = Window { is_first: true, ..Window::LAPTOP };
+const NEW_PROFILE: Window = Window { needs_fresh_browser: true, ..Window::LAPTOP };
 
 const TITLE: &str = "Week 3 </script><b>\"週\"";
 
@@ -47,46 +47,46 @@ wait leader
 ";
 
 async fn saved_page(page: &Page) -> WebDriverResult<String> {
-    page.script(CAPTURE_DOWNLOADS).await?;
+    page.run_js(CAPTURE_DOWNLOADS).await?;
     page.click("button", "Save as a web page").await?;
-    page.sees("You can now upload it or send it to others.").await?;
-    Ok(page.script("return window.blob.text()").await?.as_str().unwrap_or_default().to_string())
+    page.wait_for_text("You can now upload it or send it to others.").await?;
+    Ok(page.run_js("return window.blob.text()").await?.as_str().unwrap_or_default().to_string())
 }
 
 fn exported(name: &str, text: &str) -> String {
-    export(&[save(name, text).trim_start_matches("file://")])
+    export_html(&[save_html(name, text).trim_start_matches("file://")])
 }
 
 fn assignment(title: &str, exercise: usize) -> String {
     let parts = vec![Part::Known(EXERCISES[exercise].slug())];
     let assignment = Assignment { title: title.into(), parts, ..Assignment::default() };
-    save(&format!("{title}.html"), &export(&[&assignment.to_fragment()]))
+    save_html(&format!("{title}.html"), &export_html(&[&assignment.to_fragment()]))
 }
 
 #[tokio::test]
 async fn the_whole_playground_is_one_file_that_asks_for_nothing() -> Outcome {
-    assert!(PLAIN.len() <= 7_000_000, "{} bytes", PLAIN.len());
-    let address = save("whole.html", &PLAIN);
+    assert!(PLAIN_HTML.len() <= 7_000_000, "{} bytes", PLAIN_HTML.len());
+    let address = save_html("whole.html", &PLAIN_HTML);
     let story = async |page: &Page| {
-        reload_and_lesson(page).await?;
-        page.go("?seed=95&paused").await?;
+        check_reload_and_lesson(page).await?;
+        page.open_app("?seed=95&paused").await?;
         page.click("button", "Search").await?;
         page.wait_for_focus("combobox", "Question or command").await?;
-        page.press("<b>odd</b> number of nodes").await?;
-        page.shows("listbox", "Results", "Three nodes can tolerate one failure").await?;
-        page.press(Key::Enter + "").await?;
-        page.shows("region", "Guide", "The cluster now has four voters.").await?;
-        search(page).await?;
-        let mut requests = page.requests().await?;
+        page.press_keys("<b>odd</b> number of nodes").await?;
+        page.wait_for_text_in("listbox", "Results", "Three nodes can tolerate one failure").await?;
+        page.press_keys(Key::Enter + "").await?;
+        page.wait_for_text_in("region", "Guide", "The cluster now has four voters.").await?;
+        check_offline_search(page).await?;
+        let mut requests = page.take_requested_urls().await?;
         requests.retain(|to| !["blob:", "data:", &address].iter().any(|own| to.starts_with(own)));
         assert_eq!(requests, Vec::<String>::new());
         let inject = "document.head.append(
                 Object.assign(document.createElement('script'), { text: 'window.ran = 1' }));
             return 'ran' in window";
-        assert_eq!(page.script(inject).await?, false);
+        assert_eq!(page.run_js(inject).await?, false);
         Ok(())
     };
-    Window { notes_requests: true, ..NEW_PROFILE }.visit(&address, story).await
+    Window { records_requests: true, ..NEW_PROFILE }.open_at(&address, story).await
 }
 
 #[tokio::test]
@@ -95,17 +95,17 @@ async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
         open(teacher, "Make an assignment").await?;
         teacher.fill("Assignment title", TITLE).await?;
         choose_file(teacher, "down.kvorum", CHALLENGE).await?;
-        teacher.sees("Kvorum is running from a local file").await?;
+        teacher.wait_for_text("Kvorum is running from a local file").await?;
         let handout = saved_page(teacher).await?;
-        teacher.press(Key::Escape + "").await?;
+        teacher.press_keys(Key::Escape + "").await?;
 
-        let answer = solve(&save("Ada's copy (1).HTM", &handout)).await?;
+        let answer = solve(&save_html("Ada's copy (1).HTM", &handout)).await?;
         assert!(answer.starts_with("kvorum.html#answer=") && !answer.contains('/'), "{answer}");
-        let program = link_of(&built(&EXERCISES[0], &EXERCISES[0].solution()));
+        let program = submission_link(&exercise_submission(&EXERCISES[0], &EXERCISES[0].solution()));
         teacher.drop_files(&[("ada.txt", &answer), ("bob.txt", &program)]).await?;
-        teacher.sees("2 of 2 submissions passed").await?;
+        teacher.wait_for_text("2 of 2 submissions passed").await?;
         choose_file(teacher, "week-3.html", &handout).await?;
-        teacher.sees("1 of 2 submissions passed").await?;
+        teacher.wait_for_text("1 of 2 submissions passed").await?;
         let table = saved(teacher, "Save gradebook as CSV").await?;
         assert!(table.contains("\nAda,1,"), "{table}");
 
@@ -115,35 +115,35 @@ async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
         let both = Assignment { parts, ..Assignment::default() }.to_fragment();
         let both = to_html(Vec::new(), &Content::from_link("Both", format!("#{both}")));
         teacher.drop_files(&[("ada.txt", &answer), ("both.html", &both)]).await?;
-        teacher.sees("both.html: this file was used as your assignment").await?;
-        teacher.shows("group", "Students", "1 of 2").await?;
+        teacher.wait_for_text("both.html: this file was used as your assignment").await?;
+        teacher.wait_for_text_in("group", "Students", "1 of 2").await?;
         teacher.drop_files(&[("week-3.html", &handout)]).await?;
-        teacher.shows("group", "Students", "1 of 1").await?;
+        teacher.wait_for_text_in("group", "Students", "1 of 1").await?;
         Ok(())
     };
-    NEW_PROFILE.visit(&format!("{}?paused", save("teacher.html", &PLAIN)), story).await
+    NEW_PROFILE.open_at(&format!("{}?paused", save_html("teacher.html", &PLAIN_HTML)), story).await
 }
 
 /// A student solves the assignment, opens another one, comes back, and saves the answer.
 async fn solve(address: &str) -> Result<String, Box<dyn std::error::Error + Send + Sync>> {
     let mut answer = String::new();
     let story = async |student: &Page| {
-        student.shows("dialog", TITLE, "0 of 1 part done").await?;
+        student.wait_for_text_in("dialog", TITLE, "0 of 1 part done").await?;
         student.click("button", "Start: One down").await?;
-        student.shows("region", "Challenge", "Take n2 down.").await?;
-        student.press_on(2, "Kill").await?;
-        student.shows("region", "Challenge", "Solved in 1 action").await?;
-        student.goto(&assignment("Other", 1)).await?;
-        student.shows("dialog", "Other", "0 of 1 part done").await?;
-        student.goto(address).await?;
-        student.shows("dialog", TITLE, "1 of 1 part done").await?;
+        student.wait_for_text_in("region", "Challenge", "Take n2 down.").await?;
+        student.click_node_button(2, "Kill").await?;
+        student.wait_for_text_in("region", "Challenge", "Solved in 1 action").await?;
+        student.open_app_at(&assignment("Other", 1)).await?;
+        student.wait_for_text_in("dialog", "Other", "0 of 1 part done").await?;
+        student.open_app_at(address).await?;
+        student.wait_for_text_in("dialog", TITLE, "1 of 1 part done").await?;
         student.click("button", "Hand in a solution").await?;
         student.fill("Your name", "Ada").await?;
-        student.script(CAPTURE_DOWNLOADS).await?;
+        student.run_js(CAPTURE_DOWNLOADS).await?;
         answer = saved(student, "Save as file").await?;
         Ok(())
     };
-    NEW_PROFILE.visit(address, story).await?;
+    NEW_PROFILE.open_at(address, story).await?;
     Ok(answer)
 }
 
@@ -151,18 +151,18 @@ async fn solve(address: &str) -> Result<String, Box<dyn std::error::Error + Send
 async fn a_file_opens_with_its_run_its_board_or_its_talk_without_the_notes() -> Outcome {
     let run = exported("city.kvorum", "cluster 3 seed 1\nwait leader\nset city Oslo\nkill n3\n");
     let story = async |page: &Page| {
-        page.shows("group", "n3", "Down").await?;
-        page.goto(&save("board.html", &exported("board.txt", "S1: 1 2\nS2: 1 2\nS3: 1"))).await?;
-        page.shows("region", "Who can win?", "S1 and S2.").await?;
+        page.wait_for_text_in("group", "n3", "Down").await?;
+        page.open_app_at(&save_html("board.html", &exported("board.txt", "S1: 1 2\nS2: 1 2\nS3: 1"))).await?;
+        page.wait_for_text_in("region", "Who can win?", "S1 and S2.").await?;
 
         let from_terminal = exported("noted.kvorum", TALK);
-        page.goto(&save("talk.html", &from_terminal)).await?;
-        page.shows("region", "Guide", "Three nodes wait.").await?;
-        page.go("?paused").await?;
-        page.shows("group", "n3", "Down").await?;
+        page.open_app_at(&save_html("talk.html", &from_terminal)).await?;
+        page.wait_for_text_in("region", "Guide", "Three nodes wait.").await?;
+        page.open_app("?paused").await?;
+        page.wait_for_text_in("group", "n3", "Down").await?;
         page.drop_files(&[("noted.kvorum", TALK)]).await?;
-        page.shows("region", "Guide", "Three nodes wait.").await?;
-        page.command("Share").await?;
+        page.wait_for_text_in("region", "Guide", "Three nodes wait.").await?;
+        page.submit_palette_command("Share").await?;
         page.click("radio", "The walkthrough, including your private notes").await?;
         for html in [from_terminal, saved_page(page).await?] {
             let talk = walkthrough_from_link(&html).ok_or("no talk")??;
@@ -170,7 +170,7 @@ async fn a_file_opens_with_its_run_its_board_or_its_talk_without_the_notes() -> 
         }
         Ok(())
     };
-    NEW_PROFILE.visit(&save("run.html", &run), story).await
+    NEW_PROFILE.open_at(&save_html("run.html", &run), story).await
 }
 
 #[tokio::test]
@@ -180,35 +180,35 @@ async fn a_local_link_says_so_until_there_is_a_public_address() -> Outcome {
     let hub = Class::start().await;
     let mut handout = String::new();
     let story = async |host: &Page| {
-        host.shows("dialog", "QR code for this link", WARNING).await?;
+        host.wait_for_text_in("dialog", "QR code for this link", WARNING).await?;
         hub.invites(host).await?;
-        host.command("Share").await?;
-        host.shows("dialog", "Share this run", WARNING).await?;
+        host.submit_palette_command("Share").await?;
+        host.wait_for_text_in("dialog", "Share this run", WARNING).await?;
         Axe::new().judge_both(host, "a local link").await?;
         handout = saved_page(host).await?;
-        host.click_on(&host.driver().find(By::Css(".hand-out summary")).await?).await?;
+        host.click_element(&host.driver().find(By::Css(".hand-out summary")).await?).await?;
         host.fill("Public URL to use in all links", "example.org/k/").await?;
         host.wait_until_text_gone(WARNING).await?;
         link(host, "Link", PUBLIC).await?;
         host.click("button", "Embed…").await?;
         link(host, "HTML to paste into your page", PUBLIC).await?;
         host.reload().await?;
-        host.command("Figure 6").await?;
+        host.submit_palette_command("Figure 6").await?;
         host.click("button", "Link to this board…").await?;
         link(host, "Link (answers hidden)", &format!("{PUBLIC}?logs=")).await?;
         Ok(())
     };
-    Window::LAPTOP.visit(&hub.lead(), story).await?;
+    Window::LAPTOP.open_at(&hub.lead(), story).await?;
 
     let token = hub.host.rsplit('=').next().ok_or("no token")?;
     assert!(!handout.contains(token));
     let is_alone = async |page: &Page| {
         page.find("button", "Add node").await?;
         assert!(page.find_all("region", "Class").await?.is_empty());
-        assert_eq!(page.console_errors().await?, Vec::<String>::new());
+        assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
         Ok(())
     };
-    NEW_PROFILE.visit(&save("of-a-class.html", &handout), is_alone).await
+    NEW_PROFILE.open_at(&save_html("of-a-class.html", &handout), is_alone).await
 }
 
 #[tokio::test]
@@ -218,15 +218,15 @@ async fn a_file_that_cannot_work_says_why() -> Outcome {
     let address = assignment("Unstored", 0);
     let html = std::fs::read_to_string(files::output_path("Unstored.html"))?;
     let story = async |page: &Page| {
-        page.shows("dialog", "Unstored", "This browser can't save your progress").await?;
+        page.wait_for_text_in("dialog", "Unstored", "This browser can't save your progress").await?;
         for (name, text, sentence) in [
             ("half.html", &html[..html.len() / 2], "This file is damaged"),
             ("begun.html", &html[..3_000], "Download the whole file"),
             ("changed.html", &html.replace("H4sI", "H4sJ"), "This file is damaged"),
             ("renamed.txt", &html[..3_000], "a name that ends in .html"),
         ] {
-            page.load(&save(name, text)).await?;
-            page.sees(sentence).await?;
+            page.load_url(&save_html(name, text)).await?;
+            page.wait_for_text(sentence).await?;
         }
         let cdp = page.driver().cdp();
         cdp.send_raw("Emulation.setScriptExecutionDisabled", json!({ "value": true })).await?;
@@ -235,9 +235,9 @@ async fn a_file_that_cannot_work_says_why() -> Outcome {
             let text = page.driver().find(By::Id("cover")).await?.text().await?;
             Ok((!text.is_empty()).then_some(text))
         };
-        let shown = page.until("the cover", cover).await?;
+        let shown = page.wait_until("the cover", cover).await?;
         assert!(shown.contains("does not run in a preview"), "{shown}");
         Ok(())
     };
-    Window { script: NO_STORAGE, ..NEW_PROFILE }.visit(&address, story).await
+    Window { init_script: NO_STORAGE, ..NEW_PROFILE }.open_at(&address, story).await
 }

@@ -1,7 +1,7 @@
 //! Foreign programs on the stage, through `kvorum nodes`: Raft in three languages, and a program
 //! that is no Raft.
 
-use driver::{Hub, Outcome, Page, Window, files};
+use driver::{KvorumServer, Outcome, Page, Window, files};
 use serde_json::{Value, json};
 use test_support::sweep;
 
@@ -9,7 +9,7 @@ use crate::binary;
 use crate::looks::axe::Axe;
 
 /// Starts three nodes of a program. Returns the address of their page.
-async fn nodes(program: &[&str], latency: &str) -> (Hub, String) {
+async fn nodes(program: &[&str], latency: &str) -> (KvorumServer, String) {
     let mut command = binary::command(&["nodes"]);
     command.current_dir(env!("CARGO_MANIFEST_DIR")).args(program);
     command.args(["--nodes", "3", "--latency", latency]);
@@ -20,7 +20,7 @@ async fn nodes(program: &[&str], latency: &str) -> (Hub, String) {
 /// The page treats all languages alike, and `crates/cli/tests/hub/nodes/storms.rs` runs each.
 #[tokio::test]
 async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed() -> Outcome {
-    let rust = files::programs().join("examples/raft").display().to_string();
+    let rust = files::binaries_folder().join("examples/raft").display().to_string();
     let programs: [&[&str]; 3] = [
         &["python3", "content/programs/nodes/raft.py"],
         &["node", "content/programs/nodes/raft.js"],
@@ -29,11 +29,11 @@ async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed()
     for (place, program) in sweep::sample(3, programs).enumerate() {
         let (_hub, address) = nodes(program, "20").await;
         Window::LAPTOP
-            .visit(&address, async |page| {
+            .open_at(&address, async |page| {
                 is_broken_and_healed(page).await?;
                 if place == 0 {
                     page.click("button", "Inspect n1").await?;
-                    page.shows("group", "Process output", "starts in term 0").await?;
+                    page.wait_for_text_in("group", "Process output", "starts in term 0").await?;
                     page.click("button", "Pause").await?;
                     Axe::new().judge_both(page, "a Raft in Python").await?;
                 }
@@ -45,20 +45,20 @@ async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed()
 }
 
 async fn is_broken_and_healed(page: &Page) -> Outcome {
-    let first = page.leader(&[]).await?;
+    let first = page.wait_for_leader_except(&[]).await?;
     writes(page, "Oslo").await?;
-    page.press_on(first, "Kill").await?;
-    let second = page.leader(&[first]).await?;
-    page.press_on(first, "Restart").await?;
-    page.command(&format!("partition n{second}")).await?;
-    page.shows("list", "The cluster now", "Split ").await?;
-    page.leader(&[second]).await?;
+    page.click_node_button(first, "Kill").await?;
+    let second = page.wait_for_leader_except(&[first]).await?;
+    page.click_node_button(first, "Restart").await?;
+    page.submit_palette_command(&format!("partition n{second}")).await?;
+    page.wait_for_text_in("list", "The cluster now", "Split ").await?;
+    page.wait_for_leader_except(&[second]).await?;
     page.click("button", "Heal").await?;
-    page.sees("All links are restored.").await?;
+    page.wait_for_text("All links are restored.").await?;
     writes(page, "Rome").await?;
     logs_agree(page).await?;
     page.click("tab", "Checks").await?;
-    page.sees("Kvorum checked 7 properties and saw no violations.").await?;
+    page.wait_for_text("Kvorum checked 7 properties and saw no violations.").await?;
     Ok(())
 }
 
@@ -70,7 +70,7 @@ pub(super) async fn logs_agree(page: &Page) -> Outcome {
         return ends.every(end =>
             end?.dataset.safety === 'committed' && end.dataset.entry === ends[0].dataset.entry);
     }";
-    page.awaits("the same committed entry at the end of all logs", SAME, &[]).await?;
+    page.wait_for_js("the same committed entry at the end of all logs", SAME, &[]).await?;
     Ok(())
 }
 
@@ -85,11 +85,11 @@ async fn writes(page: &Page, city: &str) -> Outcome {
     let succeeds = async || {
         attempt += 1;
         let value = format!("{city}{attempt}");
-        page.set("city", &value, page.leader(&[]).await?).await?;
-        let tone = page.awaits("an answer", ANSWER, &[json!(format!("set city {value}"))]).await?;
+        page.submit_set("city", &value, page.wait_for_leader_except(&[]).await?).await?;
+        let tone = page.wait_for_js("an answer", ANSWER, &[json!(format!("set city {value}"))]).await?;
         Ok((tone == "success").then_some(()))
     };
-    Ok(page.until(&format!("a successful write of {city}"), succeeds).await?)
+    Ok(page.wait_until(&format!("a successful write of {city}"), succeeds).await?)
 }
 
 /// A program that gossips, prints unrelated output on n2, and exits on a write.
@@ -115,20 +115,20 @@ for line in sys.stdin:
 async fn a_program_that_is_no_raft_is_shown_with_its_messages_and_its_problems() -> Outcome {
     let (_hub, address) = nodes(&["python3", "-c", GOSSIP], "1500").await;
     Window::LAPTOP
-        .visit(&address, async |page| {
-            page.shows("group", "n2", "problem").await?;
-            page.shows("group", "n1", "Running").await?;
-            let shown = [page.text("list", "The cluster now").await?, page.card(1).await?].concat();
+        .open_at(&address, async |page| {
+            page.wait_for_text_in("group", "n2", "problem").await?;
+            page.wait_for_text_in("group", "n1", "Running").await?;
+            let shown = [page.text_of("list", "The cluster now").await?, page.card_text(1).await?].concat();
             let words = ["term", "leader", "quorum", "violation", "entries"];
             assert!(words.iter().all(|word| !shown.to_lowercase().contains(word)), "{shown}");
             opens_gossip(page).await?;
-            page.sees(r#"{"type": "gossip", "news": "<b>bold</b>"}"#).await?;
+            page.wait_for_text(r#"{"type": "gossip", "news": "<b>bold</b>"}"#).await?;
             Axe::new().judge_both(page, "the card of a program's message").await?;
             page.click("button", "Duplicate").await?;
-            page.sees("is duplicated").await?;
-            page.sees("n3: has heard <b>bold</b>").await?;
-            page.command("set a 1 via n1").await?;
-            page.shows("group", "n1", "writes are too hard").await?;
+            page.wait_for_text("is duplicated").await?;
+            page.wait_for_text("n3: has heard <b>bold</b>").await?;
+            page.submit_palette_command("set a 1 via n1").await?;
+            page.wait_for_text_in("group", "n1", "writes are too hard").await?;
             Ok(())
         })
         .await
@@ -147,11 +147,11 @@ async fn opens_gossip(page: &Page) -> Outcome {
         else if (named('.message-list small', 'No message'))
             named('.request-bar button', 'Get').click();
         return false;";
-    page.send_to("n1").await?;
+    page.select_target_node("n1").await?;
     let is_held = async || {
-        page.script(super::etcd::CLOSE_IF_LATE).await?;
-        Ok((page.script(OPEN).await? == Value::Bool(true)).then_some(()))
+        page.run_js(super::etcd::CLOSE_IF_LATE).await?;
+        Ok((page.run_js(OPEN).await? == Value::Bool(true)).then_some(()))
     };
-    page.until("a message that is held", is_held).await?;
+    page.wait_until("a message that is held", is_held).await?;
     Ok(())
 }

@@ -12,7 +12,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use driver::stories::{self, FAST, choose, step};
+use driver::stories::{self, FAST_QUERY, open_lesson, finish_lesson_step};
 use driver::{Outcome, Page, Window, code, files};
 use kvorum_course::{Entry, Lesson};
 use kvorum_raft::Rule;
@@ -25,7 +25,7 @@ use tokio::sync::oneshot;
 /// wait.
 const SKIP_CACHE_DELAY: &str = "const wait = window.setTimeout;
     window.setTimeout = (work, ms, ...given) => wait(work, ms === 20_000 ? 0 : ms, ...given);";
-const WINDOW: Window = Window { script: SKIP_CACHE_DELAY, ..Window::FIRST };
+const WINDOW: Window = Window { init_script: SKIP_CACHE_DELAY, ..Window::FRESH_BROWSER };
 
 const FOLDER: &str = "/a/folder/";
 const NOTICE: &str = "A new version of Kvorum is available.";
@@ -90,7 +90,7 @@ async fn file(State(has_next): State<Arc<AtomicBool>>, uri: Uri) -> Response {
     if RENAMED.iter().any(|stem| name.starts_with(stem)) && is_of_next != has_next {
         return StatusCode::NOT_FOUND.into_response();
     }
-    let Ok(mut bytes) = fs::read(Path::new(&files::page()).join(name.replace(NEXT, ""))) else {
+    let Ok(mut bytes) = fs::read(Path::new(&files::app_folder()).join(name.replace(NEXT, ""))) else {
         return StatusCode::NOT_FOUND.into_response();
     };
     let content_type = match name.rsplit('.').next().unwrap_or_default() {
@@ -112,7 +112,7 @@ async fn file(State(has_next): State<Arc<AtomicBool>>, uri: Uri) -> Response {
 }
 
 fn text_of_page() -> String {
-    fs::read_to_string(Path::new(&files::page()).join("index.html")).expect("the page")
+    fs::read_to_string(Path::new(&files::app_folder()).join("index.html")).expect("the page")
 }
 
 fn build_of(page: &str) -> &str {
@@ -122,8 +122,8 @@ fn build_of(page: &str) -> &str {
 
 /// Waits until the browser has cached the whole release.
 async fn is_kept(page: &Page) -> WebDriverResult<()> {
-    page.until("a release that is kept", async || {
-        let is_kept = page.script("return !!navigator.serviceWorker.controller").await?;
+    page.wait_until("a release that is kept", async || {
+        let is_kept = page.run_js("return !!navigator.serviceWorker.controller").await?;
         Ok((is_kept == true).then_some(()))
     })
     .await
@@ -136,7 +136,7 @@ async fn looks_for_the_next_version(page: &Page) -> WebDriverResult<()> {
         if (!it.installing && !it.waiting) it.update().catch(() => {});
         return !!it.waiting;
     })";
-    page.until("the next version", async || Ok((page.script(look).await? == true).then_some(())))
+    page.wait_until("the next version", async || Ok((page.run_js(look).await? == true).then_some(())))
         .await
 }
 
@@ -144,15 +144,15 @@ async fn looks_for_the_next_version(page: &Page) -> WebDriverResult<()> {
 async fn is_next(page: &Page) -> bool {
     let build = "return document.querySelector('meta[name=kvorum-build]').content";
     // A page can't answer while it is loading.
-    let build = page.script(build).await.unwrap_or_default();
+    let build = page.run_js(build).await.unwrap_or_default();
     build.as_str().is_some_and(|build| build.starts_with(NEXT))
 }
 
 /// Takes the next version by its notice.
 async fn takes_the_next_version(page: &Page) -> WebDriverResult<()> {
-    page.sees(NOTICE).await?;
+    page.wait_for_text(NOTICE).await?;
     page.click("button", "Use it now").await?;
-    page.until("the next version of the page", async || Ok(is_next(page).await.then_some(()))).await
+    page.wait_until("the next version of the page", async || Ok(is_next(page).await.then_some(()))).await
 }
 
 #[tokio::test]
@@ -161,15 +161,15 @@ async fn reloaded_without_any_network_it_plays_a_lesson_and_searches_in_the_labo
     let host = Host::start();
     let url = host.url.clone();
     WINDOW
-        .visit(&url, async move |page| {
+        .open_at(&url, async move |page| {
             is_kept(page).await?;
             host.end();
             page.reload().await?;
-            page.fast_forward(page.leader(&[])).await?;
-            page.go(FAST).await?;
-            stories::lesson(page, Entry::named("leader-lost").expect("a lesson").text).await?;
-            stories::search_without(page, Rule::ElectionRestriction).await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
+            page.open_app(FAST_QUERY).await?;
+            stories::check_lesson(page, Entry::named("leader-lost").expect("a lesson").text).await?;
+            stories::check_search_with_rule_toggled(page, Rule::ElectionRestriction).await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -183,16 +183,16 @@ async fn the_mode_code_is_kept_once_it_was_used() -> Outcome {
     let host = Host::start();
     let url = host.url.clone();
     WINDOW
-        .visit(&url, async move |page| {
+        .open_at(&url, async move |page| {
             is_kept(page).await?;
-            assert_eq!(page.script(IS_CACHED).await?, 0);
-            page.menu("Code").await?;
-            page.until("both files", async || {
-                Ok((page.script(IS_CACHED).await? == 2).then_some(()))
+            assert_eq!(page.run_js(IS_CACHED).await?, 0);
+            page.click_menu_item("Code").await?;
+            page.wait_until("both files", async || {
+                Ok((page.run_js(IS_CACHED).await? == 2).then_some(()))
             })
             .await?;
             host.end();
-            code::counterexample(page).await
+            code::check_counterexample_search(page).await
         })
         .await
 }
@@ -201,26 +201,26 @@ async fn the_mode_code_is_kept_once_it_was_used() -> Outcome {
 async fn an_update_that_arrives_while_a_lesson_runs_waits_and_loses_nothing() -> Outcome {
     let host = Host::start();
     WINDOW
-        .visit(&format!("{}{FAST}", host.url), async |page| {
+        .open_at(&format!("{}{FAST_QUERY}", host.url), async |page| {
             is_kept(page).await?;
             let lesson = Lesson::parse(Entry::named("leader-lost").expect("a lesson").text)?;
-            choose(page, &lesson.heading.title).await?;
-            step(page, 1, &lesson).await?;
+            open_lesson(page, &lesson.heading.title).await?;
+            finish_lesson_step(page, 1, &lesson).await?;
             host.gets_the_next_build();
             looks_for_the_next_version(page).await?;
             page.click("button", "Next").await?;
-            step(page, 2, &lesson).await?;
-            let shown = page.script("return document.body.innerText").await?;
+            finish_lesson_step(page, 2, &lesson).await?;
+            let shown = page.run_js("return document.body.innerText").await?;
             assert!(!shown.as_str().unwrap_or_default().contains(NOTICE), "{shown}");
 
-            page.press(Key::Escape + "").await?;
-            page.sees(NOTICE).await?;
-            page.press_on(2, "Kill").await?;
-            page.shows("group", "n2", "Down").await?;
+            page.press_keys(Key::Escape + "").await?;
+            page.wait_for_text(NOTICE).await?;
+            page.click_node_button(2, "Kill").await?;
+            page.wait_for_text_in("group", "n2", "Down").await?;
             assert!(!is_next(page).await, "nobody has asked for it yet");
             takes_the_next_version(page).await?;
-            page.shows("group", "n2", "Down").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            page.wait_for_text_in("group", "n2", "Down").await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -232,20 +232,20 @@ async fn a_tab_of_the_earlier_version_goes_on_after_another_has_taken_the_next()
     // Paused, because a browser defers idle work by up to a minute while the page plays.
     let url = format!("{}?paused", host.url);
     WINDOW
-        .visit(&url, async move |page| {
+        .open_at(&url, async move |page| {
             is_kept(page).await?;
             host.gets_the_next_build();
             looks_for_the_next_version(page).await?;
             let first = page.driver().window().await?;
             let second = page.driver().new_tab().await?;
-            page.switch_to(second.clone()).await?;
-            page.go("?paused").await?;
+            page.switch_to_tab(second.clone()).await?;
+            page.open_app("?paused").await?;
             assert!(!is_next(page).await, "nobody has asked for it yet");
-            page.switch_to(first).await?;
+            page.switch_to_tab(first).await?;
             takes_the_next_version(page).await?;
             host.end();
 
-            page.switch_to(second).await?;
+            page.switch_to_tab(second).await?;
             assert!(!is_next(page).await, "this tab was left alone");
             // As a worker of the laboratory asks for it.
             let ask = "const [id, done] = arguments;
@@ -265,26 +265,26 @@ async fn the_editor_offers_the_next_version_once_the_host_has_replaced_its_files
     const WITHOUT_CACHE: &str = "delete Navigator.prototype.serviceWorker;";
     for script in [SKIP_CACHE_DELAY, WITHOUT_CACHE] {
         let host = Host::start();
-        Window { script, ..Window::FIRST }
-            .visit(&format!("{}?seed=5&speed=1000&mode=study", host.url), async |page| {
-                page.leader(&[]).await?;
+        Window { init_script, ..Window::FRESH_BROWSER }
+            .open_at(&format!("{}?seed=5&speed=1000&mode=study", host.url), async |page| {
+                page.wait_for_leader_except(&[]).await?;
                 if script == SKIP_CACHE_DELAY {
                     is_kept(page).await?;
                 }
-                page.press_on(2, "Kill").await?;
+                page.click_node_button(2, "Kill").await?;
                 host.gets_the_next_build();
 
-                page.menu("Code").await?;
+                page.click_menu_item("Code").await?;
                 // The editor makes the offer only after the notice has been dismissed.
-                page.sees("The editor will open once you've updated.").await?;
+                page.wait_for_text("The editor will open once you've updated.").await?;
                 page.find("button", "Use it now").await?;
                 assert!(page.find_all("button", "Use the new version").await?.is_empty());
                 page.click("button", "OK: close this message").await?;
                 page.click("button", "Use the new version").await?;
 
-                page.until("the next version", async || Ok(is_next(page).await.then_some(())))
+                page.wait_until("the next version", async || Ok(is_next(page).await.then_some(())))
                     .await?;
-                page.shows("group", "n2", "Down").await?;
+                page.wait_for_text_in("group", "n2", "Down").await?;
                 Ok(())
             })
             .await?;
@@ -302,17 +302,17 @@ async fn a_notice_offers_the_next_version_once_the_host_has_replaced_the_second_
             return original(address, ...rest);
         };";
     let host = Host::start();
-    Window { script, ..Window::FIRST }
-        .visit(&format!("{}?mode=watch", host.url), async |page| {
+    Window { init_script, ..Window::FRESH_BROWSER }
+        .open_at(&format!("{}?mode=watch", host.url), async |page| {
             page.find("group", "n1").await?;
             host.gets_the_next_build();
-            page.script("releaseDownload()").await?;
+            page.run_js("releaseDownload()").await?;
 
-            page.press("x").await?;
-            page.sees("Kvorum has been updated").await?;
+            page.press_keys("x").await?;
+            page.wait_for_text("Kvorum has been updated").await?;
             page.click("button", "Use it now").await?;
 
-            page.until("the next version", async || Ok(is_next(page).await.then_some(()))).await?;
+            page.wait_until("the next version", async || Ok(is_next(page).await.then_some(()))).await?;
             Ok(())
         })
         .await
@@ -323,7 +323,7 @@ async fn a_notice_offers_the_next_version_once_the_host_has_replaced_the_second_
 async fn a_damaged_copy_costs_nothing_while_there_is_a_network() -> Outcome {
     let host = Host::start();
     WINDOW
-        .visit(&host.url, async |page| {
+        .open_at(&host.url, async |page| {
             is_kept(page).await?;
             let damage = "const [done] = arguments;
                 (async () => {
@@ -335,8 +335,8 @@ async fn a_damaged_copy_costs_nothing_while_there_is_a_network() -> Outcome {
                 })().then(() => done(true))";
             page.driver().execute_async(damage, Vec::new()).await?;
             page.reload().await?;
-            page.fast_forward(page.leader(&[])).await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await

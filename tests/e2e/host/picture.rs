@@ -24,22 +24,22 @@ const PARTS: &str = "return [...document.querySelectorAll(
     })";
 
 async fn parts(page: &Page) -> WebDriverResult<Vec<Value>> {
-    Ok(page.script(PARTS).await?.as_array().cloned().unwrap_or_default())
+    Ok(page.run_js(PARTS).await?.as_array().cloned().unwrap_or_default())
 }
 
 #[tokio::test]
 async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Outcome {
     for window in [Window::LAPTOP, Window::PHONE] {
-        let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
+        let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Delay).await;
         window
-            .visit(&site.blank(), async |page| {
-                page.load(&site.url()).await?;
-                page.click_on(&page.in_picture(".play").await?).await?;
-                page.click_on(&page.in_picture("#card-3").await?).await?;
+            .open_at(&site.blank_page_url(), async |page| {
+                page.load_url(&site.url()).await?;
+                page.click_element(&page.find_in_placeholder(".play").await?).await?;
+                page.click_element(&page.find_in_placeholder("#card-3").await?).await?;
                 let before = parts(page).await?;
                 let rows = if window.width > 900 { 5 } else { 0 };
                 assert_eq!(before.len(), 12 + rows, "{before:?}");
-                site.hold(HoldMode::Not);
+                site.set_hold_mode(HoldMode::Serve);
                 page.find("button", "Play").await?;
                 page.find("group", "Menu for n3").await?;
                 assert_eq!(parts(page).await?, before);
@@ -52,18 +52,18 @@ async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Ou
 
 #[tokio::test]
 async fn early_clicks_and_keys_keep_their_order() -> Outcome {
-    Window::LAPTOP.on_site(stories::early_input).await
+    Window::LAPTOP.with_site(stories::check_early_input).await
 }
 
 #[tokio::test]
 async fn a_key_that_is_typed_on_the_picture_is_set() -> Outcome {
-    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
+    let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Delay).await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.load(&site.url()).await?;
-            page.click_on(&page.in_picture("#key").await?).await?;
-            page.press("2k" + Key::Enter).await?;
-            site.hold(HoldMode::Not);
+        .open_at(&site.blank_page_url(), async |page| {
+            page.load_url(&site.url()).await?;
+            page.click_element(&page.find_in_placeholder("#key").await?).await?;
+            page.press_keys("2k" + Key::Enter).await?;
+            site.set_hold_mode(HoldMode::Serve);
             page.find("article", "Request set city2k Oslo").await?;
             Ok(())
         })
@@ -78,13 +78,13 @@ async fn early_input_reaches_the_cluster_of_the_hub() -> Outcome {
             start = WebAssembly.instantiateStreaming;
         WebAssembly.instantiateStreaming = (...given) => arrived.then(() => start(...given));
     }";
-    Window { script, ..Window::LAPTOP }
-        .on_site(async |page| {
-            page.load(&address).await?;
-            page.in_picture(".card").await?;
-            page.press(" 2k").await?;
-            page.script("arrive()").await?;
-            page.shows("group", "n2", "Down").await?;
+    Window { init_script, ..Window::LAPTOP }
+        .with_site(async |page| {
+            page.load_url(&address).await?;
+            page.find_in_placeholder(".card").await?;
+            page.press_keys(" 2k").await?;
+            page.run_js("arrive()").await?;
+            page.wait_for_text_in("group", "n2", "Down").await?;
             page.find("button", "Play").await?;
             Ok(())
         })
@@ -93,15 +93,15 @@ async fn early_input_reaches_the_cluster_of_the_hub() -> Outcome {
 
 #[tokio::test]
 async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
-    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
+    let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Delay).await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.load(&site.url()).await?;
-            let card = page.area_of(&page.in_picture("#card-1").await?).await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            page.load_url(&site.url()).await?;
+            let card = page.element_bounds(&page.find_in_placeholder("#card-1").await?).await?;
             // Below the middle of n1, and above those of its neighbors.
             page.drag([5.0, 300.0, 900.0].map(|x| (x, card.y + card.height / 2.0 + 10.0))).await?;
-            site.hold(HoldMode::Not);
-            page.shows("list", "The cluster now", "Split 1 | 4").await?;
+            site.set_hold_mode(HoldMode::Serve);
+            page.wait_for_text_in("list", "The cluster now", "Split 1 | 4").await?;
             Ok(())
         })
         .await
@@ -109,13 +109,13 @@ async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
 
 #[tokio::test]
 async fn the_picture_gives_way_to_a_failure() -> Outcome {
-    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
+    let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Delay).await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.load(&site.url()).await?;
-            page.in_picture(".card").await?;
-            site.hold(HoldMode::Missing);
-            page.sees("Kvorum could not be loaded.").await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            page.load_url(&site.url()).await?;
+            page.find_in_placeholder(".card").await?;
+            site.set_hold_mode(HoldMode::NotFound);
+            page.wait_for_text("Kvorum could not be loaded.").await?;
             page.wait_until_gone("group", "n1").await?;
             Ok(())
         })
@@ -124,20 +124,20 @@ async fn the_picture_gives_way_to_a_failure() -> Outcome {
 
 #[tokio::test]
 async fn what_begins_otherwise_has_no_picture() -> Outcome {
-    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Not).await;
+    let site = Site::start_holding_files(MODULE_SUFFIX, HoldMode::Serve).await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.load(&site.url()).await?;
-            page.press_on(2, "Kill").await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            page.load_url(&site.url()).await?;
+            page.click_node_button(2, "Kill").await?;
             let kept = "return sessionStorage.getItem('kvorum-run')";
-            page.until("a kept run", async || Ok(page.script(kept).await?.as_str().map(|_| ())))
+            page.wait_until("a kept run", async || Ok(page.run_js(kept).await?.as_str().map(|_| ())))
                 .await?;
-            site.hold(HoldMode::Back);
+            site.set_hold_mode(HoldMode::Delay);
             for rest in ["", "?seed=42&nodes=7", "?projector", "?lesson=split-vote", "#run=abc"] {
-                page.load(&site.blank()).await?;
-                page.load(&format!("{}{rest}", site.url())).await?;
-                page.sees("Loading Kvorum").await?;
-                let cards = page.script("return document.querySelectorAll('.card').length").await?;
+                page.load_url(&site.blank_page_url()).await?;
+                page.load_url(&format!("{}{rest}", site.url())).await?;
+                page.wait_for_text("Loading Kvorum").await?;
+                let cards = page.run_js("return document.querySelectorAll('.card').length").await?;
                 assert_eq!(cards, 0, "{rest}");
             }
             Ok(())
@@ -157,9 +157,9 @@ async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
         repeat_with(|| (draw(300, 1_900), draw(180, 1_000))).take(400).collect();
     // Phones, where the bars of the browser leave a low stage.
     sizes.extend(repeat_with(|| (draw(300, 480), draw(80, 300))).take(100));
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&site.url(), async |page| {
+        .open_at(&site.url(), async |page| {
             let ask = "const [sizes, done] = arguments;
                 import(document.querySelector('script[src*=picture]').src)
                     .then(({ layout, logPanel }) => done(sizes.map(size => [

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use driver::handout::export;
+use driver::handout::export_html;
 use driver::{Outcome, Page, Site, Window};
 use kvorum_course::{ANSWER_MARK, Answer, Assignment, Part};
 
@@ -11,16 +11,16 @@ use crate::course::homework::link;
 
 static HOMEWORK: LazyLock<String> = LazyLock::new(|| {
     let parts = vec![Part::Own(CHALLENGE.into())];
-    export(&[&Assignment { title: "Week 3".into(), parts, ..Assignment::default() }.to_fragment()])
+    export_html(&[&Assignment { title: "Week 3".into(), parts, ..Assignment::default() }.to_fragment()])
 });
 
 #[tokio::test]
 async fn only_a_policy_that_stops_the_file_gets_the_advice_to_download_it() -> Outcome {
     const BLOCKED: &str = "This preview does not let Kvorum run. Download the file";
-    let harmless = Site::open_preview(HOMEWORK.clone(), "object-src 'none'").await;
+    let harmless = Site::start_file_preview(HOMEWORK.clone(), "object-src 'none'").await;
     let story = async |page: &Page| {
-        page.shows("dialog", "Week 3", "0 of 1 part done").await?;
-        assert!(!page.text("dialog", "Week 3").await?.contains("preview"));
+        page.wait_for_text_in("dialog", "Week 3", "0 of 1 part done").await?;
+        assert!(!page.text_of("dialog", "Week 3").await?.contains("preview"));
         for (policy, sentence) in [
             ("default-src 'self' 'unsafe-inline' 'unsafe-eval'", BLOCKED),
             ("script-src 'unsafe-inline' blob:", "which is switched off here. Download the file"),
@@ -28,38 +28,38 @@ async fn only_a_policy_that_stops_the_file_gets_the_advice_to_download_it() -> O
             ("default-src 'self'", "does not run in a preview. Download the whole file"),
             ("style-src 'unsafe-inline'", BLOCKED),
         ] {
-            let site = Site::open_preview(HOMEWORK.clone(), policy).await;
-            page.load(&site.url()).await?;
-            page.sees(sentence).await?;
+            let site = Site::start_file_preview(HOMEWORK.clone(), policy).await;
+            page.load_url(&site.url()).await?;
+            page.wait_for_text(sentence).await?;
             page.wait_until_text_gone("Loading Kvorum").await?;
         }
         Ok(())
     };
-    Window::FIRST.visit(&harmless.url(), story).await
+    Window::FRESH_BROWSER.open_at(&harmless.url(), story).await
 }
 
 #[tokio::test]
 async fn a_sandbox_claims_no_saved_file_and_lets_the_answer_be_copied() -> Outcome {
     for policy in ["sandbox allow-scripts", "sandbox allow-scripts allow-same-origin"] {
-        let site = Site::open_preview(HOMEWORK.clone(), policy).await;
+        let site = Site::start_file_preview(HOMEWORK.clone(), policy).await;
         let story = async |page: &Page| {
-            page.shows("dialog", "Week 3", "Before you start, download the file").await?;
+            page.wait_for_text_in("dialog", "Week 3", "Before you start, download the file").await?;
             page.click("button", "Start: One down").await?;
-            page.shows("region", "Challenge", "Take n2 down.").await?;
-            page.press_on(2, "Kill").await?;
-            page.shows("region", "Challenge", "Solved in 1 action").await?;
+            page.wait_for_text_in("region", "Challenge", "Take n2 down.").await?;
+            page.click_node_button(2, "Kill").await?;
+            page.wait_for_text_in("region", "Challenge", "Solved in 1 action").await?;
             page.click("button", "Hand in…").await?;
             page.click("button", "Save as file").await?;
-            page.sees("If no file was saved, copy the link").await?;
-            page.sees("Then download this page").await?;
-            assert!(!page.text("dialog", "Hand in a solution").await?.contains("Saved"));
+            page.wait_for_text("If no file was saved, copy the link").await?;
+            page.wait_for_text("Then download this page").await?;
+            assert!(!page.text_of("dialog", "Hand in a solution").await?.contains("Saved"));
             page.click("button", "Copy link").await?;
-            page.sees("Copied the link.").await?;
+            page.wait_for_text("Copied the link.").await?;
             let answer = link(page, "Link to your submission", ANSWER_MARK).await?;
             assert!(Answer::parse(&answer).is_ok_and(|answer| answer.run.digest.is_some()));
             Ok(())
         };
-        Window::FIRST.visit(&site.url(), story).await?;
+        Window::FRESH_BROWSER.open_at(&site.url(), story).await?;
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 use std::{env, fs};
 
-use driver::{Hub, Outcome, Window, files};
+use driver::{KvorumServer, Outcome, Window, files};
 use kvorum_hub_protocol::{
     FromParticipant, LIMITS, StoreRequest, ToParticipant, add, read, split, write,
 };
@@ -61,7 +61,7 @@ fn set_as_participant(class: &str) -> (u16, String) {
 }
 
 fn fetched(class: &str, request: &str, body: &[u8]) -> Vec<u8> {
-    let response = Client::at(class).fetch(request, body).expect("an answer");
+    let response = Client::from_url(class).fetch(request, body).expect("an answer");
     assert_eq!(response.status, 200, "{request}");
     response.body
 }
@@ -71,7 +71,7 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
     let folder = TempDir::new()?;
     let machine = folder.path().to_owned();
     let unpack = move || {
-        pack(&files::programs(), None, &machine);
+        pack(&files::binaries_folder(), None, &machine);
         done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&machine));
         let name = format!("kvorum-{VERSION}-{}-unknown-linux-musl", env::consts::ARCH);
         let archive = machine.join(format!("{name}.tar.gz"));
@@ -91,7 +91,7 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
         assert!(String::from_utf8_lossy(&help.stdout).contains(command), "{name}: {help:?}");
     }
     let class = ["class", "--no-open"];
-    let (_hub, addresses) = Hub::run(&mut program("kvorum"), &class, 2).await;
+    let (_hub, addresses) = KvorumServer::start_with_command(&mut program("kvorum"), &class, 2).await;
     let class = addresses[1].clone();
 
     let ask = move || {
@@ -133,19 +133,19 @@ fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
 
 #[tokio::test]
 async fn the_help_says_which_release_it_is_and_what_it_is_made_of() -> Outcome {
-    Window { notes_requests: true, ..Window::LAPTOP }
+    Window { records_requests: true, ..Window::LAPTOP }
         .open("?seed=42&paused", async |page| {
-            page.press("?").await?;
+            page.press_keys("?").await?;
             page.find("dialog", "Legend and keyboard shortcuts").await?;
             page.click("tab", "About").await?;
-            page.sees(&format!("Kvorum {VERSION}")).await?;
+            page.wait_for_text(&format!("Kvorum {VERSION}")).await?;
             let link = page.find("link", "Licenses").await?;
             let address = link.prop("href").await?.expect("a link leads somewhere");
-            let requests = page.requests().await?;
+            let requests = page.take_requested_urls().await?;
             assert!(!requests.contains(&address), "it is loaded before anybody asks for it");
-            page.load(&address).await?;
+            page.load_url(&address).await?;
             page.find("heading", &format!("Licenses of Kvorum {VERSION}")).await?;
-            page.sees("wasm-bindgen 0.2").await?;
+            page.wait_for_text("wasm-bindgen 0.2").await?;
             Ok(())
         })
         .await

@@ -8,12 +8,12 @@ const GUIDE: &str = include_str!("../../../docs/install.md");
 /// Checks that the page doesn't start, and that its alert contains each of these texts.
 async fn assert_explains(window: Window, site: &Site, texts: &[&str]) -> Outcome {
     window
-        .visit(&site.blank(), async |page| {
-            page.load(&site.url()).await?;
-            page.sees(texts[0]).await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            page.load_url(&site.url()).await?;
+            page.wait_for_text(texts[0]).await?;
 
             let alert =
-                page.script("return document.querySelector('[role=alert]').innerText").await?;
+                page.run_js("return document.querySelector('[role=alert]').innerText").await?;
             let alert = alert.as_str().unwrap_or_default();
             assert!(texts.iter().all(|text| alert.contains(text)), "{alert}");
             Ok(())
@@ -23,16 +23,16 @@ async fn assert_explains(window: Window, site: &Site, texts: &[&str]) -> Outcome
 
 #[tokio::test]
 async fn the_page_starts_from_any_folder_and_stays_at_home() -> Outcome {
-    let site = Site::open().await;
-    Window { notes_requests: true, ..Window::LAPTOP }
-        .visit(&site.url(), async |page| {
+    let site = Site::start().await;
+    Window { records_requests: true, ..Window::LAPTOP }
+        .open_at(&site.url(), async |page| {
             page.find("heading", "Kvorum").await?;
             assert_eq!(page.driver().title().await?, "Kvorum");
-            let loading = page.script("return document.getElementById('boot')").await?;
+            let loading = page.run_js("return document.getElementById('boot')").await?;
             assert!(loading.is_null(), "the loading line is gone once Kvorum draws");
 
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
-            let requests = page.requests().await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
+            let requests = page.take_requested_urls().await?;
             assert!(requests.iter().any(|url| url.ends_with(".wasm")), "{requests:?}");
             for url in requests {
                 let at_home = url.starts_with(site.origin()) || url.starts_with("data:");
@@ -46,20 +46,20 @@ async fn the_page_starts_from_any_folder_and_stays_at_home() -> Outcome {
 #[tokio::test]
 async fn a_program_that_does_not_arrive_is_explained() -> Outcome {
     let script = "window.fetch = () => Promise.reject(new TypeError('Failed to fetch'));";
-    let offline = Window { script, ..Window::LAPTOP };
+    let offline = Window { init_script, ..Window::LAPTOP };
 
     let texts = ["Kvorum could not be loaded. Check the connection", "reload the page"];
-    assert_explains(offline, &Site::open().await, &texts).await
+    assert_explains(offline, &Site::start().await, &texts).await
 }
 
 #[tokio::test]
 async fn a_file_that_the_host_lacks_is_named() -> Outcome {
     for (site, reason) in [
-        (Site::open_without(".wasm").await, ".wasm isn't available on this site (status 404)"),
-        (Site::open_with_fallback(".wasm").await, ".wasm is damaged, or the site sent another"),
-        (Site::open_holding("page-", HoldMode::Missing).await, ".js isn't available"),
-        (Site::open_without(".css").await, ".css isn't available"),
-        (Site::open_with_fallback(".css").await, ".css is served as text/html"),
+        (Site::start_without_files(".wasm").await, ".wasm isn't available on this site (status 404)"),
+        (Site::start_with_fallback(".wasm").await, ".wasm is damaged, or the site sent another"),
+        (Site::start_holding_files("page-", HoldMode::NotFound).await, ".js isn't available"),
+        (Site::start_without_files(".css").await, ".css isn't available"),
+        (Site::start_with_fallback(".css").await, ".css is served as text/html"),
     ] {
         assert_explains(Window::LAPTOP, &site, &[reason, "Reload the page"]).await?;
     }
@@ -68,11 +68,11 @@ async fn a_file_that_the_host_lacks_is_named() -> Outcome {
 
 #[tokio::test]
 async fn a_missing_second_download_is_not_blamed_on_the_connection() -> Outcome {
-    let site = Site::open_holding("kvorum-later", HoldMode::Missing).await;
+    let site = Site::start_holding_files("kvorum-later", HoldMode::NotFound).await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.load(&format!("{}?lesson=split-vote", site.url())).await?;
-            page.sees("One of its files is missing from this site").await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            page.load_url(&format!("{}?lesson=split-vote", site.url())).await?;
+            page.wait_for_text("One of its files is missing from this site").await?;
             Ok(())
         })
         .await
@@ -86,7 +86,7 @@ async fn what_the_hosts_policy_must_allow_is_named() -> Outcome {
         ("connect-src 'none'", "connect-src 'self'"),
         ("style-src 'unsafe-inline'", "style-src 'self'"),
     ] {
-        let site = Site::open_with_header("/", CONTENT_SECURITY_POLICY, policy).await;
+        let site = Site::start_with_header("/", CONTENT_SECURITY_POLICY, policy).await;
         assert_explains(Window::LAPTOP, &site, &[missing, "Content-Security-Policy"]).await?;
     }
     Ok(())
@@ -96,12 +96,12 @@ async fn what_the_hosts_policy_must_allow_is_named() -> Outcome {
 async fn the_policy_in_the_guide_is_enough() -> Outcome {
     let policy = GUIDE.lines().find_map(|line| line.strip_prefix("    Content-Security-Policy: "));
     let policy = policy.expect("the guide shows a policy");
-    let site = Site::open_with_header("", CONTENT_SECURITY_POLICY, policy).await;
+    let site = Site::start_with_header("", CONTENT_SECURITY_POLICY, policy).await;
 
     Window::LAPTOP
-        .visit(&format!("{}?seed=5&speed=1000&mode=code", site.url()), async |page| {
-            page.reports("No violations so far").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+        .open_at(&format!("{}?seed=5&speed=1000&mode=code", site.url()), async |page| {
+            page.wait_for_report("No violations so far").await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -110,13 +110,13 @@ async fn the_policy_in_the_guide_is_enough() -> Outcome {
 #[tokio::test]
 async fn a_page_whose_scripts_never_run_says_what_to_check() -> Outcome {
     for site in [
-        Site::open_with_header(".js", CONTENT_TYPE, "text/plain").await,
-        Site::open_with_header("/", CONTENT_SECURITY_POLICY, "script-src 'none'").await,
+        Site::start_with_header(".js", CONTENT_TYPE, "text/plain").await,
+        Site::start_with_header("/", CONTENT_SECURITY_POLICY, "script-src 'none'").await,
     ] {
         Window::LAPTOP
-            .visit(&site.blank(), async |page| {
-                page.load(&site.url()).await?;
-                page.sees("serves .js files as text/javascript").await?;
+            .open_at(&site.blank_page_url(), async |page| {
+                page.load_url(&site.url()).await?;
+                page.wait_for_text("serves .js files as text/javascript").await?;
                 Ok(())
             })
             .await?;
@@ -126,12 +126,12 @@ async fn a_page_whose_scripts_never_run_says_what_to_check() -> Outcome {
 
 #[tokio::test]
 async fn a_browser_without_a_needed_feature_is_called_too_old() -> Outcome {
-    let site = Site::open().await;
+    let site = Site::start().await;
     for script in [
         "CSS.supports = (...query) => !query.join().includes('light-dark');",
         "delete HTMLElement.prototype.popover;",
     ] {
-        let old_browser = Window { script, ..Window::LAPTOP };
+        let old_browser = Window { init_script, ..Window::LAPTOP };
         assert_explains(old_browser, &site, &["This browser is too old"]).await?;
     }
     Ok(())

@@ -11,8 +11,8 @@ use thirtyfour::error::WebDriverResult;
 #[tokio::test]
 async fn with_less_motion_a_theme_changes_at_once() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
-            page.begin("").await?;
+        .with_site(async |page| {
+            page.open_paused_cluster("").await?;
             let ask = "const [done] = arguments;
                 const colors = () => [...document.querySelectorAll('.controls *, .card *')]
                     .map(it => getComputedStyle(it).color).join();
@@ -33,11 +33,11 @@ async fn with_less_motion_a_theme_changes_at_once() -> Outcome {
 #[tokio::test]
 async fn at_200_percent_everything_is_reachable() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             page.resize(720, 450).await?;
-            page.begin("").await?;
+            page.open_paused_cluster("").await?;
             let wide = "return document.documentElement.scrollWidth <= innerWidth";
-            assert_eq!(page.script(wide).await?, true, "nothing sticks out");
+            assert_eq!(page.run_js(wide).await?, true, "nothing sticks out");
             for name in ["Play", "Step", "Share…", "Help", "Faults", "Show details"] {
                 if matches!(name, "Share…" | "Help") {
                     page.click("button", "Menu").await?;
@@ -48,7 +48,7 @@ async fn at_200_percent_everything_is_reachable() -> Outcome {
                     "Help" => drop(page.find("dialog", "Legend and keyboard shortcuts").await?),
                     _ => {}
                 }
-                page.press(Key::Escape + "").await?;
+                page.press_keys(Key::Escape + "").await?;
                 if name == "Play" {
                     page.click("button", "Pause").await?;
                 }
@@ -63,15 +63,15 @@ async fn at_200_percent_everything_is_reachable() -> Outcome {
 #[tokio::test]
 async fn with_forced_colours_nothing_depends_on_colour() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
-            page.begin("").await?;
+        .with_site(async |page| {
+            page.open_paused_cluster("").await?;
             let features = json!({ "features": [{ "name": "forced-colors", "value": "active" }] });
             page.driver().cdp().send_raw("Emulation.setEmulatedMedia", features).await?;
             page.click("button", "Next election").await?;
-            page.choose("What to jump to", "commit").await?;
+            page.select_option("What to jump to", "commit").await?;
             page.click("button", "Next commit").await?;
-            page.take_line("cut n1 -> n2").await?;
-            page.take_line("kill n3").await?;
+            page.run_console_command("cut n1 -> n2").await?;
+            page.run_console_command("kill n3").await?;
             let ask = "const borders = query => [...document.querySelectorAll(query)].map(it => {
                     const style = getComputedStyle(it);
                     return `${style.borderTopStyle} ${style.borderTopWidth} \
@@ -86,14 +86,14 @@ async fn with_forced_colours_nothing_depends_on_colour() -> Outcome {
                         .map(it => getComputedStyle(it).stroke),
                 };
                 return all;";
-            let all = page.script(ask).await?;
+            let all = page.run_js(ask).await?;
             let first = |kind: &str| all[kind][0].as_str().unwrap_or_default().to_owned();
             for kind in ["leader", "follower", "down", "committed", "cut"] {
                 assert_ne!(first(kind), "", "there is a {kind}: {all}");
             }
             assert_ne!(first("leader"), first("follower"), "{all}");
             assert_ne!(first("down"), first("follower"), "{all}");
-            let ground = page.script("return getComputedStyle(document.body).backgroundColor");
+            let ground = page.run_js("return getComputedStyle(document.body).backgroundColor");
             let ground = ground.await?;
             assert!(!first("committed").contains(ground.as_str().unwrap_or_default()), "{all}");
             assert_ne!(Value::from(first("cut")), ground, "{all}");
@@ -107,16 +107,16 @@ async fn with_forced_colours_nothing_depends_on_colour() -> Outcome {
 #[tokio::test]
 async fn every_target_is_large_enough() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             for (width, height, least) in [(1440, 900, 24.0), (1280, 720, 24.0), (390, 844, 44.0)] {
                 page.resize(width, height).await?;
-                page.begin("").await?;
+                page.open_paused_cluster("").await?;
                 for panel in ["", "Faults", "Show details"] {
                     if width > 899 && !panel.is_empty() {
                         continue;
                     }
                     if panel == "Faults" {
-                        page.menu(panel).await?;
+                        page.click_menu_item(panel).await?;
                     } else if !panel.is_empty() {
                         page.click("button", panel).await?;
                     }

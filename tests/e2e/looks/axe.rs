@@ -4,7 +4,7 @@
 
 use std::{env, fs};
 
-use driver::{Outcome, Page, Scheme};
+use driver::{Outcome, Page, ColorScheme};
 use serde_json::json;
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
@@ -38,7 +38,7 @@ impl Axe {
 
     /// Injects axe into the page, unless it is there already.
     pub(super) async fn enter(&self, page: &Page) -> WebDriverResult<()> {
-        if page.script("return typeof window.axe").await? == "undefined" {
+        if page.run_js("return typeof window.axe").await? == "undefined" {
             page.driver().execute(self.0.as_str(), Vec::new()).await?;
         }
         Ok(())
@@ -47,7 +47,7 @@ impl Axe {
     /// Asserts that axe finds nothing on the page as it is: light, and in the full sweep also dark.
     pub(crate) async fn judge_both(&self, page: &Page, state: &str) -> Outcome {
         self.enter(page).await?;
-        let schemes = [(Scheme::Light, "faults"), (Scheme::Dark, "contrast")];
+        let schemes = [(ColorScheme::Light, "faults"), (ColorScheme::Dark, "contrast")];
         for (scheme, function) in sweep::sample(2, schemes) {
             set_color_scheme(page, scheme).await?;
             let ask = format!(
@@ -65,8 +65,8 @@ impl Axe {
 
 /// Sets a scheme as the system's and as the user's choice, so that no color of the other theme
 /// remains.
-pub(super) async fn set_color_scheme(page: &Page, scheme: Scheme) -> WebDriverResult<()> {
-    page.media(scheme, true).await?;
+pub(super) async fn set_color_scheme(page: &Page, scheme: ColorScheme) -> WebDriverResult<()> {
+    page.emulate_media(scheme, true).await?;
     let theme = format!("{scheme:?}").to_lowercase();
     let script = "document.documentElement.dataset.theme = arguments[0]";
     page.driver().execute(script, vec![json!(theme)]).await.map(drop)
@@ -74,6 +74,6 @@ pub(super) async fn set_color_scheme(page: &Page, scheme: Scheme) -> WebDriverRe
 
 /// Restores the system's light scheme, and clears the user's choice.
 pub(super) async fn reset_color_scheme(page: &Page) -> WebDriverResult<()> {
-    page.script("document.documentElement.dataset.theme = 'auto'").await?;
-    page.media(Scheme::Light, true).await
+    page.run_js("document.documentElement.dataset.theme = 'auto'").await?;
+    page.emulate_media(ColorScheme::Light, true).await
 }

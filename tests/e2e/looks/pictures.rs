@@ -16,32 +16,32 @@ use std::{env, fs};
 
 use base64ct::{Base64, Encoding};
 use driver::states::DisplayMode::{self, Projector, Study};
-use driver::states::{Run, Size, fit, frames, state};
-use driver::{Page, Scheme};
+use driver::states::{Run, WindowSize, resize_and_wait_for_layout, wait_for_frames, state_named};
+use driver::{Page, ColorScheme};
 use serde_json::{Value, json};
-use similarity::{Difference, RgbaImage, difference, pack, read, shrink};
-use test_support::folder::entries;
+use similarity::{Difference, RgbaImage, visible_difference, encode_compact_png, decode_png, decode_and_downscale};
+use test_support::folder::list_entries;
 use thirtyfour::error::WebDriverResult;
 
 type Failure = Box<dyn Error + Send + Sync>;
 
-const LAPTOP: Size = (1440, 900);
-const SMALL: Size = (1280, 720);
-const PHONE: Size = (390, 844);
+const LAPTOP: WindowSize = (1440, 900);
+const SMALL: WindowSize = (1280, 720);
+const PHONE: WindowSize = (390, 844);
 
 /// In the order in which they are shown.
-const BASELINES: [(&str, DisplayMode, Scheme, &[Size]); 11] = [
-    ("leader", Study, Scheme::Light, &[LAPTOP]),
-    ("election", Study, Scheme::Dark, &[SMALL]),
-    ("partition", Study, Scheme::Light, &[LAPTOP, PHONE]),
-    ("matrix", Study, Scheme::Light, &[LAPTOP]),
-    ("unordered", Study, Scheme::Light, &[LAPTOP]),
-    ("inspector", Study, Scheme::Dark, &[SMALL]),
-    ("charts", Study, Scheme::Dark, &[SMALL]),
-    ("spacetime", Study, Scheme::Dark, &[SMALL]),
-    ("projector", Projector, Scheme::Light, &[SMALL]),
-    ("twentyfive", Study, Scheme::Dark, &[SMALL, PHONE]),
-    ("fiftyone", Study, Scheme::Light, &[LAPTOP, PHONE]),
+const BASELINES: [(&str, DisplayMode, ColorScheme, &[WindowSize]); 11] = [
+    ("leader", Study, ColorScheme::Light, &[LAPTOP]),
+    ("election", Study, ColorScheme::Dark, &[SMALL]),
+    ("partition", Study, ColorScheme::Light, &[LAPTOP, PHONE]),
+    ("matrix", Study, ColorScheme::Light, &[LAPTOP]),
+    ("unordered", Study, ColorScheme::Light, &[LAPTOP]),
+    ("inspector", Study, ColorScheme::Dark, &[SMALL]),
+    ("charts", Study, ColorScheme::Dark, &[SMALL]),
+    ("spacetime", Study, ColorScheme::Dark, &[SMALL]),
+    ("projector", Projector, ColorScheme::Light, &[SMALL]),
+    ("twentyfive", Study, ColorScheme::Dark, &[SMALL, PHONE]),
+    ("fiftyone", Study, ColorScheme::Light, &[LAPTOP, PHONE]),
 ];
 
 /// The page has settled when it looks the same after this many frames.
@@ -60,29 +60,29 @@ pub(super) fn are_accepted() -> bool {
 
 /// Compares the states of the open run with their pictures. Returns a report of the differences.
 pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
-    let kept = BASELINES.into_iter().filter(|(name, ..)| state(name).run == run);
+    let kept = BASELINES.into_iter().filter(|(name, ..)| state_named(name).run == run);
     let mut changed = Vec::new();
     for (place, (name, shown, scheme, sizes)) in kept.enumerate() {
         page.resize(LAPTOP.0, LAPTOP.1).await?;
         if place > 0 {
             // Switch back to the events tab; the previous state's tab would stay open.
-            page.press("e").await?;
+            page.press_keys("e").await?;
         }
-        state(name).show(page, shown).await?;
-        page.media(scheme, true).await?;
+        state_named(name).show(page, shown).await?;
+        page.emulate_media(scheme, true).await?;
         if place == 0 {
             load_fonts(page).await?;
-            page.script(HIDE_CAPTION).await?;
+            page.run_js(HIDE_CAPTION).await?;
         }
         read_styles(page).await?;
-        page.script("document.activeElement.blur()").await?;
+        page.run_js("document.activeElement.blur()").await?;
         for size in sizes {
-            fit(page, *size).await?;
-            changed.extend(compare_one(page, &state(name).picture(*size, scheme)).await?);
+            resize_and_wait_for_layout(page, *size).await?;
+            changed.extend(compare_one(page, &state_named(name).screenshot_name(*size, scheme)).await?);
         }
     }
-    page.script("document.adoptedStyleSheets = []").await?;
-    page.media(Scheme::Light, true).await?;
+    page.run_js("document.adoptedStyleSheets = []").await?;
+    page.emulate_media(ColorScheme::Light, true).await?;
     read_styles(page).await?;
     if changed.is_empty() {
         return Ok(String::new());
@@ -98,7 +98,7 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
 #[test]
 fn known_states_look_like_all_pictures_that_are_kept() {
     let all = BASELINES.iter().flat_map(|(name, _, scheme, sizes)| {
-        sizes.iter().map(|size| state(name).picture(*size, *scheme))
+        sizes.iter().map(|size| state_named(name).screenshot_name(*size, *scheme))
     });
     let all: BTreeSet<String> = all.collect();
     let kept = kept_names();
@@ -120,10 +120,10 @@ const HOW_TO_ACCEPT: &str =
 async fn compare_one(page: &Page, name: &str) -> Result<Option<String>, Failure> {
     let kept = kept(name)?;
     let differs = |screenshot: &[u8]| {
-        let new = shrink(screenshot).expect("a screenshot is a PNG file");
-        kept.as_ref().is_none_or(|kept| difference(kept, &new).is_some())
+        let new = decode_and_downscale(screenshot).expect("a screenshot is a PNG file");
+        kept.as_ref().is_none_or(|kept| visible_difference(kept, &new).is_some())
     };
-    page.draw_whole_window().await?;
+    page.render_full_viewport().await?;
     let mut previous = Vec::new();
     let matches_or_settles = async || {
         let screenshot = page.driver().screenshot_as_png().await?;
@@ -134,15 +134,15 @@ async fn compare_one(page: &Page, name: &str) -> Result<Option<String>, Failure>
             return Ok(Some(Some(screenshot)));
         }
         previous = screenshot;
-        frames(page, STILL_FRAMES).await.map(|()| None)
+        wait_for_frames(page, STILL_FRAMES).await.map(|()| None)
     };
     let what = format!("a page that looks like {name}, or stands still");
-    let Some(screenshot) = page.until(&what, matches_or_settles).await? else { return Ok(None) };
-    let new = shrink(&screenshot)?;
-    let found = kept.and_then(|kept| difference(&kept, &new));
+    let Some(screenshot) = page.wait_until(&what, matches_or_settles).await? else { return Ok(None) };
+    let new = decode_and_downscale(&screenshot)?;
+    let found = kept.and_then(|kept| visible_difference(&kept, &new));
     if are_accepted() {
         fs::create_dir_all(kept_folder())?;
-        fs::write(kept_folder().join(name), pack(&new)?)?;
+        fs::write(kept_folder().join(name), encode_compact_png(&new)?)?;
     }
     report(name, &screenshot, found).map(Some)
 }
@@ -153,7 +153,7 @@ fn report(name: &str, screenshot: &[u8], found: Option<Difference>) -> Result<St
     fs::create_dir_all(&folder)?;
     let new = folder.join(name);
     fs::write(&new, screenshot)?;
-    let Some(Difference { pixels, percent, area: [left, top, right, bottom], picture }) = found
+    let Some(Difference { pixel_count: pixels, percent, bounding_box: [left, top, right, bottom], picture }) = found
     else {
         return Ok(format!("{name}: no picture of it is kept; it looks like {}", new.display()));
     };
@@ -170,7 +170,7 @@ fn report(name: &str, screenshot: &[u8], found: Option<Difference>) -> Result<St
 /// The stored picture of this name.
 fn kept(name: &str) -> Result<Option<RgbaImage>, Failure> {
     match fs::read(kept_folder().join(name)) {
-        Ok(bytes) => Ok(Some(read(&bytes)?)),
+        Ok(bytes) => Ok(Some(decode_png(&bytes)?)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error.into()),
     }
@@ -178,7 +178,7 @@ fn kept(name: &str) -> Result<Option<RgbaImage>, Failure> {
 
 fn kept_names() -> BTreeSet<String> {
     let name = |file: &PathBuf| file.file_name().expect("a name").to_string_lossy().into_owned();
-    entries(kept_folder()).iter().map(name).collect()
+    list_entries(kept_folder()).iter().map(name).collect()
 }
 
 fn kept_folder() -> PathBuf {
@@ -232,5 +232,5 @@ async fn read_styles(page: &Page) -> WebDriverResult<()> {
     let next =
         "const next = () => document.dispatchEvent(new KeyboardEvent('keydown', { key: 't' }));
         [1, 2, 3].forEach(next);";
-    page.script(next).await.map(drop)
+    page.run_js(next).await.map(drop)
 }

@@ -1,6 +1,6 @@
 //! On a projector, all text on the first screen and in the lessons is at least 18 pixels high.
 
-use driver::states::{Size, fit, frames};
+use driver::states::{WindowSize, resize_and_wait_for_layout, wait_for_frames};
 use driver::{Outcome, Page, Window};
 use kvorum_course::LESSONS;
 use test_support::sweep;
@@ -10,36 +10,36 @@ use thirtyfour::error::WebDriverResult;
 const SMALL_TEXT: &str = include_str!("projector.js");
 
 /// Projectors with the smallest zoom, with the narrowest screen, and with the largest zoom.
-const SIZES: [Size; 3] = [(1280, 720), (1024, 768), (1920, 1080)];
+const SIZES: [WindowSize; 3] = [(1280, 720), (1024, 768), (1920, 1080)];
 
 #[tokio::test]
 async fn the_first_screen_has_no_small_text() -> Outcome {
     let story = async |page: &Page| {
         for size in SIZES {
             page.resize(size.0, size.1).await?;
-            page.go(&format!("?seed=42&speed=200&projector&paused&width={}", size.0)).await?;
+            page.open_app(&format!("?seed=42&speed=200&projector&paused&width={}", size.0)).await?;
             page.find("button", "Play").await?;
-            fit(page, size).await?;
+            resize_and_wait_for_layout(page, size).await?;
             small_text(page).await?;
 
             page.click("button", "Play").await?;
-            let leader = page.leader(&[]).await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             small_text(page).await?;
 
             page.click("button", "Set").await?;
-            page.answered("set city Oslo", "success").await?;
+            page.wait_for_response("set city Oslo", "success").await?;
             small_text(page).await?;
 
-            page.press_on(leader, "Kill").await?;
-            page.leader(&[leader]).await?;
+            page.click_node_button(leader, "Kill").await?;
+            page.wait_for_leader_except(&[leader]).await?;
             page.click("button", "Pause").await?;
             page.click("button", "Split network").await?;
-            frames(page, 5).await?;
+            wait_for_frames(page, 5).await?;
             assert_eq!(small_text(page).await?, Vec::<String>::new(), "{size:?}");
         }
         Ok(())
     };
-    Window::LAPTOP.on_site(story).await
+    Window::LAPTOP.with_site(story).await
 }
 
 #[tokio::test]
@@ -57,21 +57,21 @@ async fn no_step_of_a_lesson_has_small_text() -> Outcome {
 
         let mut problems = Vec::new();
         for lesson in sweep::sample(4, LESSONS) {
-            page.go(&format!("?lesson={}&projector", lesson.id)).await?;
+            page.open_app(&format!("?lesson={}&projector", lesson.id)).await?;
             page.find("region", "Guide").await?;
-            frames(page, 5).await?;
+            wait_for_frames(page, 5).await?;
 
-            let walk = page.awaits("the end of the lesson", &walk_through_lesson, &[]);
+            let walk = page.wait_for_js("the end of the lesson", &walk_through_lesson, &[]);
             let texts: Vec<String> = serde_json::from_value(page.fast_forward(walk).await?)?;
             problems.extend(texts.iter().map(|text| format!("{}: {text}", lesson.id)));
         }
         assert!(problems.is_empty(), "{problems:#?}");
         Ok(())
     };
-    Window::LAPTOP.on_site(story).await
+    Window::LAPTOP.with_site(story).await
 }
 
 /// Looks at the page, and returns the small text that has appeared since the first look.
 async fn small_text(page: &Page) -> WebDriverResult<Vec<String>> {
-    Ok(serde_json::from_value(page.script(&format!("return (\n{SMALL_TEXT})()")).await?)?)
+    Ok(serde_json::from_value(page.run_js(&format!("return (\n{SMALL_TEXT})()")).await?)?)
 }

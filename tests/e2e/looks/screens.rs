@@ -1,21 +1,21 @@
 //! The screens on which the states of the page are judged.
 
-use driver::states::DisplayMode::{self, Frame, Large, Play, Projector, Study, Watch};
-use driver::states::{Run, STATES, Size, State};
+use driver::states::DisplayMode::{self, Embedded, LargeText, Play, Projector, Study, Watch};
+use driver::states::{Run, STATES, WindowSize, State};
 use test_support::sweep;
 
 /// A way to show the page.
 pub(super) struct Screen {
     pub(super) name: &'static str,
-    pub(super) size: Size,
+    pub(super) size: WindowSize,
     pub(super) shown: DisplayMode,
 }
 
-const LAPTOP: Size = (1280, 720);
-const LARGE: Size = (1440, 900);
-const PHONE: Size = (390, 844);
+const LAPTOP: WindowSize = (1280, 720);
+const LARGE: WindowSize = (1440, 900);
+const PHONE: WindowSize = (390, 844);
 /// A window of 1280 by 720 pixels at 200 % zoom.
-const DOUBLE_ZOOM: Size = (640, 360);
+const DOUBLE_ZOOM: WindowSize = (640, 360);
 
 /// The panels beside the stage are sheets on the small ones.
 pub(super) const SMALL: [Screen; 6] = [
@@ -35,7 +35,7 @@ pub(super) const WIDE: [Screen; 10] = [
     Screen { name: "study", size: LAPTOP, shown: Study },
     LARGE_WITH_ALL,
     // On a smaller screen, large letters would crowd out other parts.
-    Screen { name: "large letters", size: LARGE, shown: Large },
+    Screen { name: "large letters", size: LARGE, shown: LargeText },
     Screen { name: "projector", size: LAPTOP, shown: Projector },
     Screen { name: "large projector", size: LARGE, shown: Projector },
     Screen { name: "largest projector", size: (1920, 1080), shown: Projector },
@@ -43,11 +43,11 @@ pub(super) const WIDE: [Screen; 10] = [
 
 /// In a frame of another page.
 pub(super) const FRAMES: [Screen; 2] = [
-    Screen { name: "embed", size: (960, 540), shown: Frame("stage,timeline") },
+    Screen { name: "embed", size: (960, 540), shown: Embedded("stage,timeline") },
     Screen {
         name: "embed with all parts",
         size: LAPTOP,
-        shown: Frame("stage,timeline,request,events,controls"),
+        shown: Embedded("stage,timeline,request,events,controls"),
     },
 ];
 
@@ -81,7 +81,7 @@ impl Screen {
 
     fn frame(&self) -> Option<&'static str> {
         match self.shown {
-            Frame(parts) => Some(parts),
+            Embedded(parts) => Some(parts),
             _ => None,
         }
     }

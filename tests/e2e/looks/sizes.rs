@@ -1,8 +1,8 @@
 //! Layout from a phone to a laptop: nothing overflows, and no card covers another.
 
-use driver::layout::{CUT_OFF, fits};
-use driver::states::{Size, broken_link, fit};
-use driver::{Outcome, Page, Scheme, Window};
+use driver::layout::{FIND_TRUNCATED_CONTROLS, poll_cards_fit};
+use driver::states::{WindowSize, link_to_run_with_violation, resize_and_wait_for_layout};
+use driver::{Outcome, Page, ColorScheme, Window};
 use kvorum_raft::Rule;
 use serde_json::{Value, json};
 use test_support::sweep;
@@ -20,13 +20,13 @@ async fn cards_have_room_on_every_screen() -> Outcome {
         .open("?seed=42&paused", async |page| {
             for nodes in [3, 5, 7, 25, 51] {
                 page.resize(1440, 900).await?;
-                page.type_line(&format!("cluster {nodes} seed 42")).await?;
-                page.shows("list", "The cluster now", &format!("of {nodes}")).await?;
+                page.submit_console_command(&format!("cluster {nodes} seed 42")).await?;
+                page.wait_for_text_in("list", "The cluster now", &format!("of {nodes}")).await?;
                 for (width, height) in SIZES {
                     page.resize(width, height).await?;
                     let context = format!("{nodes} nodes at {width}x{height}");
-                    page.until(&format!("cards on the stage with {context}"), async || {
-                        fits(page, nodes, f64::from(width)).await
+                    page.wait_until(&format!("cards on the stage with {context}"), async || {
+                        poll_cards_fit(page, nodes, f64::from(width)).await
                     })
                     .await?;
                 }
@@ -43,16 +43,16 @@ async fn the_smallest_phones_have_all_of_it_and_a_stage() -> Outcome {
         .open("?seed=42&paused", async |page| {
             for (width, height) in [(320, 568), (320, 256), (360, 640), (375, 667)] {
                 page.resize(width, height).await?;
-                page.until(&format!("cards on the stage at {width}x{height}"), async || {
-                    fits(page, 5, f64::from(width)).await
+                page.wait_until(&format!("cards on the stage at {width}x{height}"), async || {
+                    poll_cards_fit(page, 5, f64::from(width)).await
                 })
                 .await?;
-                let stage = page.area("main", "Cluster view").await?;
+                let stage = page.bounds_of("main", "Cluster view").await?;
                 assert!(stage.height >= 180.0, "{width}x{height}: {stage:?}");
                 page.click("button", "Menu").await?;
                 for button in ["Lessons", "Data", "Menu", "Share…", "Saved runs…", "Search", "Help"]
                 {
-                    let area = page.area("button", button).await?;
+                    let area = page.bounds_of("button", button).await?;
                     let (left, right) = (area.x, area.x + area.width);
                     assert!(
                         left >= 0.0 && right <= f64::from(width),
@@ -71,12 +71,12 @@ async fn a_low_laptop_shows_the_logs_of_five_nodes_between_the_drawers() -> Outc
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.click("button", "Next election").await?;
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             page.resize(1366, 650).await?;
-            page.view("Logs").await?;
+            page.switch_view("Logs").await?;
             let logs = ("group", "Logs, scrollable sideways");
             let is_whole = "it => it.scrollHeight <= it.clientHeight";
-            page.asks("five whole rows", logs, is_whole, Value::Null).await?;
+            page.wait_for_js_on_element("five whole rows", logs, is_whole, Value::Null).await?;
             Ok(())
         })
         .await
@@ -88,15 +88,15 @@ async fn a_rule_that_is_switched_moves_nothing() -> Outcome {
         .open("?seed=42&paused", async |page| {
             for (width, height) in SIZES {
                 page.resize(width, height).await?;
-                page.view("Rules").await?;
-                let before = page.area("combobox", "More views").await?;
+                page.switch_view("Rules").await?;
+                let before = page.bounds_of("combobox", "More views").await?;
                 page.click("switch", Rule::SessionsInSnapshots.about().name).await?;
-                page.shows("list", "The cluster now", "sessions-in-snapshots off").await?;
-                let after = page.area("combobox", "More views").await?;
+                page.wait_for_text_in("list", "The cluster now", "sessions-in-snapshots off").await?;
+                let after = page.bounds_of("combobox", "More views").await?;
                 assert_eq!((before.x, before.y), (after.x, after.y), "{width}x{height}");
                 page.click("switch", Rule::SessionsInSnapshots.about().name).await?;
-                page.until("all rules on again", async || {
-                    let now = page.text("list", "The cluster now").await?;
+                page.wait_until("all rules on again", async || {
+                    let now = page.text_of("list", "The cluster now").await?;
                     Ok((!now.contains("off")).then_some(()))
                 })
                 .await?;
@@ -114,7 +114,7 @@ async fn what_goes_wrong_moves_nothing() -> Outcome {
     let stages = async |page: &Page| {
         let mut stages = Vec::new();
         for size in SIZES {
-            fit(page, size).await?;
+            resize_and_wait_for_layout(page, size).await?;
             stages.push(stage(page).await?);
         }
         WebDriverResult::Ok(stages)
@@ -122,18 +122,18 @@ async fn what_goes_wrong_moves_nothing() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             let whole = stages(page).await?;
-            page.go(&broken_link()).await?;
+            page.open_app(&link_to_run_with_violation()).await?;
             page.find("button", VIOLATION_CHIP).await?;
             // The notice about the shared run has a row of its own.
             page.click("button", "OK: close this message").await?;
             assert_eq!(stages(page).await?, whole, "broken");
             page.click("button", "Step back").await?;
-            page.shows("list", "The cluster now", "In the past").await?;
+            page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             assert_eq!(stages(page).await?, whole, "the past");
-            page.type_line("partition n1 | n2 n3").await?;
-            page.shows("list", "The cluster now", "Split 1 | 2").await?;
-            page.type_line("kill n1").await?;
-            page.shows("list", "The cluster now", "No quorum: 1 of 3").await?;
+            page.submit_console_command("partition n1 | n2 n3").await?;
+            page.wait_for_text_in("list", "The cluster now", "Split 1 | 2").await?;
+            page.submit_console_command("kill n1").await?;
+            page.wait_for_text_in("list", "The cluster now", "No quorum: 1 of 3").await?;
             assert_eq!(stages(page).await?, whole, "parted");
             Ok(())
         })
@@ -143,10 +143,10 @@ async fn what_goes_wrong_moves_nothing() -> Outcome {
 #[tokio::test]
 async fn no_suggestion_narrows_the_caption_of_a_broken_property_on_a_phone() -> Outcome {
     Window::PHONE
-        .open(&broken_link().replacen('?', "?mode=watch", 1), async |page| {
+        .open(&link_to_run_with_violation().replacen('?', "?mode=watch", 1), async |page| {
             page.find("button", VIOLATION_CHIP).await?;
             let is_seen = "return document.querySelector('.next-step').checkVisibility()";
-            assert_eq!(page.script(is_seen).await?, false);
+            assert_eq!(page.run_js(is_seen).await?, false);
             Ok(())
         })
         .await
@@ -164,14 +164,14 @@ async fn no_choice_is_cut_off() -> Outcome {
             for comparing in [false, true] {
                 for (width, height) in SIZES {
                     page.resize(width, height).await?;
-                    let cut = page.script(CUT_OFF).await?;
+                    let cut = page.run_js(FIND_TRUNCATED_CONTROLS).await?;
                     assert_eq!(cut, json!([]), "comparing: {comparing}, {width}x{height}");
                 }
                 page.resize(1440, 900).await?;
                 if !comparing {
                     page.click("button", "Compare-and-set…").await?;
                     page.find("textbox", "Expected").await?;
-                    page.view("Two branches").await?;
+                    page.switch_view("Two branches").await?;
                 }
             }
             Ok(())
@@ -182,11 +182,11 @@ async fn no_choice_is_cut_off() -> Outcome {
 /// The marks on a card's edge, of its side and its disk, are whole, opaque, and cover no words.
 #[tokio::test]
 async fn no_mark_of_a_card_hides_words_or_is_hidden() -> Outcome {
-    const LAPTOP: Size = (1440, 900);
-    const SMALL: Size = (1280, 720);
-    const PHONE: Size = (390, 844);
+    const LAPTOP: WindowSize = (1440, 900);
+    const SMALL: WindowSize = (1280, 720);
+    const PHONE: WindowSize = (390, 844);
     /// For each number of nodes the sizes of the window, and those of a projector.
-    const SCREENS: [(u32, &[Size], &[Size]); 4] = [
+    const SCREENS: [(u32, &[WindowSize], &[WindowSize]); 4] = [
         (5, &[SMALL, PHONE], &[SMALL]),
         (25, &[LAPTOP, PHONE], &[SMALL]),
         (51, &[SMALL, PHONE], &[]),
@@ -195,14 +195,14 @@ async fn no_mark_of_a_card_hides_words_or_is_hidden() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             for (nodes, windows, projectors) in SCREENS.into_iter().take(sweep::size(2, 4)) {
-                page.type_line(&format!("cluster {nodes} seed 42")).await?;
-                page.shows("list", "The cluster now", &format!("of {nodes}")).await?;
+                page.submit_console_command(&format!("cluster {nodes} seed 42")).await?;
+                page.wait_for_text_in("list", "The cluster now", &format!("of {nodes}")).await?;
                 for line in ["disk n1 lies", "disk n2 full", "disk n3 failing"] {
-                    page.take_line(line).await?;
+                    page.run_console_command(line).await?;
                 }
                 for parted in [false, true] {
                     if parted {
-                        page.take_line("partition n1 n2 | n3").await?;
+                        page.run_console_command("partition n1 n2 | n3").await?;
                     }
                     are_marked(page, windows, &format!("{nodes} nodes, parted: {parted}")).await?;
                     if projectors.is_empty() {
@@ -210,9 +210,9 @@ async fn no_mark_of_a_card_hides_words_or_is_hidden() -> Outcome {
                     }
                     let context = format!("{nodes} nodes on a projector, parted: {parted}");
                     page.find("main", "Cluster view").await?.focus().await?;
-                    page.press("p").await?;
+                    page.press_keys("p").await?;
                     are_marked(page, projectors, &context).await?;
-                    page.press("p").await?;
+                    page.press_keys("p").await?;
                 }
             }
             Ok(())
@@ -220,10 +220,10 @@ async fn no_mark_of_a_card_hides_words_or_is_hidden() -> Outcome {
         .await
 }
 
-async fn are_marked(page: &Page, sizes: &[Size], context: &str) -> WebDriverResult<()> {
+async fn are_marked(page: &Page, sizes: &[WindowSize], context: &str) -> WebDriverResult<()> {
     for size in sizes {
-        fit(page, *size).await?;
-        assert_eq!(page.script(MARKS).await?, json!([]), "{context}, {size:?}");
+        resize_and_wait_for_layout(page, *size).await?;
+        assert_eq!(page.run_js(MARKS).await?, json!([]), "{context}, {size:?}");
     }
     page.resize(1440, 900).await
 }
@@ -280,13 +280,13 @@ async fn a_lying_disk_moves_nothing() -> Outcome {
                 [(25, (390, 844), false), (5, (390, 844), false), (5, (1280, 720), true)]
             {
                 let context = format!("{nodes} nodes at {width}x{height}");
-                page.command(&format!("cluster {nodes} seed 42")).await?;
-                page.shows("list", "The cluster now", &format!("of {nodes}")).await?;
-                fit(page, (width, height)).await?;
+                page.submit_palette_command(&format!("cluster {nodes} seed 42")).await?;
+                page.wait_for_text_in("list", "The cluster now", &format!("of {nodes}")).await?;
+                resize_and_wait_for_layout(page, (width, height)).await?;
                 page.click("button", "Next election").await?;
-                page.leader(&[]).await?;
+                page.wait_for_leader_except(&[]).await?;
                 if projector {
-                    page.press("p").await?;
+                    page.press_keys("p").await?;
                     page.wait_until_gone("button", "Split").await?;
                 }
                 page.find("main", "Cluster view").await?;
@@ -294,8 +294,8 @@ async fn a_lying_disk_moves_nothing() -> Outcome {
                 for (line, told) in
                     [("disk n1 lies", "disk of n1 lies"), ("partition n1 | n2", "1 | 1")]
                 {
-                    page.command(line).await?;
-                    page.shows("list", "The cluster now", told).await?;
+                    page.submit_palette_command(line).await?;
+                    page.wait_for_text_in("list", "The cluster now", told).await?;
                     assert_eq!(stage(page).await?, whole, "{line}, {context}");
                 }
             }
@@ -313,16 +313,16 @@ async fn a_projector_shows_a_lesson() -> Outcome {
             page.click("button", "First election").await?;
             page.find("region", "Guide").await?;
             page.find("main", "Cluster view").await?.focus().await?;
-            page.press("p").await?;
+            page.press_keys("p").await?;
             page.wait_until_gone("button", "Split").await?;
             for (width, height) in [(1280, 720), (1440, 900), (390, 844)] {
-                fit(page, (width, height)).await?;
-                page.until(&format!("cards on the stage at {width}x{height}"), async || {
-                    fits(page, 5, f64::from(width)).await
+                resize_and_wait_for_layout(page, (width, height)).await?;
+                page.wait_until(&format!("cards on the stage at {width}x{height}"), async || {
+                    poll_cards_fit(page, 5, f64::from(width)).await
                 })
                 .await?;
-                let guide = page.area("region", "Guide").await?;
-                let stage = page.area("main", "Cluster view").await?;
+                let guide = page.bounds_of("region", "Guide").await?;
+                let stage = page.bounds_of("main", "Cluster view").await?;
                 assert!(guide.x >= 0.0, "{width}x{height}: {guide:?}");
                 assert!(guide.x + guide.width <= f64::from(width), "{width}x{height}: {guide:?}");
                 // A wide window has the guide beside the cluster, and a phone has it below.
@@ -342,7 +342,7 @@ async fn a_projector_shows_a_lesson() -> Outcome {
 
 /// The position and size of the stage, as text.
 async fn stage(page: &Page) -> WebDriverResult<String> {
-    let ElementRect { x, y, width, height } = page.area("main", "Cluster view").await?;
+    let ElementRect { x, y, width, height } = page.bounds_of("main", "Cluster view").await?;
     Ok(format!("{width} by {height} at {x}, {y}"))
 }
 
@@ -352,35 +352,35 @@ async fn a_projector_shows_less_and_larger() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.click("button", "Next election").await?;
-            page.leader(&[]).await?;
-            let before = page.area("group", "n1").await?;
-            page.press("p").await?;
-            page.shows("region", "What has just happened", "wins a majority and becomes leader")
+            page.wait_for_leader_except(&[]).await?;
+            let before = page.bounds_of("group", "n1").await?;
+            page.press_keys("p").await?;
+            page.wait_for_text_in("region", "What has just happened", "wins a majority and becomes leader")
                 .await?;
-            page.until("no controls", async || {
+            page.wait_until("no controls", async || {
                 let gone = page.find_all("button", "Split").await?.is_empty();
                 Ok(gone.then_some(()))
             })
             .await?;
-            page.until("larger cards, each on the stage", async || {
-                let after = page.area("group", "n1").await?;
+            page.wait_until("larger cards, each on the stage", async || {
+                let after = page.bounds_of("group", "n1").await?;
                 let is_larger = after.height > before.height;
-                Ok(if is_larger { fits(page, 5, 1440.0).await? } else { None })
+                Ok(if is_larger { poll_cards_fit(page, 5, 1440.0).await? } else { None })
             })
             .await?;
             page.find("region", "What has just happened").await?;
-            page.press("l").await?;
+            page.press_keys("l").await?;
             let light = "const light = document.querySelector('.spotlight');
                 return getComputedStyle(light).display !== 'none'
                     && light.style.getPropertyValue('--x')";
             let stage = page.find("main", "Cluster view").await?;
-            page.until("a spotlight around the pointer", async || {
+            page.wait_until("a spotlight around the pointer", async || {
                 let pointer = page.driver().action_chain().move_to_element_center(&stage);
                 pointer.perform().await?;
-                Ok(page.script(light).await?.as_str().filter(|x| x.ends_with("px")).map(drop))
+                Ok(page.run_js(light).await?.as_str().filter(|x| x.ends_with("px")).map(drop))
             })
             .await?;
-            page.press("lp").await?;
+            page.press_keys("lp").await?;
             page.find("button", "Split").await?;
             Ok(())
         })
@@ -398,7 +398,7 @@ async fn a_frame_shows_what_was_asked_for() -> Outcome {
                 ("embed=stage,timeline,events", ["Play", "Kill n1"], ["Set", "Split"]),
             ] {
                 page.resize(960, 540).await?;
-                page.go(&format!("?seed=42&paused&{query}")).await?;
+                page.open_app(&format!("?seed=42&paused&{query}")).await?;
                 for name in shown {
                     page.find("button", name).await?;
                 }
@@ -408,17 +408,17 @@ async fn a_frame_shows_what_was_asked_for() -> Outcome {
                 }
                 for (width, height) in [(960, 540), (390, 600)] {
                     page.resize(width, height).await?;
-                    page.until(&format!("cards on the stage with {query}"), async || {
-                        fits(page, 5, f64::from(width)).await
+                    page.wait_until(&format!("cards on the stage with {query}"), async || {
+                        poll_cards_fit(page, 5, f64::from(width)).await
                     })
                     .await?;
                     let measure = format!("return ({MEASURE})(0.25)");
-                    page.until(&format!("nothing covered at {width}x{height}"), async || {
-                        Ok((page.script(&measure).await? == json!([])).then_some(()))
+                    page.wait_until(&format!("nothing covered at {width}x{height}"), async || {
+                        Ok((page.run_js(&measure).await? == json!([])).then_some(()))
                     })
                     .await?;
                 }
-                let kept = page.script("return Object.keys(sessionStorage).length").await?;
+                let kept = page.run_js("return Object.keys(sessionStorage).length").await?;
                 assert_eq!(kept, 0, "{query}");
             }
             Ok(())
@@ -430,20 +430,20 @@ async fn a_frame_shows_what_was_asked_for() -> Outcome {
 #[tokio::test]
 async fn a_finger_writes_and_kills() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             page.resize(390, 664).await?;
-            page.take_touches().await?;
-            page.go("?seed=42&speed=1000").await?;
-            page.leader(&[]).await?;
+            page.enable_touch().await?;
+            page.open_app("?seed=42&speed=1000").await?;
+            page.wait_for_leader_except(&[]).await?;
             page.tap("textbox", "Key").await?;
             page.fill("Key", "color").await?;
             page.tap("textbox", "Value").await?;
             page.fill("Value", "blue").await?;
             page.tap("button", "Set").await?;
-            page.answered("set color blue", "success").await?;
+            page.wait_for_response("set color blue", "success").await?;
             page.tap("button", "Actions for n1").await?;
             page.tap("button", "Kill n1").await?;
-            page.shows("group", "n1", "Down").await?;
+            page.wait_for_text_in("group", "n1", "Down").await?;
             Ok(())
         })
         .await
@@ -454,18 +454,18 @@ async fn a_finger_writes_and_kills() -> Outcome {
 #[tokio::test]
 async fn a_finger_presses_nothing_that_it_cannot_see() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
-            page.take_touches().await?;
-            page.go("?seed=42&mode=watch&speed=1000").await?;
-            page.leader(&[]).await?;
+        .with_site(async |page| {
+            page.enable_touch().await?;
+            page.open_app("?seed=42&mode=watch&speed=1000").await?;
+            page.wait_for_leader_except(&[]).await?;
             let unseen = "return [...document.querySelectorAll('.card button')].filter(it => \
                 it.checkVisibility() && !it.checkVisibility({ opacityProperty: true })).length";
-            assert_eq!(page.script(unseen).await?, 0);
+            assert_eq!(page.run_js(unseen).await?, 0);
             page.tap("button", "Kill n2").await?;
-            page.shows("group", "n2", "Down").await?;
+            page.wait_for_text_in("group", "n2", "Down").await?;
             page.tap("group", "n1").await?;
             page.find("button", "Take snapshot of n1").await?;
-            assert!(!page.text("group", "n1").await?.contains("Down"));
+            assert!(!page.text_of("group", "n1").await?.contains("Down"));
             Ok(())
         })
         .await
@@ -475,28 +475,28 @@ async fn a_finger_presses_nothing_that_it_cannot_see() -> Outcome {
 #[tokio::test]
 async fn with_less_motion_nothing_travels() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
-            page.media(Scheme::Light, true).await?;
-            page.go("?seed=42&speed=1&paused").await?;
+        .with_site(async |page| {
+            page.emulate_media(ColorScheme::Light, true).await?;
+            page.open_app("?seed=42&speed=1&paused").await?;
             page.find("main", "Cluster view").await?;
             let blank = look(page).await?;
             // The messages of n1 are in flight longer than any election timeout: at a thousandth of
             // real time nothing is sent or arrives for more than a minute.
-            page.type_line("network latency 900ms").await?;
-            page.type_line("timeout n1").await?;
-            let clock = page.text("timer", "Cluster time").await?;
+            page.submit_console_command("network latency 900ms").await?;
+            page.submit_console_command("timeout n1").await?;
+            let clock = page.text_of("timer", "Cluster time").await?;
             page.click("button", "Play").await?;
             let first = look(page).await?;
             assert!(first != blank, "messages are seen");
-            page.until("time that passes", async || {
-                let now = page.text("timer", "Cluster time").await?;
+            page.wait_until("time that passes", async || {
+                let now = page.text_of("timer", "Cluster time").await?;
                 Ok((now != clock).then_some(()))
             })
             .await?;
             assert!(first == look(page).await?, "messages stand where they stood");
             let moving =
                 "return document.getAnimations().filter(it => it.playState === 'running').length";
-            assert_eq!(page.script(moving).await?, 0);
+            assert_eq!(page.run_js(moving).await?, 0);
             Ok(())
         })
         .await

@@ -5,8 +5,8 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use driver::states::{DisplayMode, Run, State, judge};
-use driver::{Outcome, Page, Scheme, Window, stories};
+use driver::states::{DisplayMode, Run, State, find_problems_in_states};
+use driver::{Outcome, Page, ColorScheme, Window, stories};
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
@@ -83,7 +83,7 @@ async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcom
     const TIMEOUT: Duration = Duration::from_secs(240);
     let axe = Axe::new();
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             page.driver().set_script_timeout(TIMEOUT).await?;
             let mut wrong = String::new();
             for &run in runs {
@@ -143,7 +143,7 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
     if in_the_dark.is_empty() {
         return Ok(wrong);
     }
-    set_color_scheme(page, Scheme::Dark).await?;
+    set_color_scheme(page, ColorScheme::Dark).await?;
     let dark = format!("(() => {{ {FAULTS} {PART} return shown => contrast(part(shown)); }})()");
     wrong += &problems_in(page, screen, &in_the_dark, &dark)
         .await?
@@ -212,7 +212,7 @@ async fn problems_in(
     const AT_ONCE: usize = 10;
     let mut wrong = String::new();
     for states in states.chunks(AT_ONCE) {
-        for (name, faults) in judge(page, screen.shown, states, function).await? {
+        for (name, faults) in find_problems_in_states(page, screen.shown, states, function).await? {
             let (width, height) = screen.size;
             // Writing to a `String` never fails.
             let _ = writeln!(wrong, "\n{} ({width}x{height}) with {name}:", screen.name);
@@ -225,11 +225,11 @@ async fn problems_in(
 /// The same run in frames of another page, by a link to it.
 async fn look_into_frames(page: &Page, run: Run) -> WebDriverResult<String> {
     page.resize(1440, 900).await?;
-    let (link, ..) = stories::shared(page).await?;
+    let (link, ..) = stories::read_share_dialog(page).await?;
     let mut wrong = String::new();
     for screen in &FRAMES {
-        let DisplayMode::Frame(parts) = screen.shown else { continue };
-        run.open_in_frame(page, parts, &link).await?;
+        let DisplayMode::Embedded(parts) = screen.shown else { continue };
+        run.open_embedded(page, parts, &link).await?;
         Axe::new().enter(page).await?;
         wrong += &look(page, run, screen).await?;
     }

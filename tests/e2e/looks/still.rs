@@ -1,6 +1,6 @@
 //! Text moves no card, and no sentence is cut: in each step of a lesson, and on the suggested path.
 
-use driver::states::fit;
+use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Page, Window};
 use kvorum_course::{CHALLENGES, LESSONS, REMEDIES, STORIES};
 use test_support::sweep;
@@ -16,14 +16,14 @@ async fn problems(
     query: &str,
     text: &str,
 ) -> WebDriverResult<String> {
-    page.go(&format!("?{query}&mode=watch{screen}")).await?;
+    page.open_app(&format!("?{query}&mode=watch{screen}")).await?;
     page.find("region", text).await?;
-    fit(page, size).await?;
+    resize_and_wait_for_layout(page, size).await?;
     let look = format!(
         "() => {{ const {{ isOver, wrong }} = ({})(); if (isOver) return wrong; }}",
         include_str!("still.js")
     );
-    let wrong = page.fast_forward(page.awaits("the end", &look, &[])).await?;
+    let wrong = page.fast_forward(page.wait_for_js("the end", &look, &[])).await?;
     let wrong: Vec<String> = serde_json::from_value(wrong)?;
     Ok(wrong.iter().map(|problem| format!("{query}{screen} at {size:?}: {problem}\n")).collect())
 }
@@ -33,7 +33,7 @@ async fn the_course_holds_still() -> Outcome {
     let entries = LESSONS.iter().chain(CHALLENGES).chain(STORIES).chain(REMEDIES);
     let pairs = entries.flat_map(|entry| SCREENS.map(|screen| (entry, screen)));
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             let mut wrong = String::new();
             for (entry, screen) in sweep::sample(33, pairs) {
                 let (kind, text) = if entry.is_challenge() {
@@ -60,7 +60,7 @@ async fn the_suggested_path_holds_still() -> Outcome {
             assert_eq!(wrong.await?, "");
             Ok(())
         };
-        Window::LAPTOP.on_site(path).await?;
+        Window::LAPTOP.with_site(path).await?;
     }
     Ok(())
 }
@@ -70,13 +70,13 @@ async fn at_a_zoom_of_150_percent_the_cluster_and_set_fit_together() -> Outcome 
     Window::LAPTOP
         .open("?seed=42&mode=watch&paused", async |page| {
             for size in [(911, 433), (853, 480), (960, 520)] {
-                fit(page, size).await?;
+                resize_and_wait_for_layout(page, size).await?;
                 for (role, name) in [
                     ("main", "Cluster view"),
                     ("region", "What has just happened"),
                     ("button", "Set"),
                 ] {
-                    let area = page.area(role, name).await?;
+                    let area = page.bounds_of(role, name).await?;
                     assert!(
                         area.y + area.height <= f64::from(size.1),
                         "{name} at {size:?}: {area:?}"

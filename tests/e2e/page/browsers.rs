@@ -8,10 +8,10 @@ use serde_json::json;
 async fn an_exercise_offers_the_program_that_another_tab_saved() -> Outcome {
     Window::LAPTOP
         .open("?mode=code&stage=1", async |page| {
-            page.has_program(&EXERCISES[0].start()).await?;
+            page.wait_for_program(&EXERCISES[0].start()).await?;
             page.paste_program("// first version").await?;
             // A second tab would write to the same key.
-            page.script(
+            page.run_js(
                 "const key = Object.keys(localStorage)
                      .find((key) => localStorage[key] === '0\\n// first version');
                  localStorage[key] = '0\\n// newer work';",
@@ -21,7 +21,7 @@ async fn an_exercise_offers_the_program_that_another_tab_saved() -> Outcome {
             page.reload().await?;
             for program in ["// newer work", "// first version, edited"] {
                 page.click("button", "Switch to the other version").await?;
-                page.has_program(program).await?;
+                page.wait_for_program(program).await?;
             }
             Ok(())
         })
@@ -33,16 +33,16 @@ async fn back_closes_nested_dialogs_without_adding_history_entries() -> Outcome 
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.find("group", "n1").await?;
-            page.press("s").await?;
+            page.press_keys("s").await?;
             page.click("button", "Show QR code").await?;
             let has_open = "(count) => document.querySelectorAll('dialog:modal').length === count";
-            page.awaits("two dialogs", has_open, &[json!(2)]).await?;
-            page.script("history.pushState = () => { window.hasPushed = true }").await?;
+            page.wait_for_js("two dialogs", has_open, &[json!(2)]).await?;
+            page.run_js("history.pushState = () => { window.hasPushed = true }").await?;
             for count in [1, 0] {
-                page.script("history.back()").await?;
-                page.awaits("one dialog fewer", has_open, &[json!(count)]).await?;
+                page.run_js("history.back()").await?;
+                page.wait_for_js("one dialog fewer", has_open, &[json!(count)]).await?;
             }
-            assert_eq!(page.script("return window.hasPushed === true").await?, json!(false));
+            assert_eq!(page.run_js("return window.hasPushed === true").await?, json!(false));
             Ok(())
         })
         .await
@@ -53,7 +53,7 @@ async fn a_printed_lesson_keeps_its_cards_and_fills() -> Outcome {
     Window::LAPTOP
         .open("?lesson=who-leads", async |page| {
             page.find("region", "Guide").await?;
-            page.script("dispatchEvent(new Event('beforeprint'))").await?;
+            page.run_js("dispatchEvent(new Event('beforeprint'))").await?;
             let cdp = page.driver().cdp();
             cdp.send_raw("Emulation.setEmulatedMedia", json!({ "media": "print" })).await?;
             let is_whole = "() => {
@@ -65,7 +65,7 @@ async fn a_printed_lesson_keeps_its_cards_and_fills() -> Outcome {
                     return isExact && right <= stage.right && bottom <= stage.bottom;
                 });
             }";
-            page.awaits("a cluster that fits the paper", is_whole, &[]).await?;
+            page.wait_for_js("a cluster that fits the paper", is_whole, &[]).await?;
             Ok(())
         })
         .await
@@ -76,10 +76,10 @@ async fn the_light_theme_opts_out_of_forced_dark_modes() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.find("group", "n1").await?;
-            page.press("t").await?;
+            page.press_keys("t").await?;
             let opts_out = "() => !!document.querySelector('meta[name=darkreader-lock]')
                 && getComputedStyle(document.documentElement).colorScheme.includes('only')";
-            page.awaits("both opt-outs", opts_out, &[]).await?;
+            page.wait_for_js("both opt-outs", opts_out, &[]).await?;
             Ok(())
         })
         .await

@@ -11,19 +11,19 @@ async fn an_incident_opens_from_explore_and_from_the_palette() -> Outcome {
             page.click("button", "Explore more…").await?;
             page.wait_for_focus("tab", "Counterexamples").await?;
             page.find("button", "A vote that is forgotten").await?;
-            page.sees("Missing rule: Every election starts a new term").await?;
+            page.wait_for_text("Missing rule: Every election starts a new term").await?;
 
-            page.press(Key::Right + "").await?;
+            page.press_keys(Key::Right + "").await?;
             page.wait_for_focus("tab", "Incidents").await?;
             page.tab_to("button", "A switch that fails halfway").await?;
-            page.press(Key::Enter + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             page.wait_until_gone("dialog", "Explore").await?;
-            page.shows("region", "Guide", "etcd at Cloudflare, 2020: ").await?;
+            page.wait_for_text_in("region", "Guide", "etcd at Cloudflare, 2020: ").await?;
             page.click("button", "Next").await?;
-            page.shows("region", "Guide", "Step 2 of").await?;
+            page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
 
-            page.command("incident deleted pod").await?;
-            page.sees("In Kubernetes, each machine looks up").await?;
+            page.submit_palette_command("incident deleted pod").await?;
+            page.wait_for_text("In Kubernetes, each machine looks up").await?;
             Ok(())
         })
         .await

@@ -8,32 +8,32 @@ const START: &str = "?seed=42&mode=watch&speed=1000";
 #[tokio::test]
 async fn one_action_each_adds_kills_sets_and_gets_on_every_screen() -> Outcome {
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             for (width, height, projector) in
                 [(1440, 900, ""), (390, 664, ""), (1280, 720, "&projector")]
             {
                 page.resize(width, height).await?;
-                page.go(&format!("{START}&width={width}{projector}")).await?;
-                let leader = page.leader(&[]).await?;
+                page.open_app(&format!("{START}&width={width}{projector}")).await?;
+                let leader = page.wait_for_leader_except(&[]).await?;
                 if width < 500 {
-                    let stage = page.area("main", "Cluster view").await?;
+                    let stage = page.bounds_of("main", "Cluster view").await?;
                     assert!(3.0 * stage.height >= 2.0 * f64::from(height), "{stage:?}");
                 }
                 page.click("button", "Add node").await?;
-                page.shows("group", "n6", "Follower").await?;
+                page.wait_for_text_in("group", "n6", "Follower").await?;
                 let follower = leader % 5 + 1;
-                page.press_on(follower, "Kill").await?;
-                page.shows("group", &format!("n{follower}"), "Down").await?;
+                page.click_node_button(follower, "Kill").await?;
+                page.wait_for_text_in("group", &format!("n{follower}"), "Down").await?;
                 page.click("button", "Set").await?;
-                page.answered("set city Oslo", "success").await?;
+                page.wait_for_response("set city Oslo", "success").await?;
                 page.click("button", "Get").await?;
-                page.answered("get city", "Oslo").await?;
-                page.answered("get city", &format!("n{leader}")).await?;
+                page.wait_for_response("get city", "Oslo").await?;
+                page.wait_for_response("get city", &format!("n{leader}")).await?;
                 for node in (1..=6).filter(|node| *node != follower) {
-                    page.shows_value(node, "city = Oslo").await?;
+                    page.wait_for_stored_value(node, "city = Oslo").await?;
                 }
             }
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -47,13 +47,13 @@ async fn a_first_visit_has_at_most_35_controls_and_one_of_them_shows_the_data() 
             'button, input, select, textarea, summary, a[href]'
         )].filter(it => it.checkVisibility({ visibilityProperty: true }))
         .map(it => it.ariaLabel || it.innerText || it.id)";
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&site.blank(), async |page| {
-            page.load(&site.url()).await?;
+        .open_at(&site.blank_page_url(), async |page| {
+            page.load_url(&site.url()).await?;
             page.find("button", "Take the tour").await?;
-            page.fast_forward(page.sees("Try next:")).await?;
-            let controls: Vec<String> = serde_json::from_value(page.script(CONTROLS).await?)?;
+            page.fast_forward(page.wait_for_text("Try next:")).await?;
+            let controls: Vec<String> = serde_json::from_value(page.run_js(CONTROLS).await?)?;
             assert!(controls.len() <= 35, "{} controls: {controls:?}", controls.len());
             for view in ["Data", "Cluster view"] {
                 page.click("button", "Data").await?;
@@ -68,26 +68,26 @@ async fn a_first_visit_has_at_most_35_controls_and_one_of_them_shows_the_data() 
 async fn the_sides_of_a_partition_disagree_and_the_losing_value_goes() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
-            let old = page.leader(&[]).await?;
+            let old = page.wait_for_leader_except(&[]).await?;
             page.click("button", "Set").await?;
-            page.shows_value(old % 5 + 1, "city = Oslo").await?;
-            page.answered("set city Oslo", "success").await?;
+            page.wait_for_stored_value(old % 5 + 1, "city = Oslo").await?;
+            page.wait_for_response("set city Oslo", "success").await?;
             // A write in the same instant as the cut reaches the old leader before it steps down.
             page.click("button", "Pause").await?;
             page.click("button", "Split network").await?;
-            page.command(&format!("set city Lima via n{old}")).await?;
+            page.submit_palette_command(&format!("set city Lima via n{old}")).await?;
             page.click("button", "Play").await?;
-            let new = page.leader(&[old]).await?;
-            page.command(&format!("set city Rome via n{new}")).await?;
-            page.shows_value(new, "city = Rome").await?;
-            page.shows_value(old, "city = Oslo (out of date) Lima (not applied yet)").await?;
-            page.answered("set city Rome", "success").await?;
+            let new = page.wait_for_leader_except(&[old]).await?;
+            page.submit_palette_command(&format!("set city Rome via n{new}")).await?;
+            page.wait_for_stored_value(new, "city = Rome").await?;
+            page.wait_for_stored_value(old, "city = Oslo (out of date) Lima (not applied yet)").await?;
+            page.wait_for_response("set city Rome", "success").await?;
             // Otherwise its client would send the lost write again.
             page.click("button", "Details").await?;
             page.click("tab", "Requests").await?;
-            page.answered("set city Lima", "no answer: it may or may not have happened").await?;
+            page.wait_for_response("set city Lima", "no answer: it may or may not have happened").await?;
             page.click("button", "Heal").await?;
-            page.shows_value(old, "city = Rome Lima (overwritten by a new leader)").await?;
+            page.wait_for_stored_value(old, "city = Rome Lima (overwritten by a new leader)").await?;
             Ok(())
         })
         .await
@@ -103,34 +103,34 @@ async fn follow(page: &Page, suggestion: &str) -> Outcome {
 async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
-            let leader = page.leader(&[]).await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             page.click("button", "Set").await?;
             follow(page, "Kill the leader").await?;
-            page.shows("group", &format!("n{leader}"), "Down").await?;
-            page.leader(&[leader]).await?;
+            page.wait_for_text_in("group", &format!("n{leader}"), "Down").await?;
+            page.wait_for_leader_except(&[leader]).await?;
             follow(page, "Get city").await?;
-            page.answered("get city", "Oslo").await?;
+            page.wait_for_response("get city", "Oslo").await?;
             follow(page, "Set city = Rome").await?;
-            page.answered("set city Rome", "success").await?;
+            page.wait_for_response("set city Rome", "success").await?;
             follow(page, &format!("Bring n{leader} back")).await?;
-            page.shows_value(leader, "city = Rome").await?;
-            let second = page.leader(&[leader]).await?;
-            let offer = page.shows("region", "What has just happened", ", then set city = Lima");
+            page.wait_for_stored_value(leader, "city = Rome").await?;
+            let second = page.wait_for_leader_except(&[leader]).await?;
+            let offer = page.wait_for_text_in("region", "What has just happened", ", then set city = Lima");
             page.fast_forward(offer).await?;
             let cut =
-                page.script("return document.querySelector('.next-step').textContent").await?;
+                page.run_js("return document.querySelector('.next-step').textContent").await?;
             let cut = cut.as_str().unwrap();
             assert!(cut.contains(&format!("n{second}")) && cut.contains(" and n"), "{cut}");
             follow(page, cut).await?;
-            let third = page.leader(&[second]).await?;
+            let third = page.wait_for_leader_except(&[second]).await?;
             follow(page, &format!("Set city = Cairo on n{third}")).await?;
             follow(page, "Heal the network").await?;
             let lost =
                 format!("replace city = Lima with n{third}'s entries. It was never committed");
-            page.shows("region", "What has just happened", &lost).await?;
-            page.shows_value(second, "city = Cairo").await?;
+            page.wait_for_text_in("region", "What has just happened", &lost).await?;
+            page.wait_for_stored_value(second, "city = Cairo").await?;
             follow(page, "Add a node").await?;
-            page.shows_value(6, "city = Cairo").await?;
+            page.wait_for_stored_value(6, "city = Cairo").await?;
             follow(page, "Start a lesson").await?;
             page.find("button", "Take the tour").await?;
             Ok(())
@@ -142,20 +142,20 @@ async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
 async fn a_counterexample_offers_the_way_back_to_the_cluster_that_it_replaced() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
-            let leader = page.leader(&[]).await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             page.click("button", "Set").await?;
-            page.shows_value(leader, "city = Oslo").await?;
+            page.wait_for_stored_value(leader, "city = Oslo").await?;
             page.click("button", "Explore").await?;
             page.click("button", "A vote that is forgotten").await?;
             page.click("button", "Exit").await?;
             page.click("button", "Back to your cluster").await?;
-            page.shows_value(leader, "city = Oslo").await?;
+            page.wait_for_stored_value(leader, "city = Oslo").await?;
             page.click("button", "Explore").await?;
             page.click("button", "A vote that is forgotten").await?;
             page.click("button", "Exit").await?;
             page.find("button", "Back to your cluster").await?;
-            page.press("r").await?;
-            page.shows("dialog", "Saved runs", "5 nodes, seed 42").await?;
+            page.press_keys("r").await?;
+            page.wait_for_text_in("dialog", "Saved runs", "5 nodes, seed 42").await?;
             Ok(())
         })
         .await
@@ -166,28 +166,28 @@ async fn the_sentence_marks_its_card_and_is_explained() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&mode=watch&paused", async |page| {
             page.find("button", "Play").await?;
-            page.press("]").await?;
-            let leader = page.leader(&[]).await?;
+            page.press_keys("]").await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             let elected = format!("n{leader} wins a majority and becomes leader");
-            page.shows("region", "What has just happened", &elected).await?;
+            page.wait_for_text_in("region", "What has just happened", &elected).await?;
             let marked = "return [...document.querySelectorAll('.card[data-named]')].map(it => \
                 it.ariaLabel).join()";
-            assert_eq!(page.script(marked).await?, format!("n{leader}"));
-            page.shows("group", &format!("n{leader}"), "majority").await?;
-            let stage = page.area("main", "Cluster view").await?;
+            assert_eq!(page.run_js(marked).await?, format!("n{leader}"));
+            page.wait_for_text_in("group", &format!("n{leader}"), "majority").await?;
+            let stage = page.bounds_of("main", "Cluster view").await?;
             page.click("button", "Why?").await?;
-            page.shows("group", "Why", &format!("voted for n{leader} in term 1")).await?;
-            let after = page.area("main", "Cluster view").await?;
+            page.wait_for_text_in("group", "Why", &format!("voted for n{leader} in term 1")).await?;
+            let after = page.bounds_of("main", "Cluster view").await?;
             assert_eq!((after.width, after.height), (stage.width, stage.height));
-            let voters = page.script(marked).await?;
+            let voters = page.run_js(marked).await?;
             assert!(voters.as_str().is_some_and(|it| it.split(',').count() >= 3), "{voters}");
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("group", "Why").await?;
             page.wait_for_focus("button", "Why?").await?;
             page.click("button", "Why?").await?;
             page.click("button", "Show the events").await?;
-            page.sees("led to this").await?;
-            page.sees(&format!("votes for n{leader}")).await?;
+            page.wait_for_text("led to this").await?;
+            page.wait_for_text(&format!("votes for n{leader}")).await?;
             Ok(())
         })
         .await
@@ -197,20 +197,20 @@ async fn the_sentence_marks_its_card_and_is_explained() -> Outcome {
 async fn the_keyboard_reaches_the_bar_also_in_a_lesson() -> Outcome {
     Window::LAPTOP
         .open(START, async |page| {
-            let leader = page.leader(&[]).await?;
-            page.press("k").await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
+            page.press_keys("k").await?;
             page.wait_for_focus("textbox", "Key").await?;
-            page.press("fruit" + Key::Tab + "pear" + Key::Enter).await?;
-            page.shows_value(leader, "fruit = pear").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys("fruit" + Key::Tab + "pear" + Key::Enter).await?;
+            page.wait_for_stored_value(leader, "fruit = pear").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_for_focus("main", "Cluster view").await?;
 
-            page.go("?lesson=split-vote&mode=watch&speed=1000").await?;
+            page.open_app("?lesson=split-vote&mode=watch&speed=1000").await?;
             page.find("region", "Guide").await?;
             page.wait_until_gone("textbox", "Key").await?;
-            page.press("k").await?;
+            page.press_keys("k").await?;
             page.wait_for_focus("textbox", "Key").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("textbox", "Key").await?;
             page.find("region", "Guide").await?;
 

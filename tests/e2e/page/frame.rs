@@ -1,6 +1,6 @@
 //! The frame around the stage: the header, the sentence, the bar and the playback.
 
-use driver::states::fit;
+use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Page, Window};
 use serde_json::{Value, json};
 use test_support::sweep;
@@ -21,7 +21,7 @@ const SIZES: [(u32, u32); 9] = [
 /// The name and the box of each part of the frame and of each of its buttons, and whether the
 /// screen has room for all. The buttons for jumping along the timeline come with *Details*.
 async fn frame(page: &Page) -> WebDriverResult<Value> {
-    page.script(
+    page.run_js(
         "return [...document.querySelectorAll(`.top, .top-buttons > *, .caption, .caption > *,
             .guide, .guide button, .request-bar, .request-bar > .field, .request-bar > .button,
             .transport, .transport .button:not(.landmarks *), .timeline, .speed-list`)]
@@ -37,17 +37,17 @@ async fn frame(page: &Page) -> WebDriverResult<Value> {
 
 /// A phone has most of the header's buttons in its menu.
 async fn click_in_header(page: &Page, width: u32, name: &str) -> WebDriverResult<()> {
-    if width < 600 { page.menu(name).await } else { page.click("button", name).await }
+    if width < 600 { page.click_menu_item(name).await } else { page.click("button", name).await }
 }
 
 #[tokio::test]
 async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
     let story = async |page: &Page| {
         for query in ["?seed=42&paused&mode=watch", "?lesson=one-copy&mode=watch&speed=2000"] {
-            page.go(query).await?;
+            page.open_app(query).await?;
             page.find("button", if query.contains("lesson") { "Next" } else { "Play" }).await?;
             for size in sweep::sample(2, SIZES) {
-                fit(page, size).await?;
+                resize_and_wait_for_layout(page, size).await?;
                 let closed = frame(page).await?;
                 assert!(!closed.to_string().contains("off the screen"), "{size:?}: {closed}");
                 // A narrow screen has one drawer at a time.
@@ -59,14 +59,14 @@ async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
                     let has_panel =
                         "has => [...document.querySelectorAll('#sheet-controls, #sheet-log')]
                         .some(it => it.checkVisibility()) === has";
-                    page.awaits("the drawers", has_panel, &[json!(number < clicks.len())]).await?;
+                    page.wait_for_js("the drawers", has_panel, &[json!(number < clicks.len())]).await?;
                     assert_eq!(frame(page).await?, closed, "{query}, {size:?}, click {number}");
                 }
             }
         }
         Ok(())
     };
-    Window::LAPTOP.on_site(story).await
+    Window::LAPTOP.with_site(story).await
 }
 
 #[tokio::test]
@@ -76,23 +76,23 @@ async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
             [(1440, 900, ""), (1280, 720, "&projector"), (768, 1024, ""), (390, 664, "")]
         {
             page.resize(width, height).await?;
-            page.go(&format!("?seed=42&mode=watch&paused&width={width}{projector}")).await?;
-            page.press_on(2, "Kill").await?;
+            page.open_app(&format!("?seed=42&mode=watch&paused&width={width}{projector}")).await?;
+            page.click_node_button(2, "Kill").await?;
             click_in_header(page, width, "Start over").await?;
             page.find("button", "Kill n2").await?;
-            page.shows("region", "What has just happened", "Click Undo to get the old one back")
+            page.wait_for_text_in("region", "What has just happened", "Click Undo to get the old one back")
                 .await?;
             page.click("button", "Undo").await?;
             page.find("button", "Restart n2").await?;
             if width < 900 {
-                page.choose("Speed", "1×").await?;
+                page.select_option("Speed", "1×").await?;
                 page.click("button", "Play").await?;
-                page.leader(&[]).await?;
+                page.wait_for_leader_except(&[]).await?;
             }
         }
         Ok(())
     };
-    Window::LAPTOP.on_site(story).await
+    Window::LAPTOP.with_site(story).await
 }
 
 #[tokio::test]
@@ -100,10 +100,10 @@ async fn code_leaves_the_cluster_alone_and_a_program_leads_back_to_it() -> Outco
     let story = async |page: &Page| {
         page.fill("Value", "typed").await?;
         for runs_it in [false, true] {
-            page.menu("Code").await?;
+            page.click_menu_item("Code").await?;
             let run = page.find("button", "Run the program on a new cluster").await?;
             if runs_it {
-                page.click_on(&run).await?;
+                page.click_element(&run).await?;
                 page.find("button", "Back to Raft").await?;
             }
             page.click("button", "Code").await?;
@@ -111,13 +111,13 @@ async fn code_leaves_the_cluster_alone_and_a_program_leads_back_to_it() -> Outco
         }
         assert_eq!(page.find("textbox", "Value").await?.value().await?.as_deref(), Some("typed"));
 
-        page.menu("Code").await?;
+        page.click_menu_item("Code").await?;
         page.find("button", "Run the program on a new cluster").await?;
         page.paste_program("({ start() {} })").await?;
         page.find("button", "Back to Raft").await?;
         page.click("button", "Code").await?;
         page.reload().await?;
-        page.shows("list", "The cluster now", "Program").await?;
+        page.wait_for_text_in("list", "The cluster now", "Program").await?;
         page.click("button", "Back to Raft").await?;
         page.click("button", "Add node").await?;
         page.find("group", "n6").await?;
@@ -130,9 +130,9 @@ async fn code_leaves_the_cluster_alone_and_a_program_leads_back_to_it() -> Outco
 async fn the_header_does_not_claim_more_than_the_checks_do() -> Outcome {
     let story = async |page: &Page| {
         page.click("tab", "Checks").await?;
-        page.sees("No properties have been checked yet").await?;
+        page.wait_for_text("No properties have been checked yet").await?;
 
-        page.shows("list", "The cluster now", "No violations seen").await?;
+        page.wait_for_text_in("list", "The cluster now", "No violations seen").await?;
         Ok(())
     };
     Window::LAPTOP.open("?seed=42&paused", story).await
@@ -154,30 +154,30 @@ async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
             [(1440, "?seed=42&paused", laptop), (390, "?lesson=one-copy", phone_in_lesson)]
         {
             page.resize(width, 844).await?;
-            page.go(query).await?;
+            page.open_app(query).await?;
             page.find("main", "Cluster view").await?;
 
             page.click("button", "Menu").await?;
-            page.awaits(expected, HAS_ITEMS, &[json!(expected)]).await?;
+            page.wait_for_js(expected, HAS_ITEMS, &[json!(expected)]).await?;
         }
         Ok(())
     };
-    Window::LAPTOP.on_site(story).await
+    Window::LAPTOP.with_site(story).await
 }
 
 #[tokio::test]
 async fn the_leaders_menu_is_one_column_that_fits_a_short_window() -> Outcome {
     let story = async |page: &Page| {
-        fit(page, (1366, 650)).await?;
-        let leader = page.leader(&[]).await?;
+        resize_and_wait_for_layout(page, (1366, 650)).await?;
+        let leader = page.wait_for_leader_except(&[]).await?;
         page.click("button", &format!("Actions for n{leader}")).await?;
 
-        let first = page.area("button", "How to read this card").await?;
-        let last = page.area("button", "Show rising terms").await?;
+        let first = page.bounds_of("button", "How to read this card").await?;
+        let last = page.bounds_of("button", "Show rising terms").await?;
         assert!((first.x - last.x).abs() < 1.0, "{first:?}, {last:?}");
 
-        let stage = page.area("main", "Cluster view").await?;
-        let menu = page.area("group", &format!("Menu for n{leader}")).await?;
+        let stage = page.bounds_of("main", "Cluster view").await?;
+        let menu = page.bounds_of("group", &format!("Menu for n{leader}")).await?;
         assert!(last.y + last.height <= menu.y + menu.height, "{last:?} is outside {menu:?}");
         assert!(menu.y >= stage.y + 16.0, "{menu:?} in {stage:?}");
         assert!(menu.y + menu.height <= stage.y + stage.height - 16.0, "{menu:?} in {stage:?}");

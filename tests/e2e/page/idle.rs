@@ -17,7 +17,7 @@ const COUNT_CALLBACKS: &str = "
 
 async fn wait_for(page: &Page, what: &str, condition: &str) -> WebDriverResult<()> {
     let script = format!("return {condition}");
-    page.until(what, async || Ok((page.script(&script).await? == true).then_some(()))).await
+    page.wait_until(what, async || Ok((page.run_js(&script).await? == true).then_some(()))).await
 }
 
 async fn wait_for_loops(page: &Page) -> WebDriverResult<()> {
@@ -28,7 +28,7 @@ async fn wait_for_loops(page: &Page) -> WebDriverResult<()> {
 async fn wait_until_idle(page: &Page) -> WebDriverResult<()> {
     wait_for(page, "a second without callbacks", "performance.now() - callbacks.lastAt > 1000")
         .await?;
-    page.script("callbacks.timers = callbacks.frames = 0").await?;
+    page.run_js("callbacks.timers = callbacks.frames = 0").await?;
     Ok(())
 }
 
@@ -36,8 +36,8 @@ async fn wait_until_idle(page: &Page) -> WebDriverResult<()> {
 async fn a_paused_app_stops_its_timers_until_it_is_resized_or_plays() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.before_each_page(COUNT_CALLBACKS).await?;
-            page.go("?seed=42&speed=1000&paused").await?;
+            page.add_init_script(COUNT_CALLBACKS).await?;
+            page.open_app("?seed=42&speed=1000&paused").await?;
             wait_for_loops(page).await?;
             wait_until_idle(page).await?;
 
@@ -46,7 +46,7 @@ async fn a_paused_app_stops_its_timers_until_it_is_resized_or_plays() -> Outcome
             wait_until_idle(page).await?;
 
             page.click("button", "Play").await?;
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             // This is longer than the timers keep running after an event.
             wait_for(page, "four seconds of playback", "callbacks.timers > 270").await?;
 

@@ -1,6 +1,6 @@
 //! The log table next to the cards.
 
-use driver::states::fit;
+use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Page, Window};
 use serde_json::json;
 use thirtyfour::Key;
@@ -14,7 +14,7 @@ async fn shows_row(page: &Page, node: u32, entries: &str) -> WebDriverResult<()>
             `.log-panel .block[data-node='${node}']`
         )].map(it => [...it.children].map(part => part.textContent).join(' ')).join(', ') === wanted";
     let what = format!("{entries:?} in the row of n{node}");
-    page.awaits(&what, is_equal, &[json!(node), json!(entries)]).await.map(drop)
+    page.wait_for_js(&what, is_equal, &[json!(node), json!(entries)]).await.map(drop)
 }
 
 #[tokio::test]
@@ -22,19 +22,19 @@ async fn the_table_shows_which_nodes_have_an_entry_and_whether_it_is_committed()
     const NO_OP: &str = "term 1 no-op committed";
     Window::LAPTOP
         .open(START, async |page| {
-            let leader = page.leader(&[]).await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             let follower = leader % 5 + 1;
             shows_row(page, follower, NO_OP).await?;
-            page.press_on(follower, "Kill").await?;
+            page.click_node_button(follower, "Kill").await?;
             page.click("button", "Set").await?;
             let committed = format!("{NO_OP}, term 1 city=Oslo committed");
             shows_row(page, leader, &committed).await?;
             shows_row(page, follower, NO_OP).await?;
-            page.answered("set city Oslo", "success").await?;
+            page.wait_for_response("set city Oslo", "success").await?;
 
             page.click("button", "Pause").await?;
             page.click("button", "Split network").await?;
-            page.command(&format!("set city Lima via n{leader}")).await?;
+            page.submit_palette_command(&format!("set city Lima via n{leader}")).await?;
             page.click("button", "Play").await?;
             let stuck = format!("{committed}, term 1 city=Lima on disk, not known to be committed");
             shows_row(page, leader, &stuck).await?;
@@ -49,17 +49,17 @@ async fn a_write_stays_readable_after_an_election_and_a_membership_change() -> O
         .filter(it => it.scrollWidth > it.clientWidth).map(it => it.textContent)";
     Window::LAPTOP
         .open(START, async |page| {
-            let leader = page.leader(&[]).await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             page.click("button", "Set").await?;
-            page.answered("set city Oslo", "success").await?;
-            page.press_on(leader, "Kill").await?;
-            page.leader(&[leader]).await?;
+            page.wait_for_response("set city Oslo", "success").await?;
+            page.click_node_button(leader, "Kill").await?;
+            page.wait_for_leader_except(&[leader]).await?;
             page.click("button", "Add node").await?;
 
             for label in ["n6 votes", "+n6", "city=Oslo"] {
-                page.shows("table", "Logs of all nodes", label).await?;
+                page.wait_for_text_in("table", "Logs of all nodes", label).await?;
             }
-            assert_eq!(page.script(CUT_OFF_LABELS).await?, json!([]));
+            assert_eq!(page.run_js(CUT_OFF_LABELS).await?, json!([]));
             Ok(())
         })
         .await
@@ -71,11 +71,11 @@ async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() 
     Window::LAPTOP
         .open(START, async |page| {
             shows_row(page, 1, "term 1 no-op committed").await?;
-            page.awaits("no squares on the cards", has_squares, &[json!(0)]).await?;
+            page.wait_for_js("no squares on the cards", has_squares, &[json!(0)]).await?;
             page.tab_to("button", "Hide logs").await?;
-            page.press(Key::Enter + "").await?;
+            page.press_keys(Key::Enter + "").await?;
             page.wait_for_focus("button", "Show logs").await?;
-            page.awaits("a square on each card", has_squares, &[json!(5)]).await?;
+            page.wait_for_js("a square on each card", has_squares, &[json!(5)]).await?;
             page.reload().await?;
             page.click("button", "Show logs").await?;
             page.find("table", "Logs of all nodes").await?;
@@ -108,27 +108,27 @@ async fn lessons_and_partitions_are_readable_from_the_back_row() -> Outcome {
         .filter(it => parseFloat(getComputedStyle(it).fontSize) * it.currentCSSZoom < 18)
         .map(it => it.textContent)";
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             page.resize(1280, 720).await?;
-            page.go("?lesson=log-matching&step=6&projector&speed=1000").await?;
-            page.sees("prevLogIndex 2, prevLogTerm 2").await?;
-            page.shows("table", "Logs of all nodes", "n3’s nextIndex").await?;
+            page.open_app("?lesson=log-matching&step=6&projector&speed=1000").await?;
+            page.wait_for_text("prevLogIndex 2, prevLogTerm 2").await?;
+            page.wait_for_text_in("table", "Logs of all nodes", "n3’s nextIndex").await?;
             let discussed = "return [...document.querySelectorAll('[data-discussed] .block')]
                 .map(it => `${it.dataset.node}:${it.dataset.entry}`)";
-            assert_eq!(page.script(discussed).await?, json!(["1:2", "3:2"]));
-            assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
+            assert_eq!(page.run_js(discussed).await?, json!(["1:2", "3:2"]));
+            assert_eq!(page.run_js(SMALL_TEXT).await?, json!([]));
 
-            page.go("?lesson=first-election&step=5&projector&speed=1000").await?;
-            page.shows("group", "n3", "voted for n4").await?;
-            assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
+            page.open_app("?lesson=first-election&step=5&projector&speed=1000").await?;
+            page.wait_for_text_in("group", "n3", "voted for n4").await?;
+            assert_eq!(page.run_js(SMALL_TEXT).await?, json!([]));
 
-            page.go(&format!("{START}&projector")).await?;
-            let old_leader = page.leader(&[]).await?;
+            page.open_app(&format!("{START}&projector")).await?;
+            let old_leader = page.wait_for_leader_except(&[]).await?;
             page.click("button", "Split network").await?;
-            let leader = format!("n{}", page.leader(&[old_leader]).await?);
-            page.shows("group", &leader, "Leader").await?;
-            page.sees(&format!("voted for {leader}")).await?;
-            assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
+            let leader = format!("n{}", page.wait_for_leader_except(&[old_leader]).await?);
+            page.wait_for_text_in("group", &leader, "Leader").await?;
+            page.wait_for_text(&format!("voted for {leader}")).await?;
+            assert_eq!(page.run_js(SMALL_TEXT).await?, json!([]));
             Ok(())
         })
         .await
@@ -139,27 +139,27 @@ async fn a_huge_value_overflows_nothing_and_can_be_copied() -> Outcome {
     let value = "x".repeat(60_000);
     Window::LAPTOP
         .open(START, async |page| {
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             let paste = "const field = document.getElementById('value');
                 field.value = 'x'.repeat(60000);
                 field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
-            page.script(paste).await?;
+            page.run_js(paste).await?;
             page.click("button", "Set").await?;
-            page.shows_value(1, "city = xxx").await?;
+            page.wait_for_stored_value(1, "city = xxx").await?;
             page.click("button", "Get").await?;
             let field = page.find("textbox", "Full value").await?;
             assert!(field.prop("value").await? == Some(value.clone()));
             page.click("button", "Pause").await?;
             let measure = format!("return ({})(0.25)", crate::looks::MEASURE);
             for size in [(1366, 650), (390, 664), (900, 650)] {
-                fit(page, size).await?;
-                assert_eq!(page.script(&measure).await?, json!([]), "{size:?}");
+                resize_and_wait_for_layout(page, size).await?;
+                assert_eq!(page.run_js(&measure).await?, json!([]), "{size:?}");
             }
             page.click("button", "Faults").await?;
             page.click("button", "Details").await?;
             page.find("tab", "Events").await?;
-            fit(page, (900, 650)).await?;
-            assert_eq!(page.script(&measure).await?, json!([]), "with both drawers");
+            resize_and_wait_for_layout(page, (900, 650)).await?;
+            assert_eq!(page.run_js(&measure).await?, json!([]), "with both drawers");
             Ok(())
         })
         .await
@@ -170,23 +170,23 @@ async fn the_panel_fits_its_rows_and_mentions_terms_only_for_bare_numbers() -> O
     const LEGEND: &str = "return document.querySelector('.matrix-legend').innerText";
     Window::LAPTOP
         .open(START, async |page| {
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             shows_row(page, 1, "term 1 no-op committed").await?;
-            let table = page.area("table", "Logs of all nodes").await?;
-            let panel = page.area("region", "Log table").await?;
+            let table = page.bounds_of("table", "Logs of all nodes").await?;
+            let panel = page.bounds_of("region", "Log table").await?;
             let room_below_rows = panel.y + panel.height - table.y - table.height;
             assert!(room_below_rows < 48.0, "more than one line of legend: {room_below_rows} px");
-            assert!(!page.script(LEGEND).await?.to_string().contains("Numbers are terms"));
+            assert!(!page.run_js(LEGEND).await?.to_string().contains("Numbers are terms"));
 
             // With this many entries, the older ones shrink to their terms.
             for number in 1..=6 {
-                page.command(&format!("set key{number} Oslo")).await?;
+                page.submit_palette_command(&format!("set key{number} Oslo")).await?;
                 // The next command's shortcut would be lost while the list is still open.
                 page.wait_until_gone("combobox", "Question or command").await?;
-                page.sees(&format!("set key{number} = Oslo")).await?;
+                page.wait_for_text(&format!("set key{number} = Oslo")).await?;
             }
-            page.shows("region", "Log table", "Numbers are terms").await?;
-            let growth = page.area("region", "Log table").await?.height - panel.height;
+            page.wait_for_text_in("region", "Log table", "Numbers are terms").await?;
+            let growth = page.bounds_of("region", "Log table").await?.height - panel.height;
             assert!(growth < 1.0, "the legend grew by {growth} px");
             Ok(())
         })

@@ -1,7 +1,7 @@
 //! The drawers, and where an address leads.
 
 use driver::states::Run;
-use driver::stories::shared;
+use driver::stories::read_share_dialog;
 use driver::{Outcome, Window};
 use thirtyfour::{By, Key};
 
@@ -33,16 +33,16 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
                 Some("typed")
             );
 
-            page.press("q").await?;
+            page.press_keys("q").await?;
             page.find("region", "Request").await?;
             page.wait_until_gone("tab", "Events").await?;
-            page.press("q").await?;
+            page.press_keys("q").await?;
             page.find("tab", "Events").await?;
             page.find(CAPTION.0, CAPTION.1).await?;
-            page.press("q").await?;
+            page.press_keys("q").await?;
             page.wait_until_gone("tab", "Events").await?;
             // The key of a hidden panel switches to a mode that shows it.
-            page.press("j").await?;
+            page.press_keys("j").await?;
             page.find("tab", "Checks").await?;
             page.click("button", "Details").await?;
             page.wait_until_gone("tab", "Events").await?;
@@ -50,11 +50,11 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
             // The browser remembers the mode, unless the address names one.
             let asked =
                 "window.history.replaceState(null, '', location.pathname + '?seed=42&speed=50')";
-            page.script(asked).await?;
+            page.run_js(asked).await?;
             page.reload().await?;
             page.find("complementary", "Faults").await?;
             page.wait_until_gone("tab", "Events").await?;
-            page.go("?seed=42&mode=study").await?;
+            page.open_app("?seed=42&mode=study").await?;
             page.find("tab", "Events").await?;
             Ok(())
         })
@@ -65,17 +65,17 @@ async fn the_drawers_are_closed_at_first_one_key_away_and_remembered() -> Outcom
 async fn an_address_opens_a_lesson_at_a_step_and_a_challenge() -> Outcome {
     Window::LAPTOP
         .open("?lesson=split-vote&step=3&speed=2000&mode=watch", async |page| {
-            page.shows("region", "Guide", "Split vote").await?;
-            page.shows("region", "Guide", "Step 3 of").await?;
+            page.wait_for_text_in("region", "Guide", "Split vote").await?;
+            page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
             page.wait_until_gone("tab", "Events").await?;
-            page.go("?lesson=split-vote&step=3&mode=study&speed=2000").await?;
-            page.shows("region", "Guide", "Step 3 of").await?;
+            page.open_app("?lesson=split-vote&step=3&mode=study&speed=2000").await?;
+            page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
             page.find("tab", "Events").await?;
-            page.go("?challenge=quiet-election").await?;
-            page.shows("region", "Challenge", "A quiet election").await?;
-            page.go("?lesson=no-such&speed=2000").await?;
-            page.sees("There is no lesson “no-such” here. Choose one of these: one-copy").await?;
-            page.leader(&[]).await?;
+            page.open_app("?challenge=quiet-election").await?;
+            page.wait_for_text_in("region", "Challenge", "A quiet election").await?;
+            page.open_app("?lesson=no-such&speed=2000").await?;
+            page.wait_for_text("There is no lesson “no-such” here. Choose one of these: one-copy").await?;
+            page.wait_for_leader_except(&[]).await?;
             Ok(())
         })
         .await
@@ -85,21 +85,21 @@ async fn an_address_opens_a_lesson_at_a_step_and_a_challenge() -> Outcome {
 async fn a_link_keeps_the_mode_and_can_lead_to_the_step_that_is_on() -> Outcome {
     Window::LAPTOP
         .open("?lesson=split-vote&step=3&speed=2000&mode=play", async |page| {
-            page.shows("region", "Guide", "Step 3 of").await?;
-            let (link, ..) = shared(page).await?;
+            page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
+            let (link, ..) = read_share_dialog(page).await?;
             assert!(link.contains("?mode=play#run="), "{link}");
-            page.menu("Share…").await?;
+            page.click_menu_item("Share…").await?;
             page.click("radio", "Step 3 of the lesson “Split vote”").await?;
             let field = page.find("textbox", "Link").await?;
             let link = page
-                .until("a link to the step", async || {
+                .wait_until("a link to the step", async || {
                     let link = field.prop("value").await?.unwrap_or_default();
                     Ok(link.ends_with("?lesson=split-vote&step=3&mode=play").then_some(link))
                 })
                 .await?;
-            page.load("about:blank").await?;
-            page.load(&link).await?;
-            page.shows("region", "Guide", "Step 3 of").await?;
+            page.load_url("about:blank").await?;
+            page.load_url(&link).await?;
+            page.wait_for_text_in("region", "Guide", "Step 3 of").await?;
             page.find("region", "Request").await?;
             page.wait_until_gone("tab", "Events").await?;
             Ok(())
@@ -111,14 +111,14 @@ async fn a_link_keeps_the_mode_and_can_lead_to_the_step_that_is_on() -> Outcome 
 async fn words_are_explained_in_the_inspector_and_the_verdicts() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.press("i").await?;
+            page.press_keys("i").await?;
             page.click("button", "votedFor").await?;
-            page.sees("This is the candidate that a node has voted for").await?;
-            page.press(Key::Escape + "j").await?;
+            page.wait_for_text("This is the candidate that a node has voted for").await?;
+            page.press_keys(Key::Escape + "j").await?;
             page.find("tabpanel", "verdicts panel").await?;
-            page.click_on(&page.driver().find(By::Css(".verdict summary")).await?).await?;
+            page.click_element(&page.driver().find(By::Css(".verdict summary")).await?).await?;
             page.click("button", "leader").await?;
-            page.sees("The leader is the node that accepts writes").await?;
+            page.wait_for_text("The leader is the node that accepts writes").await?;
             Ok(())
         })
         .await
@@ -128,18 +128,18 @@ async fn words_are_explained_in_the_inspector_and_the_verdicts() -> Outcome {
 async fn a_shared_run_offers_its_start_and_its_last_action() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
-            page.leader(&[]).await?;
-            page.press_on(2, "Kill").await?;
-            page.shows("group", "n2", "Down").await?;
-            page.press(".").await?;
-            let (link, ..) = shared(page).await?;
-            page.load("about:blank").await?;
-            page.load(&link).await?;
-            page.sees("You're viewing a run at").await?;
+            page.wait_for_leader_except(&[]).await?;
+            page.click_node_button(2, "Kill").await?;
+            page.wait_for_text_in("group", "n2", "Down").await?;
+            page.press_keys(".").await?;
+            let (link, ..) = read_share_dialog(page).await?;
+            page.load_url("about:blank").await?;
+            page.load_url(&link).await?;
+            page.wait_for_text("You're viewing a run at").await?;
             page.find("button", "Last action").await?;
             page.click("button", "From the start").await?;
             page.wait_until_gone("button", "From the start").await?;
-            page.shows("list", "The cluster now", "In the past").await?;
+            page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             Ok(())
         })
         .await
@@ -150,27 +150,27 @@ async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.find("button", "Play").await?;
-            let whole = page.area("main", "Cluster view").await?;
-            page.press(".").await?;
-            page.shows(CAPTION.0, CAPTION.1, "election timer expires").await?;
-            page.press(".").await?;
-            page.shows(CAPTION.0, CAPTION.1, "would vote for n").await?;
-            page.press_on(2, "Kill").await?;
-            page.press("u").await?;
-            page.shows(CAPTION.0, CAPTION.1, "killing n2, was undone.").await?;
-            page.press(",").await?;
-            page.shows("list", "The cluster now", "In the past").await?;
-            page.press_on(2, "Kill").await?;
-            page.shows("region", "Status message", "The original events are still in branch")
+            let whole = page.bounds_of("main", "Cluster view").await?;
+            page.press_keys(".").await?;
+            page.wait_for_text_in(CAPTION.0, CAPTION.1, "election timer expires").await?;
+            page.press_keys(".").await?;
+            page.wait_for_text_in(CAPTION.0, CAPTION.1, "would vote for n").await?;
+            page.click_node_button(2, "Kill").await?;
+            page.press_keys("u").await?;
+            page.wait_for_text_in(CAPTION.0, CAPTION.1, "killing n2, was undone.").await?;
+            page.press_keys(",").await?;
+            page.wait_for_text_in("list", "The cluster now", "In the past").await?;
+            page.click_node_button(2, "Kill").await?;
+            page.wait_for_text_in("region", "Status message", "The original events are still in branch")
                 .await?;
             // Its row is there before and after, and covers no card.
-            let row = page.area("region", "Status message").await?;
-            let stage = page.area("main", "Cluster view").await?;
+            let row = page.bounds_of("region", "Status message").await?;
+            let stage = page.bounds_of("main", "Cluster view").await?;
             assert_eq!((stage.y, stage.height), (whole.y, whole.height));
             assert!(row.y >= stage.y + stage.height, "{row:?} is over the stage, {stage:?}");
             page.click("button", "Compare").await?;
-            page.press("b").await?;
-            page.sees("you ran kill n2").await?;
+            page.press_keys("b").await?;
+            page.wait_for_text("you ran kill n2").await?;
             Ok(())
         })
         .await
@@ -181,12 +181,12 @@ async fn details_has_the_requests_as_a_tab_and_leaves_the_options_behind_more() 
     Window::LAPTOP
         .open("?seed=42&speed=2000", async |page| {
             page.click("tab", "Requests").await?;
-            page.shows("tabpanel", "requests panel", "Set a key and watch").await?;
+            page.wait_for_text_in("tabpanel", "requests panel", "Set a key and watch").await?;
             page.wait_until_gone("region", "Request").await?;
 
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
             page.click("button", "Set").await?;
-            page.shows("group", "Latest requests", "success").await?;
+            page.wait_for_text_in("group", "Latest requests", "success").await?;
 
             page.wait_until_gone("combobox", "Send to").await?;
             page.click("button", "More").await?;
@@ -201,14 +201,14 @@ async fn the_filter_hides_a_topic_and_counts_its_changes() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.click("button", "Next election").await?;
-            page.shows("log", "Events, newest first", "becomes leader").await?;
+            page.wait_for_text_in("log", "Events, newest first", "becomes leader").await?;
 
             page.click("button", "Filter").await?;
-            page.tick("Elections", false).await?;
+            page.set_checked("Elections", false).await?;
             page.click("button", "Filter (1)").await?;
             page.wait_until_gone("checkbox", "Elections").await?;
 
-            let events = page.text("log", "Events, newest first").await?;
+            let events = page.text_of("log", "Events, newest first").await?;
             assert!(!events.contains("becomes leader"), "{events}");
             Ok(())
         })
@@ -221,12 +221,12 @@ async fn a_phones_sheet_shows_several_events_and_gives_the_request_bar_back() ->
         ?.getBoundingClientRect().bottom <= list.getBoundingClientRect().bottom";
 
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             Run::History.open(page).await?;
             page.resize(390, 664).await?;
-            page.press("e").await?;
+            page.press_keys("e").await?;
             let events = ("log", "Events, newest first");
-            page.asks("four whole events", events, HAS_FOUR_WHOLE_EVENTS, ().into()).await?;
+            page.wait_for_js_on_element("four whole events", events, HAS_FOUR_WHOLE_EVENTS, ().into()).await?;
             page.wait_until_gone("textbox", "Key").await?;
 
             page.click("tab", "Requests").await?;

@@ -7,16 +7,16 @@ use thirtyfour::error::WebDriverResult;
 
 /// Opens the settings and picks this choice.
 async fn choose(page: &Page, choice: &str) -> WebDriverResult<()> {
-    page.press("S").await?;
+    page.press_keys("S").await?;
     page.click("radio", choice).await?;
-    page.press(Key::Escape + "").await?;
+    page.press_keys(Key::Escape + "").await?;
     page.wait_until_gone("dialog", "Settings").await
 }
 
 /// How high the letters of a node's name are on the screen, in pixels.
 async fn height_of_a_name(page: &Page) -> WebDriverResult<f64> {
     let height = "return document.querySelector('.card-name').getBoundingClientRect().height";
-    Ok(page.script(height).await?.as_f64().unwrap_or_default())
+    Ok(page.run_js(height).await?.as_f64().unwrap_or_default())
 }
 
 #[tokio::test]
@@ -25,15 +25,15 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.find("group", "n1").await?;
             let usual = height_of_a_name(page).await?;
-            page.menu("Settings").await?;
+            page.click_menu_item("Settings").await?;
             page.find("dialog", "Settings").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             for choice in ["Dark", "Reduced", "Large", "1/5"] {
                 choose(page, choice).await?;
             }
             for visit in 0..2 {
                 let chosen = page
-                    .script(
+                    .run_js(
                         "const { theme, motion, size, speed } = document.documentElement.dataset; \
                          return [theme, motion, size, speed]",
                     )
@@ -45,11 +45,11 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
                 page.find("group", "n1").await?;
             }
             // The palette and a key change the theme too.
-            page.press("t").await?;
-            page.press("S").await?;
+            page.press_keys("t").await?;
+            page.press_keys("S").await?;
             page.find("dialog", "Settings").await?;
             let theme = page
-                .script(
+                .run_js(
                     "return document.querySelector('.settings input[name=Colors]:checked')\
                      .labels[0].textContent",
                 )
@@ -65,7 +65,7 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
 #[tokio::test]
 async fn a_dialog_opens_again_right_after_escape() -> Outcome {
     let script = "addEventListener('close', event => event.stopPropagation(), true)";
-    Window { script, ..Window::LAPTOP }
+    Window { init_script, ..Window::LAPTOP }
         .open("?seed=42&paused", async |page| {
             for choice in ["Dark", "Reduced", "Large"] {
                 choose(page, choice).await?;
@@ -79,32 +79,32 @@ async fn a_dialog_opens_again_right_after_escape() -> Outcome {
 async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.press("S").await?;
+            page.press_keys("S").await?;
             page.find("dialog", "Settings").await?;
-            page.script("document.querySelector('.own-keys summary').click()").await?;
+            page.run_js("document.querySelector('.own-keys summary').click()").await?;
             page.find("textbox", "Custom shortcut: Share this run").await?.focus().await?;
-            page.press("r").await?;
-            page.sees("r is already assigned to “Show saved runs”.").await?;
-            page.press("G").await?;
+            page.press_keys("r").await?;
+            page.wait_for_text("r is already assigned to “Show saved runs”.").await?;
+            page.press_keys("G").await?;
             page.wait_until_text_gone("is already assigned").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Settings").await?;
-            page.press("G").await?;
+            page.press_keys("G").await?;
             page.find("dialog", "Share this run").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Share this run").await?;
 
-            page.press("S").await?;
+            page.press_keys("S").await?;
             page.find("dialog", "Settings").await?;
-            page.script("document.querySelector('.own-keys').open = true").await?;
+            page.run_js("document.querySelector('.own-keys').open = true").await?;
             page.click("switch", "Use the default shortcuts").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Settings").await?;
             page.reload().await?;
             page.find("group", "n1").await?;
             // The default key `r` is disabled; it would open another dialog.
-            page.press("r").await?;
-            page.press("G").await?;
+            page.press_keys("r").await?;
+            page.press_keys("G").await?;
             page.find("dialog", "Share this run").await?;
             page.wait_until_gone("dialog", "Saved runs").await?;
             Ok(())
@@ -117,7 +117,7 @@ async fn heartbeats_and_a_new_leader_can_be_heard() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused&speed=1000", async |page| {
             // Records the pitch of each sound that the page plays.
-            page.script(
+            page.run_js(
                 "window.heard = new Set();
                 const start = OscillatorNode.prototype.start;
                 OscillatorNode.prototype.start = function (...at) {
@@ -127,21 +127,21 @@ async fn heartbeats_and_a_new_leader_can_be_heard() -> Outcome {
             )
             .await?;
             page.click("button", "Play").await?;
-            page.leader(&[]).await?;
-            assert_eq!(page.script("return window.heard.size").await?, 0, "off at first");
-            page.press("S").await?;
+            page.wait_for_leader_except(&[]).await?;
+            assert_eq!(page.run_js("return window.heard.size").await?, 0, "off at first");
+            page.press_keys("S").await?;
             page.click("switch", "Sounds for heartbeats and new leaders").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Settings").await?;
 
             // Wait for a tick first, because a leader that's killed sends no heartbeats.
             let is_heard = "pitch => window.heard.has(pitch)";
-            page.awaits("a heartbeat's tick", is_heard, &[json!(1200)]).await?;
+            page.wait_for_js("a heartbeat's tick", is_heard, &[json!(1200)]).await?;
 
             // Turning the sounds on has already played a new leader's tone once.
-            page.script("window.heard.clear()").await?;
-            page.press("R").await?;
-            page.awaits("the tone of another leader", is_heard, &[json!(660)]).await?;
+            page.run_js("window.heard.clear()").await?;
+            page.press_keys("R").await?;
+            page.wait_for_js("the tone of another leader", is_heard, &[json!(660)]).await?;
             Ok(())
         })
         .await

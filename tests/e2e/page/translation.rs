@@ -17,44 +17,44 @@ const HAS_VERBATIM: &str = "(selector, text) =>
 async fn translated_sentences_stay_current_and_values_stay_as_they_are() -> Outcome {
     let lesson = Lesson::parse(Entry::named("leader-lost").ok_or("no such lesson")?.text)?;
     Window::LAPTOP
-        .on_site(async |page| {
+        .with_site(async |page| {
             for (translator, speed) in Translator::ALL.into_iter().zip([2000, 1999]) {
-                page.go("?seed=42&speed=2000&mode=study").await?;
+                page.open_app("?seed=42&speed=2000&mode=study").await?;
                 page.find("group", "n1").await?;
                 page.translate(translator).await?;
-                page.shows_translated("#card-2", "").await?;
+                page.wait_for_translation("#card-2", "").await?;
 
-                page.press_on(2, "Kill").await?;
-                page.shows_translated("#card-2", "Down").await?;
-                page.shows_translated(EVENTS, "n2 is killed").await?;
-                page.awaits("the node's name", HAS_VERBATIM, &[json!("b"), json!("n2")]).await?;
+                page.click_node_button(2, "Kill").await?;
+                page.wait_for_translation("#card-2", "Down").await?;
+                page.wait_for_translation(EVENTS, "n2 is killed").await?;
+                page.wait_for_js("the node's name", HAS_VERBATIM, &[json!("b"), json!("n2")]).await?;
 
                 for (id, text) in [("key", "color"), ("value", "blue")] {
-                    page.click_on(&page.driver().find(By::Id(id)).await?).await?;
+                    page.click_element(&page.driver().find(By::Id(id)).await?).await?;
                     page.press_with_control("a").await?;
-                    page.press(text).await?;
+                    page.press_keys(text).await?;
                 }
-                page.click_on(&page.driver().find(By::XPath(SET)).await?).await?;
-                page.shows_translated(EVENTS, "Saved: color = blue").await?;
+                page.click_element(&page.driver().find(By::XPath(SET)).await?).await?;
+                page.wait_for_translation(EVENTS, "Saved: color = blue").await?;
                 let pair = [json!("code"), json!("color = blue")];
-                page.awaits("the key and its value", HAS_VERBATIM, &pair).await?;
+                page.wait_for_js("the key and its value", HAS_VERBATIM, &pair).await?;
 
                 // At the same address, the tab would resume the lesson at its second step.
-                page.go(&format!("?speed={speed}&lesson=leader-lost")).await?;
+                page.open_app(&format!("?speed={speed}&lesson=leader-lost")).await?;
                 page.find("region", "Guide").await?;
                 page.translate(translator).await?;
                 for (number, step) in lesson.steps.iter().take(2).enumerate() {
                     if number > 0 {
-                        page.press(Key::PageDown + "").await?;
+                        page.press_keys(Key::PageDown + "").await?;
                     }
-                    page.shows_translated("section.guide", &step.sentence.replace('`', "")).await?;
+                    page.wait_for_translation("section.guide", &step.sentence.replace('`', "")).await?;
                     page.find("button", "«Play»").await?;
                 }
 
-                page.press("S").await?;
-                page.shows_translated("dialog[open]", "Settings").await?;
-                page.press(Key::Escape + "").await?;
-                assert_eq!(page.console_errors().await?, Vec::<String>::new(), "{translator:?}");
+                page.press_keys("S").await?;
+                page.wait_for_translation("dialog[open]", "Settings").await?;
+                page.press_keys(Key::Escape + "").await?;
+                assert_eq!(page.take_console_errors().await?, Vec::<String>::new(), "{translator:?}");
             }
             Ok(())
         })

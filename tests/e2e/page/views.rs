@@ -1,6 +1,6 @@
 //! The views of an instant: each opens, shows all nodes, and leads to another instant.
 
-use driver::states::fit;
+use driver::states::resize_and_wait_for_layout;
 use driver::{Outcome, Window};
 use serde_json::json;
 
@@ -10,15 +10,15 @@ const FAST: &str = "?seed=42&speed=1000";
 async fn the_logs_are_aligned_and_read_by_the_arrows() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
-            let leader = page.leader(&[]).await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
             for value in ["blue", "green"] {
-                page.set("color", value, leader).await?;
-                page.answered(&format!("set color {value}"), "success").await?;
+                page.submit_set("color", value, leader).await?;
+                page.wait_for_response(&format!("set color {value}"), "success").await?;
             }
             page.click("button", "Pause").await?;
-            page.press("w").await?;
+            page.press_keys("w").await?;
             for node in 1..=5 {
-                page.shows("table", "Logs of all nodes", &format!("n{node}")).await?;
+                page.wait_for_text_in("table", "Logs of all nodes", &format!("n{node}")).await?;
             }
             page.driver()
                 .execute(
@@ -26,9 +26,9 @@ async fn the_logs_are_aligned_and_read_by_the_arrows() -> Outcome {
                     Vec::new(),
                 )
                 .await?;
-            page.sees("set color green").await?;
-            page.press(thirtyfour::Key::Left + "").await?;
-            page.sees("set color blue").await?;
+            page.wait_for_text("set color green").await?;
+            page.press_keys(thirtyfour::Key::Left + "").await?;
+            page.wait_for_text("set color blue").await?;
             Ok(())
         })
         .await
@@ -41,21 +41,21 @@ async fn a_block_says_what_its_entry_does_once_it_is_pointed_at() -> Outcome {
     const BLOCK: &str = ".block[data-entry='2'][data-safety=disk]";
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.press("]").await?;
-            page.leader(&[]).await?;
-            page.take_line("set color blue").await?;
+            page.press_keys("]").await?;
+            page.wait_for_leader_except(&[]).await?;
+            page.run_console_command("set color blue").await?;
             page.click("tab", "Events").await?;
             let block = page
-                .until("an entry on a disk that is not committed", async || {
+                .wait_until("an entry on a disk that is not committed", async || {
                     page.click("button", "Step").await?;
                     let found = page.driver().find_all(thirtyfour::By::Css(BLOCK)).await?;
                     Ok(found.into_iter().next())
                 })
                 .await?;
             assert_eq!(block.attr("title").await?, None, "nobody has pointed at it");
-            let area = page.area_of(&block).await?;
-            page.point_at((area.x + area.width / 2.0, area.y + area.height / 2.0)).await?;
-            page.until("a title", async || {
+            let area = page.element_bounds(&block).await?;
+            page.move_mouse_to((area.x + area.width / 2.0, area.y + area.height / 2.0)).await?;
+            page.wait_until("a title", async || {
                 let title = block.attr("title").await?.unwrap_or_default();
                 let is_whole = title.starts_with("Entry 2, term 1: ")
                     && title.ends_with("(on disk, not known to be committed)");
@@ -73,35 +73,35 @@ async fn a_block_says_what_its_entry_does_once_it_is_pointed_at() -> Outcome {
 async fn of_many_logs_only_the_visible_ones_are_drawn() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&nodes=51&speed=1000", async |page| {
-            page.leader(&[]).await?;
-            let is_replicated = page.until("an entry in every log", async || {
-                let time = page.text("timer", "Cluster time").await?;
+            page.wait_for_leader_except(&[]).await?;
+            let is_replicated = page.wait_until("an entry in every log", async || {
+                let time = page.text_of("timer", "Cluster time").await?;
                 let seconds = time.split(' ').next().and_then(|time| time.parse::<f64>().ok());
                 Ok(seconds.is_some_and(|seconds| seconds > 5.0).then_some(()))
             });
             page.fast_forward(is_replicated).await?;
             page.click("button", "Pause").await?;
-            page.press("w").await?;
-            page.shows("table", "Logs of all nodes", "n1").await?;
+            page.press_keys("w").await?;
+            page.wait_for_text_in("table", "Logs of all nodes", "n1").await?;
             let rows = "return document.querySelectorAll('.matrix tr[data-node]').length";
-            page.until("the rows that are seen", async || {
-                let rows = page.script(rows).await?.as_u64().unwrap_or_default();
+            page.wait_until("the rows that are seen", async || {
+                let rows = page.run_js(rows).await?.as_u64().unwrap_or_default();
                 Ok((10..30).contains(&rows).then_some(()))
             })
             .await?;
-            page.script("document.querySelector('.matrix button[data-node=\"1\"]').focus()")
+            page.run_js("document.querySelector('.matrix button[data-node=\"1\"]').focus()")
                 .await?;
             for node in 2..=51 {
-                page.press(thirtyfour::Key::Down + "").await?;
+                page.press_keys(thirtyfour::Key::Down + "").await?;
                 let here = "return document.activeElement.dataset.node ?? ''";
                 let wanted = node.to_string();
-                page.until(&format!("the log of n{node}"), async || {
-                    let here = page.script(here).await?;
+                page.wait_until(&format!("the log of n{node}"), async || {
+                    let here = page.run_js(here).await?;
                     Ok((here == wanted).then_some(()))
                 })
                 .await?;
             }
-            page.sees("n51, Entry 1, term").await?;
+            page.wait_for_text("n51, Entry 1, term").await?;
             Ok(())
         })
         .await
@@ -112,25 +112,25 @@ async fn the_space_time_diagram_leads_to_an_instant_on_a_projector_too() -> Outc
     for screen in ["", "&projector"] {
         Window::LAPTOP
             .open(&format!("{FAST}{screen}"), async |page| {
-                page.leader(&[]).await?;
+                page.wait_for_leader_except(&[]).await?;
                 page.click("button", "Pause").await?;
-                let before = driver::states::paused_time(page).await?;
+                let before = driver::states::read_paused_clock(page).await?;
                 // A projector has no row of views until one is shown; it has the keys.
-                page.press("d").await?;
-                page.sees("Show recent messages as a table").await?;
+                page.press_keys("d").await?;
+                page.wait_for_text("Show recent messages as a table").await?;
                 let canvas = page.driver().find(thirtyfour::By::Id("spacetime-canvas")).await?;
                 let said = canvas.attr("aria-label").await?.unwrap_or_default();
                 assert!(said.contains("messages arrived"), "{said}");
                 // Some time before now, which is at the right.
-                let area = page.area_of(&canvas).await?;
+                let area = page.element_bounds(&canvas).await?;
                 let at = (area.x + area.width * 0.8, area.y + area.height / 2.0);
-                page.mouse("mousePressed", at).await?;
-                page.mouse("mouseReleased", at).await?;
-                page.until("another instant", async || {
-                    Ok((page.text("timer", "Cluster time").await? != before).then_some(()))
+                page.send_mouse_event("mousePressed", at).await?;
+                page.send_mouse_event("mouseReleased", at).await?;
+                page.wait_until("another instant", async || {
+                    Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
                 })
                 .await?;
-                page.press("v").await?;
+                page.press_keys("v").await?;
                 page.find("group", "n1").await?;
                 Ok(())
             })
@@ -143,47 +143,47 @@ async fn the_space_time_diagram_leads_to_an_instant_on_a_projector_too() -> Outc
 async fn the_charts_tell_an_interval_and_lead_to_it() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
-            let leader = page.leader(&[]).await?;
-            page.set("color", "blue", leader).await?;
-            page.answered("set color blue", "success").await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
+            page.submit_set("color", "blue", leader).await?;
+            page.wait_for_response("set color blue", "success").await?;
             page.click("button", "Pause").await?;
-            page.press("C").await?;
+            page.press_keys("C").await?;
             for chart in ["Throughput", "Commit latency", "Elections"] {
                 page.find("heading", chart).await?;
                 let drawing = format!(".chart svg[role=img][aria-label^=\"{chart}: \"]");
                 page.driver().find(thirtyfour::By::Css(drawing)).await?;
             }
-            page.sees(&format!("n{leader} is leader in term")).await?;
+            page.wait_for_text(&format!("n{leader} is leader in term")).await?;
             // The charts go to the end of the branch, whatever instant is shown.
-            let before = driver::states::paused_time(page).await?;
+            let before = driver::states::read_paused_clock(page).await?;
             let over = page.driver().find(thirtyfour::By::Css(".charts-over")).await?;
             page.driver()
                 .action_chain()
                 .move_to_element_with_offset(&over, -150, 0)
                 .perform()
                 .await?;
-            page.sees("Selected").await?;
+            page.wait_for_text("Selected").await?;
             // At the pointer: the middle may lie beyond the end.
             page.driver().action_chain().click().perform().await?;
-            page.until("another instant", async || {
-                Ok((page.text("timer", "Cluster time").await? != before).then_some(()))
+            page.wait_until("another instant", async || {
+                Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
             })
             .await?;
             // The same by keyboard: the intervals are a table of buttons.
-            page.press("n").await?;
-            page.until("the end", async || {
-                Ok((page.text("timer", "Cluster time").await? == before).then_some(()))
+            page.press_keys("n").await?;
+            page.wait_until("the end", async || {
+                Ok((page.text_of("timer", "Cluster time").await? == before).then_some(()))
             })
             .await?;
             page.driver()
                 .execute("document.querySelector('.diagram-table summary').focus()", Vec::new())
                 .await?;
-            page.press(thirtyfour::Key::Enter + "").await?;
-            page.shows("table", "The latest intervals", &format!("n{leader}")).await?;
-            page.press(thirtyfour::Key::Tab + "").await?;
-            page.press(thirtyfour::Key::Enter + "").await?;
-            page.until("another instant", async || {
-                Ok((page.text("timer", "Cluster time").await? != before).then_some(()))
+            page.press_keys(thirtyfour::Key::Enter + "").await?;
+            page.wait_for_text_in("table", "The latest intervals", &format!("n{leader}")).await?;
+            page.press_keys(thirtyfour::Key::Tab + "").await?;
+            page.press_keys(thirtyfour::Key::Enter + "").await?;
+            page.wait_until("another instant", async || {
+                Ok((page.text_of("timer", "Cluster time").await? != before).then_some(()))
             })
             .await?;
             Ok(())
@@ -198,15 +198,15 @@ async fn the_charts_keep_their_time_axis_in_a_short_window() -> Outcome {
         return bottom('.charts-axis') <= bottom('.charts') + 1";
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.press("]").await?;
-            page.leader(&[]).await?;
-            page.press("C").await?;
+            page.press_keys("]").await?;
+            page.wait_for_leader_except(&[]).await?;
+            page.press_keys("C").await?;
 
             // The no-op entry is still on its way, so there's no latency to report.
-            page.sees("median–").await?;
+            page.wait_for_text("median–").await?;
             for size in [(1366, 650), (390, 664)] {
-                fit(page, size).await?;
-                assert_eq!(page.script(IS_AXIS_VISIBLE).await?, json!(true), "{size:?}");
+                resize_and_wait_for_layout(page, size).await?;
+                assert_eq!(page.run_js(IS_AXIS_VISIBLE).await?, json!(true), "{size:?}");
             }
             Ok(())
         })
@@ -217,15 +217,15 @@ async fn the_charts_keep_their_time_axis_in_a_short_window() -> Outcome {
 async fn two_branches_offers_to_start_the_second_one() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
-            page.press("y").await?;
+            page.press_keys("y").await?;
             page.click("button", "Start the run").await?;
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
 
             page.click("button", "Rewind and branch").await?;
-            page.shows("region", "Where they differ", "identical so far").await?;
+            page.wait_for_text_in("region", "Where they differ", "identical so far").await?;
 
             page.click("button", "Kill n1").await?;
-            page.shows("region", "Where they differ", "The branches first differ at").await?;
+            page.wait_for_text_in("region", "Where they differ", "The branches first differ at").await?;
             page.find("group", "n1 in A").await?;
             Ok(())
         })
@@ -236,18 +236,18 @@ async fn two_branches_offers_to_start_the_second_one() -> Outcome {
 async fn two_states_compares_with_the_leader_until_a_moment_is_pinned() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
-            page.press("]").await?;
-            let leader = page.leader(&[]).await?;
+            page.press_keys("]").await?;
+            let leader = page.wait_for_leader_except(&[]).await?;
 
-            page.press("D").await?;
-            page.sees("4 nodes differ").await?;
+            page.press_keys("D").await?;
+            page.wait_for_text("4 nodes differ").await?;
             let base = page.find("combobox", "Compare with").await?.prop("value").await?;
             assert_eq!(base, Some(leader.to_string()));
 
             page.click("button", "Pin this moment").await?;
-            page.sees("You're at the pinned moment").await?;
+            page.wait_for_text("You're at the pinned moment").await?;
             page.click("button", "Continue the run").await?;
-            page.sees("5 nodes differ").await?;
+            page.wait_for_text("5 nodes differ").await?;
             Ok(())
         })
         .await

@@ -32,12 +32,12 @@ const LOSE_CONNECTION: &str = "const begin = IDBDatabase.prototype.transaction;
 async fn a_lost_connection_is_opened_again() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.press_on(2, "Kill").await?;
+            page.click_node_button(2, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
-            page.script(LOSE_CONNECTION).await?;
-            page.press_on(3, "Kill").await?;
+            page.run_js(LOSE_CONNECTION).await?;
+            page.click_node_button(3, "Kill").await?;
             // A look at the storage before the page saves would lose the test's own connection.
-            page.awaits("a lost connection", "() => window.isConnectionLost", &[]).await?;
+            page.wait_for_js("a lost connection", "() => window.isConnectionLost", &[]).await?;
             are_kept(page, &[(42, 2)]).await
         })
         .await
@@ -50,11 +50,11 @@ async fn an_action_just_before_a_reload_is_kept() -> Outcome {
             page.find("button", "Kill n2").await?;
             for round in 1..=sweep::size(3, 9) {
                 let verb = if round % 2 == 1 { "Kill" } else { "Restart" };
-                page.press_on(2, verb).await?;
+                page.click_node_button(2, verb).await?;
                 page.reload().await?;
                 // The cluster that is shown until the run has opened has a button that kills n2
                 // too.
-                page.sees("n2 is killed").await?;
+                page.wait_for_text("n2 is killed").await?;
                 let now = if round % 2 == 1 { "Restart" } else { "Kill" };
                 page.find("button", &format!("{now} n2")).await?;
                 let (_, actions) = only_run(page).await?;
@@ -69,11 +69,11 @@ async fn an_action_just_before_a_reload_is_kept() -> Outcome {
 async fn an_action_whose_write_is_in_progress_at_a_reload_is_kept() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.press_on(2, "Kill").await?;
+            page.click_node_button(2, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
-            page.script(STALL_WRITES).await?;
-            page.press_on(3, "Kill").await?;
-            page.awaits("a write", "() => window.isWriting", &[]).await?;
+            page.run_js(STALL_WRITES).await?;
+            page.click_node_button(3, "Kill").await?;
+            page.wait_for_js("a write", "() => window.isWriting", &[]).await?;
             page.reload().await?;
             page.find("button", "Restart n3").await?;
             are_kept(page, &[(42, 2)]).await
@@ -86,9 +86,9 @@ async fn an_action_just_before_leaving_the_page_is_kept() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
             for node in [2, 3] {
-                page.press_on(node, "Kill").await?;
-                page.leave().await?;
-                page.back().await?;
+                page.click_node_button(node, "Kill").await?;
+                page.open_blank_page().await?;
+                page.go_back().await?;
                 page.find("button", &format!("Restart n{node}")).await?;
             }
             Ok(())
@@ -103,13 +103,13 @@ async fn an_action_just_before_the_tab_is_closed_is_among_the_runs() -> Outcome 
         .open(PAUSED, async |page| {
             let first = page.driver().window().await?;
             page.driver().new_tab().await?;
-            page.switch_to(first).await?;
-            page.press_on(2, "Kill").await?;
+            page.switch_to_tab(first).await?;
+            page.click_node_button(2, "Kill").await?;
             page.driver().close_window().await?;
             let other = page.driver().windows().await?.remove(0);
-            page.switch_to(other).await?;
-            page.go("?seed=9&paused").await?;
-            page.menu("Saved runs…").await?;
+            page.switch_to_tab(other).await?;
+            page.open_app("?seed=9&paused").await?;
+            page.click_menu_item("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             assert_eq!(only_run(page).await?, (42, 1));
             Ok(())
@@ -121,10 +121,10 @@ async fn an_action_just_before_the_tab_is_closed_is_among_the_runs() -> Outcome 
 async fn an_action_just_before_a_new_cluster_is_among_the_runs() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.press_on(2, "Kill").await?;
-            page.type_line("cluster 3 seed 9").await?;
+            page.click_node_button(2, "Kill").await?;
+            page.submit_console_command("cluster 3 seed 9").await?;
             page.wait_until_gone("group", "n4").await?;
-            page.menu("Saved runs…").await?;
+            page.click_menu_item("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             Ok(())
         })
@@ -142,28 +142,28 @@ async fn nothing_done_during_an_opening_replaces_the_stored_run() -> Outcome {
             open_and_hold(page, "5 nodes, seed 42").await?;
             new_cluster(page, "8").await?;
             give_up(page).await?;
-            page.press_on(1, "Kill").await?;
+            page.click_node_button(1, "Kill").await?;
             are_kept(page, &[(8, 1), (9, 1), (42, 1)]).await?;
 
             // Only stopping the opening.
             open_and_hold(page, "5 nodes, seed 42").await?;
             give_up(page).await?;
-            page.press_on(2, "Kill").await?;
+            page.click_node_button(2, "Kill").await?;
             are_kept(page, &[(8, 2), (9, 1), (42, 1)]).await?;
 
             // Another link.
             let link = Playground::new(3, 10).bookmark().to_fragment();
             open_and_hold(page, "5 nodes, seed 42").await?;
-            page.script(&format!("location.hash = '{link}'")).await?;
+            page.run_js(&format!("location.hash = '{link}'")).await?;
             let_time_pass(page, true).await?;
             page.find("button", "Kill n1").await?;
-            page.press_on(1, "Kill").await?;
+            page.click_node_button(1, "Kill").await?;
             are_kept(page, &[(8, 2), (9, 1), (10, 1), (42, 1)]).await?;
 
             // Nothing else: the run continues in one entry.
             open_and_hold(page, "5 nodes, seed 42").await?;
             let_time_pass(page, true).await?;
-            page.press_on(5, "Kill").await?;
+            page.click_node_button(5, "Kill").await?;
             are_kept(page, &[(8, 2), (9, 1), (10, 1), (42, 2)]).await
         })
         .await
@@ -173,26 +173,26 @@ async fn nothing_done_during_an_opening_replaces_the_stored_run() -> Outcome {
 async fn two_tabs_with_the_same_run_keep_it_apart() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.press_on(1, "Kill").await?;
+            page.click_node_button(1, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
             let first = page.driver().window().await?;
             // A duplicate of this tab, with its session storage.
-            page.script("window.open(location.href)").await?;
+            page.run_js("window.open(location.href)").await?;
             let second = page.driver().windows().await?;
             let second = second.into_iter().find(|tab| *tab != first).expect("another tab");
-            page.switch_to(second.clone()).await?;
-            page.press_on(2, "Kill").await?;
+            page.switch_to_tab(second.clone()).await?;
+            page.click_node_button(2, "Kill").await?;
             are_kept(page, &[(42, 2)]).await?;
 
-            page.switch_to(first.clone()).await?;
-            page.press_on(3, "Kill").await?;
-            page.press_on(4, "Kill").await?;
+            page.switch_to_tab(first.clone()).await?;
+            page.click_node_button(3, "Kill").await?;
+            page.click_node_button(4, "Kill").await?;
             page.reload().await?;
             page.find("button", "Restart n4").await?;
             assert!(page.find_all("button", "Restart n2").await?.is_empty(), "it is the other's");
             are_kept(page, &[(42, 2), (42, 3)]).await?;
 
-            page.switch_to(second).await?;
+            page.switch_to_tab(second).await?;
             page.reload().await?;
             page.find("button", "Restart n2").await?;
             assert!(page.find_all("button", "Restart n4").await?.is_empty(), "it is the other's");
@@ -213,11 +213,11 @@ async fn what_is_done_before_the_run_of_the_tab_is_back_is_done_to_it() -> Outco
         })";
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.press_on(1, "Kill").await?;
+            page.click_node_button(1, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
-            page.before_each_page(LATE).await?;
+            page.add_init_script(LATE).await?;
             page.reload().await?;
-            page.press_on(2, "Kill").await?;
+            page.click_node_button(2, "Kill").await?;
             page.find("button", "Restart n1").await?;
             page.find("button", "Restart n2").await?;
             are_kept(page, &[(42, 2)]).await
@@ -234,8 +234,8 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
     let link = format!("#{}", Playground::new(3, 10).bookmark().to_fragment());
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.menu("Saved runs…").await?;
-            page.sees("No earlier runs yet").await?;
+            page.click_menu_item("Saved runs…").await?;
+            page.wait_for_text("No earlier runs yet").await?;
             stored(page, &format!("{runs}.forEach((run) => runs.put(run))")).await?;
             // A link that the tab opened before is still in its address.
             for hash in ["", &link] {
@@ -246,14 +246,14 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
                     // The page that goes is not of that version, and must not add to it.
                     Storage.prototype.setItem = () => undefined;"
                 );
-                page.script(&remember).await?;
+                page.run_js(&remember).await?;
                 page.reload().await?;
-                page.shows("timer", "Cluster time", "9.400").await?;
+                page.wait_for_text_in("timer", "Cluster time", "9.400").await?;
             }
             page.click("tab", "Branches").await?;
             page.click("button", "Show branch A").await?;
-            page.sees("replays the branch differently, starting at event").await?;
-            page.press_on(1, "Kill").await?;
+            page.wait_for_text("replays the branch differently, starting at event").await?;
+            page.click_node_button(1, "Kill").await?;
             page.reload().await?;
             page.find("button", "Restart n1").await?;
             let all = stored(page, "").await?;
@@ -277,14 +277,14 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
 async fn what_cannot_be_read_can_be_deleted() -> Outcome {
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.press_on(1, "Kill").await?;
+            page.click_node_button(1, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
             let entries =
                 "[{ id: 7 }, { id: 'x' }, { id: [1, 'a'], text: 'b' }, { id: new Date(0) },
                 { id: new Uint8Array([1, 2]).buffer, name: 'c' }]";
             stored(page, &format!("{entries}.forEach(entry => runs.put(entry))")).await?;
-            page.go("?seed=9&paused").await?;
-            page.menu("Saved runs…").await?;
+            page.open_app("?seed=9&paused").await?;
+            page.click_menu_item("Saved runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             let date = "\"1970-01-01T00:00:00.000Z\"";
             for key in ["7", "\"x\"", "[1,\"a\"]", date, "{}"] {
@@ -293,7 +293,7 @@ async fn what_cannot_be_read_can_be_deleted() -> Outcome {
             }
             page.find("button", "Open 5 nodes, seed 42").await?;
             // The shown run is stored too, although it has no actions.
-            page.until("two stored runs", async || {
+            page.wait_until("two stored runs", async || {
                 let left = stored(page, "").await?;
                 Ok((left.as_array().map(Vec::len) == Some(2)).then_some(()))
             })
@@ -319,14 +319,14 @@ async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outco
     std::fs::write(&file, &text)?;
     Window::LAPTOP
         .open(PAUSED, async |page| {
-            page.press("s").await?;
+            page.press_keys("s").await?;
             page.find("dialog", "Share this run").await?;
-            page.script("document.querySelector('dialog[open] input[type=file]').id = 'file'")
+            page.run_js("document.querySelector('dialog[open] input[type=file]').id = 'file'")
                 .await?;
             let field = page.driver().find(thirtyfour::By::Id("file")).await?;
             field.send_keys(file.to_string_lossy()).await?;
             page.wait_until_gone("group", "n4").await?;
-            page.sees("This run has grown too long to store in your browser").await?;
+            page.wait_for_text("This run has grown too long to store in your browser").await?;
             page.find("button", "Save as file").await?;
             page.click("button", "OK: close this message").await?;
             Ok(())
@@ -336,20 +336,20 @@ async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outco
 
 /// Two stored runs with one action each, of the seeds 42 and 9; that of 9 is shown.
 async fn two_runs(page: &Page) -> Outcome {
-    page.press_on(1, "Kill").await?;
+    page.click_node_button(1, "Kill").await?;
     are_kept(page, &[(42, 1)]).await?;
-    page.type_line("cluster 3 seed 9").await?;
+    page.submit_console_command("cluster 3 seed 9").await?;
     page.wait_until_gone("group", "n4").await?;
-    page.press_on(3, "Kill").await?;
+    page.click_node_button(3, "Kill").await?;
     are_kept(page, &[(9, 1), (42, 1)]).await
 }
 
 /// Starts to open a stored run, and holds the opening: no time passes on a hidden page.
 async fn open_and_hold(page: &Page, name: &str) -> WebDriverResult<()> {
-    page.press("r").await?;
+    page.press_keys("r").await?;
     let open = page.find("button", &format!("Open {name}")).await?;
     let_time_pass(page, false).await?;
-    page.click_on(&open).await?;
+    page.click_element(&open).await?;
     page.find("progressbar", "Opening the run").await.map(drop)
 }
 
@@ -365,7 +365,7 @@ async fn new_cluster(page: &Page, seed: &str) -> WebDriverResult<()> {
 /// Stops the running job, unless it has ended.
 async fn give_up(page: &Page) -> WebDriverResult<()> {
     if let Some(stop) = page.find_all("button", "Stop").await?.first() {
-        page.click_on(stop).await?;
+        page.click_element(stop).await?;
     }
     page.wait_until_gone("progressbar", "Opening the run").await?;
     let_time_pass(page, true).await
@@ -379,13 +379,13 @@ async fn let_time_pass(page: &Page, does: bool) -> WebDriverResult<()> {
         "Object.defineProperty(document, 'visibilityState', { configurable: true, get: () => \
          'hidden' })"
     };
-    page.script(script).await.map(drop)
+    page.run_js(script).await.map(drop)
 }
 
 /// Waits until exactly these runs are stored: the seed of each, and its number of actions.
 async fn are_kept(page: &Page, expected: &[(u64, usize)]) -> Outcome {
     let what = format!("a storage with exactly {expected:?}");
-    page.until(&what, async || Ok((kept(page).await? == expected).then_some(()))).await?;
+    page.wait_until(&what, async || Ok((kept(page).await? == expected).then_some(()))).await?;
     Ok(())
 }
 

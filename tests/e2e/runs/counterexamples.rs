@@ -1,7 +1,7 @@
 //! The counterexamples: two branches from one seed in the split view, where they diverge, and where
 //! one breaks a property.
 
-use driver::stories::shared;
+use driver::stories::read_share_dialog;
 use driver::{Outcome, Page, Window};
 use kvorum_course::RuleCounterexample;
 use kvorum_raft::Rule;
@@ -18,15 +18,15 @@ pub(crate) async fn open(page: &Page) -> WebDriverResult<()> {
     page.press_with_control("k").await?;
     page.wait_for_focus("combobox", "Question or command").await?;
     page.find("combobox", "Question or command").await?.send_keys(format!("famous {RULE}")).await?;
-    page.press(Key::Enter + "").await?;
-    page.shows("region", "Where they differ", "The branches first differ at").await
+    page.press_keys(Key::Enter + "").await?;
+    page.wait_for_text_in("region", "Where they differ", "The branches first differ at").await
 }
 
 /// The safety of an entry on a node's card, on the stage with this selector.
 async fn safety(page: &Page, stage: &str, node: u32, entry: u64) -> WebDriverResult<String> {
     let block = format!("{stage} [data-node=\"{node}\"] [data-entry=\"{entry}\"]");
     let script = format!("return document.querySelector('{block}')?.dataset.safety ?? 'none'");
-    Ok(page.script(&script).await?.as_str().unwrap_or_default().to_string())
+    Ok(page.run_js(&script).await?.as_str().unwrap_or_default().to_string())
 }
 
 #[tokio::test]
@@ -34,7 +34,7 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
     Window::LAPTOP
         .open("?seed=42", async |page| {
             open(page).await?;
-            page.shows("list", "The cluster now", &format!("{RULE} off")).await?;
+            page.wait_for_text_in("list", "The cluster now", &format!("{RULE} off")).await?;
             let stages = ["main.stage", ".onlooker"];
             for name in ["n1", "n2", "n3"] {
                 page.find("group", name).await?;
@@ -46,42 +46,42 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
             // Where they diverge one has committed the entry, the other has not.
             page.click("button", "Pause").await?;
             page.click("button", "Go there").await?;
-            page.shows("timer", "Cluster time", "0.406").await?;
-            page.until("the other stage at that instant", async || {
+            page.wait_for_text_in("timer", "Cluster time", "0.406").await?;
+            page.wait_until("the other stage at that instant", async || {
                 let there =
                     [safety(page, stages[0], 1, 2).await?, safety(page, stages[1], 1, 2).await?];
                 Ok((there == ["committed", "disk"]).then_some(()))
             })
             .await?;
-            page.shows("region", "Where they differ", "Entry 2 is committed").await?;
+            page.wait_for_text_in("region", "Where they differ", "Entry 2 is committed").await?;
             let words = "return document.getElementById('timeline-words').textContent";
-            let words = page.script(words).await?.to_string();
+            let words = page.run_js(words).await?.to_string();
             assert!(
                 words.contains("The two branches being compared diverge at 0.406 s."),
                 "{words}"
             );
 
             // A step back restores both.
-            page.press(",").await?;
-            page.until("both stages a step before", async || {
+            page.press_keys(",").await?;
+            page.wait_until("both stages a step before", async || {
                 let there =
                     [safety(page, stages[0], 1, 2).await?, safety(page, stages[1], 1, 2).await?];
                 Ok((there == ["disk", "disk"]).then_some(()))
             })
             .await?;
 
-            page.press("+++").await?;
+            page.press_keys("+++").await?;
             page.click("button", "Play").await?;
             let (ours, theirs) = (format!("Branch without {RULE}"), format!("Branch with {RULE}"));
-            page.shows("region", &ours, " violated").await?;
+            page.wait_for_text_in("region", &ours, " violated").await?;
             page.find("button", "Play").await?;
-            page.shows("region", &theirs, "No violations").await?;
-            page.shows("list", "The cluster now", "leader-completeness").await?;
-            page.shows("group", "n3", "Leader").await?;
+            page.wait_for_text_in("region", &theirs, "No violations").await?;
+            page.wait_for_text_in("list", "The cluster now", "leader-completeness").await?;
+            page.wait_for_text_in("group", "n3", "Leader").await?;
             let mut runner = Runner::default();
             runner.run_script(RuleCounterexample::of(Rule::CurrentTermCommit).text)?;
             let digest = runner.run().cluster().digest().to_string();
-            assert_eq!(shared(page).await?.1, digest, "where the script breaks");
+            assert_eq!(read_share_dialog(page).await?.1, digest, "where the script breaks");
             Ok(())
         })
         .await
@@ -91,15 +91,15 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
 async fn where_nothing_is_compared_the_view_says_how() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
-            page.leader(&[]).await?;
-            page.press("y").await?;
-            page.shows("region", "No branch selected", "you only have one branch so far").await?;
-            page.take_line("kill n1").await?;
+            page.wait_for_leader_except(&[]).await?;
+            page.press_keys("y").await?;
+            page.wait_for_text_in("region", "No branch selected", "you only have one branch so far").await?;
+            page.run_console_command("kill n1").await?;
             page.click("button", "Undo").await?;
             page.click("button", "Compare with A").await?;
-            page.shows("region", "Branch A", "No violations").await?;
-            page.shows("group", "n1 in A", "Down").await?;
-            page.view("Cluster").await?;
+            page.wait_for_text_in("region", "Branch A", "No violations").await?;
+            page.wait_for_text_in("group", "n1 in A", "Down").await?;
+            page.switch_view("Cluster").await?;
             page.wait_until_gone("group", "n1 in A").await?;
             page.find("group", "n1").await?;
             Ok(())

@@ -21,10 +21,10 @@ pub(crate) const CAPTURE_DOWNLOADS: &str = "
 
 /// Presses a button that saves a file, and returns what is in it.
 pub(crate) async fn saved(page: &Page, button: &str) -> WebDriverResult<String> {
-    page.script("window.saved = null").await?;
+    page.run_js("window.saved = null").await?;
     page.click("button", button).await?;
-    page.until("the file", async || {
-        let saved = page.script("return window.saved").await?;
+    page.wait_until("the file", async || {
+        let saved = page.run_js("return window.saved").await?;
         Ok(saved.as_str().map(ToString::to_string))
     })
     .await
@@ -34,12 +34,12 @@ pub(crate) async fn saved(page: &Page, button: &str) -> WebDriverResult<String> 
 async fn a_run_is_saved_for_other_programs() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.press_on(2, "Kill").await?;
-            page.take_line("set color \"light, blue\" &").await?;
-            page.script(CAPTURE_DOWNLOADS).await?;
-            page.menu("Saved runs…").await?;
+            page.click_node_button(2, "Kill").await?;
+            page.run_console_command("set color \"light, blue\" &").await?;
+            page.run_js(CAPTURE_DOWNLOADS).await?;
+            page.click_menu_item("Saved runs…").await?;
             page.find("dialog", "Saved runs").await?;
-            page.script("document.querySelector('.save-as summary').click()").await?;
+            page.run_js("document.querySelector('.save-as summary').click()").await?;
 
             let table = saved(page, "Save Events as a table").await?;
             let mut reader = csv::Reader::from_reader(table.as_bytes());
@@ -50,7 +50,7 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
             let history = saved(page, "Save Client history").await?;
             let line = edn::read_string(&history).expect("EDN").to_string();
             assert!(line.contains(":value \"light, blue\""), "{history}");
-            page.sees("Saved as kvorum-5-nodes-seed-42-color.edn.").await?;
+            page.wait_for_text("Saved as kvorum-5-nodes-seed-42-color.edn.").await?;
 
             let html = saved(page, "Save Storyboard").await?;
             let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
@@ -62,7 +62,7 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
             // The page may draw it with its own security policy.
             let png = saved(page, "Save Cluster as PNG").await?;
             assert!(png.starts_with("data:image/png;base64,") && png.len() > 20_000);
-            page.sees("Saved as kvorum-5-nodes-seed-42-stage.png.").await?;
+            page.wait_for_text("Saved as kvorum-5-nodes-seed-42-stage.png.").await?;
             Ok(())
         })
         .await
@@ -72,14 +72,14 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
 async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&speed=1000", async |page| {
-            page.leader(&[]).await?;
-            page.press(" ").await?;
-            page.script(CAPTURE_DOWNLOADS).await?;
-            page.menu("Saved runs…").await?;
+            page.wait_for_leader_except(&[]).await?;
+            page.press_keys(" ").await?;
+            page.run_js(CAPTURE_DOWNLOADS).await?;
+            page.click_menu_item("Saved runs…").await?;
             page.find("dialog", "Saved runs").await?;
-            page.script("document.querySelector('.save-as summary').click()").await?;
+            page.run_js("document.querySelector('.save-as summary').click()").await?;
             for view in ["Logs", "Space-time", "Clients", "Charts"] {
-                page.script(&format!(
+                page.run_js(&format!(
                     "const select = document.querySelector('.save-as select');
                     select.value = '{view}';
                     select.dispatchEvent(new Event('change', {{ bubbles: true }}));"
@@ -90,7 +90,7 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
                 let png = saved(page, &format!("Save {view} as PNG")).await?;
                 assert!(png.starts_with("data:image/png;base64,") && png.len() > 5_000, "{view}");
             }
-            page.script(
+            page.run_js(
                 "const select = document.querySelectorAll('.save-as select')[1];
                 select.value = '3';
                 select.dispatchEvent(new Event('change', { bubbles: true }));",

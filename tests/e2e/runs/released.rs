@@ -36,29 +36,29 @@ fn fragment(link: &str) -> &str {
 }
 
 async fn shows_the_run(page: &Page) -> Outcome {
-    page.shows("timer", "Cluster time", "0.498").await?;
-    page.shows("group", "n1", "Down").await?;
-    page.shows("list", "The cluster now", "Leader n2").await?;
-    page.shows_value(2, "color = blue").await?;
+    page.wait_for_text_in("timer", "Cluster time", "0.498").await?;
+    page.wait_for_text_in("group", "n1", "Down").await?;
+    page.wait_for_text_in("list", "The cluster now", "Leader n2").await?;
+    page.wait_for_stored_value(2, "color = blue").await?;
     // A card may have room for only the key that was used last.
     page.click("button", "Data").await?;
-    page.asks("the city on n2", ("main", "Data"), N2_HAS_CITY, json!("Київ")).await?;
+    page.wait_for_js_on_element("the city on n2", ("main", "Data"), N2_HAS_CITY, json!("Київ")).await?;
     page.click("button", "Data").await?;
-    assert_eq!(stories::shared(page).await?.1, "bc862c40112240b8");
+    assert_eq!(stories::read_share_dialog(page).await?.1, "bc862c40112240b8");
     Ok(())
 }
 
 #[tokio::test]
 async fn the_storage_of_a_browser_opens_whole() -> Outcome {
-    let (site, state) = (Site::open().await, stored!("browser-storage.json"));
+    let (site, state) = (Site::start().await, stored!("browser-storage.json"));
     let story = async |page: &Page| {
         page.driver().execute_async(RESTORE, vec![serde_json::from_str::<Value>(state)?]).await?;
-        page.load(&site.url()).await?;
+        page.load_url(&site.url()).await?;
         page.find("region", "Code").await?;
         page.click("button", "Code").await?;
         shows_the_run(page).await?;
 
-        page.press("r").await?;
+        page.press_keys("r").await?;
         for name in
             ["5 nodes, seed 7", "5 nodes, seed 554679", "5 nodes, seed 42", "1 node, seed 1"]
         {
@@ -67,24 +67,24 @@ async fn the_storage_of_a_browser_opens_whole() -> Outcome {
         page.click("button", "Close").await?;
 
         page.click("button", "Lessons").await?;
-        page.shows("dialog", "Lessons and challenges", TALK).await?;
-        page.shows("dialog", "Lessons and challenges", "1 of 16 challenges").await?;
+        page.wait_for_text_in("dialog", "Lessons and challenges", TALK).await?;
+        page.wait_for_text_in("dialog", "Lessons and challenges", "1 of 16 challenges").await?;
         page.click("button", "My assignment").await?;
-        page.shows("dialog", "Week 3: elections", "1 of 4").await?;
-        page.shows("dialog", "Week 3: elections", "step 5 of 10").await?;
+        page.wait_for_text_in("dialog", "Week 3: elections", "1 of 4").await?;
+        page.wait_for_text_in("dialog", "Week 3: elections", "step 5 of 10").await?;
         page.click("button", "Close").await?;
 
         page.click("button", "Lessons").await?;
         page.click("button", "Class…").await?;
-        page.shows("dialog", "Class", "Of five nodes, how many may fail?").await?;
+        page.wait_for_text_in("dialog", "Class", "Of five nodes, how many may fail?").await?;
 
-        page.load(&format!("{}?stage=1", site.url())).await?;
+        page.load_url(&format!("{}?stage=1", site.url())).await?;
         let has_draft =
             "() => document.querySelector('code-editor')?.value?.startsWith('// My draft: Größe')";
-        page.awaits("the draft", has_draft, &[]).await?;
+        page.wait_for_js("the draft", has_draft, &[]).await?;
         Ok(())
     };
-    Window::LAPTOP.visit(&site.blank(), story).await
+    Window::LAPTOP.open_at(&site.blank_page_url(), story).await
 }
 
 #[tokio::test]
@@ -92,20 +92,20 @@ async fn files_and_links_open_whole() -> Outcome {
     let story = async |page: &Page| {
         page.drop_files(&[("run.kvorum", stored!("run.kvorum"))]).await?;
         shows_the_run(page).await?;
-        page.go(&format!("?paused{}", fragment(stored!("run.link.txt")))).await?;
+        page.open_app(&format!("?paused{}", fragment(stored!("run.link.txt")))).await?;
         shows_the_run(page).await?;
 
-        page.go(&format!("?step=6&speed=2000{}", fragment(stored!("talk.link.txt")))).await?;
-        page.shows("region", "Guide", TALK).await?;
-        page.shows("region", "Guide", "Step 6 of 6").await?;
-        page.shows("timer", "Cluster time", "2.007").await?;
-        page.shows("list", "The cluster now", "Leader n1").await?;
-        page.shows_value(1, "city = Київ").await?;
-        page.go("?speed=2000").await?;
+        page.open_app(&format!("?step=6&speed=2000{}", fragment(stored!("talk.link.txt")))).await?;
+        page.wait_for_text_in("region", "Guide", TALK).await?;
+        page.wait_for_text_in("region", "Guide", "Step 6 of 6").await?;
+        page.wait_for_text_in("timer", "Cluster time", "2.007").await?;
+        page.wait_for_text_in("list", "The cluster now", "Leader n1").await?;
+        page.wait_for_stored_value(1, "city = Київ").await?;
+        page.open_app("?speed=2000").await?;
         page.drop_files(&[("talk.kvorum", stored!("talk.kvorum"))]).await?;
-        page.shows("region", "Guide", "n/2 < votes && votes > 2").await?;
+        page.wait_for_text_in("region", "Guide", "n/2 < votes && votes > 2").await?;
 
-        page.go(&format!("?paused{}", fragment(stored!("assignment.link.txt")))).await?;
+        page.open_app(&format!("?paused{}", fragment(stored!("assignment.link.txt")))).await?;
         for words in [
             "Due Friday",
             TALK,
@@ -113,14 +113,14 @@ async fn files_and_links_open_whole() -> Outcome {
             "A quiet election",
             "Two nodes believe they lead",
         ] {
-            page.shows("dialog", "Week 3: elections", words).await?;
+            page.wait_for_text_in("dialog", "Week 3: elections", words).await?;
         }
-        page.go("?seed=2&paused").await?;
+        page.open_app("?seed=2&paused").await?;
         let passed = ("answer-passed.txt", stored!("answer-passed.txt"));
         page.drop_files(&[passed, ("answer-failed.txt", stored!("answer-failed.txt"))]).await?;
         for words in ["Zoë Müller", "=SUM(1,2)", "not reached: Two nodes believe that they lead"]
         {
-            page.shows("dialog", "Grade submissions", words).await?;
+            page.wait_for_text_in("dialog", "Grade submissions", words).await?;
         }
         Ok(())
     };

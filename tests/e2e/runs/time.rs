@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use driver::stories::{self, FAST, shared, wait_until_saved};
+use driver::stories::{self, FAST_QUERY, read_share_dialog, wait_until_saved};
 use driver::{Outcome, Page, Site, Window};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
@@ -14,12 +14,12 @@ use crate::binary;
 
 #[tokio::test]
 async fn a_user_seeks_back_forks_compares_and_shares() -> Outcome {
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&format!("{}{FAST}", site.url()), async |page| {
-            stories::rewind_and_fork(page).await?;
-            let (link, digest, time) = shared(page).await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+        .open_at(&format!("{}{FAST_QUERY}", site.url()), async |page| {
+            stories::check_rewind_and_fork(page).await?;
+            let (link, digest, time) = read_share_dialog(page).await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             opens_elsewhere(&link, &digest, &time).await
         })
         .await
@@ -28,15 +28,15 @@ async fn a_user_seeks_back_forks_compares_and_shares() -> Outcome {
 /// In a browser without stored runs, and natively.
 async fn opens_elsewhere(link: &str, digest: &str, time: &str) -> Outcome {
     Window::LAPTOP
-        .visit(link, async |page| {
-            stories::same_run_from_link(page, (link, digest, time)).await?;
+        .open_at(link, async |page| {
+            stories::check_same_run_from_link(page, (link, digest, time)).await?;
             // A truncated link is refused with a reason, and the page keeps showing the current
             // run.
             let cut = &link[..link.len() - 7];
-            page.go(&format!("?other#{}", cut.split_once('#').expect("a link").1)).await?;
-            page.sees("This link is damaged").await?;
-            page.fast_forward(page.leader(&[])).await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            page.open_app(&format!("?other#{}", cut.split_once('#').expect("a link").1)).await?;
+            page.wait_for_text("This link is damaged").await?;
+            page.fast_forward(page.wait_for_leader_except(&[])).await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await?;
@@ -80,27 +80,27 @@ async fn time_passes_at_the_chosen_speed_and_a_still_page_draws_nothing() -> Out
     Window::LAPTOP
         .open("?seed=42&speed=1000&paused", async |page| {
             page.click("button", "Next election").await?;
-            page.leader(&[]).await?;
-            page.until("rest", async || Ok((page.script(CLEARED).await? == 0).then_some(())))
+            page.wait_for_leader_except(&[]).await?;
+            page.wait_until("rest", async || Ok((page.run_js(CLEARED).await? == 0).then_some(())))
                 .await?;
             page.click("button", "Play").await?;
-            page.until("motion", async || {
-                Ok(page.script(CLEARED).await?.as_u64().filter(|count| *count > 10))
+            page.wait_until("motion", async || {
+                Ok(page.run_js(CLEARED).await?.as_u64().filter(|count| *count > 10))
             })
             .await?;
             // A stalled browser can only lower the pace, so retry on a low value and fail on a high
             // one.
-            page.until("real time", async || {
+            page.wait_until("real time", async || {
                 let script = format!("return {CLOCK_PAINTED}.then(() => {{ {PACE} }})");
-                let pace = page.script(&script).await?.as_f64().unwrap_or_default();
+                let pace = page.run_js(&script).await?.as_f64().unwrap_or_default();
                 assert!(pace < 2.0, "{pace} times as fast as life");
                 Ok((pace > 1.0 / 6.0).then_some(()))
             })
             .await?;
             page.click("button", "Pause").await?;
-            page.until("rest", async || Ok((page.script(CLEARED).await? == 0).then_some(())))
+            page.wait_until("rest", async || Ok((page.run_js(CLEARED).await? == 0).then_some(())))
                 .await?;
-            assert_eq!(page.script(PACE).await?, 0, "no time passes");
+            assert_eq!(page.run_js(PACE).await?, 0, "no time passes");
             Ok(())
         })
         .await
@@ -114,13 +114,13 @@ async fn details_adds_the_jump_and_zoom_buttons_to_the_timeline() -> Outcome {
             page.wait_until_gone("button", "Zoom in").await?;
 
             page.click("button", "Details").await?;
-            page.shows("contentinfo", "Playback", "Jump to").await?;
+            page.wait_for_text_in("contentinfo", "Playback", "Jump to").await?;
             page.click("button", "Next election").await?;
-            page.leader(&[]).await?;
+            page.wait_for_leader_except(&[]).await?;
 
             page.click("button", "Zoom in").await?;
             let zoom_out = ("button", "Zoom out");
-            page.asks("a zoomed timeline", zoom_out, "it => !it.disabled", Value::Null).await?;
+            page.wait_for_js_on_element("a zoomed timeline", zoom_out, "it => !it.disabled", Value::Null).await?;
             Ok(())
         })
         .await
@@ -150,12 +150,12 @@ const LATE_FRAMES: &str = "
 async fn a_device_that_misses_frames_draws_clock_rings_and_slider_between_them() -> Outcome {
     Window::PHONE
         .open("?seed=42&speed=200", async |page| {
-            page.leader(&[]).await?;
-            page.script(LATE_FRAMES).await?;
+            page.wait_for_leader_except(&[]).await?;
+            page.run_js(LATE_FRAMES).await?;
             let all = "return new Set([...seen.within, ...seen.between]).size";
-            page.until("three details", async || Ok((page.script(all).await? == 3).then_some(())))
+            page.wait_until("three details", async || Ok((page.run_js(all).await? == 3).then_some(())))
                 .await?;
-            assert_eq!(page.script("return [...seen.within]").await?, json!([]));
+            assert_eq!(page.run_js("return [...seen.within]").await?, json!([]));
             Ok(())
         })
         .await
@@ -163,18 +163,18 @@ async fn a_device_that_misses_frames_draws_clock_rings_and_slider_between_them()
 
 #[tokio::test]
 async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
-            page.press("s").await?;
+        .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
+            page.press_keys("s").await?;
             page.click("button", "Show QR code").await?;
             let code = page.find("img", "QR code for this link").await?;
             let area = code.rect().await?;
             assert!(area.width.min(area.height) >= 800.0, "it fills the screen: {area:?}");
-            page.press(Key::Escape + "").await?;
-            page.press(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
+            page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Share this run").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -182,30 +182,30 @@ async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
 
 #[tokio::test]
 async fn a_run_goes_on_after_a_reload() -> Outcome {
-    let site = Site::open().await;
-    Window::LAPTOP.visit(&format!("{}{FAST}", site.url()), stories::reload_and_go_on).await
+    let site = Site::start().await;
+    Window::LAPTOP.open_at(&format!("{}{FAST_QUERY}", site.url()), stories::check_run_survives_reload).await
 }
 
 #[tokio::test]
 async fn a_run_damaged_in_the_storage_gives_a_notice() -> Outcome {
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&format!("{}{FAST}", site.url()), async |page| {
-            let leader = page.leader(&[]).await?;
-            page.press_on(leader, "Kill").await?;
+        .open_at(&format!("{}{FAST_QUERY}", site.url()), async |page| {
+            let leader = page.wait_for_leader_except(&[]).await?;
+            page.click_node_button(leader, "Kill").await?;
             page.click("button", "Pause").await?;
-            let (_, digest, _) = shared(page).await?;
+            let (_, digest, _) = read_share_dialog(page).await?;
             wait_until_saved(page, &digest).await?;
             storage(page, "run.text = run.text.replace('kill', 'pause'); runs.put(run)").await?;
             page.reload().await?;
-            page.sees("Couldn't open the saved run").await?;
-            page.sees("damaged").await?;
+            page.wait_for_text("Couldn't open the saved run").await?;
+            page.wait_for_text("damaged").await?;
             page.click("button", "OK: close this message").await?;
-            page.leader(&[]).await?;
-            page.menu("Saved runs…").await?;
+            page.wait_for_leader_except(&[]).await?;
+            page.click_menu_item("Saved runs…").await?;
             page.click("button", "Delete 5 nodes, seed 42").await?;
-            page.sees("No earlier runs yet").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            page.wait_for_text("No earlier runs yet").await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -215,10 +215,10 @@ async fn a_run_damaged_in_the_storage_gives_a_notice() -> Outcome {
 async fn without_storage_the_page_says_so_and_works() -> Outcome {
     const REFUSE: &str =
         "IDBFactory.prototype.open = () => { throw new DOMException('no', 'SecurityError') }";
-    Window { script: REFUSE, ..Window::LAPTOP }
+    Window { init_script: REFUSE, ..Window::LAPTOP }
         .open("?seed=1&speed=2000", async |page| {
-            page.sees("Your browser isn't storing data for this page").await?;
-            page.leader(&[]).await?;
+            page.wait_for_text("Your browser isn't storing data for this page").await?;
+            page.wait_for_leader_except(&[]).await?;
             Ok(())
         })
         .await
@@ -240,34 +240,34 @@ async fn a_file_is_opened_and_a_damaged_one_is_refused() -> Outcome {
     std::fs::write(&whole, &text)?;
     std::fs::write(&cut, &text[..text.len() - 9])?;
 
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
+        .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
             let choose = async |file: &Path| {
-                page.press("s").await?;
+                page.press_keys("s").await?;
                 page.find("dialog", "Share this run").await?;
                 let field = thirtyfour::By::Css("dialog[open] input[type=file]");
                 page.driver().find(field).await?.send_keys(file.to_string_lossy()).await
             };
             choose(&cut).await?;
-            page.sees("This recording is damaged").await?;
-            page.shows("timer", "Cluster time", "0.000").await?;
+            page.wait_for_text("This recording is damaged").await?;
+            page.wait_for_text_in("timer", "Cluster time", "0.000").await?;
             page.click("button", "OK: close this message").await?;
 
             choose(&whole).await?;
-            page.shows("timer", "Cluster time", "1.000").await?;
-            assert_eq!(shared(page).await?.1, playground.digest().to_string());
+            page.wait_for_text_in("timer", "Cluster time", "1.000").await?;
+            assert_eq!(read_share_dialog(page).await?.1, playground.digest().to_string());
 
             // A file dropped on the page is opened, too.
-            page.go("?seed=43&paused").await?;
-            page.shows("timer", "Cluster time", "0.000").await?;
+            page.open_app("?seed=43&paused").await?;
+            page.wait_for_text_in("timer", "Cluster time", "0.000").await?;
             let script = "const carried = new DataTransfer();
                 carried.items.add(new File([arguments[0]], 'run.kvorum'));
                 const drop = { dataTransfer: carried, bubbles: true, cancelable: true };
                 document.body.dispatchEvent(new DragEvent('drop', drop));";
             page.driver().execute(script, vec![json!(text)]).await?;
-            page.shows("timer", "Cluster time", "1.000").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            page.wait_for_text_in("timer", "Cluster time", "1.000").await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -293,13 +293,13 @@ async fn storage(page: &Page, script: &str) -> WebDriverResult<()> {
 #[tokio::test]
 async fn a_link_of_an_earlier_version_opens_and_says_that_it_differs() -> Outcome {
     let link = include_str!("../../recorded/link-1-before-mending.txt").trim();
-    let site = Site::open().await;
+    let site = Site::start().await;
     Window::LAPTOP
-        .visit(&format!("{}?seed=1&paused#{link}", site.url()), async |page| {
-            page.sees("replays the branch differently, starting at event").await?;
-            page.shows("timer", "Cluster time", "4.700").await?;
-            page.sees("shape = round").await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+        .open_at(&format!("{}?seed=1&paused#{link}", site.url()), async |page| {
+            page.wait_for_text("replays the branch differently, starting at event").await?;
+            page.wait_for_text_in("timer", "Cluster time", "4.700").await?;
+            page.wait_for_text("shape = round").await?;
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await

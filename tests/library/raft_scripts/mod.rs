@@ -39,7 +39,7 @@ macro_rules! scripts {
         #[test]
         fn every_script_is_run() {
             let folder = Path::new(crate::ROOT).join("tests/data/raft_scripts");
-            let mut found: Vec<String> = test_support::folder::entries(folder)
+            let mut found: Vec<String> = test_support::folder::list_entries(folder)
                 .into_iter()
                 .filter(|path| path.extension().is_some_and(|extension| extension == "txt"))
                 .filter_map(|path| Some(path.file_stem()?.to_str()?.to_string()))

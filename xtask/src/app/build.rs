@@ -185,7 +185,7 @@ mod tests {
     fn every_style_is_linked_once() {
         let root = crate::repository().unwrap();
         let page = fs::read_to_string(root.join("index.html")).unwrap();
-        let styles = test_support::folder::files_below(root.join("styles"));
+        let styles = test_support::folder::list_files_recursively(root.join("styles"));
         let start = r#"<link data-trunk rel="css""#;
         let links = page.lines().filter(|line| line.trim().starts_with(start)).count();
         assert!(links > 0 && links == styles.len(), "{links} styles are linked");

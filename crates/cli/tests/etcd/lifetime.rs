@@ -63,7 +63,7 @@ async fn the_server_says_when_it_resumes_a_stored_cluster() {
         let mut second =
             Server::start(hub_command(folder.path(), data.path()).args(is_new.then_some("--new")));
         let mut output = String::new();
-        second.wait_for(|line| {
+        second.wait_for_line(|line| {
             output.push_str(line);
             line.contains("Ctrl-C").then_some(())
         });

@@ -23,7 +23,7 @@ use kvorum_trace::{Observation, Source, format};
 use serde_json::Value;
 use suites::incidents;
 use tempfile::TempDir;
-use test_support::folder::entries;
+use test_support::folder::list_entries;
 use test_support::sweep;
 
 async fn options(folder: &TempDir, members: u32) -> Options {
@@ -64,7 +64,7 @@ fn port(data: &Path, node: &str, name: &str) -> Option<u16> {
 #[tokio::test]
 async fn the_common_scripts_pass() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/real");
-    let files = entries(scripts);
+    let files = list_entries(scripts);
     assert!(files.len() > 10);
     for file in sweep::sample(2, files) {
         let (_folder, cluster) = start(3).await;

@@ -49,7 +49,7 @@ async fn member(folder: &TempDir, (peer, http): (SocketAddr, SocketAddr), flags:
 
 async fn until_success(address: SocketAddr, request: &str, body: &str) {
     for attempt in 0.. {
-        match Client::new(address).send(request, body) {
+        match Client::new(address).fetch_text(request, body) {
             Ok((200, _)) => break,
             answer => assert!(attempt < 600, "{answer:?}"),
         }

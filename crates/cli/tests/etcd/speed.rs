@@ -34,7 +34,7 @@ impl MeasuredCluster {
             .await
             .expect("commands that a real cluster obeys");
         let port = port(folder.path(), "1", "client").expect("the port of n1");
-        let leader = Client::at(&format!("127.0.0.1:{port}"));
+        let leader = Client::from_url(&format!("127.0.0.1:{port}"));
         Self { cluster, _folder: folder, leader, took: Vec::new() }
     }
 

@@ -15,7 +15,7 @@ use futures_util::future::join_all;
 use kvorum_determinism::rng::Rng;
 use kvorum_server::DataFolder;
 use serde_json::json;
-use test_server::{Client, Clients, Tab};
+use test_server::{Client, CheckedClients, FollowerTab};
 
 use crate::process::{setting, start};
 
@@ -49,11 +49,11 @@ impl Visitor {
     /// Opens a tab, watches and clicks a few times, and closes it without a word. Returns `None` if
     /// it is disconnected earlier.
     async fn visit(&mut self, hub: SocketAddr) -> Option<()> {
-        let mut tab = Tab::open(hub).await?;
+        let mut tab = FollowerTab::connect(hub).await?;
         self.visits += 1;
         for _ in 0..self.rng.range(0..=6) {
-            tab.act(self.rng.pick(&CLICKS)?).await?;
-            tab.follow().await?;
+            tab.run_command(self.rng.pick(&CLICKS)?).await?;
+            tab.apply_next_message().await?;
         }
         Some(())
     }
@@ -64,7 +64,7 @@ impl Visitor {
 async fn life(
     folder: &Path,
     first_key: u64,
-    clients: &Clients,
+    clients: &CheckedClients,
     tabs: &mut [Visitor],
     rng: &mut Rng,
 ) {
@@ -77,7 +77,7 @@ async fn life(
         let (mut rng, mut http) = (Rng::new(seed, number), Client::new(hub));
         while is_alive() {
             let key = first_key + rng.range(0..=KEYS_AT_A_TIME - 1);
-            if clients.send(&mut http, key, rng.range(0..=1) == 0).await {
+            if clients.send_and_check(&mut http, key, rng.range(0..=1) == 0).await {
                 answers_left.update(|left| left.saturating_sub(1));
             }
             if answers_left.get() == 0 {
@@ -104,7 +104,7 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
     let kills = setting("KVORUM_KILLS", 8);
     let seed = setting("KVORUM_SEED", 1);
     let folder = tempfile::tempdir().unwrap();
-    let clients = Clients::default();
+    let clients = CheckedClients::default();
     let tab = |number| Visitor { rng: Rng::new(seed, number), visits: 0 };
     let mut tabs = [tab(1), tab(2)];
     let mut rng = Rng::new(seed, 0);
@@ -113,9 +113,9 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
     }
     let (_process, hub) = start(folder.path());
     for key in 0..kills + KEYS_AT_A_TIME {
-        assert!(clients.send(&mut Client::new(hub), key, false).await, "k{key} can't be read");
+        assert!(clients.send_and_check(&mut Client::new(hub), key, false).await, "k{key} can't be read");
     }
-    let judge = clients.judge.borrow();
+    let judge = clients.checker.borrow();
     assert_eq!(judge.undecided(), 0, "the judge gave up");
     assert!(clients.acknowledged_writes.get() > 0);
     let dropped = DataFolder::read(folder.path()).unwrap().unwrap().earlier_runs();

@@ -14,7 +14,7 @@ use std::time::Instant;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Speed};
 use serde_json::json;
-use test_server::{Client, Response, Server, Tab, ask, get, in_parallel};
+use test_server::{Client, Response, Server, FollowerTab, http_request, http_get, send_in_parallel};
 
 use crate::process::{setting, start};
 
@@ -32,9 +32,9 @@ fn write(hub: SocketAddr, numbers: Range<u64>, keys: u64, bytes: usize) -> u64 {
     let (began, count) = (Instant::now(), numbers.end - numbers.start);
     let set = |client: &mut Client, offset: usize| {
         let number = numbers.start + offset as u64;
-        client.ok(&format!("GET /set?key=k{}&value={number:x<bytes$}", number % keys), "");
+        client.fetch_ok(&format!("GET /set?key=k{}&value={number:x<bytes$}", number % keys), "");
     };
-    in_parallel(CLIENTS, || Client::new(hub), 0..count as usize, set);
+    send_in_parallel(CLIENTS, || Client::new(hub), 0..count as usize, set);
     (count as f64 / began.elapsed().as_secs_f64()) as u64
 }
 
@@ -52,7 +52,7 @@ fn megabytes(process: &Server, field: &str) -> u64 {
 async fn measure_start(name: &str, folder: &Path, keys: u64) -> (Server, SocketAddr) {
     let began = Instant::now();
     let (process, hub) = start(folder);
-    let (_, listed) = get(hub, "/keys").await;
+    let (_, listed) = http_get(hub, "/keys").await;
     report(&format!("start_{name}_ms"), began.elapsed().as_millis() as u64);
     assert_eq!(listed.matches("\"k").count() as u64 - 1, keys);
     report(&format!("start_{name}_mb"), peak_megabytes(&process));
@@ -103,7 +103,7 @@ async fn the_start_and_slow_dumps_of_a_large_store_are_measured() {
         let mut dump = BufReader::new(TcpStream::connect(hub).unwrap());
         dump.get_mut().write_all(b"GET /dump HTTP/1.1\r\nhost: localhost\r\n\r\n").unwrap();
         let began = Instant::now();
-        assert_eq!(get(hub, "/set?key=k0&value=1").await.0, 200);
+        assert_eq!(http_get(hub, "/set?key=k0&value=1").await.0, 200);
         slowest_write = slowest_write.max(began.elapsed().as_millis() as u64);
         dump.fill_buf().unwrap();
         dumps.push(dump);
@@ -112,7 +112,7 @@ async fn the_start_and_slow_dumps_of_a_large_store_are_measured() {
     let mut memory = 0;
     for mut dump in dumps {
         memory = memory.max(megabytes(&process, "VmRSS:"));
-        assert_eq!(Response::read(&mut dump).unwrap().text().lines().count() as u64, keys);
+        assert_eq!(Response::read_from(&mut dump).unwrap().into_text().lines().count() as u64, keys);
     }
     report("large_20_dumps_mb", memory);
     drop(process);
@@ -132,7 +132,7 @@ async fn ten_times_the_keys_are_measured() {
         let (_process, hub) = measure_start(&format!("{keys}_keys"), folder.path(), keys).await;
         // A node becomes a voter once it has caught up.
         let began = Instant::now();
-        let (status, body) = ask(hub, "POST /nodes", "").await;
+        let (status, body) = http_request(hub, "POST /nodes", "").await;
         assert_eq!(status, 200, "{body}");
         report(&format!("new_node_{keys}_keys_ms"), began.elapsed().as_millis() as u64);
     }
@@ -145,7 +145,7 @@ async fn a_start_after_an_idle_page_is_measured() {
     let minutes = setting("KVORUM_IDLE_MINUTES", 10);
     let folder = tempfile::tempdir().unwrap();
     let (process, hub) = start(folder.path());
-    let mut page = Tab::open(hub).await.unwrap();
+    let mut page = FollowerTab::connect(hub).await.unwrap();
     let mut play = |speed, seconds| {
         let before = page.playground.now();
         page.playground.apply(Input::Speed(speed)).unwrap();
@@ -159,10 +159,10 @@ async fn a_start_after_an_idle_page_is_measured() {
     page.playground.apply(Input::Speed(Speed::UNBOUNDED)).unwrap();
     while page.playground.now() < end && page.playground.instant().events < LONGEST_RUN_EVENTS {
         page.playground.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
-        page.poll().await.unwrap();
+        page.send_pending_messages().await.unwrap();
     }
     page.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
-    page.act("set k1 1").await.unwrap();
+    page.run_command("set k1 1").await.unwrap();
     drop(process);
     measure_start(&format!("{minutes}_idle_minutes"), folder.path(), 1).await;
 }

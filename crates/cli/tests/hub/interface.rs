@@ -4,7 +4,7 @@
 use std::process::Command;
 
 use serde_json::Value;
-use test_server::get;
+use test_server::http_get;
 
 use crate::process::hub_process;
 
@@ -37,7 +37,7 @@ fn every_flag_is_understood() {
 #[tokio::test]
 async fn every_route_answers_the_same() {
     let mut server = hub_process(&[]);
-    let hub = server.address_after("http://");
+    let hub = server.wait_for_address_after("http://");
     for (path, status, body) in [
         ("/set?key=color&value=blue", 200, "{\"status\":\"success\"}\n"),
         ("/set?key=size&value=large&via=n2", 200, "{\"status\":\"success\"}\n"),
@@ -48,10 +48,10 @@ async fn every_route_answers_the_same() {
         ("/get?key=shape", 404, "Key not found\n"),
         ("/keys", 200, "{\"keys\":[\"color\",\"size\"]}\n"),
     ] {
-        assert_eq!(get(hub, path).await, (status, body.into()), "{path}");
+        assert_eq!(http_get(hub, path).await, (status, body.into()), "{path}");
     }
-    assert_eq!(get(hub, "/get?key=color&from=n3&reads=stale").await.0, 200);
-    let (_, cluster) = get(hub, "/cluster").await;
+    assert_eq!(http_get(hub, "/get?key=color&from=n3&reads=stale").await.0, 200);
+    let (_, cluster) = http_get(hub, "/cluster").await;
     let cluster: Value = serde_json::from_str(&cluster).unwrap();
     assert!(cluster["leader"].is_string() && cluster["broken"].is_array(), "{cluster}");
     for field in ["name", "state", "term"] {

@@ -20,7 +20,7 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Input, Playground, Ticket};
 use serde_json::json;
-use test_server::{DEADLINE, Page, Participant, Server};
+use test_server::{RESPONSE_TIMEOUT, HostTab, Participant, Server};
 use test_support::sweep;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -49,7 +49,7 @@ impl HubProcess {
         let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
         let page = env::var("KVORUM_DIST").unwrap_or_else(|_| root.to_string());
         let mut server = hub_process(&["--class", &page]);
-        let (address, token) = server.wait_for(host_link);
+        let (address, token) = server.wait_for_line(host_link);
         Self { server, address, token }
     }
 
@@ -76,7 +76,7 @@ type SendTimes = Rc<RefCell<BTreeMap<u64, Instant>>>;
 
 /// Plays like a host's page, in real time, until it is dropped.
 async fn host(program: SocketAddr, token: String, send_times: SendTimes) -> Infallible {
-    let Page { mut socket, mut playground, .. } = Page::host(program, &token).await;
+    let HostTab { mut socket, mut playground, .. } = HostTab::host_class(program, &token).await;
     let (mut tracker, mut ticks) =
         (UpdateTracker::new(Extent::Run), interval(Duration::from_millis(10)));
     let (mut last, mut sent_at) = (Instant::now(), Instant::now());
@@ -137,7 +137,7 @@ async fn attend(
     let (mut frames, mut last) = (interval(Duration::from_millis(17)), Instant::now());
     let (mut awaited, mut answered_at) = (None, Instant::now());
     let mut is_waiting = false;
-    while Instant::now() < if is_waiting { until + DEADLINE } else { until } {
+    while Instant::now() < if is_waiting { until + RESPONSE_TIMEOUT } else { until } {
         tokio::select! {
             received = it.socket.next() => {
                 let Some(Ok(message)) = received else {
@@ -174,7 +174,7 @@ async fn attend(
                 {
                     is_waiting = true;
                     stats.asked += 1;
-                    it.set(&format!("key{number}"), &stats.asked.to_string()).await;
+                    it.send_version_2_set(&format!("key{number}"), &stats.asked.to_string()).await;
                 }
             }
         }
@@ -247,7 +247,7 @@ async fn disturb(program: SocketAddr, number: usize) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_hundred_hostile_connections_end_no_class() {
     let program = HubProcess::start();
-    let mut host = Page::host(program.address, &program.token).await;
+    let mut host = HostTab::host_class(program.address, &program.token).await;
     let mut anna = Participant::join(program.address, "Anna").await;
     for round in 0..sweep::size(1, 3) {
         let mut hostile = JoinSet::new();
@@ -255,10 +255,10 @@ async fn two_hundred_hostile_connections_end_no_class() {
             hostile.spawn(disturb(program.address, number + round * HOSTILE));
         }
         host.playground.apply(Input::Console("set round 1".to_string())).unwrap();
-        host.tell().await;
+        host.send_update().await;
         let digest = host.playground.digest();
-        anna.until(|anna| anna.mirror.digest() == digest).await;
-        timeout(DEADLINE, hostile.join_all()).await.expect("they are sent away");
+        anna.receive_until(|anna| anna.mirror.digest() == digest).await;
+        timeout(RESPONSE_TIMEOUT, hostile.join_all()).await.expect("they are sent away");
     }
     let memory = program.memory();
     println!("the hub holds {memory} MB");

@@ -7,7 +7,7 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{HubMessage, LIMITS, PageMessage, ToParticipant, write};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tempfile::TempDir;
-use test_server::{DEADLINE, Page, Participant, Server, get};
+use test_server::{RESPONSE_TIMEOUT, HostTab, Participant, Server, http_get};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -34,7 +34,7 @@ fn class_under(ulimit: &str, data: &TempDir) -> (Server, (SocketAddr, String)) {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
     let mut server =
         hub_process_by(shell, &["--class", page, "--data", data.path().to_str().unwrap()]);
-    let link = server.wait_for(host_link);
+    let link = server.wait_for_line(host_link);
     (server, link)
 }
 
@@ -43,7 +43,7 @@ async fn load_page(hub: SocketAddr) -> (TcpStream, bool) {
     let mut stream = TcpStream::connect(hub).await.unwrap();
     stream.write_all(format!("HEAD / HTTP/1.1\r\nhost: {hub}\r\n\r\n").as_bytes()).await.unwrap();
     let mut head = Vec::with_capacity(1_000);
-    timeout(DEADLINE, stream.read_buf(&mut head)).await.unwrap().unwrap();
+    timeout(RESPONSE_TIMEOUT, stream.read_buf(&mut head)).await.unwrap().unwrap();
     let head = String::from_utf8(head).unwrap();
     assert!(head.starts_with("HTTP/1.1 200"), "{head}");
     (stream, !head.contains("connection: close"))
@@ -60,14 +60,14 @@ async fn two_hundred_join_with_seven_connections_each_and_writes_reach_the_disk(
                 connections.push(load_page(hub).await);
             }
             let mut participant = Participant::join(hub, &format!("p{number}")).await;
-            assert!(matches!(participant.next().await, Ok(ToParticipant::Welcome { .. })));
+            assert!(matches!(participant.receive().await, Ok(ToParticipant::Welcome { .. })));
             let mut socket = participant.socket;
             phones.spawn(async move { while let Some(Ok(_)) = socket.next().await {} });
         }
         assert_eq!(connections.iter().all(|(_, is_kept)| *is_kept), can_be_raised);
-        assert_eq!(get(hub, "/set?key=city&value=Oslo").await.0, 200, "{ulimit}");
-        let mut host = Page::presenter(hub, &token).await;
-        host.class(|class| class.counts().0 == LIMITS.participants).await;
+        assert_eq!(http_get(hub, "/set?key=city&value=Oslo").await.0, 200, "{ulimit}");
+        let mut host = HostTab::host_store_class(hub, &token).await;
+        host.wait_for_class_view(|class| class.counts().0 == LIMITS.participants).await;
     }
 }
 
@@ -75,7 +75,7 @@ async fn two_hundred_join_with_seven_connections_each_and_writes_reach_the_disk(
 async fn the_host_is_warned_when_the_files_run_out() {
     let data = TempDir::new().unwrap();
     let (_process, (hub, _)) = class_under("-n 64", &data);
-    let mut host = Page::open(hub).await;
+    let mut host = HostTab::connect(hub).await;
     host.socket.send(Message::Binary(write(&PageMessage::Hello).into())).await.unwrap();
     let mut silent = Vec::new();
     for _ in 0..64 {
@@ -89,7 +89,7 @@ async fn the_host_is_warned_when_the_files_run_out() {
             }
         }
     };
-    assert!(timeout(DEADLINE, warning).await.unwrap().contains("only 64 files"));
+    assert!(timeout(RESPONSE_TIMEOUT, warning).await.unwrap().contains("only 64 files"));
     drop(silent);
     load_page(hub).await;
 }

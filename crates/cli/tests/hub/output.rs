@@ -25,7 +25,7 @@ fn a_server_keeps_serving_with_a_full_log_or_a_closed_pipe() {
         let folder = tempfile::tempdir().unwrap();
         let journal = folder.path().join("run.journal");
         let (first, address) = start(folder.path());
-        Client::new(address).ok("GET /set?key=city&value=Oslo", "");
+        Client::new(address).fetch_ok("GET /set?key=city&value=Oslo", "");
         drop(first);
         // The next start prints a warning about this incomplete record.
         File::options().append(true).open(&journal).unwrap().write_all(b"#= 1").unwrap();
@@ -40,12 +40,12 @@ fn a_server_keeps_serving_with_a_full_log_or_a_closed_pipe() {
             thread::sleep(Duration::from_millis(20));
         }
         let mut client = Client::new(address);
-        client.expect("GET /get?key=city", 200, "Oslo");
+        client.assert_response("GET /get?key=city", 200, "Oslo");
 
         // File permissions wouldn't stop root, but nobody can write to a folder.
         fs::create_dir(folder.path().join("run.new")).unwrap();
         fs::remove_file(&journal).unwrap();
-        client.expect("GET /set?key=city&value=Rome", 503, "can't be written");
-        client.expect("GET /get?key=city", 200, "Oslo");
+        client.assert_response("GET /set?key=city&value=Rome", 503, "can't be written");
+        client.assert_response("GET /get?key=city", 200, "Oslo");
     }
 }

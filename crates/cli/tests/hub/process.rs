@@ -21,7 +21,7 @@ pub(crate) fn hub_process_by(mut command: Command, flags: &[&str]) -> Server {
 
 pub(crate) fn start(data: &Path) -> (Server, SocketAddr) {
     let mut server = hub_process(&["--data", data.to_str().unwrap()]);
-    let address = server.address_after("http://");
+    let address = server.wait_for_address_after("http://");
     (server, address)
 }
 

@@ -102,7 +102,7 @@ mod tests {
     #[test]
     fn every_file_is_listed_and_has_a_remedy() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../content/incidents");
-        assert_eq!(test_support::folder::entries(folder).len(), INCIDENTS.len());
+        assert_eq!(test_support::folder::list_entries(folder).len(), INCIDENTS.len());
         for incident in INCIDENTS {
             assert_eq!(incident.rules().is_empty(), incident.field("Practice").is_some());
         }

@@ -256,7 +256,7 @@ mod tests {
                 let response = link.fetch_async(request, b"").await.unwrap();
                 assert_eq!(response.status, 200, "{request}");
                 assert_eq!(response.header("cross-origin-opener-policy"), Some("same-origin"));
-                assert!(response.text().contains("Open this link in Kvorum?"), "{request}");
+                assert!(response.into_text().contains("Open this link in Kvorum?"), "{request}");
             }
             for (request, mode, destination) in [
                 ("GET /set?key=a&value=b", "navigate", "document"),
@@ -277,7 +277,7 @@ mod tests {
             .with_header(FORWARDED_HOST, "evil.example");
         assert_eq!(rebound.fetch_async("GET /", b"").await.unwrap().status, 403);
         let mut confirmed = client("same-origin", "navigate", "document");
-        assert_eq!(confirmed.fetch_async("GET /", b"").await.unwrap().text(), "the real response");
+        assert_eq!(confirmed.fetch_async("GET /", b"").await.unwrap().into_text(), "the real response");
     }
 
     #[test]

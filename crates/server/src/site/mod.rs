@@ -221,7 +221,7 @@ mod tests {
     fn decoded_text(answer: test_server::Response) -> String {
         match answer.header("content-encoding") {
             Some("gzip") => std::io::read_to_string(GzDecoder::new(&answer.body[..])).unwrap(),
-            _ => answer.text(),
+            _ => answer.into_text(),
         }
     }
 

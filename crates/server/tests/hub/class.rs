@@ -11,7 +11,7 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::Input;
 use kvorum_server::{Audience, ClassOptions, DataFolder, Site, Token};
-use test_server::{Client, Page, Participant, get, join};
+use test_server::{Client, HostTab, Participant, http_get, join_message};
 use tokio::net::TcpListener;
 use tokio_tungstenite::tungstenite::Message;
 
@@ -39,43 +39,43 @@ pub(crate) async fn class_with(data: Option<DataFolder>) -> (SocketAddr, String)
 #[tokio::test]
 async fn participants_see_what_the_host_shows_and_ask_its_cluster() {
     let (hub, token) = class().await;
-    let mut host = Page::host(hub, &token).await;
+    let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
-    assert_eq!(anna.next().await, Ok(ToParticipant::Welcome { client: Some(1) }));
+    assert_eq!(anna.receive().await, Ok(ToParticipant::Welcome { client: Some(1) }));
     host.playground.apply(Input::Console("kill n3".to_string())).unwrap();
-    host.tell().await;
+    host.send_update().await;
     let digest = host.playground.digest();
-    anna.until(|anna| anna.mirror.digest() == digest).await;
+    anna.receive_until(|anna| anna.mirror.digest() == digest).await;
 
-    anna.set("city", "Oslo").await;
-    host.answer().await;
-    assert_eq!(anna.answer().await, (200, r#"{"status":"success"}"#.to_string()));
+    anna.send_version_2_set("city", "Oslo").await;
+    host.respond_to_next_request().await;
+    assert_eq!(anna.wait_for_response().await, (200, r#"{"status":"success"}"#.to_string()));
     let done = host.playground.recording().actions.last().unwrap().action.to_string();
     assert_eq!(done, "as c1 set city Oslo", "as its own client, whatever it says");
-    host.tell().await;
+    host.send_update().await;
     let digest = host.playground.digest();
     let mut late = Participant::join(hub, "Ben").await;
     for participant in [&mut anna, &mut late] {
-        participant.until(|it| it.mirror.digest() == digest).await;
+        participant.receive_until(|it| it.mirror.digest() == digest).await;
     }
     let names = [(1, "Anna".to_string()), (2, "Ben".to_string())];
-    anna.until(|anna| anna.class.names == names).await;
+    anna.receive_until(|anna| anna.class.names == names).await;
 }
 
 #[tokio::test]
 async fn the_class_goes_on_without_its_host_and_gives_the_run_back() {
     let (hub, token) = class().await;
     let mut anna = Participant::join(hub, "Anna").await;
-    anna.until(|anna| anna.mirror.instant().events > 0).await;
-    let host = Page::host(hub, &token).await;
+    anna.receive_until(|anna| anna.mirror.instant().events > 0).await;
+    let host = HostTab::host_class(hub, &token).await;
     let digest = host.playground.digest();
-    anna.until(|anna| anna.mirror.digest() == digest).await;
+    anna.receive_until(|anna| anna.mirror.digest() == digest).await;
     drop(host);
-    anna.set("city", "Oslo").await;
-    assert_eq!(anna.answer().await.0, 200);
-    let mut other = Page::open(hub).await;
-    other.say(FromPage::Offer { brings: OfferedRun::Nothing, token: token.clone() }).await;
-    let FromHub::Host(Some(run)) = other.hear().await else { panic!("the run of the class") };
+    anna.send_version_2_set("city", "Oslo").await;
+    assert_eq!(anna.wait_for_response().await.0, 200);
+    let mut other = HostTab::connect(hub).await;
+    other.send(FromPage::Offer { brings: OfferedRun::Nothing, token: token.clone() }).await;
+    let FromHub::Host(Some(run)) = other.receive().await else { panic!("the run of the class") };
     assert!(run.text.contains("as c1 set city Oslo"), "{}", run.text);
 }
 
@@ -83,19 +83,19 @@ async fn the_class_goes_on_without_its_host_and_gives_the_run_back() {
 #[tokio::test]
 async fn while_a_lesson_asks_the_cluster_waits_for_its_host() {
     let (hub, token) = class().await;
-    let mut host = Page::host(hub, &token).await;
+    let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
     let choices = ["n1", "n2"].map(ToString::to_string);
-    host.command(Command::put("Who leads next?", &choices, true).unwrap()).await;
-    anna.until(|anna| anna.class.question.is_some() && anna.class.has_host).await;
+    host.send_class_command(Command::put("Who leads next?", &choices, true).unwrap()).await;
+    anna.receive_until(|anna| anna.class.question.is_some() && anna.class.has_host).await;
     let played = format!("#: played {} ", host.playground.instant().events);
     drop(host);
-    anna.until(|anna| !anna.class.has_host).await;
-    let (status, why) = anna.request("set city Oslo").await;
+    anna.receive_until(|anna| !anna.class.has_host).await;
+    let (status, why) = anna.request_and_wait("set city Oslo").await;
     assert!(status == 503 && why.contains("waiting for the host"), "{status} {why}");
-    let mut back = Page::open(hub).await;
-    back.say(FromPage::Offer { brings: OfferedRun::Nothing, token }).await;
-    let FromHub::Host(Some(run)) = back.hear().await else { panic!("the run of the class") };
+    let mut back = HostTab::connect(hub).await;
+    back.send(FromPage::Offer { brings: OfferedRun::Nothing, token }).await;
+    let FromHub::Host(Some(run)) = back.receive().await else { panic!("the run of the class") };
     assert!(run.text.contains(&played), "{played}: {}", run.text);
 }
 
@@ -105,21 +105,21 @@ async fn a_participant_sends_requests_as_lines_and_says_nothing_else() {
     let mut anna = Participant::join(hub, "Anna").await;
     let done = (200, r#"{"status":"success"}"#.to_string());
     // The hub plays the run itself.
-    assert_eq!(anna.request("set city Oslo").await, done);
-    assert_eq!(anna.request("cas city Oslo Rome").await, done);
+    assert_eq!(anna.request_and_wait("set city Oslo").await, done);
+    assert_eq!(anna.request_and_wait("cas city Oslo Rome").await, done);
     for (line, status) in [("kill n1", 400), ("wait 1s", 400), ("as c9 set city Oslo", 403)] {
-        let (refused, why) = anna.request(line).await;
+        let (refused, why) = anna.request_and_wait(line).await;
         assert!(refused == status && why.starts_with("participants "), "{line}: {refused} {why}");
     }
-    assert_eq!(anna.request("set a b\nkill n1").await.0, 400);
+    assert_eq!(anna.request_and_wait("set a b\nkill n1").await.0, 400);
 
-    let mut host = Page::host(hub, &token).await;
+    let mut host = HostTab::host_class(hub, &token).await;
     // The hub repeats Anna's write in the run that the host has brought.
-    host.answer().await;
+    host.respond_to_next_request().await;
     assert_eq!(host.playground.keys(), ["city"]);
-    anna.say(FromParticipant::Request("delete city".to_string())).await;
-    host.answer().await;
-    assert_eq!(anna.answer().await, done);
+    anna.send(FromParticipant::Request("delete city".to_string())).await;
+    host.respond_to_next_request().await;
+    assert_eq!(anna.wait_for_response().await, done);
     let done = host.playground.recording().actions.last().unwrap().action.to_string();
     assert_eq!(done, "as c1 delete city");
 }
@@ -127,45 +127,45 @@ async fn a_participant_sends_requests_as_lines_and_says_nothing_else() {
 #[tokio::test]
 async fn a_question_is_counted_and_revealed() {
     let (hub, token) = class().await;
-    let mut host = Page::host(hub, &token).await;
+    let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
     let mut ben = Participant::join(hub, "Ben").await;
-    host.class(|view| view.people.len() == 2).await;
+    host.wait_for_class_view(|view| view.people.len() == 2).await;
     let choices = ["n1", "n2"].map(ToString::to_string);
-    host.command(Command::put("Who leads?", &choices, false).unwrap()).await;
+    host.send_class_command(Command::put("Who leads?", &choices, false).unwrap()).await;
     for (participant, choice) in [(&mut anna, 0), (&mut ben, 1)] {
-        participant.until(|it| it.class.question.is_some()).await;
-        participant.say(FromParticipant::Answer { question: 1, choice }).await;
+        participant.receive_until(|it| it.class.question.is_some()).await;
+        participant.send(FromParticipant::Answer { question: 1, choice }).await;
     }
-    let view = host.class(|view| view.counts() == (2, 2)).await;
+    let view = host.wait_for_class_view(|view| view.counts() == (2, 2)).await;
     assert_eq!(view.class.question.unwrap().tally, None, "the host does not see it either");
-    host.command(Command::Reveal).await;
-    host.command(Command::Right { choice: 1, because: None }).await;
+    host.send_class_command(Command::Reveal).await;
+    host.send_class_command(Command::Right { choice: 1, because: None }).await;
     let is_shown = |question: &ClassQuestion| {
         (question.tally.as_deref(), question.right) == (Some(&[1, 1]), Some(1))
     };
-    anna.until(|anna| anna.class.question.as_ref().is_some_and(is_shown)).await;
+    anna.receive_until(|anna| anna.class.question.as_ref().is_some_and(is_shown)).await;
 }
 
 #[tokio::test]
 async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
     let (hub, token) = class().await;
-    let mut stranger = Page::open(hub).await;
-    stranger.say(FromPage::Offer { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
-    assert_eq!(stranger.hear().await, FromHub::Hosted);
-    stranger.say(PageMessage::TakeOver { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
-    assert_eq!(stranger.hear().await, FromHub::Hosted);
-    stranger.command(Command::End).await;
+    let mut stranger = HostTab::connect(hub).await;
+    stranger.send(FromPage::Offer { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
+    assert_eq!(stranger.receive().await, FromHub::Hosted);
+    stranger.send(PageMessage::TakeOver { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
+    assert_eq!(stranger.receive().await, FromHub::Hosted);
+    stranger.send_class_command(Command::End).await;
 
-    let mut host = Page::host(hub, &token).await;
+    let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
-    host.command(Command::MayAsk(RequestPolicy::Never)).await;
-    anna.until(|anna| anna.class.may_ask == RequestPolicy::Never).await;
-    anna.set("city", "Oslo").await;
-    assert_eq!(anna.answer().await, (403, "the host has switched requests off".to_string()));
-    host.command(Command::End).await;
+    host.send_class_command(Command::MayAsk(RequestPolicy::Never)).await;
+    anna.receive_until(|anna| anna.class.may_ask == RequestPolicy::Never).await;
+    anna.send_version_2_set("city", "Oslo").await;
+    assert_eq!(anna.wait_for_response().await, (403, "the host has switched requests off".to_string()));
+    host.send_class_command(Command::End).await;
     let ended = loop {
-        match anna.next().await {
+        match anna.receive().await {
             Ok(ToParticipant::Ended) => break true,
             Ok(_) => {}
             Err(_) => break false,
@@ -177,7 +177,7 @@ async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
 #[tokio::test]
 async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
     let (hub, token) = class().await;
-    let mut host = Page::host(hub, &token).await;
+    let mut host = HostTab::host_class(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
     let answer = write(&FromParticipant::Answer { question: 1, choice: 0 });
     let mut later = answer.clone();
@@ -191,7 +191,7 @@ async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
         for message in messages {
             other.socket.send(Message::Binary(message.into())).await.unwrap();
         }
-        let end = other.next().await.unwrap_err();
+        let end = other.receive().await.unwrap_err();
         assert!(end.contains(reason), "{end}");
     }
     let mut flood = Participant::join(hub, "Flood").await;
@@ -200,19 +200,19 @@ async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
         let _ = flood.socket.send(Message::Binary(answer.clone().into())).await;
     }
     let end = loop {
-        if let Err(end) = flood.next().await {
+        if let Err(end) = flood.receive().await {
             break end;
         }
     };
     assert!(end.is_empty() || end.contains("messages in a second"), "{end}");
     let mut large = Participant::connect(hub).await;
     let _ = large.socket.send(Message::Binary(vec![0; 1 << 20].into())).await;
-    assert!(large.next().await.is_err());
+    assert!(large.receive().await.is_err());
 
     host.playground.apply(Input::Console("kill n3".to_string())).unwrap();
-    host.tell().await;
+    host.send_update().await;
     let digest = host.playground.digest();
-    anna.until(|anna| anna.mirror.digest() == digest).await;
+    anna.receive_until(|anna| anna.mirror.digest() == digest).await;
 }
 
 /// Polls like a page whose network blocks WebSockets.
@@ -230,7 +230,7 @@ async fn poll(hub: SocketAddr, messages: &[FromParticipant]) -> (u16, Vec<ToPart
 #[tokio::test]
 async fn a_page_without_a_websocket_polls() {
     let (hub, _) = class().await;
-    let (_, mut heard) = poll(hub, &[join("Anna", "Anna")]).await;
+    let (_, mut heard) = poll(hub, &[join_message("Anna", "Anna")]).await;
     while heard.len() < 3 {
         heard.extend(poll(hub, &[]).await.1);
     }
@@ -240,18 +240,18 @@ async fn a_page_without_a_websocket_polls() {
             .iter()
             .any(|message| matches!(message, ToParticipant::Shows(news) if news.run.is_some()))
     );
-    let (status, _) = poll(hub, &[join(&"x".repeat(100), "")]).await;
+    let (status, _) = poll(hub, &[join_message(&"x".repeat(100), "")]).await;
     assert_eq!(status, 200, "another name, and the same participant");
 }
 
 #[tokio::test]
 async fn the_page_is_served_and_says_that_there_is_a_class() {
     let (hub, _) = class().await;
-    let (status, page) = get(hub, "/").await;
+    let (status, page) = http_get(hub, "/").await;
     assert!(status == 200 && page.contains(r#"name="kvorum-hub" content="class""#));
-    assert_eq!(get(hub, "/assets/icons/favicon.svg").await.0, 200);
-    assert_eq!(get(hub, "/nothing.html").await.0, 404);
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200, "a terminal of the host");
+    assert_eq!(http_get(hub, "/assets/icons/favicon.svg").await.0, 200);
+    assert_eq!(http_get(hub, "/nothing.html").await.0, 404);
+    assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200, "a terminal of the host");
 }
 
 #[tokio::test]
@@ -260,17 +260,17 @@ async fn a_participant_who_is_waiting_for_a_client_gets_one_when_another_leaves(
     let mut seated = Vec::new();
     for number in 1..=100 {
         let mut participant = Participant::join(hub, &format!("Student {number}")).await;
-        assert_eq!(participant.next().await, Ok(ToParticipant::Welcome { client: Some(number) }));
+        assert_eq!(participant.receive().await, Ok(ToParticipant::Welcome { client: Some(number) }));
         seated.push(participant);
     }
     let mut late = Participant::join(hub, "Late").await;
-    assert_eq!(late.next().await, Ok(ToParticipant::Welcome { client: None }));
-    assert_eq!(late.request("set city Oslo").await.0, 403);
+    assert_eq!(late.receive().await, Ok(ToParticipant::Welcome { client: None }));
+    assert_eq!(late.request_and_wait("set city Oslo").await.0, 403);
 
     drop(seated.remove(6));
     let welcome = async {
-        while late.next().await.unwrap() != (ToParticipant::Welcome { client: Some(7) }) {}
+        while late.receive().await.unwrap() != (ToParticipant::Welcome { client: Some(7) }) {}
     };
-    tokio::time::timeout(test_server::DEADLINE, welcome).await.unwrap();
-    assert_eq!(late.request("set city Oslo").await.0, 200);
+    tokio::time::timeout(test_server::RESPONSE_TIMEOUT, welcome).await.unwrap();
+    assert_eq!(late.request_and_wait("set city Oslo").await.0, 200);
 }

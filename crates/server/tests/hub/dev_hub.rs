@@ -4,7 +4,7 @@
 use std::process::{Command, Stdio};
 
 use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, Position, RunUpdate};
-use test_server::{Page, Server, get};
+use test_server::{HostTab, Server, http_get};
 
 const RUN: &str =
     "# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 program \"({ start(node) {} })\"\n";
@@ -13,33 +13,33 @@ const RUN: &str =
 async fn it_answers_terminals_parks_a_program_and_ends_with_its_input() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_dev-hub"));
     let mut server = Server::start(command.stdin(Stdio::piped()));
-    let hub = server.first_line().split_once("http://").unwrap().1.parse().unwrap();
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200);
-    assert_eq!(get(hub, "/get?key=a").await.1, "{\"value\":\"1\"}\n");
+    let hub = server.wait_for_first_line().split_once("http://").unwrap().1.parse().unwrap();
+    assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200);
+    assert_eq!(http_get(hub, "/get?key=a").await.1, "{\"value\":\"1\"}\n");
 
-    let mut page = Page::open(hub).await;
-    page.offer(OfferedRun::Nothing).await;
+    let mut page = HostTab::connect(hub).await;
+    page.offer_to_host(OfferedRun::Nothing).await;
     let position = Position::of(&page.playground);
-    page.say(FromPage::Shows(RunUpdate {
+    page.send(FromPage::Shows(RunUpdate {
         run: Some(RUN.to_owned()),
         lines: String::new(),
         position,
     }))
     .await;
-    page.say(FromPage::Leave).await;
+    page.send(FromPage::Leave).await;
     // The hub takes the messages of one page in order, so this answer shows that it has taken the
     // run back.
-    page.say(FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }).await;
-    let FromHub::Host(Some(run)) = page.hear().await else { panic!("the hub has no run") };
+    page.send(FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }).await;
+    let FromHub::Host(Some(run)) = page.receive().await else { panic!("the hub has no run") };
     assert!(run.text.contains("start(node)"), "the run is lost: {}", run.text);
 
-    page.say(FromPage::Leave).await;
-    let mut asking = tokio::spawn(get(hub, "/get?key=a"));
+    page.send(FromPage::Leave).await;
+    let mut asking = tokio::spawn(http_get(hub, "/get?key=a"));
     let (status, body) = loop {
         tokio::select! {
             answer = &mut asking => break answer.unwrap(),
-            FromHub::Ask { ticket, .. } = page.hear() => {
-                page.say(FromPage::Declined { ticket }).await
+            FromHub::Ask { ticket, .. } = page.receive() => {
+                page.send(FromPage::Declined { ticket }).await
             }
         }
     };

@@ -11,7 +11,7 @@ use kvorum_playground::{Archive, Chain, Input, Playground};
 use kvorum_server::{Audience, Listeners, StoreListener};
 use serde_json::json;
 use tempfile::{TempDir, tempdir};
-use test_server::{Page, Tab, get};
+use test_server::{HostTab, FollowerTab, http_get};
 use tokio::net::TcpListener;
 
 use crate::restart::{crashed, open, value};
@@ -46,13 +46,13 @@ async fn no_page_plays_or_delays_a_store_and_each_sees_what_the_others_do() {
     let listeners = Listeners { store, ..bind().await.into() };
     let hub = listeners.page.local_addr().unwrap();
     tokio::spawn(kvorum_server::serve(listeners, Audience::Terminals, None));
-    let mut older = Page::open(hub).await;
-    older.say(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
-    assert_eq!(older.hear().await, FromHub::Hosted);
-    let (mut one, mut frozen) = (Tab::open(hub).await.unwrap(), Tab::open(hub).await.unwrap());
-    assert_eq!(get(hub, "/set?key=city&value=Oslo").await.0, 200);
-    one.act("kill n5").await.unwrap();
-    frozen.follow().await.unwrap();
+    let mut older = HostTab::connect(hub).await;
+    older.send(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
+    assert_eq!(older.receive().await, FromHub::Hosted);
+    let (mut one, mut frozen) = (FollowerTab::connect(hub).await.unwrap(), FollowerTab::connect(hub).await.unwrap());
+    assert_eq!(http_get(hub, "/set?key=city&value=Oslo").await.0, 200);
+    one.run_command("kill n5").await.unwrap();
+    frozen.apply_next_message().await.unwrap();
     assert_eq!(frozen.playground.recording().actions.len(), 2);
     assert_eq!(frozen.playground.recording(), one.playground.recording());
 }
@@ -60,34 +60,34 @@ async fn no_page_plays_or_delays_a_store_and_each_sees_what_the_others_do() {
 #[tokio::test]
 async fn the_server_refuses_an_experiment_even_if_a_page_sends_one() {
     let folder = tempdir().unwrap();
-    let mut tab = Tab::open(hub_with(open(&folder)).await).await.unwrap();
+    let mut tab = FollowerTab::connect(hub_with(open(&folder)).await).await.unwrap();
     for line in
         ["wipe n1", "clients 2 keys 2 writes 100% every 20ms", "hold all", "rule prevote off"]
     {
         let seen = Seen { run: 0, events: 0, at: 0, until: 0 };
-        tab.say(FromFollower::Act(seen, vec!["kill n2".into(), line.into()])).await;
-        let answer = tab.hear().await.unwrap();
+        tab.send(FromFollower::Act(seen, vec!["kill n2".into(), line.into()])).await;
+        let answer = tab.receive().await.unwrap();
         assert!(
             matches!(&answer, ToFollower::Acted(Err(why)) if why.contains("copy")),
             "{answer:?}"
         );
     }
-    tab.begin(FromFollower::Begin).await;
+    tab.send_and_load_run(FromFollower::Begin).await;
     assert_eq!(tab.playground.recording().actions, []);
 }
 
 #[tokio::test]
 async fn a_data_folder_has_each_write_when_it_is_answered_or_shown() {
     let folder = tempdir().unwrap();
-    let mut tab = Tab::open(hub_with(open(&folder)).await).await.unwrap();
-    tab.act("set city Oslo").await.unwrap();
+    let mut tab = FollowerTab::connect(hub_with(open(&folder)).await).await.unwrap();
+    tab.run_command("set city Oslo").await.unwrap();
     let second = crashed(folder.path());
     let hub = hub_with(open(&second)).await;
     expect(hub, &[("GET /keys", 200, "city"), ("GET /set?key=size&value=4", 200, "")]).await;
     let third = crashed(second.path());
     let hub = hub_with(open(&third)).await;
-    assert_eq!(get(hub, "/get?key=city").await, value("Oslo"));
-    assert_eq!(get(hub, "/get?key=size").await, value("4"));
+    assert_eq!(http_get(hub, "/get?key=city").await, value("Oslo"));
+    assert_eq!(http_get(hub, "/get?key=size").await, value("4"));
 }
 
 #[tokio::test]
@@ -98,22 +98,22 @@ async fn a_start_does_not_replay_the_idle_day_after_the_last_write() {
     let data = open(&folder).unwrap();
     assert_eq!(data.run().unwrap().archive.branches[0].played.events, position.events);
     let hub = hub_with(Some(data)).await;
-    assert!(Tab::open(hub).await.unwrap().playground.instant().events < 100_000);
-    assert_eq!(get(hub, "/get?key=size").await, value("3"));
+    assert!(FollowerTab::connect(hub).await.unwrap().playground.instant().events < 100_000);
+    assert_eq!(http_get(hub, "/get?key=size").await, value("3"));
 }
 
 #[tokio::test]
 async fn a_cluster_that_a_page_replaces_stays_in_the_data_folder_and_can_come_back() {
     let folder = tempdir().unwrap();
     let hub = hub_with(open(&folder)).await;
-    get(hub, "/set?key=city&value=Oslo").await;
-    let mut tab = Tab::open(hub).await.unwrap();
+    http_get(hub, "/set?key=city&value=Oslo").await;
+    let mut tab = FollowerTab::connect(hub).await.unwrap();
     let new = Replacement::New { nodes: 3, seed: 8 };
     for (replacement, status) in [(new, 404), (Replacement::Previous, 200)] {
-        tab.begin(FromFollower::Replace(replacement)).await.unwrap();
+        tab.send_and_load_run(FromFollower::Replace(replacement)).await.unwrap();
         let copy = crashed(folder.path());
         for hub in [hub, hub_with(open(&copy)).await] {
-            assert_eq!(get(hub, "/get?key=city").await.0, status);
+            assert_eq!(http_get(hub, "/get?key=city").await.0, status);
         }
     }
     let text = fs::read_to_string(folder.path().join("replaced-1.kvorum")).unwrap();

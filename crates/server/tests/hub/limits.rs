@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{FromPage, LIMITS, OfferedRun, add, write};
-use test_server::{Client, DEADLINE, Page, ask, get};
+use test_server::{Client, RESPONSE_TIMEOUT, HostTab, http_request, http_get};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -62,7 +62,7 @@ async fn a_poll_full_of_keepalives_is_rejected() {
 
 #[tokio::test]
 async fn a_request_with_countless_parameters_is_rejected() {
-    let (status, body) = ask(hub().await, "POST /keys", &"a=&".repeat(100_000)).await;
+    let (status, body) = http_request(hub().await, "POST /keys", &"a=&".repeat(100_000)).await;
     assert_eq!((status, body.contains("more than 1000 parameters")), (400, true), "{body}");
 }
 
@@ -98,17 +98,17 @@ async fn in_a_class_only_the_host_may_send_large_websocket_messages() {
     let (hub, token) = class_with(None).await;
 
     // The server replies to this offer only if it has read the large message before it.
-    let mut guest = Page::open(hub).await;
+    let mut guest = HostTab::connect(hub).await;
     for message in [large_message(), offer("wrong")] {
         let _ = guest.socket.send(Message::Binary(message.into())).await;
     }
-    while let Some(Ok(message)) = timeout(DEADLINE, guest.socket.next()).await.unwrap() {
+    while let Some(Ok(message)) = timeout(RESPONSE_TIMEOUT, guest.socket.next()).await.unwrap() {
         assert!(!message.is_binary());
     }
 
-    let mut host = Page::host(hub, &token).await;
+    let mut host = HostTab::host_class(hub, &token).await;
     host.socket.send(Message::Binary(large_message().into())).await.unwrap();
-    assert_eq!(host.serve(hub, "/set?key=a&value=1").await.0, 200);
+    assert_eq!(host.get_while_hosting(hub, "/set?key=a&value=1").await.0, 200);
     assert!(host.playground.keys().contains(&"a".to_string()));
 }
 
@@ -117,7 +117,7 @@ async fn a_repeated_parameter_of_a_listing_is_rejected() {
     let hub = hub().await;
     for name in ["limit", "offset", "prefix", "after"] {
         let expected = format!("the parameter `{name}` was given more than once\n");
-        assert_eq!(get(hub, &format!("/keys?{name}=1&{name}=2")).await, (400, expected));
+        assert_eq!(http_get(hub, &format!("/keys?{name}=1&{name}=2")).await, (400, expected));
     }
-    assert_eq!(get(hub, "/keys?other=1&other=2").await.0, 200);
+    assert_eq!(http_get(hub, "/keys?other=1&other=2").await.0, 200);
 }

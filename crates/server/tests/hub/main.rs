@@ -17,7 +17,7 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, OfferedRun, Position, VERSION, write};
 use kvorum_playground::{Archive, Speed};
-use test_server::{Client, DEADLINE, Page, ask, get};
+use test_server::{Client, RESPONSE_TIMEOUT, HostTab, http_request, http_get};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::connect_async;
@@ -29,35 +29,35 @@ use crate::support::hub;
 async fn the_originals_first_lines_are_answered() {
     let hub = hub().await;
     let success = (200, "{\"status\":\"success\"}\n".to_string());
-    assert_eq!(get(hub, "/set?key=myKey&value=myValue").await, success);
+    assert_eq!(http_get(hub, "/set?key=myKey&value=myValue").await, success);
     let value = (200, "{\"value\":\"myValue\"}\n".to_string());
-    assert_eq!(get(hub, "/get?key=myKey").await, value);
+    assert_eq!(http_get(hub, "/get?key=myKey").await, value);
     let missing = (404, "Key not found\n".to_string());
-    assert_eq!(get(hub, "/get?key=other").await, missing);
-    assert_eq!(ask(hub, "POST /set", "key=a&value=1").await, success);
-    assert_eq!(ask(hub, "POST /set", r#"{"key":"b","value":2}"#).await, success);
+    assert_eq!(http_get(hub, "/get?key=other").await, missing);
+    assert_eq!(http_request(hub, "POST /set", "key=a&value=1").await, success);
+    assert_eq!(http_request(hub, "POST /set", r#"{"key":"b","value":2}"#).await, success);
     let keys = (200, "{\"keys\":[\"a\",\"b\",\"myKey\"]}\n".to_string());
-    assert_eq!(get(hub, "/keys").await, keys);
+    assert_eq!(http_get(hub, "/keys").await, keys);
 }
 
 #[tokio::test]
 async fn keys_in_a_legacy_encoding_stay_apart() {
     let hub = hub().await;
-    get(hub, "/set?key=m%FCller&value=1").await;
-    ask(hub, "POST /set", "key=m%F6ller&value=2").await;
-    assert_eq!(get(hub, "/keys").await.1, "{\"keys\":[\"möller\",\"müller\"]}\n");
+    http_get(hub, "/set?key=m%FCller&value=1").await;
+    http_request(hub, "POST /set", "key=m%F6ller&value=2").await;
+    assert_eq!(http_get(hub, "/keys").await.1, "{\"keys\":[\"möller\",\"müller\"]}\n");
 }
 
 #[tokio::test]
 async fn bad_requests_are_told_what_is_wrong() {
     let hub = hub().await;
-    let (status, body) = ask(hub, "DELETE /set?key=a", "").await;
+    let (status, body) = http_request(hub, "DELETE /set?key=a", "").await;
     assert_eq!((status, body.contains("use GET or POST")), (405, true));
-    let (status, body) = get(hub, "/set?key=a&vlaue=b").await;
+    let (status, body) = http_get(hub, "/set?key=a&vlaue=b").await;
     assert_eq!((status, body.contains("did you mean `value`?")), (400, true));
     let long = "x".repeat(LIMITS.request_bytes + 1);
-    assert_eq!(ask(hub, "POST /set", &long).await.0, 413);
-    assert_eq!(get(hub, "/shutdown").await.0, 404);
+    assert_eq!(http_request(hub, "POST /set", &long).await.0, 413);
+    assert_eq!(http_get(hub, "/shutdown").await.0, 404);
 }
 
 #[tokio::test]
@@ -67,20 +67,20 @@ async fn twenty_terminals_at_once_lose_nothing() {
     for terminal in 0..20 {
         terminals.spawn(async move {
             for round in 0..5 {
-                let own = get(hub, &format!("/set?key=t{terminal}&value={round}")).await;
-                let shared = get(hub, &format!("/set?key=shared&value={terminal}-{round}")).await;
+                let own = http_get(hub, &format!("/set?key=t{terminal}&value={round}")).await;
+                let shared = http_get(hub, &format!("/set?key=shared&value={terminal}-{round}")).await;
                 assert_eq!((own.0, shared.0), (200, 200));
-                assert_eq!(get(hub, "/get?key=shared").await.0, 200);
+                assert_eq!(http_get(hub, "/get?key=shared").await.0, 200);
             }
         });
     }
     terminals.join_all().await;
     for terminal in 0..20 {
-        let (_, body) = get(hub, &format!("/get?key=t{terminal}")).await;
+        let (_, body) = http_get(hub, &format!("/get?key=t{terminal}")).await;
         assert_eq!(body, "{\"value\":\"4\"}\n", "terminal {terminal}");
     }
     // The judges, including linearizability, have checked all these requests.
-    let (_, cluster) = get(hub, "/cluster").await;
+    let (_, cluster) = http_get(hub, "/cluster").await;
     assert!(cluster.contains("\"broken\":[]"), "{cluster}");
 }
 
@@ -88,45 +88,45 @@ async fn twenty_terminals_at_once_lose_nothing() {
 async fn the_first_page_sees_the_election_of_an_unused_cluster() {
     let hub = hub().await;
     let has_leader = async {
-        while !get(hub, "/cluster").await.1.contains(r#""state":"leader""#) {
+        while !http_get(hub, "/cluster").await.1.contains(r#""state":"leader""#) {
             sleep(Duration::from_millis(20)).await;
         }
     };
-    timeout(DEADLINE, has_leader).await.expect("a leader without a page");
-    let mut page = Page::open(hub).await;
-    let run = page.offer(OfferedRun::Nothing).await.expect("the run of the hub");
+    timeout(RESPONSE_TIMEOUT, has_leader).await.expect("a leader without a page");
+    let mut page = HostTab::connect(hub).await;
+    let run = page.offer_to_host(OfferedRun::Nothing).await.expect("the run of the hub");
     let archive = Archive::parse(&run.text).unwrap();
     assert_eq!((archive.speed, archive.playing), (Speed::Automatic, true));
     assert_eq!((page.playground.now(), page.playground.view().summary.leader), (Time::ZERO, None));
 
     // A terminal is answered even if it asks before the election.
-    let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
-    page.answer().await;
+    let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+    page.respond_to_next_request().await;
     assert_eq!(asking.await.unwrap().0, 200);
 }
 
 #[tokio::test]
 async fn a_page_takes_the_cluster_over_and_gives_it_back() {
     let hub = hub().await;
-    get(hub, "/set?key=before&value=1").await;
-    let mut page = Page::open(hub).await;
-    assert!(page.offer(OfferedRun::Nothing).await.is_some());
+    http_get(hub, "/set?key=before&value=1").await;
+    let mut page = HostTab::connect(hub).await;
+    assert!(page.offer_to_host(OfferedRun::Nothing).await.is_some());
     assert_eq!(page.playground.keys(), ["before"]);
-    let asking = tokio::spawn(get(hub, "/set?key=during&value=2"));
-    page.answer().await;
+    let asking = tokio::spawn(http_get(hub, "/set?key=during&value=2"));
+    page.respond_to_next_request().await;
     assert_eq!(asking.await.unwrap().0, 200);
 
     // A second page does not get the run.
-    let mut other = Page::open(hub).await;
-    other.say(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
-    assert_eq!(other.hear().await, FromHub::Hosted);
+    let mut other = HostTab::connect(hub).await;
+    other.send(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
+    assert_eq!(other.receive().await, FromHub::Hosted);
 
     // The page's changes survive an abrupt disconnect.
-    page.tell().await;
+    page.send_update().await;
     let digest = page.playground.digest();
     drop(page);
-    assert_eq!(get(hub, "/get?key=during").await.1, "{\"value\":\"2\"}\n");
-    let run = other.offer(OfferedRun::Nothing).await.expect("the run of the page before");
+    assert_eq!(http_get(hub, "/get?key=during").await.1, "{\"value\":\"2\"}\n");
+    let run = other.offer_to_host(OfferedRun::Nothing).await.expect("the run of the page before");
     assert!(run.text.contains("as c1 set during 2"), "{}", run.text);
     assert_ne!(other.playground.digest(), digest, "it went on");
 }
@@ -134,21 +134,21 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
 #[tokio::test]
 async fn a_page_that_was_hidden_keeps_its_run_unless_a_terminal_changed_it() {
     let hub = hub().await;
-    let mut page = Page::open(hub).await;
-    page.offer(OfferedRun::Run).await;
+    let mut page = HostTab::connect(hub).await;
+    page.offer_to_host(OfferedRun::Run).await;
     for is_changed in [false, true] {
-        page.tell().await;
+        page.send_update().await;
         let left = Position::of(&page.playground);
-        page.say(FromPage::Leave).await;
+        page.send(FromPage::Leave).await;
         if is_changed {
-            let asking = tokio::spawn(get(hub, "/set?key=a&value=1"));
-            let late = timeout(Duration::from_millis(300), page.hear()).await;
+            let asking = tokio::spawn(http_get(hub, "/set?key=a&value=1"));
+            let late = timeout(Duration::from_millis(300), page.receive()).await;
             if let Ok(FromHub::Ask { ticket, .. }) = late {
-                page.say(FromPage::Declined { ticket }).await;
+                page.send(FromPage::Declined { ticket }).await;
             }
             assert_eq!(asking.await.unwrap().0, 200);
         }
-        assert_eq!(page.offer(OfferedRun::Left(left)).await.is_some(), is_changed);
+        assert_eq!(page.offer_to_host(OfferedRun::Left(left)).await.is_some(), is_changed);
     }
     assert_eq!(page.playground.keys(), ["a"]);
 }
@@ -160,17 +160,17 @@ async fn rubbish_and_other_versions_end_the_connection_with_a_reason() {
     later[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
     let rubbish = [&VERSION.to_le_bytes()[..], &[200, 200]].concat();
     for (bytes, reason) in [(later, "different versions"), (rubbish, "damaged")] {
-        let mut page = Page::open(hub).await;
+        let mut page = HostTab::connect(hub).await;
         page.socket.send(Message::Binary(bytes.into())).await.unwrap();
-        let end = timeout(DEADLINE, page.socket.next()).await.unwrap();
+        let end = timeout(RESPONSE_TIMEOUT, page.socket.next()).await.unwrap();
         let end = match end {
-            Some(Ok(Message::Ping(_))) => timeout(DEADLINE, page.socket.next()).await.unwrap(),
+            Some(Ok(Message::Ping(_))) => timeout(RESPONSE_TIMEOUT, page.socket.next()).await.unwrap(),
             end => end,
         };
         let Some(Ok(Message::Close(Some(frame)))) = end else { panic!("{end:?}") };
         assert!(frame.reason.contains(reason), "{}", frame.reason);
     }
-    assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200, "the others go on");
+    assert_eq!(http_get(hub, "/set?key=a&value=1").await.0, 200, "the others go on");
 }
 
 #[tokio::test]
@@ -194,5 +194,5 @@ async fn a_health_check_can_use_options_without_getting_cors_permission() {
     let hub = hub().await;
     let response = Client::new(hub).fetch_async("OPTIONS /health", b"").await.unwrap();
     assert_eq!((response.status, response.header("access-control-allow-origin")), (200, None));
-    assert_eq!(ask(hub, "OPTIONS /set?key=a&value=1", "").await.0, 405);
+    assert_eq!(http_request(hub, "OPTIONS /set?key=a&value=1", "").await.0, 405);
 }

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use kvorum_playground::{Chain, ServedStore};
 use tempfile::tempdir;
-use test_server::{Page, Participant, Tab, ask, get};
+use test_server::{HostTab, Participant, FollowerTab, http_request, http_get};
 
 use crate::class::class_with;
 use crate::restart::{crashed, open, value};
@@ -13,7 +13,7 @@ use crate::support::{hub, hub_with};
 /// Sends each request, and compares the status and a part of the body.
 pub(crate) async fn expect(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {
     for (request, status, part) in exchanges {
-        let (got, body) = ask(hub, request, "").await;
+        let (got, body) = http_request(hub, request, "").await;
         assert!(got == *status && body.contains(part), "{request}: {got} {body}");
     }
 }
@@ -22,7 +22,7 @@ pub(crate) async fn expect(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {
 async fn write_large(hub: SocketAddr, writes: usize) {
     for number in 0..writes {
         let form = format!("key=k{}&value={number}:{}", number % 3, "x".repeat(60_000));
-        let (status, body) = ask(hub, "POST /set", &form).await;
+        let (status, body) = http_request(hub, "POST /set", &form).await;
         assert_eq!(status, 200, "write {number}: {body}");
     }
 }
@@ -78,7 +78,7 @@ async fn more_bytes_than_a_run_holds_leave_a_folder_as_small_as_its_data() {
     let hub = hub_with(open(&copy)).await;
     expect(hub, &[("GET /get?key=k1", 200, "\"79:x"), ("GET /cluster", 200, r#""broken":[]"#)])
         .await;
-    let page = Tab::open(hub).await.unwrap();
+    let page = FollowerTab::connect(hub).await.unwrap();
     assert_eq!((page.playground.keys().len(), page.playground.writes()), (3, 80));
 }
 
@@ -87,23 +87,23 @@ async fn a_class_follows_its_cluster_into_the_next_run() {
     let (hub, _) = class_with(None).await;
     let mut anna = Participant::join(hub, "Anna").await;
     write_large(hub, 7).await;
-    anna.until(|anna| anna.mirror.base().is_some() && anna.mirror.keys().len() == 3).await;
+    anna.receive_until(|anna| anna.mirror.base().is_some() && anna.mirror.keys().len() == 3).await;
 }
 
 #[tokio::test]
 async fn a_class_follows_a_host_who_steps_aside_while_terminals_keep_their_cluster() {
     let folder = tempdir().unwrap();
     let (hub, token) = class_with(open(&folder)).await;
-    let mut host = Page::presenter(hub, &token).await;
-    assert_eq!(Participant::join(hub, "Ben").await.request("set order paid").await.0, 200);
-    host.step_aside().await;
+    let mut host = HostTab::host_store_class(hub, &token).await;
+    assert_eq!(Participant::join(hub, "Ben").await.request_and_wait("set order paid").await.0, 200);
+    host.switch_to_new_cluster().await;
     let mut anna = Participant::join(hub, "Anna").await;
-    anna.until(|anna| anna.mirror.recording() == host.playground.recording()).await;
-    let ((status, _), ()) = tokio::join!(anna.request("set order lost"), host.answer());
+    anna.receive_until(|anna| anna.mirror.recording() == host.playground.recording()).await;
+    let ((status, _), ()) = tokio::join!(anna.request_and_wait("set order lost"), host.respond_to_next_request());
     assert_eq!(status, 200);
-    assert_eq!(get(hub, "/get?key=order").await, value("paid"));
+    assert_eq!(http_get(hub, "/get?key=order").await, value("paid"));
     drop(host);
-    anna.until(|anna| anna.mirror.recording().cluster_config.nodes == 5).await;
+    anna.receive_until(|anna| anna.mirror.recording().cluster_config.nodes == 5).await;
     let copy = crashed(folder.path());
-    assert_eq!(get(hub_with(open(&copy)).await, "/get?key=order").await, value("paid"));
+    assert_eq!(http_get(hub_with(open(&copy)).await, "/get?key=order").await, value("paid"));
 }

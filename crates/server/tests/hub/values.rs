@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 
 use serde_json::{Value, json};
-use test_server::{Client, ask, get};
+use test_server::{Client, http_request, http_get};
 
 use crate::support::hub;
 
@@ -36,7 +36,7 @@ async fn set(hub: SocketAddr, format: Format, key: &[u8], value: &[u8]) -> (u16,
     let form = format!("key={}&value={}", escaped(key), escaped(value));
     let mut client = Client::new(hub);
     let body = match format {
-        Format::Query => return get(hub, &format!("/set?{form}")).await,
+        Format::Query => return http_get(hub, &format!("/set?{form}")).await,
         Format::Form => form.into_bytes(),
         Format::UnescapedForm => [b"key=", key, b"&value=", value].concat(),
         Format::Json => {
@@ -51,7 +51,7 @@ async fn set(hub: SocketAddr, format: Format, key: &[u8], value: &[u8]) -> (u16,
         }
     };
     let answer = client.fetch_async("POST /set", &body).await.unwrap();
-    (answer.status, answer.text())
+    (answer.status, answer.into_text())
 }
 
 #[tokio::test]
@@ -67,9 +67,9 @@ async fn text_comes_back() {
     for (bytes, text) in utf8.map(|text| (text.as_bytes(), text)).into_iter().chain(legacy) {
         for format in FORMATS {
             assert_eq!(set(hub, format, bytes, bytes).await.0, 200, "{format:?} {text:?}");
-            let stored: Value = serde_json::from_str(&get(hub, "/dump").await.1).unwrap();
+            let stored: Value = serde_json::from_str(&http_get(hub, "/dump").await.1).unwrap();
             assert_eq!(stored, json!({ "key": text, "value": text }), "{format:?}");
-            assert_eq!(ask(hub, "POST /delete", &format!("key={}", escaped(bytes))).await.0, 200);
+            assert_eq!(http_request(hub, "POST /delete", &format!("key={}", escaped(bytes))).await.0, 200);
         }
     }
 }
@@ -94,7 +94,7 @@ async fn other_bytes_are_refused() {
             }
         }
     }
-    assert_eq!(get(hub, "/dump").await.1, "");
+    assert_eq!(http_get(hub, "/dump").await.1, "");
 }
 
 #[tokio::test]

@@ -12,7 +12,7 @@ const STRAY_SUFFIXES: [&str; 9] =
 
 /// Returns the sorted paths of the files and subfolders in `folder`, except for stray ones.
 /// Panics if the folder can't be read.
-pub fn entries(folder: impl AsRef<Path>) -> Vec<PathBuf> {
+pub fn list_entries(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     let folder = folder.as_ref();
     let entries =
         fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
@@ -27,11 +27,11 @@ pub fn entries(folder: impl AsRef<Path>) -> Vec<PathBuf> {
 }
 
 /// Returns the sorted paths of the files in `folder` and all its subfolders, except for stray ones.
-pub fn files_below(folder: impl AsRef<Path>) -> Vec<PathBuf> {
+pub fn list_files_recursively(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    for path in entries(folder) {
+    for path in list_entries(folder) {
         if path.is_dir() {
-            files.extend(files_below(path));
+            files.extend(list_files_recursively(path));
         } else {
             files.push(path);
         }

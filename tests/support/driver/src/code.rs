@@ -13,10 +13,10 @@ use thirtyfour::error::WebDriverResult;
 use crate::{Outcome, Page, stories};
 
 /// The source of the JavaScript implementation of Raft.
-pub const RAFT: &str = include_str!("../../../../content/programs/raft.js");
+pub const RAFT_PROGRAM: &str = include_str!("../../../../content/programs/raft.js");
 
-/// The comment that marks the line in [`RAFT`] that keeps a node from voting twice in a term.
-pub const VOTE_RULE: &str = "// one vote a term";
+/// The comment that marks the line in [`RAFT_PROGRAM`] that keeps a node from voting twice in a term.
+pub const VOTE_RULE_COMMENT: &str = "// one vote a term";
 
 /// How long the search for dueling Paxos proposers may take. WebKit needs over a minute on a busy
 /// core, and shrinking reports no progress.
@@ -27,9 +27,9 @@ const EDITOR: &str = "document.querySelector('code-editor')";
 
 impl Page {
     /// Waits until the editor contains exactly `text`.
-    pub async fn has_program(&self, text: &str) -> WebDriverResult<()> {
-        self.until("the program in the editor", async || {
-            let contents = self.script(&format!("return {EDITOR}?.value")).await?;
+    pub async fn wait_for_program(&self, text: &str) -> WebDriverResult<()> {
+        self.wait_until("the program in the editor", async || {
+            let contents = self.run_js(&format!("return {EDITOR}?.value")).await?;
             Ok((contents == text).then_some(()))
         })
         .await
@@ -42,7 +42,7 @@ impl Page {
         // An editor that is still loading would replace the text with its initial contents.
         let is_ready = "() => (customElements.get('code-editor') && \
             document.querySelector('code-editor')?.value !== undefined) || null";
-        self.awaits("the editor", is_ready, &[]).await?;
+        self.wait_for_js("the editor", is_ready, &[]).await?;
 
         let paste = format!(
             "{EDITOR}.value = arguments[0]; {EDITOR}.dispatchEvent(new Event('change', \
@@ -53,54 +53,54 @@ impl Page {
 
     /// Moves the editor's cursor to the beginning of `line`.
     pub async fn go_to_line(&self, line: usize) -> WebDriverResult<()> {
-        self.script(&format!("{EDITOR}.reveal({line}, true)")).await.map(drop)
+        self.run_js(&format!("{EDITOR}.reveal({line}, true)")).await.map(drop)
     }
 
     /// Waits until the editor shows a line that contains `expected` and is marked as `kind`.
-    pub async fn marks_line(&self, kind: &str, expected: &str) -> WebDriverResult<()> {
+    pub async fn wait_for_marked_line(&self, kind: &str, expected: &str) -> WebDriverResult<()> {
         let has_mark = format!(
             "return [...{EDITOR}?.shadowRoot.querySelectorAll('.mark-{kind}') ?? []].some(it => \
              it.textContent.includes({expected:?}))"
         );
-        self.until(&format!("a line marked as {kind}: {expected}"), async || {
-            Ok((self.script(&has_mark).await? == true).then_some(()))
+        self.wait_until(&format!("a line marked as {kind}: {expected}"), async || {
+            Ok((self.run_js(&has_mark).await? == true).then_some(()))
         })
         .await
     }
 
     /// Waits until the report below the editor contains `expected`.
-    pub async fn reports(&self, expected: &str) -> WebDriverResult<()> {
-        self.shows("group", "Report", expected).await
+    pub async fn wait_for_report(&self, expected: &str) -> WebDriverResult<()> {
+        self.wait_for_text_in("group", "Report", expected).await
     }
 }
 
-/// Returns [`RAFT`] without the line marked [`VOTE_RULE`], so that a node can vote twice in a term.
-pub fn without_vote_rule() -> String {
-    RAFT.split_inclusive('\n').filter(|line| !line.contains(VOTE_RULE)).collect()
+/// Returns [`RAFT_PROGRAM`] without the line marked [`VOTE_RULE_COMMENT`], so that a node can vote twice in a term.
+pub fn raft_without_vote_rule() -> String {
+    RAFT_PROGRAM.split_inclusive('\n').filter(|line| !line.contains(VOTE_RULE_COMMENT)).collect()
 }
 
 /// Checks that the search finds a counterexample for a Raft program that can vote twice, and that
 /// it replays identically outside the browser.
-pub async fn counterexample(page: &Page) -> Outcome {
-    page.go("?seed=5&mode=code&paused").await?;
-    page.paste_program(&without_vote_rule()).await?;
-    page.reports("Your last edit").await?;
+pub async fn check_counterexample_search(page: &Page) -> Outcome {
+    page.open_app("?seed=5&mode=code&paused").await?;
+    page.paste_program(&raft_without_vote_rule()).await?;
+    page.wait_for_report("Your last edit").await?;
 
     page.click("button", "Find a counterexample").await?;
-    page.reports("has already voted for").await?;
+    page.wait_for_report("has already voted for").await?;
     assert_native_replay_matches(page).await
 }
 
 /// Checks that the Paxos lesson reaches the same state in the browser as in this process.
-pub async fn paxos_lesson(page: &Page) -> Outcome {
+pub async fn check_paxos_lesson(page: &Page) -> Outcome {
     install(&kvorum_js::JavaScript);
-    page.go("?seed=1&speed=2000").await?;
-    stories::lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await
+    page.open_app("?seed=1&speed=2000").await?;
+    stories::check_lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await
 }
 
 /// Checks that *Find a duel*, in the comparison of protocols, finds a run in which Paxos makes no
 /// progress, and that it replays identically outside the browser.
-pub async fn paxos_duel(page: &Page) -> Outcome {
+pub async fn check_paxos_duel(page: &Page) -> Outcome {
     page.click("button", "Lessons").await?;
     page.click("button", "Compare them with Raft").await?;
     page.click("button", "Find a duel").await?;
@@ -108,17 +108,17 @@ pub async fn paxos_duel(page: &Page) -> Outcome {
     let has_ended =
         "return !!document.querySelector('.workbench-search > [aria-busy=false]')?.textContent";
     page.wait_with_timeout(DUEL_TIMEOUT, "the end of the search", async || {
-        Ok((page.script(has_ended).await? == true).then_some(()))
+        Ok((page.run_js(has_ended).await? == true).then_some(()))
     })
     .await?;
 
-    page.reports("but no client has received a response").await?;
+    page.wait_for_report("but no client has received a response").await?;
     assert_native_replay_matches(page).await
 }
 
 /// Asserts that the app's current run reaches the same digest when it's replayed in this process.
 async fn assert_native_replay_matches(page: &Page) -> Outcome {
-    let (link, digest, _) = stories::shared(page).await?;
+    let (link, digest, _) = stories::read_share_dialog(page).await?;
     assert_eq!(native_digest(&link), digest);
     Ok(())
 }

@@ -20,21 +20,21 @@ pub struct SearchReport {
     /// The number of runs that were tried.
     pub runs: u64,
     /// How long the search took, in seconds.
-    pub searched: f64,
+    pub search_seconds: f64,
     /// How long shrinking took, in seconds.
-    pub shrunk: f64,
+    pub shrink_seconds: f64,
     /// The size of the run before shrinking.
-    pub before: Size,
+    pub original_size: Size,
     /// The size of the run after shrinking.
-    pub after: Size,
+    pub shrunk_size: Size,
 }
 
 impl Page {
     /// Opens a new, paused cluster, and switches `rule` away from its default in the *Rules* view.
-    pub async fn without(&self, rule: Rule) -> WebDriverResult<()> {
+    pub async fn open_with_rule_toggled(&self, rule: Rule) -> WebDriverResult<()> {
         // Each rule gets its own seed, so that the app doesn't restore an earlier result.
-        self.go(&format!("?seed={}&paused", rule as u32)).await?;
-        self.view("Rules").await?;
+        self.open_app(&format!("?seed={}&paused", rule as u32)).await?;
+        self.switch_view("Rules").await?;
         self.click("switch", rule.about().name).await?;
 
         // Raft is still safe without these two extensions, so they get their own neutral badges.
@@ -44,26 +44,26 @@ impl Page {
             _ if rule.on_by_default() => format!("{rule} off"),
             _ => format!("{rule} on"),
         };
-        self.shows("list", "The cluster now", &badge).await
+        self.wait_for_text_in("list", "The cluster now", &badge).await
     }
 
-    /// Clicks *Find a failure*, and waits for the result as [`Page::found`] does.
-    pub async fn finds(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
+    /// Clicks *Find a failure*, and waits for the result as [`Page::wait_for_search_report`] does.
+    pub async fn run_search(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
         self.click("button", "Find a failure").await?;
-        self.found(stall_timeout).await
+        self.wait_for_search_report(stall_timeout).await
     }
 
     /// Waits for a running search to finish. Returns `None` if it found no counterexample.
-    pub async fn found(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
+    pub async fn wait_for_search_report(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
         let text =
-            self.searched(&[" to shrink it (", "No violations found in"], stall_timeout).await?;
+            self.wait_for_search_text(&[" to shrink it (", "No violations found in"], stall_timeout).await?;
         Ok(SearchReport::parse(&text))
     }
 
     /// Waits until the search panel's text contains one of `phrases`, and returns the text. A
     /// search's duration depends on the machine, so this panics only if the text stops changing for
     /// `stall_timeout`.
-    pub async fn searched(
+    pub async fn wait_for_search_text(
         &self,
         phrases: &[&str],
         stall_timeout: Duration,
@@ -82,7 +82,7 @@ impl Page {
     /// Waits until the search panel's text differs from `previous`, and returns the new text.
     async fn wait_for_search_update(&self, previous: &str) -> WebDriverResult<String> {
         loop {
-            let text = self.text("region", "Find a counterexample").await?;
+            let text = self.text_of("region", "Find a counterexample").await?;
             if text != previous {
                 return Ok(text);
             }
@@ -110,11 +110,11 @@ impl SearchReport {
         Some(Self {
             property: property.to_owned(),
             seed: seed.parse().ok()?,
-            runs: number(totals, " run")? as u64,
-            searched: number(search_time, " s ")?,
-            shrunk: number(shrink_time, " s ")?,
-            before: parse_size(original_size)?,
-            after: parse_size(shrunk_size)?,
+            runs: number_before(totals, " run")? as u64,
+            search_seconds: number_before(search_time, " s ")?,
+            shrink_seconds: number_before(shrink_time, " s ")?,
+            original_size: parse_size(original_size)?,
+            shrunk_size: parse_size(shrunk_size)?,
         })
     }
 }
@@ -122,14 +122,14 @@ impl SearchReport {
 /// Parses text such as `5 nodes, 20 actions, 3,000 events`.
 fn parse_size(text: &str) -> Option<Size> {
     Some(Size {
-        nodes: number(text, " node")? as u32,
-        actions: number(text, " action")? as usize,
-        events: number(text, " event")? as u64,
+        nodes: number_before(text, " node")? as u32,
+        actions: number_before(text, " action")? as usize,
+        events: number_before(text, " event")? as u64,
     })
 }
 
 /// Returns the first number in `text` that's followed by `unit`, ignoring thousands separators.
-pub fn number(text: &str, unit: &str) -> Option<f64> {
+pub fn number_before(text: &str, unit: &str) -> Option<f64> {
     text.match_indices(unit).find_map(|(unit_start, _)| {
         let previous_word = text[..unit_start].split_whitespace().last()?;
         previous_word.replace(',', "").parse().ok()
@@ -139,7 +139,7 @@ pub fn number(text: &str, unit: &str) -> Option<f64> {
 /// Formats the report as cells of a Markdown table row.
 impl fmt::Display for SearchReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { property, seed, runs, searched, shrunk, before, after } = self;
+        let Self { property, seed, runs, search_seconds: searched, shrink_seconds: shrunk, original_size: before, shrunk_size: after } = self;
         let size = |Size { nodes, actions, events }: &Size| format!("{nodes}, {actions}, {events}");
         write!(f, "{property} | {seed} | {searched:.1} s, {runs} | {} | ", size(before))?;
         write!(f, "{shrunk:.1} s | {}", size(after))

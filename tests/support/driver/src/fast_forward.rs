@@ -25,9 +25,9 @@ impl Page {
         &self,
         wait: impl Future<Output = WebDriverResult<T>>,
     ) -> WebDriverResult<T> {
-        self.script(SPEED_UP_CLOCK).await?;
+        self.run_js(SPEED_UP_CLOCK).await?;
         let result = wait.await?;
-        self.script("clearInterval(fastForward.timer)").await?;
+        self.run_js("clearInterval(fastForward.timer)").await?;
         Ok(result)
     }
 }

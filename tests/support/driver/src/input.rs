@@ -22,13 +22,13 @@ impl Page {
 
         let what = format!("a textbox named {name:?}");
         let focus_and_value =
-            self.asks(&what, ("textbox", name), REPLACE_TEXT, json!(text)).await?;
+            self.wait_for_js_on_element(&what, ("textbox", name), REPLACE_TEXT, json!(text)).await?;
         assert_eq!(focus_and_value, json!([true, text]), "the field {name:?} takes all of it");
         Ok(())
     }
 
     /// Selects an option, by its text or its value, in the drop-down list named `name`.
-    pub async fn choose(&self, name: &str, option: &str) -> WebDriverResult<()> {
+    pub async fn select_option(&self, name: &str, option: &str) -> WebDriverResult<()> {
         const SELECT_OPTION: &str = "(list, wanted) => {
             const options = [...list.options].filter(it => !it.disabled);
             const option = options.find(it => it.text === wanted)
@@ -41,41 +41,41 @@ impl Page {
         }";
 
         let what = format!("the option {option:?} in the list {name:?}");
-        self.asks(&what, ("combobox", name), SELECT_OPTION, json!(option)).await.map(drop)
+        self.wait_for_js_on_element(&what, ("combobox", name), SELECT_OPTION, json!(option)).await.map(drop)
     }
 
     /// Opens the menu in the header, and clicks `item`.
-    pub async fn menu(&self, item: &str) -> WebDriverResult<()> {
+    pub async fn click_menu_item(&self, item: &str) -> WebDriverResult<()> {
         self.click("button", "Menu").await?;
         self.click("button", item).await
     }
 
     /// Switches to another view. Three views have their own buttons, and the rest are in the *More
     /// views* list.
-    pub async fn view(&self, name: &str) -> WebDriverResult<()> {
+    pub async fn switch_view(&self, name: &str) -> WebDriverResult<()> {
         if matches!(name, "Cluster" | "Logs" | "Space-time") {
             self.click("radio", name).await
         } else {
-            self.choose("More views", name).await
+            self.select_option("More views", name).await
         }
     }
 
     /// Checks or unchecks the checkbox named `name`, and waits until the change has taken effect.
-    pub async fn tick(&self, name: &str, ticked: bool) -> WebDriverResult<()> {
+    pub async fn set_checked(&self, name: &str, ticked: bool) -> WebDriverResult<()> {
         let checkbox = ("checkbox", name);
         let what = format!("ticked = {ticked} for the box {name:?}");
 
         // The result is wrapped in an array, because a plain `false` would mean "keep waiting."
         let compare = "(box, ticked) => [box.checked === ticked]";
         let is_already_set =
-            self.asks(&what, checkbox, compare, json!(ticked)).await? == json!([true]);
+            self.wait_for_js_on_element(&what, checkbox, compare, json!(ticked)).await? == json!([true]);
         if is_already_set {
             return Ok(());
         }
 
         self.click("checkbox", name).await?;
         let is_set = "(box, ticked) => box.checked === ticked";
-        self.asks(&what, checkbox, is_set, json!(ticked)).await.map(drop)
+        self.wait_for_js_on_element(&what, checkbox, is_set, json!(ticked)).await.map(drop)
     }
 
     /// Drops files onto the page. Each file is given as its name and its contents.
@@ -88,7 +88,7 @@ impl Page {
     }
 
     /// Sends keystrokes to whichever element has the focus.
-    pub async fn press(&self, keys: impl Into<TypingData>) -> WebDriverResult<()> {
+    pub async fn press_keys(&self, keys: impl Into<TypingData>) -> WebDriverResult<()> {
         self.driver().action_chain().send_keys(keys).perform().await
     }
 
@@ -106,11 +106,11 @@ impl Page {
                 const it = document.activeElement;
                 return roleOf(it) === role && it.computedName === name;
             }";
-            return self.awaits(&what, has_focus, &[json!(role), json!(name)]).await.map(drop);
+            return self.wait_for_js(&what, has_focus, &[json!(role), json!(name)]).await.map(drop);
         }
 
-        self.until(&what, async || {
-            let focused = self.focused().await?;
+        self.wait_until(&what, async || {
+            let focused = self.focused_role_and_name().await?;
             Ok((focused == (role.to_owned(), name.to_owned())).then_some(()))
         })
         .await
@@ -120,8 +120,8 @@ impl Page {
     pub async fn tab_to(&self, role: &str, name: &str) -> WebDriverResult<()> {
         let mut visited = Vec::new();
         while visited.len() < MAX_TAB_PRESSES {
-            self.press(Key::Tab).await?;
-            let focused = self.focused().await?;
+            self.press_keys(Key::Tab).await?;
+            let focused = self.focused_role_and_name().await?;
             if focused == (role.to_owned(), name.to_owned()) {
                 return Ok(());
             }
@@ -131,49 +131,49 @@ impl Page {
     }
 
     /// Waits for the element with this role and name, and returns its bounding box.
-    pub async fn area(&self, role: &str, name: &str) -> WebDriverResult<ElementRect> {
+    pub async fn bounds_of(&self, role: &str, name: &str) -> WebDriverResult<ElementRect> {
         let what = format!("a {role} named {name:?}");
         let get_bounds = "it => it.getBoundingClientRect().toJSON()";
-        let bounds = self.asks(&what, (role, name), get_bounds, Value::Null).await?;
+        let bounds = self.wait_for_js_on_element(&what, (role, name), get_bounds, Value::Null).await?;
         Ok(serde_json::from_value(bounds)?)
     }
 
     /// Returns an element's bounding box. This uses a script, because WebDriver's own command
     /// ignores zoom.
-    pub async fn area_of(&self, element: &WebElement) -> WebDriverResult<ElementRect> {
+    pub async fn element_bounds(&self, element: &WebElement) -> WebDriverResult<ElementRect> {
         let script = "return arguments[0].getBoundingClientRect().toJSON()";
         self.driver().execute(script, vec![element.to_json()?]).await?.convert()
     }
 
     /// Returns the center of a node's card.
-    pub async fn middle(&self, node: u32) -> WebDriverResult<(f64, f64)> {
-        let card = self.area("group", &format!("n{node}")).await?;
+    pub async fn card_center(&self, node: u32) -> WebDriverResult<(f64, f64)> {
+        let card = self.bounds_of("group", &format!("n{node}")).await?;
         Ok((card.x + card.width / 2.0, card.y + card.height / 2.0))
     }
 
     /// Returns the point halfway between the cards of nodes `a` and `b`.
-    pub async fn between(&self, a: u32, b: u32) -> WebDriverResult<(f64, f64)> {
-        let (a_x, a_y) = self.middle(a).await?;
-        let (b_x, b_y) = self.middle(b).await?;
+    pub async fn midpoint_between_cards(&self, a: u32, b: u32) -> WebDriverResult<(f64, f64)> {
+        let (a_x, a_y) = self.card_center(a).await?;
+        let (b_x, b_y) = self.card_center(b).await?;
         Ok(((a_x + b_x) / 2.0, (a_y + b_y) / 2.0))
     }
 
     /// Drags the mouse along a path of three points.
     pub async fn drag(&self, [start, via, end]: [(f64, f64); 3]) -> WebDriverResult<()> {
-        self.mouse("mousePressed", start).await?;
-        self.mouse("mouseMoved", via).await?;
-        self.mouse("mouseMoved", end).await?;
-        self.mouse("mouseReleased", end).await
+        self.send_mouse_event("mousePressed", start).await?;
+        self.send_mouse_event("mouseMoved", via).await?;
+        self.send_mouse_event("mouseMoved", end).await?;
+        self.send_mouse_event("mouseReleased", end).await
     }
 
     /// Moves the mouse to a point without pressing a button.
-    pub async fn point_at(&self, (x, y): (f64, f64)) -> WebDriverResult<()> {
+    pub async fn move_mouse_to(&self, (x, y): (f64, f64)) -> WebDriverResult<()> {
         let event = json!({ "type": "mouseMoved", "x": x, "y": y });
         self.driver().cdp().send_raw("Input.dispatchMouseEvent", event).await.map(drop)
     }
 
     /// Sends a DevTools mouse event, such as `mousePressed`, for the left button.
-    pub async fn mouse(&self, kind: &str, (x, y): (f64, f64)) -> WebDriverResult<()> {
+    pub async fn send_mouse_event(&self, kind: &str, (x, y): (f64, f64)) -> WebDriverResult<()> {
         let event = json!({
             "type": kind, "x": x, "y": y, "button": "left", "buttons": 1, "clickCount": 1,
         });
@@ -181,13 +181,13 @@ impl Page {
     }
 
     /// Makes the browser emulate a touchscreen.
-    pub async fn take_touches(&self) -> WebDriverResult<()> {
+    pub async fn enable_touch(&self) -> WebDriverResult<()> {
         let settings = json!({ "enabled": true, "maxTouchPoints": 2 });
         self.driver().cdp().send_raw("Emulation.setTouchEmulationEnabled", settings).await.map(drop)
     }
 
     /// Sends a DevTools touch event, such as `touchStart`. Pass no point to lift the finger.
-    pub async fn touch(&self, kind: &str, point: Option<(f64, f64)>) -> WebDriverResult<()> {
+    pub async fn send_touch_event(&self, kind: &str, point: Option<(f64, f64)>) -> WebDriverResult<()> {
         let points: Vec<Value> = point.iter().map(|(x, y)| json!({ "x": x, "y": y })).collect();
         let event = json!({ "type": kind, "touchPoints": points });
         self.driver().cdp().send_raw("Input.dispatchTouchEvent", event).await.map(drop)
@@ -202,26 +202,26 @@ impl Page {
 
         let element = self.find(role, name).await?;
         let point = self
-            .until(&format!("the {role} {name:?} on top of all else"), async || {
+            .wait_until(&format!("the {role} {name:?} on top of all else"), async || {
                 let center =
                     self.driver().execute(UNCOVERED_CENTER, vec![element.to_json()?]).await?;
                 Ok(serde_json::from_value(center.json().clone())?)
             })
             .await?;
 
-        self.touch("touchStart", Some(point)).await?;
-        self.touch("touchEnd", None).await
+        self.send_touch_event("touchStart", Some(point)).await?;
+        self.send_touch_event("touchEnd", None).await
     }
 
     /// Waits for the element with this role and name, and returns its text joined into one line.
-    pub async fn text(&self, role: &str, name: &str) -> WebDriverResult<String> {
-        let text = self.reads(role, name, "any text", "text => text", Value::Null).await?;
+    pub async fn text_of(&self, role: &str, name: &str) -> WebDriverResult<String> {
+        let text = self.wait_for_js_on_text(role, name, "any text", "text => text", Value::Null).await?;
         Ok(text.as_str().unwrap_or_default().to_owned())
     }
 
     /// Waits until the text of the element with this role and name contains `expected`.
-    pub async fn shows(&self, role: &str, name: &str, expected: &str) -> WebDriverResult<()> {
+    pub async fn wait_for_text_in(&self, role: &str, name: &str, expected: &str) -> WebDriverResult<()> {
         let contains = "(text, expected) => text.includes(expected)";
-        self.reads(role, name, &format!("{expected:?}"), contains, json!(expected)).await.map(drop)
+        self.wait_for_js_on_text(role, name, &format!("{expected:?}"), contains, json!(expected)).await.map(drop)
     }
 }

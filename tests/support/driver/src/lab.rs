@@ -9,15 +9,15 @@ use serde_json::Value;
 use thirtyfour::error::WebDriverResult;
 use tokio::task::spawn_blocking;
 
-use crate::{Hub, Outcome, Page, files, stories};
+use crate::{KvorumServer, Outcome, Page, files, stories};
 
 /// A `kvorum nodes` process that serves a copy of a lab until it's dropped.
 pub struct Lab {
     /// The app's URL, with a trailing slash.
-    pub address: String,
+    pub url: String,
     kvorum: &'static str,
     folder: PathBuf,
-    _hub: Hub,
+    _hub: KvorumServer,
 }
 
 /// All tests share this cache, so that a module is compiled only once.
@@ -44,14 +44,14 @@ impl Lab {
 
         let mut command = Command::new(kvorum);
         command.env("KVORUM_CACHE", cache_folder()).arg("nodes").arg(&folder);
-        command.args(["--nodes", "3", "--no-open", "--port", "0", "--page", &files::page()]);
-        let (hub, addresses) = Hub::spawn(&mut command, 1).await;
+        command.args(["--nodes", "3", "--no-open", "--port", "0", "--page", &files::app_folder()]);
+        let (hub, addresses) = KvorumServer::start_on_own_port(&mut command, 1).await;
         let address = format!("{}/", addresses.first().expect("the lab is built and served"));
-        Self { address, kvorum, folder, _hub: hub }
+        Self { url: address, kvorum, folder, _hub: hub }
     }
 
     /// Replaces `old` with `new` in one of the lab's files. `old` must occur exactly once.
-    pub fn edit(&self, file: &str, old: &str, new: &str) {
+    pub fn replace_in_file(&self, file: &str, old: &str, new: &str) {
         replace_once(&self.folder.join(file), old, new);
     }
 
@@ -87,7 +87,7 @@ fn replace_once(file: &Path, old: &str, new: &str) {
 }
 
 /// Returns the cached WebAssembly module of the program that the run in `link` uses.
-pub fn module_of(link: &str) -> Vec<u8> {
+pub fn read_cached_module(link: &str) -> Vec<u8> {
     let program = Program::of(&Bookmark::parse(link).expect("a link").recording);
     let digest =
         program.and_then(|program| program.source.module()).expect("a run of a module").digest;
@@ -98,36 +98,36 @@ pub fn module_of(link: &str) -> Vec<u8> {
 /// Checks that the `fixed-leader` lab keeps a value across a restart, and that `kvorum replay`
 /// reaches the same digest as the browser. Leaves the run paused, and returns its link, digest, and
 /// time.
-pub async fn stores_a_value(page: &Page, lab: &Lab) -> WebDriverResult<(String, String, String)> {
-    page.goto(&format!("{}?seed=4&speed=2000&mode=study", lab.address)).await?;
-    page.shows("list", "The cluster now", "of 3").await?;
-    assert_eq!(page.leader(&[]).await?, 1);
+pub async fn check_stores_a_value(page: &Page, lab: &Lab) -> WebDriverResult<(String, String, String)> {
+    page.open_app_at(&format!("{}?seed=4&speed=2000&mode=study", lab.url)).await?;
+    page.wait_for_text_in("list", "The cluster now", "of 3").await?;
+    assert_eq!(page.wait_for_leader_except(&[]).await?, 1);
 
-    page.set("color", "blue", 1).await?;
-    page.answered("set color blue", "success").await?;
+    page.submit_set("color", "blue", 1).await?;
+    page.wait_for_response("set color blue", "success").await?;
 
-    page.press_on(2, "Kill").await?;
-    page.shows("group", "n2", "Down").await?;
-    page.press_on(2, "Restart").await?;
-    page.shows_value(2, "blue").await?;
-    page.get("color").await?;
-    page.answered("get color", "blue").await?;
+    page.click_node_button(2, "Kill").await?;
+    page.wait_for_text_in("group", "n2", "Down").await?;
+    page.click_node_button(2, "Restart").await?;
+    page.wait_for_stored_value(2, "blue").await?;
+    page.submit_get("color").await?;
+    page.wait_for_response("get color", "blue").await?;
 
     page.click("button", "Pause").await?;
-    let (link, digest, time) = stories::shared(page).await?;
+    let (link, digest, time) = stories::read_share_dialog(page).await?;
     assert_eq!(lab.replay(&link).await["digest"], digest);
     Ok((link, digest, time))
 }
 
-/// Runs [`stores_a_value`], and then checks that the counterexample search can run the lab in its
+/// Runs [`check_stores_a_value`], and then checks that the counterexample search can run the lab in its
 /// workers.
-pub async fn runs_and_searches(page: &Page, lab: &Lab) -> Outcome {
-    stores_a_value(page, lab).await?;
+pub async fn check_run_and_search(page: &Page, lab: &Lab) -> Outcome {
+    check_stores_a_value(page, lab).await?;
 
-    page.menu("Code").await?;
+    page.click_menu_item("Code").await?;
     page.click("button", "Find a counterexample").await?;
     let has_finished_a_run = "() => /(^|\\D)[1-9]\\d* \
         runs?|Found/.test(document.querySelector('.workbench-search > [role=status]').innerText)";
-    page.awaits("a storm that a worker has played", has_finished_a_run, &[]).await?;
+    page.wait_for_js("a storm that a worker has played", has_finished_a_run, &[]).await?;
     Ok(())
 }

@@ -37,12 +37,12 @@ impl Card {
 }
 
 /// Returns `Some` if the page doesn't scroll sideways and every node's card is fully visible. Poll
-/// this with [`Page::until`], because the layout takes a few frames to settle after a resize.
-pub async fn fits(page: &Page, node_count: u32, window_width: f64) -> WebDriverResult<Option<()>> {
+/// this with [`Page::wait_until`], because the layout takes a few frames to settle after a resize.
+pub async fn poll_cards_fit(page: &Page, node_count: u32, window_width: f64) -> WebDriverResult<Option<()>> {
     // If the page was only just opened, the cluster view may not exist yet.
     let is_drawn_without_overflow = "return document.querySelector('.stage') !== null
         && document.documentElement.scrollWidth <= innerWidth";
-    if page.script(is_drawn_without_overflow).await? != true {
+    if page.run_js(is_drawn_without_overflow).await? != true {
         return Ok(None);
     }
 
@@ -72,7 +72,7 @@ fn overlap(a: &ElementRect, b: &ElementRect) -> bool {
 
 /// A script that finds the drop-down lists, and the row of tabs, that are too narrow for their
 /// content. It returns the name, the needed width, and the actual width of each.
-pub const CUT_OFF: &str = "const cut = [];
+pub const FIND_TRUNCATED_CONTROLS: &str = "const cut = [];
     const tabs = document.querySelector('.tab-list');
     if (tabs.scrollWidth > tabs.clientWidth) cut.push(['tabs', tabs.scrollWidth, tabs.clientWidth]);
     for (const select of document.querySelectorAll(

@@ -41,8 +41,8 @@ pub mod states;
 pub mod stories;
 mod translator;
 
-pub use chromium::{Scheme, Window, draw_whole_windows};
-pub use hub::Hub;
+pub use chromium::{ColorScheme, Window, always_render_full_viewport};
+pub use hub::KvorumServer;
 pub use page::{Outcome, Page};
 pub use site::{HoldMode, Site};
 pub use translator::Translator;

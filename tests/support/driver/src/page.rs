@@ -82,18 +82,18 @@ impl Page {
     }
 
     /// Opens the app with `query`, such as `?seed=42`, and waits until it has started.
-    pub async fn go(&self, query: &str) -> WebDriverResult<()> {
-        self.goto(&format!("{}{query}", self.base_url)).await
+    pub async fn open_app(&self, query: &str) -> WebDriverResult<()> {
+        self.open_app_at(&format!("{}{query}", self.base_url)).await
     }
 
     /// Opens `url`, adding the default mode and speed, and waits until the app has started.
-    pub async fn goto(&self, url: &str) -> WebDriverResult<()> {
-        self.load(&with_default_query(url)).await?;
+    pub async fn open_app_at(&self, url: &str) -> WebDriverResult<()> {
+        self.load_url(&with_default_query(url)).await?;
         self.wait_until_started().await
     }
 
     /// Loads `url` exactly as given, without waiting for the app to start.
-    pub async fn load(&self, url: &str) -> WebDriverResult<()> {
+    pub async fn load_url(&self, url: &str) -> WebDriverResult<()> {
         match self.role_source {
             RoleSource::AccessibilityTree => chromium::load(self, url).await,
             RoleSource::WebDriver => self.driver.goto(url).await,
@@ -101,8 +101,8 @@ impl Page {
     }
 
     /// Navigates to `about:blank`.
-    pub async fn leave(&self) -> WebDriverResult<()> {
-        self.load("about:blank").await?;
+    pub async fn open_blank_page(&self) -> WebDriverResult<()> {
+        self.load_url("about:blank").await?;
         self.wait_for_navigation("an empty page", "return location.href === 'about:blank'").await
     }
 
@@ -113,8 +113,8 @@ impl Page {
         what: &str,
         script: &str,
     ) -> WebDriverResult<()> {
-        self.until(what, async || {
-            let has_arrived = self.script(script).await.is_ok_and(|result| result == true);
+        self.wait_until(what, async || {
+            let has_arrived = self.run_js(script).await.is_ok_and(|result| result == true);
             Ok(has_arrived.then_some(()))
         })
         .await
@@ -134,7 +134,7 @@ impl Page {
         let what = "an end of the line that the page is being loaded";
         let has_started = "() => document.readyState !== 'loading' \
             && !document.querySelector('#boot, [data-starting], #cover:not([hidden])')";
-        self.awaits(what, has_started, &[]).await?;
+        self.wait_for_js(what, has_started, &[]).await?;
 
         match self.role_source {
             RoleSource::AccessibilityTree => Ok(()),
@@ -151,7 +151,7 @@ impl Page {
     }
 
     /// Returns the role and accessible name of the element that has the keyboard focus.
-    pub async fn focused(&self) -> WebDriverResult<(String, String)> {
+    pub async fn focused_role_and_name(&self) -> WebDriverResult<(String, String)> {
         match self.role_source {
             RoleSource::AccessibilityTree => chromium::focused_role_and_name(self).await,
             RoleSource::WebDriver => engines::focused_role_and_name(self).await,
@@ -160,7 +160,7 @@ impl Page {
 
     /// Returns the errors logged since the console was last read. Firefox and WebKit report only a
     /// crash of the app.
-    pub async fn console_errors(&self) -> WebDriverResult<Vec<String>> {
+    pub async fn take_console_errors(&self) -> WebDriverResult<Vec<String>> {
         match self.role_source {
             RoleSource::AccessibilityTree => chromium::take_console_errors(self).await,
             RoleSource::WebDriver => engines::crash_messages(self).await,
@@ -170,7 +170,7 @@ impl Page {
     /// Returns the unread console messages, or just the crash message in Firefox and WebKit.
     async fn take_available_messages(&self) -> WebDriverResult<Vec<String>> {
         match self.role_source {
-            RoleSource::AccessibilityTree => self.console().await,
+            RoleSource::AccessibilityTree => self.take_console_messages().await,
             RoleSource::WebDriver => engines::crash_messages(self).await,
         }
     }
@@ -182,12 +182,12 @@ impl Page {
     pub async fn find(&self, role: &str, name: &str) -> WebDriverResult<WebElement> {
         let what = format!("a {role} named {name:?}");
         if self.role_source == RoleSource::AccessibilityTree {
-            let element = self.awaits(&what, "findByRole", &[json!(role), json!(name)]).await?;
+            let element = self.wait_for_js(&what, "findByRole", &[json!(role), json!(name)]).await?;
             return WebElement::from_json(element, self.driver.handle().clone());
         }
 
         let found = self
-            .until(&what, async || {
+            .wait_until(&what, async || {
                 let found = self.find_all(role, name).await?;
                 Ok((!found.is_empty()).then_some(found))
             })
@@ -201,10 +201,10 @@ impl Page {
         let what = format!("an end of the {role} {name:?}");
         if self.role_source == RoleSource::AccessibilityTree {
             let is_gone = "(role, name) => findAllByRole(role, name).length === 0";
-            return self.awaits(&what, is_gone, &[json!(role), json!(name)]).await.map(drop);
+            return self.wait_for_js(&what, is_gone, &[json!(role), json!(name)]).await.map(drop);
         }
 
-        self.until(&what, async || Ok(self.find_all(role, name).await?.is_empty().then_some(())))
+        self.wait_until(&what, async || Ok(self.find_all(role, name).await?.is_empty().then_some(())))
             .await
     }
 
@@ -224,10 +224,10 @@ impl Page {
     }
 
     /// Like [`Page::click`], for an element that has already been found.
-    pub async fn click_on(&self, element: &WebElement) -> WebDriverResult<()> {
+    pub async fn click_element(&self, element: &WebElement) -> WebDriverResult<()> {
         if self.role_source == RoleSource::WebDriver {
             // A lesson's answers ignore clicks at first, in case *Next* was double-clicked.
-            self.until("an element that takes clicks", async || {
+            self.wait_until("an element that takes clicks", async || {
                 Ok((element.css_value("pointer-events").await? != "none").then_some(()))
             })
             .await?;
@@ -246,12 +246,12 @@ impl Page {
         aim: &str,
         arguments: &[Value],
     ) -> WebDriverResult<()> {
-        self.until(what, async || {
+        self.wait_until(what, async || {
             let Some(point) = self.poll_in_page(aim, arguments).await? else { return Ok(None) };
             chromium::click_at(self, serde_json::from_value(point)?).await?;
 
             // The script fails if the click opened another page, so an error counts as a hit.
-            let is_pending = self.script("return !!window.pendingClick").await;
+            let is_pending = self.run_js("return !!window.pendingClick").await;
             let has_missed = is_pending.is_ok_and(|is_pending| is_pending == true);
             Ok(if has_missed { None } else { Some(()) })
         })
@@ -260,15 +260,15 @@ impl Page {
 
     /// Waits for an element of the static placeholder that's shown while the app loads. This takes
     /// a CSS selector, because lookups by role ignore the placeholder.
-    pub async fn in_picture(&self, selector: &str) -> WebDriverResult<WebElement> {
+    pub async fn find_in_placeholder(&self, selector: &str) -> WebDriverResult<WebElement> {
         let find = "selector => document.querySelector(`body > .page ${selector}`)";
         let what = format!("{selector} in the first picture");
-        let element = self.awaits(&what, find, &[json!(selector)]).await?;
+        let element = self.wait_for_js(&what, find, &[json!(selector)]).await?;
         WebElement::from_json(element, self.driver.handle().clone())
     }
 
-    /// Like [`Page::asks`], but passes `function` the element's text, joined into one line.
-    pub(crate) async fn reads(
+    /// Like [`Page::wait_for_js_on_element`], but passes `function` the element's text, joined into one line.
+    pub(crate) async fn wait_for_js_on_text(
         &self,
         role: &str,
         name: &str,
@@ -278,12 +278,12 @@ impl Page {
     ) -> WebDriverResult<Value> {
         let what = format!("{what} in the {role} {name:?}");
         let condition = format!("(it, given) => ({function})(singleLineText(it), given)");
-        self.asks(&what, (role, name), &condition, argument).await
+        self.wait_for_js_on_element(&what, (role, name), &condition, argument).await
     }
 
-    /// Like [`Page::awaits`], but calls `function` with the element that has this role and name,
+    /// Like [`Page::wait_for_js`], but calls `function` with the element that has this role and name,
     /// followed by `argument`.
-    pub async fn asks(
+    pub async fn wait_for_js_on_element(
         &self,
         what: &str,
         (role, name): (&str, &str),
@@ -297,11 +297,11 @@ impl Page {
                     return it && ({function})(it, given);
                 }}"
             );
-            return self.awaits(what, &condition, &[json!(role), json!(name), argument]).await;
+            return self.wait_for_js(what, &condition, &[json!(role), json!(name), argument]).await;
         }
 
         let condition = format!("(it, given) => it.isConnected && ({function})(it, given)");
-        self.until(what, async || {
+        self.wait_until(what, async || {
             let element = self.find(role, name).await?;
             self.poll_in_page(&condition, &[element.to_json()?, argument.clone()]).await
         })
@@ -309,22 +309,22 @@ impl Page {
     }
 
     /// Waits until `text` is visible anywhere in the running app.
-    pub async fn sees(&self, text: &str) -> WebDriverResult<()> {
+    pub async fn wait_for_text(&self, text: &str) -> WebDriverResult<()> {
         let is_shown =
             "text => document.querySelector('body:not([data-starting])')?.innerText.includes(text)";
-        self.awaits(&format!("the text {text:?}"), is_shown, &[json!(text)]).await.map(drop)
+        self.wait_for_js(&format!("the text {text:?}"), is_shown, &[json!(text)]).await.map(drop)
     }
 
     /// Waits until `text` is no longer visible anywhere on the page.
     pub async fn wait_until_text_gone(&self, text: &str) -> WebDriverResult<()> {
         let is_gone = "text => !document.body.innerText.includes(text)";
-        self.awaits(&format!("an end of the text {text:?}"), is_gone, &[json!(text)])
+        self.wait_for_js(&format!("an end of the text {text:?}"), is_gone, &[json!(text)])
             .await
             .map(drop)
     }
 
     /// Runs JavaScript in the page, and returns the value of its `return` statement.
-    pub async fn script(&self, script: &str) -> WebDriverResult<Value> {
+    pub async fn run_js(&self, script: &str) -> WebDriverResult<Value> {
         Ok(self.driver.execute(script, Vec::new()).await?.json().clone())
     }
 
@@ -333,13 +333,13 @@ impl Page {
     /// is slow during playback.
     ///
     /// Panics on timeout, using `what` to describe the condition.
-    pub async fn awaits(
+    pub async fn wait_for_js(
         &self,
         what: &str,
         function: &str,
         arguments: &[Value],
     ) -> WebDriverResult<Value> {
-        self.until(what, async || self.poll_in_page(function, arguments).await).await
+        self.wait_until(what, async || self.poll_in_page(function, arguments).await).await
     }
 
     /// Polls `function` inside the page, and returns `None` if it has no result after a few
@@ -355,7 +355,7 @@ impl Page {
         let response = response.json();
 
         if let Some(failure) = response["failure"].as_str() {
-            panic!("{failure}; {}", self.state().await);
+            panic!("{failure}; {}", self.describe_for_failure().await);
         }
         if let Some(error) = response["error"].as_str() {
             let info = WebDriverErrorInfo::new(error.to_owned());
@@ -368,7 +368,7 @@ impl Page {
     /// page or an element is still loading are retried.
     ///
     /// Panics on timeout, using `what` to describe the condition.
-    pub async fn until<T>(
+    pub async fn wait_until<T>(
         &self,
         what: &str,
         check: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
@@ -376,7 +376,7 @@ impl Page {
         self.wait_with_timeout(*WAIT_TIMEOUT, what, check).await
     }
 
-    /// Like [`Page::until`], for work that may outlast the usual timeout.
+    /// Like [`Page::wait_until`], for work that may outlast the usual timeout.
     pub(crate) async fn wait_with_timeout<T>(
         &self,
         time_limit: Duration,
@@ -399,27 +399,27 @@ impl Page {
         if let Ok(result) = timeout(time_limit, polling).await {
             return result;
         }
-        panic!("{what} did not come within {time_limit:?}; {last_error}{}", self.state().await)
+        panic!("{what} did not come within {time_limit:?}; {last_error}{}", self.describe_for_failure().await)
     }
 
     /// Writes a screenshot to a PNG file.
-    pub async fn screenshot(&self, file: &Path) -> WebDriverResult<()> {
+    pub async fn save_screenshot(&self, file: &Path) -> WebDriverResult<()> {
         if self.role_source == RoleSource::AccessibilityTree {
-            self.draw_whole_window().await?;
+            self.render_full_viewport().await?;
         }
         self.driver.screenshot(file).await
     }
 
     /// Saves a screenshot, and describes the page's text and console for a failure message.
-    pub async fn state(&self) -> String {
+    pub async fn describe_for_failure(&self) -> String {
         let test_name = std::thread::current().name().unwrap_or("page").replace("::", "-");
         let path = files::output_path(&format!("{test_name}.png"));
-        let screenshot_note = match self.screenshot(&path).await {
+        let screenshot_note = match self.save_screenshot(&path).await {
             Ok(()) => format!("see {}", path.display()),
             Err(error) => format!("no picture of it: {error}"),
         };
 
-        let text = self.script("return document.body.innerText").await.unwrap_or_default();
+        let text = self.run_js("return document.body.innerText").await.unwrap_or_default();
         let messages = self.take_available_messages().await.unwrap_or_default();
         format!("the page shows {text}; its console says {messages:?}; {screenshot_note}")
     }

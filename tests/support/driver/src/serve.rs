@@ -12,10 +12,10 @@ use crate::files;
 use crate::process::{self, Process};
 
 /// The README's commands, followed by the responses that they should get.
-pub const SET: &str = r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#;
-pub const GET: &str = r#"curl "http://localhost:8080/get?key=myKey""#;
-pub const SUCCESS: &str = r#"{"status":"success"}"#;
-pub const VALUE: &str = r#"{"value":"myValue"}"#;
+pub const CURL_SET: &str = r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#;
+pub const CURL_GET: &str = r#"curl "http://localhost:8080/get?key=myKey""#;
+pub const SET_RESPONSE: &str = r#"{"status":"success"}"#;
+pub const GET_RESPONSE: &str = r#"{"value":"myValue"}"#;
 
 /// Longer than a cold build on a busy machine.
 const BUILD_TIMEOUT: Duration = Duration::from_secs(1_200);
@@ -39,7 +39,7 @@ impl DevServer {
     ///
     /// # Panics
     /// If the server exits first, or takes longer than any build should.
-    pub async fn says(&mut self, expected: &str, occurrence: usize) -> String {
+    pub async fn wait_for_output(&mut self, expected: &str, occurrence: usize) -> String {
         let polling = async {
             loop {
                 // Check for an exit first, so that the output we read includes the last lines.
@@ -73,7 +73,7 @@ impl DevServer {
 }
 
 /// Runs a `curl` command in a shell, asserts that it succeeds, and returns its output.
-pub async fn typed(command: &str) -> String {
+pub async fn run_curl(command: &str) -> String {
     let command = format!("{command} --silent");
     let run = move || Command::new("sh").args(["-c", &command]).output();
     let output = spawn_blocking(run).await.expect("it runs").expect("a shell");

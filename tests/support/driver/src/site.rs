@@ -23,15 +23,15 @@ use crate::files;
 const APP_PATH: &str = "/any/sub/path";
 const BLANK_PAGE_PATH: &str = "/blank";
 
-/// How a site responds to requests for the files selected in [`Site::open_holding`].
+/// How a site responds to requests for the files selected in [`Site::start_holding_files`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HoldMode {
     /// Responds immediately.
-    Not,
+    Serve,
     /// Delays the response until the mode changes.
-    Back,
+    Delay,
     /// Responds with 404 Not Found.
-    Missing,
+    NotFound,
 }
 
 /// A web server on its own port, which runs until it's dropped.
@@ -43,19 +43,19 @@ pub struct Site {
 
 impl Site {
     /// Serves the release build of the app.
-    pub async fn open() -> Self {
+    pub async fn start() -> Self {
         Self::serve(app_router()).await
     }
 
     /// Serves the app, but responds with 404 Not Found to paths that end in `suffix`.
-    pub async fn open_without(suffix: &'static str) -> Self {
+    pub async fn start_without_files(suffix: &'static str) -> Self {
         Self::serve(app_router().layer(middleware::from_fn_with_state(suffix, respond_not_found)))
             .await
     }
 
     /// Serves the app, applying `mode` to the files whose names contain `name_part`. Call
-    /// [`Site::hold`] to change the mode later.
-    pub async fn open_holding(name_part: &'static str, mode: HoldMode) -> Self {
+    /// [`Site::set_hold_mode`] to change the mode later.
+    pub async fn start_holding_files(name_part: &'static str, mode: HoldMode) -> Self {
         let mode = Arc::new(Mutex::new(mode));
         let state = (name_part, Arc::clone(&mode));
         let mut site =
@@ -66,7 +66,7 @@ impl Site {
     }
 
     /// Serves the app, adding a response header for paths that end in `suffix`.
-    pub async fn open_with_header(suffix: &'static str, name: HeaderName, value: &str) -> Self {
+    pub async fn start_with_header(suffix: &'static str, name: HeaderName, value: &str) -> Self {
         let value = HeaderValue::from_str(value).expect("a valid header");
         let set_header = move |request: Request, next: Next| {
             let header = [(name.clone(), value.clone())];
@@ -82,7 +82,7 @@ impl Site {
 
     /// Serves the app, but returns a home page for paths that end in `suffix`, as some hosts do
     /// when a file is missing.
-    pub async fn open_with_fallback(suffix: &'static str) -> Self {
+    pub async fn start_with_fallback(suffix: &'static str) -> Self {
         let fall_back = move |request: Request, next: Next| async move {
             if request.uri().path().ends_with(suffix) {
                 return Html("<!doctype html><title>Home</title>").into_response();
@@ -93,14 +93,14 @@ impl Site {
     }
 
     /// Serves a single HTML file under a content security policy, as a course platform would.
-    pub async fn open_preview(html: String, policy: &'static str) -> Self {
+    pub async fn start_file_preview(html: String, policy: &'static str) -> Self {
         let file = get(move || async move { ([(CONTENT_SECURITY_POLICY, policy)], Html(html)) });
         Self::serve(Router::new().route(&format!("{APP_PATH}/"), file)).await
     }
 
     /// Changes how the selected files are served. This also applies to requests that are already
     /// waiting.
-    pub fn hold(&self, mode: HoldMode) {
+    pub fn set_hold_mode(&self, mode: HoldMode) {
         *self.hold_mode.lock().expect("nobody panics with it") = mode;
     }
 
@@ -110,7 +110,7 @@ impl Site {
     }
 
     /// The URL of an empty page with the same origin as the app.
-    pub fn blank(&self) -> String {
+    pub fn blank_page_url(&self) -> String {
         format!("{}{BLANK_PAGE_PATH}", self.origin)
     }
 
@@ -127,7 +127,7 @@ impl Site {
         });
         Self {
             origin: format!("http://{address}"),
-            hold_mode: Arc::new(Mutex::new(HoldMode::Not)),
+            hold_mode: Arc::new(Mutex::new(HoldMode::Serve)),
             server,
         }
     }
@@ -181,9 +181,9 @@ async fn apply_hold_mode(
     loop {
         let current_mode = *mode.lock().expect("nobody panics with it");
         match current_mode {
-            HoldMode::Not => break,
-            HoldMode::Missing => return StatusCode::NOT_FOUND.into_response(),
-            HoldMode::Back => sleep(Duration::from_millis(20)).await,
+            HoldMode::Serve => break,
+            HoldMode::NotFound => return StatusCode::NOT_FOUND.into_response(),
+            HoldMode::Delay => sleep(Duration::from_millis(20)).await,
         }
     }
 
@@ -198,6 +198,6 @@ fn app_router() -> Router {
     let blank = get(move || async move { Html(blank) });
 
     // Serve a precompressed copy if there is one, as the benchmarks do.
-    let files = ServeDir::new(files::page()).precompressed_br();
+    let files = ServeDir::new(files::app_folder()).precompressed_br();
     Router::new().nest_service(APP_PATH, files).route(BLANK_PAGE_PATH, blank)
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde_json::Value;
 use tokio::task::spawn_blocking;
 
-use crate::DEADLINE;
+use crate::RESPONSE_TIMEOUT;
 
 /// An HTTP client that reuses its connection, and reconnects for the next request after an error.
 pub struct Client {
@@ -22,15 +22,15 @@ pub struct Client {
 
 impl Client {
     pub fn new(address: SocketAddr) -> Self {
-        Self::at(&address.to_string())
+        Self::from_url(&address.to_string())
     }
 
     /// Creates a client from a URL that a server printed, such as `http://localhost:8080/`.
-    pub fn at(url: &str) -> Self {
+    pub fn from_url(url: &str) -> Self {
         let host = url.trim_start_matches("http://").trim_end_matches('/');
         let address = host.replace("localhost", "127.0.0.1").parse().expect(url);
         let headers = format!("host: {host}\r\n");
-        Self { address, timeout: DEADLINE, headers, stream: None }
+        Self { address, timeout: RESPONSE_TIMEOUT, headers, stream: None }
     }
 
     /// Adds a header to every request.
@@ -47,7 +47,7 @@ impl Client {
         let head = format!("{request} HTTP/1.1\r\n{headers}content-length: {length}\r\n\r\n");
         stream.get_mut().write_all(&[head.as_bytes(), body].concat())?;
 
-        let response = Response::read(&mut stream)?;
+        let response = Response::read_from(&mut stream)?;
         if response.header("connection") != Some("close") {
             self.stream = Some(stream);
         }
@@ -69,8 +69,8 @@ impl Client {
     }
 
     /// Sends a request, and returns the response's status and its body as text.
-    pub fn send(&mut self, request: &str, body: &str) -> io::Result<(u16, String)> {
-        self.fetch(request, body.as_bytes()).map(|response| (response.status, response.text()))
+    pub fn fetch_text(&mut self, request: &str, body: &str) -> io::Result<(u16, String)> {
+        self.fetch(request, body.as_bytes()).map(|response| (response.status, response.into_text()))
     }
 
     fn connect(&self) -> io::Result<BufReader<TcpStream>> {
@@ -82,48 +82,48 @@ impl Client {
     }
 
     /// Sends a request, and returns the response's status, or 0 if there was no response.
-    pub fn status(&mut self, request: &str) -> u16 {
-        self.send(request, "").map_or(0, |(status, _)| status)
+    pub fn fetch_status(&mut self, request: &str) -> u16 {
+        self.fetch_text(request, "").map_or(0, |(status, _)| status)
     }
 
     /// Sends a request, asserts that the status is 200, and returns the body.
     #[track_caller]
-    pub fn ok(&mut self, request: &str, body: &str) -> String {
-        let (status, text) = self.send(request, body).expect("an answer");
+    pub fn fetch_ok(&mut self, request: &str, body: &str) -> String {
+        let (status, text) = self.fetch_text(request, body).expect("an answer");
         assert_eq!(status, 200, "{request}: {text}");
         text
     }
 
     /// Sends a request, asserts that the status is 200, and parses the body as JSON.
     #[track_caller]
-    pub fn json(&mut self, request: &str) -> Value {
-        serde_json::from_str(&self.ok(request, "")).expect("the body is JSON")
+    pub fn fetch_json(&mut self, request: &str) -> Value {
+        serde_json::from_str(&self.fetch_ok(request, "")).expect("the body is JSON")
     }
 
     /// Sends a request, and asserts that the response has this status and contains this text.
     #[track_caller]
-    pub fn expect(&mut self, request: &str, expected_status: u16, expected_text: &str) {
-        let (status, body) = self.send(request, "").expect("an answer");
+    pub fn assert_response(&mut self, request: &str, expected_status: u16, expected_text: &str) {
+        let (status, body) = self.fetch_text(request, "").expect("an answer");
         let is_expected = status == expected_status && body.contains(expected_text);
         assert!(is_expected, "{request:.80}: {status} {body:.500}");
     }
 }
 
 /// Sends a GET request on a new connection, and returns the response's status and body.
-pub async fn get(server: SocketAddr, path: &str) -> (u16, String) {
-    ask(server, &format!("GET {path}"), "").await
+pub async fn http_get(server: SocketAddr, path: &str) -> (u16, String) {
+    http_request(server, &format!("GET {path}"), "").await
 }
 
 /// Sends a request such as `POST /set` on a new connection, and returns the status and body.
-pub async fn ask(server: SocketAddr, request: &str, body: &str) -> (u16, String) {
+pub async fn http_request(server: SocketAddr, request: &str, body: &str) -> (u16, String) {
     let mut client = Client::new(server);
     let response = client.fetch_async(request, body.as_bytes()).await.expect("a response");
-    (response.status, response.text())
+    (response.status, response.into_text())
 }
 
 /// Calls `send` once for each request number, dividing the numbers among `client_count` clients
 /// that each have their own thread.
-pub fn in_parallel(
+pub fn send_in_parallel(
     client_count: usize,
     connect: impl Fn() -> Client,
     request_numbers: Range<usize>,
@@ -151,7 +151,7 @@ pub struct Response {
 
 impl Response {
     /// Reads one HTTP response, whose body may have a fixed length or be chunked.
-    pub fn read(stream: &mut impl BufRead) -> io::Result<Self> {
+    pub fn read_from(stream: &mut impl BufRead) -> io::Result<Self> {
         let status_line = read_line(stream)?;
         let status = status_line["HTTP/1.1 ".len()..][..3].parse().expect("a status");
         let mut response = Self { status, body: Vec::new(), headers: read_headers(stream)? };
@@ -173,7 +173,7 @@ impl Response {
         })
     }
 
-    pub fn text(self) -> String {
+    pub fn into_text(self) -> String {
         String::from_utf8(self.body).expect("the body is text")
     }
 }

@@ -10,14 +10,14 @@ const NOT_FOUND: &str =
     "HTTP/1.1 404 Not Found\r\nContent-Length: 13\r\nConnection: close\r\n\r\nno such route";
 
 /// Forwards `/kv/PATH` to `/PATH`, and responds to anything else with 404. It stops when dropped.
-pub struct Gateway {
+pub struct ReverseProxy {
     pub address: SocketAddr,
     is_dropped: Arc<AtomicBool>,
 }
 
-impl Gateway {
+impl ReverseProxy {
     /// Starts a proxy on a free port. `server` is the host and port to forward requests to.
-    pub fn to(server: &str) -> Self {
+    pub fn forwarding_to(server: &str) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         let address = listener.local_addr().expect("an address");
         let gateway = Self { address, is_dropped: Arc::default() };
@@ -35,7 +35,7 @@ impl Gateway {
     }
 }
 
-impl Drop for Gateway {
+impl Drop for ReverseProxy {
     fn drop(&mut self) {
         self.is_dropped.store(true, Ordering::SeqCst);
         // Wake the thread that's waiting for a connection.

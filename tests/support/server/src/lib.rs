@@ -1,7 +1,7 @@
 //! Helpers for tests that need a running server. Start a [`Server`], and then use a [`Client`] to
-//! send it requests, or [`Clients`] to also check that the responses are linearizable.
+//! send it requests, or [`CheckedClients`] to also check that the responses are linearizable.
 //!
-//! Three types stand in for the app. A [`Page`] runs the cluster of a demonstration, a [`Tab`]
+//! Three types stand in for the app. A [`HostTab`] runs the cluster of a demonstration, a [`FollowerTab`]
 //! follows a store, and a [`Participant`] takes part in a class.
 #![cfg(any(unix, windows))]
 
@@ -18,15 +18,15 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
-pub use checked_clients::Clients;
-pub use client::{Client, Response, ask, get, in_parallel};
-pub use gateway::Gateway;
-pub use page::Page;
-pub use participant::{Participant, join};
-pub use tab::Tab;
+pub use checked_clients::CheckedClients;
+pub use client::{Client, Response, http_request, http_get, send_in_parallel};
+pub use gateway::ReverseProxy;
+pub use page::HostTab;
+pub use participant::{Participant, join_message};
+pub use tab::FollowerTab;
 
 /// How long to wait for a response or a message. It's generous, so that only a hang exceeds it.
-pub const DEADLINE: Duration = Duration::from_secs(60);
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A server process that's killed when this value is dropped. Pass `--with-parent` to Kvorum so
 /// that it also exits if the test itself is killed.
@@ -43,7 +43,7 @@ impl Server {
     /// Reads the server's output until `parse` returns a value for a line. You can wait only once
     /// per server, because the rest of the output is discarded.
     #[track_caller]
-    pub fn wait_for<T>(&mut self, mut parse: impl FnMut(&str) -> Option<T>) -> T {
+    pub fn wait_for_line<T>(&mut self, mut parse: impl FnMut(&str) -> Option<T>) -> T {
         let output = self.child.stdout.take().expect("the output is read only once");
         let mut lines = BufReader::new(output).lines().map_while(Result::ok);
         let found = lines.find_map(|line| parse(&line));
@@ -54,14 +54,14 @@ impl Server {
     }
 
     #[track_caller]
-    pub fn first_line(&mut self) -> String {
-        self.wait_for(|line| Some(line.to_owned()))
+    pub fn wait_for_first_line(&mut self) -> String {
+        self.wait_for_line(|line| Some(line.to_owned()))
     }
 
     /// Waits for a line that ends with `prefix` followed by an address, and returns the address.
     #[track_caller]
-    pub fn address_after(&mut self, prefix: &str) -> SocketAddr {
-        self.wait_for(|line| line.split_once(prefix)?.1.trim().parse().ok())
+    pub fn wait_for_address_after(&mut self, prefix: &str) -> SocketAddr {
+        self.wait_for_line(|line| line.split_once(prefix)?.1.trim().parse().ok())
     }
 }
 

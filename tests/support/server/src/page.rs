@@ -17,18 +17,18 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::{DEADLINE, get};
+use crate::{RESPONSE_TIMEOUT, http_get};
 
 /// A simulated tab that can host the cluster. It runs only while a test awaits one of its methods.
-pub struct Page {
+pub struct HostTab {
     pub socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     pub playground: Playground,
     tracker: UpdateTracker,
 }
 
-impl Page {
+impl HostTab {
     /// Connects a tab that has its own three-node cluster, but hasn't offered to host yet.
-    pub async fn open(hub: SocketAddr) -> Self {
+    pub async fn connect(hub: SocketAddr) -> Self {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.unwrap();
         let mut playground = Playground::new(3, 7);
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
@@ -37,38 +37,38 @@ impl Page {
 
     /// Opens a new connection to the server at `hub`, keeping the tab's run.
     pub async fn reconnect(self, hub: SocketAddr) -> Self {
-        Self { playground: self.playground, ..Self::open(hub).await }
+        Self { playground: self.playground, ..Self::connect(hub).await }
     }
 
     /// Sends a GET request to the server, and acts as the host until the response arrives.
-    pub async fn serve(&mut self, hub: SocketAddr, path: &str) -> (u16, String) {
-        let mut pending_response = pin!(get(hub, path));
+    pub async fn get_while_hosting(&mut self, hub: SocketAddr, path: &str) -> (u16, String) {
+        let mut pending_response = pin!(http_get(hub, path));
         loop {
             tokio::select! {
                 response = &mut pending_response => return response,
-                message = self.hear() => {
+                message = self.receive() => {
                     if let Some((ticket, answer)) = run_request(&mut self.playground, message) {
-                        self.tell().await;
-                        self.say(FromPage::answer(ticket, answer)).await;
+                        self.send_update().await;
+                        self.send(FromPage::answer(ticket, answer)).await;
                     }
                 }
             }
         }
     }
 
-    pub async fn say(&mut self, message: impl kvorum_hub_protocol::Message) {
+    pub async fn send(&mut self, message: impl kvorum_hub_protocol::Message) {
         self.socket.send(Message::Binary(write(&message).into())).await.unwrap();
     }
 
-    pub async fn step_aside(&mut self) {
-        self.say(PageMessage::StepAside).await;
+    pub async fn switch_to_new_cluster(&mut self) {
+        self.send(PageMessage::StepAside).await;
         self.playground.apply(Input::Restart { nodes: 2, seed: 2 }).unwrap();
-        self.tell().await;
+        self.send_update().await;
     }
 
-    pub async fn hear(&mut self) -> FromHub {
+    pub async fn receive(&mut self) -> FromHub {
         loop {
-            let message = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
+            let message = timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
             if let Message::Binary(bytes) = message.unwrap().unwrap() {
                 return read(&bytes, LIMITS.host_message_bytes).unwrap();
             }
@@ -77,15 +77,15 @@ impl Page {
 
     /// Offers to host and waits to be accepted. If the server hands over a run, this opens it and
     /// returns it.
-    pub async fn offer(&mut self, brings: OfferedRun) -> Option<LiveRun> {
-        self.say(FromPage::Offer { brings, token: String::new() }).await;
+    pub async fn offer_to_host(&mut self, brings: OfferedRun) -> Option<LiveRun> {
+        self.send(FromPage::Offer { brings, token: String::new() }).await;
 
         let run = loop {
-            match self.hear().await {
+            match self.receive().await {
                 FromHub::Host(run) => break run,
                 // The server forwarded this request before it learned that the tab had left.
                 FromHub::Ask { ticket, .. } | FromHub::Request { ticket, .. } => {
-                    self.say(FromPage::Declined { ticket }).await
+                    self.send(FromPage::Declined { ticket }).await
                 }
                 FromHub::Hosted | FromHub::Class(_) => panic!("nobody else plays"),
             }
@@ -99,19 +99,19 @@ impl Page {
     }
 
     /// Waits for the server to forward a request, runs it, and sends the response.
-    pub async fn answer(&mut self) {
+    pub async fn respond_to_next_request(&mut self) {
         loop {
-            let message = self.hear().await;
+            let message = self.receive().await;
             if let Some((ticket, answer)) = run_request(&mut self.playground, message) {
-                return self.say(FromPage::answer(ticket, answer)).await;
+                return self.send(FromPage::answer(ticket, answer)).await;
             }
         }
     }
 
     /// Sends the server any changes to the run since the last update.
-    pub async fn tell(&mut self) {
+    pub async fn send_update(&mut self) {
         if let Some(update) = self.tracker.news(&self.playground) {
-            self.say(FromPage::Shows(update)).await;
+            self.send(FromPage::Shows(update)).await;
         }
     }
 }

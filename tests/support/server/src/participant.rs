@@ -15,9 +15,9 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::{DEADLINE, Page};
+use crate::{RESPONSE_TIMEOUT, HostTab};
 
-pub fn join(id: &str, name: &str) -> FromParticipant {
+pub fn join_message(id: &str, name: &str) -> FromParticipant {
     FromParticipant::Join { id: id.to_string(), name: name.to_string(), client: None }
 }
 
@@ -39,33 +39,33 @@ impl Participant {
     /// Connects and asks to join the class, using `name` as the participant's ID too.
     pub async fn join(hub: SocketAddr, name: &str) -> Self {
         let mut participant = Self::connect(hub).await;
-        participant.say(join(name, name)).await;
+        participant.send(join_message(name, name)).await;
         participant
     }
 
-    pub async fn say(&mut self, message: FromParticipant) {
+    pub async fn send(&mut self, message: FromParticipant) {
         self.socket.send(Message::Binary(write(&message).into())).await.unwrap();
     }
 
     /// Sends a `set` request in the format of protocol version 2, without waiting for the response.
-    pub async fn set(&mut self, key: &str, value: &str) {
+    pub async fn send_version_2_set(&mut self, key: &str, value: &str) {
         let pairs = [("key", key), ("value", value)];
         let parameters = pairs.map(|(name, value)| (name.to_string(), value.to_string())).to_vec();
         let request = StoreRequest { path: "set".to_string(), parameters, client: Some(99) };
-        self.say(FromParticipant::Ask(request)).await;
+        self.send(FromParticipant::Ask(request)).await;
     }
 
     /// Sends a script line such as `set city Oslo`, and returns the response's status and body.
-    pub async fn request(&mut self, line: &str) -> (u16, String) {
-        self.say(FromParticipant::Request(line.to_string())).await;
-        self.answer().await
+    pub async fn request_and_wait(&mut self, line: &str) -> (u16, String) {
+        self.send(FromParticipant::Request(line.to_string())).await;
+        self.wait_for_response().await
     }
 
     /// Waits for the next message and applies it. If the connection closes instead, the error is
     /// the reason that the server gave, or an empty string if it gave none.
-    pub async fn next(&mut self) -> Result<ToParticipant, String> {
+    pub async fn receive(&mut self) -> Result<ToParticipant, String> {
         loop {
-            let received = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
+            let received = timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
             match received {
                 Some(Ok(Message::Binary(bytes))) => {
                     let message = read(&bytes, LIMITS.host_message_bytes).unwrap();
@@ -99,42 +99,42 @@ impl Participant {
         }
     }
 
-    pub async fn until(&mut self, condition: impl Fn(&Self) -> bool) {
+    pub async fn receive_until(&mut self, condition: impl Fn(&Self) -> bool) {
         while !condition(self) {
-            self.next().await.unwrap();
+            self.receive().await.unwrap();
         }
     }
 
-    pub async fn answer(&mut self) -> (u16, String) {
+    pub async fn wait_for_response(&mut self) -> (u16, String) {
         loop {
-            if let ToParticipant::Answer { status, body } = self.next().await.unwrap() {
+            if let ToParticipant::Answer { status, body } = self.receive().await.unwrap() {
                 return (status, body);
             }
         }
     }
 }
 
-impl Page {
+impl HostTab {
     /// Connects as the host of a class, and shares the tab's own run with it.
-    pub async fn host(hub: SocketAddr, token: &str) -> Self {
-        let mut page = Self::open(hub).await;
-        page.say(FromPage::Offer { brings: OfferedRun::Run, token: token.to_string() }).await;
-        assert_eq!(page.hear().await, FromHub::Host(None));
-        page.tell().await;
+    pub async fn host_class(hub: SocketAddr, token: &str) -> Self {
+        let mut page = Self::connect(hub).await;
+        page.send(FromPage::Offer { brings: OfferedRun::Run, token: token.to_string() }).await;
+        assert_eq!(page.receive().await, FromHub::Host(None));
+        page.send_update().await;
         page
     }
 
     /// Connects as the host of a class that follows the store's run.
-    pub async fn presenter(hub: SocketAddr, token: &str) -> Self {
-        let mut page = Self::open(hub).await;
-        page.say(PageMessage::from(FromFollower::Join { token: token.to_string() })).await;
-        assert_eq!(page.hear().await, FromHub::Host(None));
+    pub async fn host_store_class(hub: SocketAddr, token: &str) -> Self {
+        let mut page = Self::connect(hub).await;
+        page.send(PageMessage::from(FromFollower::Join { token: token.to_string() })).await;
+        assert_eq!(page.receive().await, FromHub::Host(None));
         page
     }
 
-    pub async fn class(&mut self, condition: impl Fn(&HostView) -> bool) -> HostView {
+    pub async fn wait_for_class_view(&mut self, condition: impl Fn(&HostView) -> bool) -> HostView {
         loop {
-            if let FromHub::Class(view) = self.hear().await
+            if let FromHub::Class(view) = self.receive().await
                 && condition(&view)
             {
                 return view;
@@ -142,7 +142,7 @@ impl Page {
         }
     }
 
-    pub async fn command(&mut self, command: Command) {
-        self.say(FromPage::Class(command)).await;
+    pub async fn send_class_command(&mut self, command: Command) {
+        self.send(FromPage::Class(command)).await;
     }
 }

@@ -12,31 +12,31 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::DEADLINE;
+use crate::RESPONSE_TIMEOUT;
 
 /// A simulated tab that follows a store. Its methods return `None` if the connection is lost.
-pub struct Tab {
+pub struct FollowerTab {
     socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     pub playground: Playground,
     follower: Follower,
 }
 
-impl Tab {
-    pub async fn open(hub: SocketAddr) -> Option<Self> {
+impl FollowerTab {
+    pub async fn connect(hub: SocketAddr) -> Option<Self> {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.ok()?;
         let playground = Playground::new(1, 1);
         let mut tab = Self { socket, follower: Follower::new(0, &playground), playground };
 
-        tab.say(FromFollower::Join { token: String::new() }).await?;
-        tab.begin(FromFollower::Begin).await?;
+        tab.send(FromFollower::Join { token: String::new() }).await?;
+        tab.send_and_load_run(FromFollower::Begin).await?;
         Some(tab)
     }
 
     /// Sends a message to which the server responds with its whole run, and opens that run.
-    pub async fn begin(&mut self, message: FromFollower) -> Option<()> {
-        self.say(message).await?;
+    pub async fn send_and_load_run(&mut self, message: FromFollower) -> Option<()> {
+        self.send(message).await?;
         loop {
-            if let ToFollower::Run { run, text, .. } = self.on_message().await? {
+            if let ToFollower::Run { run, text, .. } = self.hear().await? {
                 self.playground.open_at_once(SavedRun::parse(&text).unwrap()).unwrap();
                 self.follower = Follower::new(run, &self.playground);
                 return Some(());
@@ -44,14 +44,14 @@ impl Tab {
         }
     }
 
-    pub async fn say(&mut self, message: impl Into<PageMessage>) -> Option<()> {
+    pub async fn send(&mut self, message: impl Into<PageMessage>) -> Option<()> {
         self.socket.send(Message::Binary(write(&message.into()).into())).await.ok()
     }
 
     /// Waits for the next message that's meant for a follower, without applying it.
-    pub async fn hear(&mut self) -> Option<ToFollower> {
+    pub async fn receive(&mut self) -> Option<ToFollower> {
         loop {
-            let message = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
+            let message = timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
             if let Message::Binary(bytes) = message?.ok()?
                 && let HubMessage::Follower(message) = HubMessage::read(&bytes).unwrap()
             {
@@ -60,20 +60,20 @@ impl Tab {
         }
     }
 
-    pub async fn poll(&mut self) -> Option<()> {
+    pub async fn send_pending_messages(&mut self) -> Option<()> {
         for message in self.follower.poll(&self.playground) {
-            self.say(message).await?;
+            self.send(message).await?;
         }
         Some(())
     }
 
     /// Applies the server's next message, advances by one second, and asserts that the tab hasn't
     /// diverged from the store. If the server says that the tab is lost, this reloads the run.
-    pub async fn follow(&mut self) -> Option<()> {
-        self.poll().await?;
-        let message = self.on_message().await?;
+    pub async fn apply_next_message(&mut self) -> Option<()> {
+        self.send_pending_messages().await?;
+        let message = self.hear().await?;
         if matches!(message, ToFollower::Lost(_)) {
-            return self.begin(FromFollower::Begin).await;
+            return self.send_and_load_run(FromFollower::Begin).await;
         }
 
         self.follower.on_message(message, &mut self.playground);
@@ -87,12 +87,12 @@ impl Tab {
     }
 
     /// Sends a console command to the store, and follows the run until it's applied or rejected.
-    pub async fn act(&mut self, line: &str) -> Option<()> {
+    pub async fn run_command(&mut self, line: &str) -> Option<()> {
         let message =
             self.follower.forward_input(&Input::Console(line.into()), &self.playground).unwrap();
-        self.say(message).await?;
+        self.send(message).await?;
         while self.follower.has_pending_input() {
-            self.follow().await?;
+            self.apply_next_message().await?;
         }
         Some(())
     }

@@ -42,33 +42,33 @@ const UNCHANGED_OPACITY: Option<f32> = Some(0.3);
 #[derive(Debug)]
 pub struct Difference {
     /// How many pixels differ, at the stored size.
-    pub pixels: i32,
+    pub pixel_count: i32,
     /// The percentage of pixels that differ.
     pub percent: f64,
     /// The left, top, right, and bottom edges of the changed area, in pixels of the screenshot.
-    pub area: [u32; 4],
+    pub bounding_box: [u32; 4],
     /// A picture that shows the differing pixels in red and the others in gray.
     pub picture: RgbaImage,
 }
 
-pub fn read(file: &[u8]) -> ImageResult<RgbaImage> {
+pub fn decode_png(file: &[u8]) -> ImageResult<RgbaImage> {
     Ok(image::load_from_memory(file)?.into_rgba8())
 }
 
 /// Decodes a screenshot, and scales it to the size of a stored picture.
-pub fn shrink(screenshot: &[u8]) -> ImageResult<RgbaImage> {
-    let image = read(screenshot)?;
+pub fn decode_and_downscale(screenshot: &[u8]) -> ImageResult<RgbaImage> {
+    let image = decode_png(screenshot)?;
     Ok(thumbnail(&image, image.width() / SCALE, image.height() / SCALE))
 }
 
 /// Encodes a picture as a small PNG file of 256 colors. If that palette would visibly change a rare
 /// color, the file keeps all colors instead. Fails if the picture is empty.
-pub fn pack(picture: &RgbaImage) -> Result<Vec<u8>, EncodingError> {
+pub fn encode_compact_png(picture: &RgbaImage) -> Result<Vec<u8>, EncodingError> {
     let palette = NeuQuant::new(1, 256, picture.as_raw());
     let indices: Vec<u8> = picture.pixels().map(|pixel| palette.index_of(&pixel.0) as u8).collect();
     let indexed = encode(picture, &indices, Some(palette.color_map_rgb()))?;
 
-    let looks_same = read(&indexed).is_ok_and(|decoded| difference(&decoded, picture).is_none());
+    let looks_same = decode_png(&indexed).is_ok_and(|decoded| visible_difference(&decoded, picture).is_none());
     if looks_same { Ok(indexed) } else { encode(picture, picture.as_raw(), None) }
 }
 
@@ -95,7 +95,7 @@ fn encode(
 ///
 /// # Panics
 /// If the pictures have different sizes.
-pub fn difference(stored: &RgbaImage, new: &RgbaImage) -> Option<Difference> {
+pub fn visible_difference(stored: &RgbaImage, new: &RgbaImage) -> Option<Difference> {
     assert_eq!(stored.dimensions(), new.dimensions(), "pictures of one size");
     PASSES.iter().find_map(|pass| pass.compare(stored, new))
 }
@@ -111,7 +111,7 @@ impl Pass {
 
         let fraction = f64::from(pixels) / f64::from(picture.width() * picture.height());
         let area = changed_area(&picture);
-        let difference = Difference { pixels, percent: fraction * 100.0, area, picture };
+        let difference = Difference { pixel_count: pixels, percent: fraction * 100.0, bounding_box: area, picture };
         (fraction > self.tolerance).then_some(difference)
     }
 }
@@ -170,7 +170,7 @@ mod tests {
     }
 
     fn compare_with_original(scene: Scene) -> Option<Difference> {
-        difference(&ORIGINAL.draw(), &scene.draw())
+        visible_difference(&ORIGINAL.draw(), &scene.draw())
     }
 
     #[test]
@@ -180,10 +180,10 @@ mod tests {
         let full_size = resize(&picture, 720, 450, FilterType::Nearest);
         full_size.write_to(&mut screenshot, image::ImageFormat::Png).unwrap();
 
-        let stored = read(&pack(&picture).unwrap()).unwrap();
+        let stored = decode_png(&encode_compact_png(&picture).unwrap()).unwrap();
 
-        assert!(difference(&stored, &picture).is_none());
-        assert!(difference(&stored, &shrink(screenshot.get_ref()).unwrap()).is_none());
+        assert!(visible_difference(&stored, &picture).is_none());
+        assert!(visible_difference(&stored, &decode_and_downscale(screenshot.get_ref()).unwrap()).is_none());
     }
 
     #[test]
@@ -191,9 +191,9 @@ mod tests {
         let found = compare_with_original(Scene { icon_color: CARD_COLOR, ..ORIGINAL }).unwrap();
 
         // In a screenshot, the icon spans (216, 140) to (236, 160). Blurring widens that a little.
-        let [left, top, right, bottom] = found.area;
-        assert!((206..=216).contains(&left) && (130..=140).contains(&top), "{:?}", found.area);
-        assert!((236..=246).contains(&right) && (160..=170).contains(&bottom), "{:?}", found.area);
+        let [left, top, right, bottom] = found.bounding_box;
+        assert!((206..=216).contains(&left) && (130..=140).contains(&top), "{:?}", found.bounding_box);
+        assert!((236..=246).contains(&right) && (160..=170).contains(&bottom), "{:?}", found.bounding_box);
     }
 
     #[test]

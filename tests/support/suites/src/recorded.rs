@@ -50,7 +50,7 @@ pub const RUNS: [&str; 3] = [
 ];
 
 /// The seeds of the random runs in `swarm.txt`.
-pub const SEEDS: Range<u64> = 0..50;
+pub const SWARM_SEEDS: Range<u64> = 0..50;
 
 /// The simulation version that `digests.txt` and `swarm.txt` were recorded with.
 fn recorded_behavior() -> Behavior {
@@ -59,7 +59,7 @@ fn recorded_behavior() -> Behavior {
 
 /// Performs a random run for each seed. Returns one line per run, with its seed, its number of
 /// events, and its final digest.
-pub fn swarm(seeds: Range<u64>) -> String {
+pub fn swarm_digests(seeds: Range<u64>) -> String {
     // Use only the kinds of faults that existed when the file was recorded.
     let search = Search { faults: FaultKind::first(), ..Search::default() };
     let summarize_run = |seed| {
@@ -71,7 +71,7 @@ pub fn swarm(seeds: Range<u64>) -> String {
 
 /// Runs a cluster through a fixed series of actions. Returns one line for every hundred events,
 /// with a checksum of all the cluster's states so far.
-pub fn digests() -> String {
+pub fn scripted_run_digests() -> String {
     let mut run = Run::with_behavior(ClusterConfig { nodes: 5, seed: 42 }, recorded_behavior());
     let mut actions = ACTIONS.iter().peekable();
     let mut checksum = Digest::default();
@@ -101,7 +101,7 @@ pub fn digests() -> String {
 
 /// Replays `base.kvorum`, a saved run that continues from an earlier run's state. Returns the saved
 /// form of the run that comes after it.
-pub fn next_run() -> String {
+pub fn run_after_base() -> String {
     let mut playground = Playground::new(1, 0);
     let run = SavedRun::parse(include_str!("../../../recorded/base.kvorum")).expect("a saved run");
     playground.open_at_once(run).expect("it opens");
@@ -113,7 +113,7 @@ pub fn next_run() -> String {
 
 /// Grades the solution to each challenge. Returns one line per challenge, with its ID and the
 /// solution's number of actions, time, and digest.
-pub fn grades() -> String {
+pub fn solution_grades() -> String {
     let lines = CHALLENGES.iter().map(|entry| {
         let challenge = Challenge::parse(entry.text).expect("a challenge of the course");
         let (grade, ..) = try_solution(&Rc::new(challenge)).expect("a solution that can be played");
@@ -125,7 +125,7 @@ pub fn grades() -> String {
 
 /// Replays the link on each line of `runs`, and replaces it with a link to the resulting state. The
 /// output equals the input unless the simulation has changed.
-pub fn replayed(runs: &str) -> String {
+pub fn replay_links(runs: &str) -> String {
     let replay_line = |line: &str| {
         let (name, link) = line.split_once(' ').expect("a name and a link");
         let bookmark = Bookmark::parse(link).expect("a recorded link");

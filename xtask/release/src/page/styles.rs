@@ -147,7 +147,7 @@ mod tests {
     /// sibling selector instead.
     #[test]
     fn no_rule_asks_what_the_whole_page_has() {
-        for file in test_support::folder::files_below(xtask::repository().unwrap().join("styles")) {
+        for file in test_support::folder::list_files_recursively(xtask::repository().unwrap().join("styles")) {
             let styles = fs::read_to_string(&file).unwrap();
             let rule = styles.lines().find(|line| line.contains(".page:has("));
             assert_eq!(rule, None, "in {}", file.display());
@@ -162,7 +162,7 @@ mod tests {
         let page = fs::read_to_string(root.join("index.html")).unwrap();
 
         let mut stems = Vec::new();
-        for file in test_support::folder::files_below(root.join("styles")) {
+        for file in test_support::folder::list_files_recursively(root.join("styles")) {
             let stem = file.file_stem().unwrap().to_string_lossy().into_owned();
             assert!(page.contains(&format!("/{stem}.css\"")), "link {stem}.css in index.html");
             assert!(!stems.contains(&stem), "two stylesheets are called {stem}.css");

@@ -13,7 +13,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
-use test_support::folder::entries;
+use test_support::folder::list_entries;
 
 use super::step::{IGNORED_TESTS, Step};
 use super::targets;
@@ -90,7 +90,7 @@ fn has_tests(file: &Path) -> bool {
 
 fn rust_files(folder: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    for path in entries(folder) {
+    for path in list_entries(folder) {
         if path.is_dir() && !SKIPPED_FOLDERS.iter().any(|name| path.ends_with(name)) {
             files.extend(rust_files(&path));
         } else if path.extension().is_some_and(|extension| extension == "rs") {

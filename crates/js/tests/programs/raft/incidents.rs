@@ -12,16 +12,16 @@ fn an_incident_happens_to_it_only_if_it_lacks_the_rule() {
     install(&JavaScript);
     let engine = Engine::JavaScript;
     let (mut played, mut happened) = (0, Vec::new());
-    for incident in Incident::all().iter().filter(|incident| engine.plays(incident)) {
+    for incident in Incident::load_all().iter().filter(|incident| engine.can_run(incident)) {
         let name = incident.name();
         let mut runner = Runner::with_program(Verbosity::Summary, Source::new(RAFT));
         if let Err(failure) = runner.run_script(&incident.text) {
-            assert!(engine.is_exposed_to(incident), "{name}: {failure}");
-            assert_eq!(Some(incident.unmet_line(&failure)), incident.wrong_line(), "{name}");
+            assert!(engine.is_vulnerable_to(incident), "{name}: {failure}");
+            assert_eq!(Some(incident.failed_expectation_line(&failure)), incident.failing_line_without_rules(), "{name}");
             happened.push(name.to_string());
         }
         let violations = runner.run().violations();
-        assert!(incident.rules().is_empty() || violations.is_empty(), "{name}: {violations:?}");
+        assert!(incident.protective_rules().is_empty() || violations.is_empty(), "{name}: {violations:?}");
         played += 1;
     }
     assert!(played >= 20, "only {played} were played");

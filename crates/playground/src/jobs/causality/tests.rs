@@ -312,7 +312,7 @@ fn the_console_explains_too() {
 #[test]
 fn every_answer_is_causally_closed() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/scripts");
-    for script in sweep::sample(2, test_support::folder::entries(folder)) {
+    for script in sweep::sample(2, test_support::folder::list_entries(folder)) {
         let mut playground = play_script(&std::fs::read_to_string(&script).unwrap());
         for node in playground.view().nodes {
             let (id, last) = (node.id.0, node.log_len);

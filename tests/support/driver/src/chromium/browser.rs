@@ -15,7 +15,7 @@ use thirtyfour::{
 };
 use tokio::time::{sleep, timeout};
 
-use crate::files::program;
+use crate::files::path_from_env;
 use crate::process::{self, Process};
 
 /// Flags that make the browser headless, keep it offline, and make its rendering independent of the
@@ -77,8 +77,8 @@ impl Browser {
     /// Starts a browser with a new profile, along with its driver, and waits until both are
     /// listening.
     pub(crate) async fn start() -> Self {
-        let chromium = program("CHROMIUM");
-        let chromedriver = program("CHROMEDRIVER");
+        let chromium = path_from_env("CHROMIUM");
+        let chromedriver = path_from_env("CHROMEDRIVER");
         let scratch = ScratchFolder::new().expect("a folder for the browser");
         let folder = scratch.path();
         let profile = folder.join("profile");

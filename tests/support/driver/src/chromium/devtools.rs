@@ -8,14 +8,14 @@ use thirtyfour::cdp::domains::emulation::{MediaFeature, SetEmulatedMedia};
 use thirtyfour::error::WebDriverResult;
 use thirtyfour::{WebElement, WindowHandle};
 
-use super::Scheme;
+use super::ColorScheme;
 use crate::page::{ACCESSIBILITY_HELPERS, Page};
 
 static RENDERS_FULL_VIEWPORTS: AtomicBool = AtomicBool::new(false);
 
 /// Makes every window in this process render its full viewport, so that benchmarks measure the work
 /// that a user's browser does.
-pub fn draw_whole_windows() {
+pub fn always_render_full_viewport() {
     RENDERS_FULL_VIEWPORTS.store(true, Ordering::Relaxed);
 }
 
@@ -34,25 +34,25 @@ impl Page {
     }
 
     /// Renders the full viewport until the next [`Page::resize`]. Screenshots need this.
-    pub async fn draw_whole_window(&self) -> WebDriverResult<()> {
+    pub async fn render_full_viewport(&self) -> WebDriverResult<()> {
         let (width, height) =
-            serde_json::from_value(self.script("return [innerWidth, innerHeight]").await?)?;
+            serde_json::from_value(self.run_js("return [innerWidth, innerHeight]").await?)?;
         self.driver().cdp().emulation().set_device_metrics_override(width, height, 1.0, false).await
     }
 
     /// Switches to another tab, and waits until it has loaded.
-    pub async fn switch_to(&self, tab: WindowHandle) -> WebDriverResult<()> {
+    pub async fn switch_to_tab(&self, tab: WindowHandle) -> WebDriverResult<()> {
         self.driver().switch_to_window(tab).await?;
 
         // A tab that another page opens shows `about:blank` at first.
         let has_loaded = "() => document.readyState === 'complete' \
             && !(opener && location.href === 'about:blank')";
-        self.awaits("a tab that is loaded", has_loaded, &[]).await?;
+        self.wait_for_js("a tab that is loaded", has_loaded, &[]).await?;
         self.focus_tab().await
     }
 
     /// Goes back to the previous page, which the browser may restore from its back/forward cache.
-    pub async fn back(&self) -> WebDriverResult<()> {
+    pub async fn go_back(&self) -> WebDriverResult<()> {
         let cdp = self.driver().cdp();
         let history = cdp.send_raw("Page.getNavigationHistory", ()).await?;
         let current_index = history["currentIndex"].as_u64().unwrap_or_default() as usize;
@@ -60,7 +60,7 @@ impl Page {
         let target = json!({ "entryId": previous_entry["id"] });
 
         // Mark this document, so that we can tell when it has been replaced.
-        self.script("window.isOldDocument = true").await?;
+        self.run_js("window.isOldDocument = true").await?;
         cdp.send_raw("Page.navigateToHistoryEntry", target).await?;
         self.wait_for_navigation("the page before", "return !window.isOldDocument").await?;
         self.focus_tab().await
@@ -75,7 +75,7 @@ impl Page {
             cdp.send_raw("Accessibility.enable", ()).await?;
             cdp.send_raw("Accessibility.getRootAXNode", ()).await
         };
-        self.until("a page that answers", async || focus().await.map(Some)).await.map(drop)
+        self.wait_until("a page that answers", async || focus().await.map(Some)).await.map(drop)
     }
 
     /// Runs `work` with the accessibility tree disabled, so it must not look up roles or names.
@@ -91,10 +91,10 @@ impl Page {
     }
 
     /// Emulates the system's preferences for color scheme and reduced motion.
-    pub async fn media(&self, scheme: Scheme, reduced_motion: bool) -> WebDriverResult<()> {
+    pub async fn emulate_media(&self, scheme: ColorScheme, reduced_motion: bool) -> WebDriverResult<()> {
         let scheme = match scheme {
-            Scheme::Light => "light",
-            Scheme::Dark => "dark",
+            ColorScheme::Light => "light",
+            ColorScheme::Dark => "dark",
         };
         let motion = if reduced_motion { "reduce" } else { "no-preference" };
 
@@ -106,7 +106,7 @@ impl Page {
     }
 
     /// Runs `script` in every page that's opened from now on, before the page's own scripts.
-    pub async fn before_each_page(&self, script: &str) -> WebDriverResult<()> {
+    pub async fn add_init_script(&self, script: &str) -> WebDriverResult<()> {
         let parameters = json!({ "source": script });
         let cdp = self.driver().cdp();
         cdp.send_raw("Page.addScriptToEvaluateOnNewDocument", parameters).await.map(drop)
@@ -114,22 +114,22 @@ impl Page {
 
     /// Opens the app with reduced motion and a new, paused cluster. `query` holds any extra
     /// parameters, such as `&mode=code`.
-    pub async fn begin(&self, query: &str) -> WebDriverResult<()> {
-        self.media(Scheme::Light, true).await?;
-        self.go(&format!("?seed=42&paused{query}")).await?;
+    pub async fn open_paused_cluster(&self, query: &str) -> WebDriverResult<()> {
+        self.emulate_media(ColorScheme::Light, true).await?;
+        self.open_app(&format!("?seed=42&paused{query}")).await?;
         self.find("button", "Play").await?;
         Ok(())
     }
 
     /// Returns the messages logged since the console was last read.
-    pub async fn console(&self) -> WebDriverResult<Vec<String>> {
+    pub async fn take_console_messages(&self) -> WebDriverResult<Vec<String>> {
         let entries = self.driver().browser_log().await?;
         Ok(entries.into_iter().map(|entry| entry.message).collect())
     }
 
     /// Returns the URLs requested since the last call, including those that failed. The `Window`
-    /// must have `notes_requests` set.
-    pub async fn requests(&self) -> WebDriverResult<Vec<String>> {
+    /// must have `records_requests` set.
+    pub async fn take_requested_urls(&self) -> WebDriverResult<Vec<String>> {
         let mut urls = Vec::new();
         for entry in self.driver().get_log("performance").await? {
             let event: Value = serde_json::from_str(&entry.message)?;
@@ -155,9 +155,9 @@ pub(crate) async fn load(page: &Page, url: &str) -> WebDriverResult<()> {
 /// Reloads the page, and waits until the new document has replaced the old one.
 pub(crate) async fn reload(page: &Page) -> WebDriverResult<()> {
     // Mark this document, so that we can tell when it has been replaced.
-    page.script("window.isOldDocument = true").await?;
+    page.run_js("window.isOldDocument = true").await?;
     page.driver().refresh().await?;
-    page.awaits("the page anew", "() => !window.isOldDocument", &[]).await.map(drop)
+    page.wait_for_js("the page anew", "() => !window.isOldDocument", &[]).await.map(drop)
 }
 
 /// Returns all elements that currently have this role and accessible name.
@@ -173,9 +173,9 @@ pub(crate) async fn find_all(
 /// Clicks at a point. WebDriver's own click takes so many commands that it needs a second during
 /// playback.
 pub(crate) async fn click_at(page: &Page, point: (f64, f64)) -> WebDriverResult<()> {
-    page.point_at(point).await?;
-    page.mouse("mousePressed", point).await?;
-    page.mouse("mouseReleased", point).await
+    page.move_mouse_to(point).await?;
+    page.send_mouse_event("mousePressed", point).await?;
+    page.send_mouse_event("mouseReleased", point).await
 }
 
 /// Returns the role and accessible name of the element that has the keyboard focus.

@@ -8,7 +8,7 @@ use crate::page::{Outcome, Page, RoleSource};
 use crate::site::Site;
 use browser::Browser;
 
-pub use devtools::draw_whole_windows;
+pub use devtools::always_render_full_viewport;
 pub(crate) use devtools::{
     click_at, find_all, focused_role_and_name, load, reload, take_console_errors,
 };
@@ -18,18 +18,18 @@ pub(crate) use devtools::{
 pub struct Window {
     pub width: u32,
     pub height: u32,
-    pub scheme: Scheme,
-    /// Whether to record requests for [`Page::requests`].
-    pub notes_requests: bool,
+    pub scheme: ColorScheme,
+    /// Whether to record requests for [`Page::take_requested_urls`].
+    pub records_requests: bool,
     /// Whether the test gets a new browser of its own, instead of one from the pool.
-    pub is_first: bool,
+    pub needs_fresh_browser: bool,
     /// A script to run in every page, before the page's own scripts.
-    pub script: &'static str,
+    pub init_script: &'static str,
 }
 
 /// The system's preferred color scheme.
 #[derive(Clone, Copy, Debug)]
-pub enum Scheme {
+pub enum ColorScheme {
     Light,
     Dark,
 }
@@ -39,14 +39,14 @@ impl Window {
     pub const LAPTOP: Self = Self {
         width: 1440,
         height: 900,
-        scheme: Scheme::Light,
-        notes_requests: false,
-        is_first: false,
-        script: "",
+        scheme: ColorScheme::Light,
+        records_requests: false,
+        needs_fresh_browser: false,
+        init_script: "",
     };
     pub const PHONE: Self = Self { width: 390, height: 844, ..Self::LAPTOP };
     /// A laptop with its own browser, for tests that depend on a browser's caches and history.
-    pub const FIRST: Self = Self { is_first: true, ..Self::LAPTOP };
+    pub const FRESH_BROWSER: Self = Self { needs_fresh_browser: true, ..Self::LAPTOP };
 
     /// Serves the app on a new [`Site`], opens it with `query`, and runs `test`. The test fails if
     /// it leaves any errors in the console.
@@ -54,22 +54,22 @@ impl Window {
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
-        self.on_site(async |page| {
-            page.go(query).await?;
+        self.with_site(async |page| {
+            page.open_app(query).await?;
             test(page).await
         })
         .await
     }
 
     /// Like [`Window::open`], but leaves it to `test` to open the app.
-    pub async fn on_site<F>(self, test: F) -> Outcome
+    pub async fn with_site<F>(self, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
-        let site = Site::open().await;
+        let site = Site::start().await;
         self.run_in_browser(&site.url(), async |page| {
             test(page).await?;
-            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
         })
         .await
@@ -77,12 +77,12 @@ impl Window {
 
     /// Opens the app at `url`, which the caller serves, and runs `test`. This doesn't check the
     /// console for errors.
-    pub async fn visit<F>(self, url: &str, test: F) -> Outcome
+    pub async fn open_at<F>(self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
         self.run_in_browser(url, async |page| {
-            page.goto(url).await?;
+            page.open_app_at(url).await?;
             test(page).await
         })
         .await
@@ -95,24 +95,24 @@ impl Window {
     {
         failures::print_panics();
         let browser =
-            if self.is_first { Browser::start().await } else { Browser::take_from_pool().await };
-        let session = browser.open_session(self.notes_requests).await?;
+            if self.needs_fresh_browser { Browser::start().await } else { Browser::take_from_pool().await };
+        let session = browser.open_session(self.records_requests).await?;
 
         session
             .run_and_quit(async |driver| {
                 let page = Page::new(driver, RoleSource::AccessibilityTree, url);
                 page.resize(self.width, self.height).await?;
-                page.media(self.scheme, false).await?;
+                page.emulate_media(self.scheme, false).await?;
                 page.focus_tab().await?;
-                if !self.script.is_empty() {
-                    page.before_each_page(self.script).await?;
+                if !self.init_script.is_empty() {
+                    page.add_init_script(self.init_script).await?;
                 }
 
                 // Discard any errors that the previous test's page logged when its site closed.
-                page.console_errors().await?;
+                page.take_console_errors().await?;
 
                 test(&page).await.inspect_err(failures::print_summary)?;
-                if !self.is_first {
+                if !self.needs_fresh_browser {
                     browser::reset(page.driver()).await?;
                 }
                 Outcome::Ok(())
@@ -120,7 +120,7 @@ impl Window {
             .await?;
 
         // A failed test returns early, so its browser is dropped instead of reused.
-        if !self.is_first {
+        if !self.needs_fresh_browser {
             browser.return_to_pool();
         }
         Ok(())

@@ -16,7 +16,7 @@ use thirtyfour::{Capabilities, WebDriver, WebElement};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-use crate::files::{self, program};
+use crate::files::{self, path_from_env};
 use crate::page::{Outcome, Page, RoleSource};
 use crate::process::{self, Process};
 
@@ -57,7 +57,7 @@ struct VirtualDisplay {
 impl Engine {
     /// Starts this engine's driver, and waits until it accepts connections. Tests run in parallel,
     /// so each must pass a different `folder` name.
-    pub async fn start(self, folder: &str) -> RunningDriver {
+    pub async fn start_driver(self, folder: &str) -> RunningDriver {
         let home = files::output_path(&format!("{self:?}-{folder}"));
         // A fresh home folder makes this a first visit, and keeps the user's own folder clean.
         let _ = fs::remove_dir_all(&home);
@@ -90,7 +90,7 @@ impl Engine {
         match self {
             Self::Firefox => json!({
                 "moz:firefoxOptions": {
-                    "binary": program("FIREFOX").to_string_lossy(),
+                    "binary": path_from_env("FIREFOX").to_string_lossy(),
                     "args": ["-headless"],
                     // Use the same color scheme regardless of the system's.
                     "prefs": { "layout.css.prefers-color-scheme.content-override": 1 },
@@ -98,7 +98,7 @@ impl Engine {
             }),
             Self::WebKit => json!({
                 "webkitgtk:browserOptions": {
-                    "binary": program("MINIBROWSER").to_string_lossy(),
+                    "binary": path_from_env("MINIBROWSER").to_string_lossy(),
                     "args": ["--automation"],
                 },
             }),
@@ -109,7 +109,7 @@ impl Engine {
 impl RunningDriver {
     /// Starts the browser, runs `test`, and closes the browser even if the test fails. It's up to
     /// the test to open the app at `url`.
-    pub async fn visit<F>(&self, url: &str, test: F) -> Outcome
+    pub async fn with_browser<F>(&self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
@@ -143,14 +143,14 @@ impl RunningDriver {
 }
 
 fn firefox_driver_command(port: u16, home: &Path) -> Command {
-    let mut command = Command::new(program("GECKODRIVER"));
+    let mut command = Command::new(path_from_env("GECKODRIVER"));
     command.arg(format!("--port={port}")).arg("--websocket-port=0");
     command.arg("--profile-root").arg(home);
     command
 }
 
 fn webkit_driver_command(port: u16) -> Command {
-    let mut command = Command::new(program("WEBKITDRIVER"));
+    let mut command = Command::new(path_from_env("WEBKITDRIVER"));
     command.arg(format!("--port={port}"));
     // The sandbox doesn't work in a container, and a virtual display has no GPU.
     command.env("WEBKIT_FORCE_SANDBOX", "0").env("WEBKIT_DISABLE_COMPOSITING_MODE", "1");
@@ -159,7 +159,7 @@ fn webkit_driver_command(port: u16) -> Command {
 
 /// Starts Xvfb, and waits until it has chosen a display number.
 fn start_virtual_display() -> VirtualDisplay {
-    let mut command = Command::new(program("XVFB"));
+    let mut command = Command::new(path_from_env("XVFB"));
     command.args(["-displayfd", "1", "-screen", "0", "1600x1200x24", "-nolisten", "tcp"]);
     let mut xvfb = process::start(command.stdout(Stdio::piped()).stderr(Stdio::null()));
 

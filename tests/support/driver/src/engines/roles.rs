@@ -61,7 +61,7 @@ pub(crate) async fn remove_shadows(page: &Page) -> WebDriverResult<()> {
     let script = "const sheet = new CSSStyleSheet();
         sheet.replaceSync('* { box-shadow: none !important }');
         document.adoptedStyleSheets.push(sheet);";
-    page.script(script).await.map(drop)
+    page.run_js(script).await.map(drop)
 }
 
 /// Returns all elements that currently have this role and accessible name.

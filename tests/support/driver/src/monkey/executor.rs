@@ -9,8 +9,8 @@ use thirtyfour::{Key, WindowHandle};
 use tokio::time::sleep;
 
 use super::snapshot::PageSnapshot;
-use super::step::{CENTER_PERCENT, Press, Step};
-use crate::chromium::Scheme;
+use super::step::{CENTER_PERCENT, KeyPress, Step};
+use crate::chromium::ColorScheme;
 use crate::page::Page;
 
 /// The script that defines `window.monkey` in every page that the tab loads.
@@ -28,25 +28,25 @@ pub struct StepExecutor<'a> {
 impl<'a> StepExecutor<'a> {
     /// Installs the monkey's script, blocks downloads, and opens the app with this query string.
     /// `window_size` must be the window's current size.
-    pub async fn on(page: &'a Page, window_size: (u32, u32), query: &str) -> WebDriverResult<Self> {
+    pub async fn open_app(page: &'a Page, window_size: (u32, u32), query: &str) -> WebDriverResult<Self> {
         let devtools = page.driver().cdp();
         devtools.send_raw("Page.enable", json!({})).await?;
-        page.before_each_page(PAGE_SCRIPT).await?;
+        page.add_init_script(PAGE_SCRIPT).await?;
         devtools.send_raw("Browser.setDownloadBehavior", json!({ "behavior": "deny" })).await?;
 
-        page.go(query).await?;
+        page.open_app(query).await?;
         Ok(Self { page, window_size })
     }
 
     /// Takes a snapshot once the last step is rendered. Returns `None` while the page is loading.
-    pub async fn look(&self) -> WebDriverResult<Option<PageSnapshot>> {
+    pub async fn snapshot_after_render(&self) -> WebDriverResult<Option<PageSnapshot>> {
         self.wait_for_render().await?;
         self.snapshot_now().await
     }
 
     /// Takes a snapshot without waiting for rendering. Returns `None` while the page is loading.
     pub(super) async fn snapshot_now(&self) -> WebDriverResult<Option<PageSnapshot>> {
-        let snapshot = self.page.script("return window.monkey?.snapshot() ?? null").await?;
+        let snapshot = self.page.run_js("return window.monkey?.snapshot() ?? null").await?;
         Ok(serde_json::from_value(snapshot)?)
     }
 
@@ -54,9 +54,9 @@ impl<'a> StepExecutor<'a> {
     ///
     /// Use this instead of snapshots when measuring memory. A script's result stays in the page's
     /// memory while a driver is attached, which costs 15 KB per snapshot.
-    pub async fn is_working(&self) -> WebDriverResult<bool> {
+    pub async fn is_busy(&self) -> WebDriverResult<bool> {
         self.wait_for_render().await?;
-        let is_running = self.page.script("return window.monkey?.isJobRunning() ?? true").await?;
+        let is_running = self.page.run_js("return window.monkey?.isJobRunning() ?? true").await?;
         Ok(is_running.as_bool().unwrap_or(true))
     }
 
@@ -68,7 +68,7 @@ impl<'a> StepExecutor<'a> {
 
     /// Closes an open menu by clicking the backdrop behind it.
     pub(super) async fn close_menu(&self) -> WebDriverResult<()> {
-        self.page.script("document.querySelector('.menu-back')?.click()").await.map(drop)
+        self.page.run_js("document.querySelector('.menu-back')?.click()").await.map(drop)
     }
 
     /// Performs a step. Returns false if that's impossible, for example if its control is gone.
@@ -85,7 +85,7 @@ impl<'a> StepExecutor<'a> {
                 self.press(*key).await?;
                 // Enter on a link may open a tab, and a page in the background neither renders nor
                 // responds.
-                if *key == Press::Enter {
+                if *key == KeyPress::Enter {
                     self.close_other_tabs().await?;
                 }
             }
@@ -94,7 +94,7 @@ impl<'a> StepExecutor<'a> {
                 let script = "location.hash = arguments[0]";
                 self.page.driver().execute(script, vec![json!(fragment)]).await?;
             }
-            Step::Go(query) => self.page.go(query).await?,
+            Step::Go(query) => self.page.open_app(query).await?,
             Step::Reload => self.page.driver().refresh().await?,
             Step::Quota(bytes) => self.set_storage_quota(*bytes).await?,
             Step::OtherTab(millis) => self.visit_in_another_tab(*millis).await?,
@@ -103,8 +103,8 @@ impl<'a> StepExecutor<'a> {
                 self.page.resize(*width, *height).await?;
             }
             Step::Scheme { dark, still } => {
-                let scheme = if *dark { Scheme::Dark } else { Scheme::Light };
-                self.page.media(scheme, *still).await?;
+                let scheme = if *dark { ColorScheme::Dark } else { ColorScheme::Light };
+                self.page.emulate_media(scheme, *still).await?;
             }
             Step::Translate(translator) => self.page.translate(*translator).await?,
             Step::Wait(millis) => sleep(Duration::from_millis(*millis)).await,
@@ -128,7 +128,7 @@ impl<'a> StepExecutor<'a> {
         let Some(point) = point else { return Ok(false) };
 
         for event in ["mouseMoved", "mousePressed", "mouseReleased"] {
-            self.page.mouse(event, point).await?;
+            self.page.send_mouse_event(event, point).await?;
         }
 
         // A link may open a tab in front of this one.
@@ -160,18 +160,18 @@ impl<'a> StepExecutor<'a> {
 
     /// Runs a command in the console. Returns false if the `/` shortcut doesn't focus the console.
     async fn try_run_command(&self, command: &str) -> WebDriverResult<bool> {
-        self.press(Press::Key('/')).await?;
-        let focused_label = self.page.script("return document.activeElement?.ariaLabel").await?;
+        self.press(KeyPress::Key('/')).await?;
+        let focused_label = self.page.run_js("return document.activeElement?.ariaLabel").await?;
         if focused_label != "Console" {
             return Ok(false);
         }
 
         self.insert_text(command).await?;
-        self.press(Press::Enter).await?;
+        self.press(KeyPress::Enter).await?;
 
         // Move the focus out of the console, so that keys act as shortcuts again.
         let focus_tab = "document.querySelector('[role=tab][aria-selected=true]')?.focus()";
-        self.page.script(focus_tab).await?;
+        self.page.run_js(focus_tab).await?;
         Ok(true)
     }
 
@@ -200,34 +200,34 @@ impl<'a> StepExecutor<'a> {
         self.page.driver().cdp().send_raw("Input.insertText", params).await.map(drop)
     }
 
-    async fn press(&self, press: Press) -> WebDriverResult<()> {
+    async fn press(&self, press: KeyPress) -> WebDriverResult<()> {
         let key = match press {
-            Press::Key(character) => return self.page.press(character.to_string()).await,
-            Press::Control(character) => {
+            KeyPress::Key(character) => return self.page.press_keys(character.to_string()).await,
+            KeyPress::Control(character) => {
                 return self.page.press_with_control(&character.to_string()).await;
             }
-            Press::BackTab => {
+            KeyPress::BackTab => {
                 let keys = self.page.driver().action_chain().key_down(Key::Shift);
                 return keys.send_keys(Key::Tab).key_up(Key::Shift).perform().await;
             }
-            Press::Tab => Key::Tab,
-            Press::Escape => Key::Escape,
-            Press::Enter => Key::Enter,
-            Press::Up => Key::Up,
-            Press::Down => Key::Down,
-            Press::Left => Key::Left,
-            Press::Right => Key::Right,
-            Press::Home => Key::Home,
-            Press::End => Key::End,
-            Press::PageUp => Key::PageUp,
-            Press::PageDown => Key::PageDown,
-            Press::Delete => Key::Delete,
+            KeyPress::Tab => Key::Tab,
+            KeyPress::Escape => Key::Escape,
+            KeyPress::Enter => Key::Enter,
+            KeyPress::Up => Key::Up,
+            KeyPress::Down => Key::Down,
+            KeyPress::Left => Key::Left,
+            KeyPress::Right => Key::Right,
+            KeyPress::Home => Key::Home,
+            KeyPress::End => Key::End,
+            KeyPress::PageUp => Key::PageUp,
+            KeyPress::PageDown => Key::PageDown,
+            KeyPress::Delete => Key::Delete,
         };
-        self.page.press(key).await
+        self.page.press_keys(key).await
     }
 
     async fn set_storage_quota(&self, bytes: u64) -> WebDriverResult<()> {
-        let origin = self.page.script("return location.origin").await?;
+        let origin = self.page.run_js("return location.origin").await?;
         let quota = json!({ "origin": origin, "quotaSize": bytes });
         self.page.driver().cdp().send_raw("Storage.overrideQuotaForOrigin", quota).await.map(drop)
     }
@@ -257,7 +257,7 @@ impl<'a> StepExecutor<'a> {
     }
 
     pub(super) async fn screenshot(&self, path: &Path) -> WebDriverResult<()> {
-        self.page.screenshot(path).await
+        self.page.save_screenshot(path).await
     }
 
     /// Closes any other tabs that a link has opened.

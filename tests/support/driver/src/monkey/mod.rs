@@ -20,14 +20,14 @@ use std::path::PathBuf;
 use crate::chromium::Window;
 use crate::files;
 use crate::site::Site;
-use play::{Report, StepSource};
+use play::{MonkeyReport, StepSource};
 
 /// Serves the app on a new site, and runs one monkey session on it in a laptop-sized window.
-pub async fn run_monkey(source: &StepSource) -> Result<Report, Box<dyn Error + Send + Sync>> {
-    let site = Site::open().await;
+pub async fn run_monkey(source: &StepSource) -> Result<MonkeyReport, Box<dyn Error + Send + Sync>> {
+    let site = Site::start().await;
     let mut report = None;
     Window::LAPTOP
-        .visit(&site.url(), async |page| {
+        .open_at(&site.url(), async |page| {
             report = Some(play::run_session(page, source).await?);
             Ok(())
         })
@@ -36,6 +36,6 @@ pub async fn run_monkey(source: &StepSource) -> Result<Report, Box<dyn Error + S
 }
 
 /// Returns the path to which a list of steps or a screenshot with this file name is written.
-pub fn file(name: &str) -> PathBuf {
+pub fn output_path(name: &str) -> PathBuf {
     files::output_path(name)
 }

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::executor::{StepExecutor, is_timeout};
 use super::snapshot::{Control, Finding, FindingKind, PageSnapshot};
-use super::step::{CENTER_PERCENT, Press, Step, StepGenerator};
+use super::step::{CENTER_PERCENT, KeyPress, Step, StepGenerator};
 use crate::page::Page;
 
 const START_QUERY: &str = "?seed=42&paused";
@@ -32,14 +32,14 @@ const MEMORY_SAMPLE_INTERVAL_SECS: u64 = 20;
 /// Where a session's steps come from.
 pub enum StepSource {
     /// Steps are drawn at random until the limit is reached.
-    Drawn { seed: u64, limit: Limit },
+    Random { seed: u64, limit: SessionLimit },
     /// The steps of an earlier session are replayed.
-    Known(Vec<RecordedStep>),
+    Recorded(Vec<RecordedStep>),
 }
 
 /// When a session of random steps ends.
 #[derive(Clone, Copy, Debug)]
-pub enum Limit {
+pub enum SessionLimit {
     /// After this many steps, or at the first finding.
     Steps(usize),
     /// After this much time, regardless of findings.
@@ -51,12 +51,12 @@ pub type RecordedStep = (Step, bool);
 
 /// The steps, findings, and measurements of a session.
 #[derive(Clone, Debug, Default)]
-pub struct Report {
+pub struct MonkeyReport {
     pub steps: Vec<RecordedStep>,
     /// Each finding, preceded by the number of steps that led to it.
     pub findings: Vec<(usize, Finding)>,
     /// The duration of the longest task in milliseconds, and the number of steps that led to it.
-    pub longest: (u32, usize),
+    pub longest_task: (u32, usize),
     /// The number of steps that couldn't be performed.
     missed_steps: usize,
     /// The number of tasks that took longer than `SLOW_TASK_MILLIS`.
@@ -74,7 +74,7 @@ struct MemorySample {
 
 struct MonkeySession<'a> {
     executor: StepExecutor<'a>,
-    report: Report,
+    report: MonkeyReport,
     /// The latest snapshot that was taken after rendering, or `None` while the page is loading.
     snapshot: Option<PageSnapshot>,
     /// Whether a step since `snapshot` didn't wait for rendering.
@@ -85,22 +85,22 @@ struct MonkeySession<'a> {
 }
 
 /// Opens the app in `page`, performs the steps from `source`, and reports what happened.
-pub(super) async fn run_session(page: &Page, source: &StepSource) -> WebDriverResult<Report> {
+pub(super) async fn run_session(page: &Page, source: &StepSource) -> WebDriverResult<MonkeyReport> {
     page.driver().set_script_timeout(RESPONSE_TIMEOUT).await?;
     let mut session = MonkeySession {
-        executor: StepExecutor::on(page, WINDOW_SIZE, START_QUERY).await?,
-        report: Report::default(),
+        executor: StepExecutor::open_app(page, WINDOW_SIZE, START_QUERY).await?,
+        report: MonkeyReport::default(),
         snapshot: None,
         is_snapshot_stale: false,
         started_at: Instant::now(),
-        continues_after_finding: matches!(source, StepSource::Drawn { limit: Limit::Time(_), .. }),
-        prints_missed_steps: matches!(source, StepSource::Known(_)),
+        continues_after_finding: matches!(source, StepSource::Random { limit: SessionLimit::Time(_), .. }),
+        prints_missed_steps: matches!(source, StepSource::Recorded(_)),
     };
     session.refresh_snapshot().await?;
 
     match source {
-        StepSource::Known(steps) => session.replay(steps).await?,
-        StepSource::Drawn { seed, limit } => session.run_random_steps(*seed, *limit).await?,
+        StepSource::Recorded(steps) => session.replay(steps).await?,
+        StepSource::Random { seed, limit } => session.run_random_steps(*seed, *limit).await?,
     }
     Ok(session.report)
 }
@@ -115,10 +115,10 @@ impl MonkeySession<'_> {
             }
             self.run_step(step, *waits_for_render).await?;
         }
-        self.executor.screenshot(&super::file("monkey-end.png")).await
+        self.executor.screenshot(&super::output_path("monkey-end.png")).await
     }
 
-    async fn run_random_steps(&mut self, seed: u64, limit: Limit) -> WebDriverResult<()> {
+    async fn run_random_steps(&mut self, seed: u64, limit: SessionLimit) -> WebDriverResult<()> {
         let mut generator = StepGenerator::new(seed);
         while !self.has_ended_at_finding() && !self.has_reached(limit) {
             // A step depends on the page's controls, so we can't draw one until it has loaded.
@@ -128,7 +128,7 @@ impl MonkeySession<'_> {
                 continue;
             };
 
-            let (step, waits_for_render) = generator.draw(snapshot);
+            let (step, waits_for_render) = generator.next_step(snapshot);
             self.run_step(&step, waits_for_render).await?;
         }
         Ok(())
@@ -138,10 +138,10 @@ impl MonkeySession<'_> {
         !self.continues_after_finding && !self.report.findings.is_empty()
     }
 
-    fn has_reached(&self, limit: Limit) -> bool {
+    fn has_reached(&self, limit: SessionLimit) -> bool {
         match limit {
-            Limit::Steps(steps) => self.report.steps.len() >= steps,
-            Limit::Time(duration) => self.started_at.elapsed() >= duration,
+            SessionLimit::Steps(steps) => self.report.steps.len() >= steps,
+            SessionLimit::Time(duration) => self.started_at.elapsed() >= duration,
         }
     }
 
@@ -185,7 +185,7 @@ impl MonkeySession<'_> {
         waits_for_render: bool,
     ) -> WebDriverResult<()> {
         let result = if waits_for_render {
-            self.executor.look().await
+            self.executor.snapshot_after_render().await
         } else {
             self.executor.snapshot_now().await
         };
@@ -205,7 +205,7 @@ impl MonkeySession<'_> {
         for error in &snapshot.errors {
             self.record_finding(FindingKind::Error, error.clone()).await;
         }
-        if let Some(crash_message) = &snapshot.stopped {
+        if let Some(crash_message) = &snapshot.crash_message {
             self.record_finding(FindingKind::Stopped, crash_message.clone()).await;
             return self.recover().await;
         }
@@ -233,13 +233,13 @@ impl MonkeySession<'_> {
     /// Adds the snapshot's long tasks to the report, and its memory use if a sample is due.
     fn record_measurements(&mut self, snapshot: &PageSnapshot) {
         let report = &mut self.report;
-        for &task_millis in &snapshot.long {
+        for &task_millis in &snapshot.long_task_millis {
             if task_millis > SLOW_TASK_MILLIS {
                 report.slow_tasks += 1;
             }
-            let (longest_millis, _) = report.longest;
+            let (longest_millis, _) = report.longest_task;
             if task_millis > longest_millis {
-                report.longest = (task_millis, report.steps.len());
+                report.longest_task = (task_millis, report.steps.len());
             }
         }
 
@@ -248,13 +248,13 @@ impl MonkeySession<'_> {
             .memory_samples
             .last()
             .is_none_or(|last| elapsed_secs >= last.elapsed_secs + MEMORY_SAMPLE_INTERVAL_SECS);
-        let has_app_loaded = snapshot.wasm > 0.0;
+        let has_app_loaded = snapshot.wasm_mb > 0.0;
         if has_app_loaded && is_sample_due {
             report.memory_samples.push(MemorySample {
                 elapsed_secs,
-                heap_mb: snapshot.heap,
-                wasm_mb: snapshot.wasm,
-                element_count: snapshot.elements,
+                heap_mb: snapshot.heap_mb,
+                wasm_mb: snapshot.wasm_mb,
+                element_count: snapshot.element_count,
             });
         }
     }
@@ -262,14 +262,14 @@ impl MonkeySession<'_> {
     /// Prints and records a finding with a screenshot, unless it looks like an earlier one.
     async fn record_finding(&mut self, kind: FindingKind, message: String) {
         let finding = Finding { kind, message };
-        if self.report.findings.iter().any(|(_, earlier)| earlier.is_like(&finding)) {
+        if self.report.findings.iter().any(|(_, earlier)| earlier.is_probably_same_bug(&finding)) {
             return;
         }
 
         let step_count = self.report.steps.len();
         eprintln!("after {step_count} steps: {finding}");
 
-        let path = super::file(&format!("monkey-found-{}.png", self.report.findings.len()));
+        let path = super::output_path(&format!("monkey-found-{}.png", self.report.findings.len()));
         // The screenshot may fail if the page has crashed.
         let _ = self.executor.screenshot(&path).await;
         self.report.findings.push((step_count, finding));
@@ -304,7 +304,7 @@ impl MonkeySession<'_> {
 
     /// Closes the open popups one by one, and records a finding if one ignores Escape.
     async fn check_popups_close(&mut self) -> WebDriverResult<()> {
-        let escape = Step::Press(Press::Escape);
+        let escape = Step::Press(KeyPress::Escape);
         for _ in 0..MAX_ESCAPE_PRESSES {
             let Some(before) = self.snapshot.clone() else { break };
             if before.popups.is_empty() {
@@ -392,7 +392,7 @@ impl MonkeySession<'_> {
         let Some(snapshot) = &self.snapshot else { return Ok(false) };
 
         // In a narrow layout, a button is named after its tooltip, as in "Play (Space)".
-        let button = snapshot.usable.iter().find(|control| {
+        let button = snapshot.controls.iter().find(|control| {
             control.role == "button" && control.name.split(" (").next() == Some(label)
         });
         let Some(Control { role, name, nth, .. }) = button.cloned() else { return Ok(false) };
@@ -402,15 +402,15 @@ impl MonkeySession<'_> {
 }
 
 /// Describes the problem if pressing `key` has lost the focus or left it in the wrong place.
-fn focus_problem(key: Press, before: &PageSnapshot, after: &PageSnapshot) -> Option<String> {
+fn focus_problem(key: KeyPress, before: &PageSnapshot, after: &PageSnapshot) -> Option<String> {
     // At either end of the page, Tab legitimately moves the focus out of it.
-    let may_leave_page = matches!(key, Press::Tab | Press::BackTab);
+    let may_leave_page = matches!(key, KeyPress::Tab | KeyPress::BackTab);
     if after.is_focus_lost && !before.is_focus_lost && !may_leave_page {
         return Some(format!("{key:?} loses the focus, which was on {}", before.focus));
     }
 
     let has_closed_popups = !before.popups.is_empty() && after.popups.is_empty();
-    if key == Press::Escape && has_closed_popups {
+    if key == KeyPress::Escape && has_closed_popups {
         return focus_problem_after_closing_popups(before, after);
     }
     None
@@ -428,7 +428,7 @@ fn focus_problem_after_closing_popups(
 
     if !before.is_focus_in_popup {
         // The focus has to move if its element disappeared along with the popup.
-        let old_focus_exists = after.usable.iter().any(|control| {
+        let old_focus_exists = after.controls.iter().any(|control| {
             format!("{} {}", control.role, control.name).starts_with(old_focus.as_str())
         });
         if new_focus == old_focus || !old_focus_exists {
@@ -447,11 +447,11 @@ fn focus_problem_after_closing_popups(
     Some(format!("Escape closes {popups:?}, and the focus goes to {new_focus}, not to {opener}"))
 }
 
-impl Report {
+impl MonkeyReport {
     /// Returns the commands that reproduce the findings of the session with this seed.
-    pub fn again(&self, seed: u64) -> String {
+    pub fn reproduction_commands(&self, seed: u64) -> String {
         let step_count = self.steps.len();
-        let steps_path = super::file(&format!("monkey-{seed}.steps"));
+        let steps_path = super::output_path(&format!("monkey-{seed}.steps"));
         format!(
             "\nagain:   cargo xtask monkey 1 --first {seed} --steps {step_count}\n\
              shorter: cargo xtask monkey --replay {}",
@@ -460,25 +460,25 @@ impl Report {
     }
 
     /// Saves the session's steps, so that they can be replayed.
-    pub fn write(&self, path: &Path) -> io::Result<()> {
-        fs::write(path, text(&self.steps))
+    pub fn save_steps(&self, path: &Path) -> io::Result<()> {
+        fs::write(path, steps_to_json_lines(&self.steps))
     }
 }
 
 /// Formats each step as a line of JSON.
-pub fn text(steps: &[RecordedStep]) -> String {
+pub fn steps_to_json_lines(steps: &[RecordedStep]) -> String {
     steps.iter().map(|step| serde_json::to_string(step).unwrap_or_default() + "\n").collect()
 }
 
 /// Loads saved steps from a file that has one line of JSON for each.
-pub fn read(path: &Path) -> io::Result<Vec<RecordedStep>> {
+pub fn load_steps(path: &Path) -> io::Result<Vec<RecordedStep>> {
     let json_lines = fs::read_to_string(path)?;
     Ok(json_lines.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
 }
 
-impl fmt::Display for Report {
+impl fmt::Display for MonkeyReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (longest_millis, steps_before_longest) = self.longest;
+        let (longest_millis, steps_before_longest) = self.longest_task;
         write!(f, "{} steps, {} of them missed", self.steps.len(), self.missed_steps)?;
         write!(f, "; longest task {longest_millis} ms after {steps_before_longest}")?;
         write!(f, ", {} over {SLOW_TASK_MILLIS} ms", self.slow_tasks)?;

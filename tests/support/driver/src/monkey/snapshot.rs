@@ -12,19 +12,19 @@ pub struct PageSnapshot {
     pub errors: Vec<String>,
     /// The crash message, if the app has crashed.
     #[serde(rename = "stopped")]
-    pub stopped: Option<String>,
+    pub crash_message: Option<String>,
     /// The durations of tasks over 50 ms since the previous snapshot, in milliseconds.
     #[serde(rename = "long")]
-    pub long: Vec<u32>,
+    pub long_task_millis: Vec<u32>,
     /// The used part of the JavaScript heap, in megabytes.
     #[serde(rename = "heap")]
-    pub heap: f64,
+    pub heap_mb: f64,
     /// The size of the app's WebAssembly memory, in megabytes.
     #[serde(rename = "wasm")]
-    pub wasm: f64,
+    pub wasm_mb: f64,
     /// The number of elements in the document.
     #[serde(rename = "elements")]
-    pub elements: u32,
+    pub element_count: u32,
     /// The focused element.
     pub focus: String,
     #[serde(rename = "lost")]
@@ -51,7 +51,7 @@ pub struct PageSnapshot {
     pub guide_text: Option<String>,
     /// The controls that are visible and enabled.
     #[serde(rename = "usable")]
-    pub usable: Vec<Control>,
+    pub controls: Vec<Control>,
 }
 
 /// A control that's visible and enabled.
@@ -98,7 +98,7 @@ pub enum FindingKind {
 impl Finding {
     /// Whether two findings are probably the same bug, because they're of the same kind and their
     /// messages start the same way apart from numbers.
-    pub fn is_like(&self, other: &Self) -> bool {
+    pub fn is_probably_same_bug(&self, other: &Self) -> bool {
         const COMPARED_CHARS: usize = 60;
         let prefix = |finding: &Self| -> String {
             finding.message.chars().filter(|c| !c.is_ascii_digit()).take(COMPARED_CHARS).collect()

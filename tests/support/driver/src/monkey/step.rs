@@ -38,7 +38,7 @@ pub enum Step {
         nth: u32,
         option: String,
     },
-    Press(Press),
+    Press(KeyPress),
     /// Runs a command in the console.
     Line(String),
     /// Drags the pointer between two points, in percent of the window's size.
@@ -73,7 +73,7 @@ pub enum Step {
 /// A key or key combination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Press {
+pub enum KeyPress {
     Key(char),
     /// A character with Ctrl held down.
     Control(char),
@@ -93,20 +93,20 @@ pub enum Press {
     Delete,
 }
 
-const SPECIAL_KEYS: [Press; 13] = [
-    Press::Tab,
-    Press::BackTab,
-    Press::Escape,
-    Press::Enter,
-    Press::Up,
-    Press::Down,
-    Press::Left,
-    Press::Right,
-    Press::Home,
-    Press::End,
-    Press::PageUp,
-    Press::PageDown,
-    Press::Delete,
+const SPECIAL_KEYS: [KeyPress; 13] = [
+    KeyPress::Tab,
+    KeyPress::BackTab,
+    KeyPress::Escape,
+    KeyPress::Enter,
+    KeyPress::Up,
+    KeyPress::Down,
+    KeyPress::Left,
+    KeyPress::Right,
+    KeyPress::Home,
+    KeyPress::End,
+    KeyPress::PageUp,
+    KeyPress::PageDown,
+    KeyPress::Delete,
 ];
 
 /// A small phone, a phone in portrait and landscape, a narrow window, a laptop, and a projector.
@@ -148,7 +148,7 @@ impl StepGenerator {
     }
 
     /// Draws the next step for a page in this state, and whether to wait for rendering after it.
-    pub fn draw(&mut self, snapshot: &PageSnapshot) -> (Step, bool) {
+    pub fn next_step(&mut self, snapshot: &PageSnapshot) -> (Step, bool) {
         let waits_for_render = self.random_below(100) >= 20;
         if let Some(step) = self.queued_steps.pop() {
             return (step, waits_for_render);
@@ -198,7 +198,7 @@ impl StepGenerator {
     /// Picks a kind of control and then a control of that kind. Half of the time, only the least
     /// used kinds are considered.
     fn pick_control(&mut self, snapshot: &PageSnapshot) -> Option<Control> {
-        let mut kinds: Vec<String> = snapshot.usable.iter().map(Control::kind).collect();
+        let mut kinds: Vec<String> = snapshot.controls.iter().map(Control::kind).collect();
         kinds.sort_unstable();
         kinds.dedup();
 
@@ -211,29 +211,29 @@ impl StepGenerator {
         *self.uses_by_control_kind.entry(kind.clone()).or_default() += 1;
 
         let mut controls: Vec<&Control> =
-            snapshot.usable.iter().filter(|control| control.kind() == kind).collect();
+            snapshot.controls.iter().filter(|control| control.kind() == kind).collect();
         controls.sort_by_key(|control| (control.name.clone(), control.nth));
         self.rng.pick(&controls).map(|control| (*control).clone())
     }
 
-    fn random_key(&mut self) -> Press {
+    fn random_key(&mut self) -> KeyPress {
         if self.one_in(3) {
             return self.pick(&SPECIAL_KEYS);
         }
         if self.one_in(20) {
-            return Press::Control(self.pick(&['z', 'k']));
+            return KeyPress::Control(self.pick(&['z', 'k']));
         }
 
         let shortcuts: Vec<char> = random_input::SHORTCUT_KEYS.chars().collect();
-        Press::Key(self.pick(&shortcuts))
+        KeyPress::Key(self.pick(&shortcuts))
     }
 
     /// Draws a click on the timeline. Half of the time, it also queues a second one, to seek again
     /// before the first seek has finished.
     fn random_seek(&mut self) -> Step {
-        let first_seek = timeline(self.random_percent());
+        let first_seek = click_timeline_at(self.random_percent());
         if self.one_in(2) {
-            let second_seek = timeline(self.random_percent());
+            let second_seek = click_timeline_at(self.random_percent());
             self.queued_steps.push(second_seek);
         }
         first_seek
@@ -254,37 +254,37 @@ impl StepGenerator {
         let short_wait = Step::Wait(self.random_below(600));
         let second_action = Step::Line(random_input::cluster_action(&mut self.rng));
 
-        let press = |key: char| Step::Press(Press::Key(key));
+        let press = |key: char| Step::Press(KeyPress::Key(key));
         let open_branches = press('b');
         let compare = click_button(&format!("Compare with branch {branch}"));
 
         match self.random_below(8) {
             // Fork in the past, and compare the branches.
-            0 | 1 => vec![timeline(percent), action, open_branches, compare],
+            0 | 1 => vec![click_timeline_at(percent), action, open_branches, compare],
             // Fork at the very beginning, where little has happened.
             2 | 3 => vec![
                 click_button("Play"),
                 short_wait,
                 click_button("Pause"),
                 action,
-                timeline(0),
+                click_timeline_at(0),
                 second_action,
                 open_branches,
                 compare,
             ],
             // Show the branches side by side.
-            4 => vec![timeline(percent), action, open_branches, compare, press('y')],
+            4 => vec![click_timeline_at(percent), action, open_branches, compare, press('y')],
             // Seek while a run is being opened.
             5 => vec![
                 Step::Link(self.random_link()),
-                timeline(percent),
-                timeline(100 - percent),
-                timeline(percent / 2),
+                click_timeline_at(percent),
+                click_timeline_at(100 - percent),
+                click_timeline_at(percent / 2),
             ],
             // Act on a shared run, undo that, and seek.
-            6 => vec![Step::Link(self.random_link()), action, press('u'), timeline(percent)],
+            6 => vec![Step::Link(self.random_link()), action, press('u'), click_timeline_at(percent)],
             // Open a saved run.
-            _ => vec![press('r'), click_button(&self.random_saved_run_label()), timeline(percent)],
+            _ => vec![press('r'), click_button(&self.random_saved_run_label()), click_timeline_at(percent)],
         }
     }
 
@@ -358,6 +358,6 @@ fn click_button(name: &str) -> Step {
 }
 
 /// Returns the step that clicks the timeline at this percentage of its width.
-pub fn timeline(percent: u32) -> Step {
+pub fn click_timeline_at(percent: u32) -> Step {
     Step::Click { role: "slider".to_owned(), name: "Timeline".to_owned(), nth: 0, part: percent }
 }

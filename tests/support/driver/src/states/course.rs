@@ -9,15 +9,15 @@ use thirtyfour::error::WebDriverResult;
 use crate::page::Page;
 
 /// The label of the button that tests an exercise's program.
-pub const TEST: &str = "Run 200 tests";
+pub const RUN_TESTS_LABEL: &str = "Run 200 tests";
 
 /// Returns the link that a student would hand in for this submission.
-pub fn link_of(answer: &Answer) -> String {
+pub fn submission_link(answer: &Answer) -> String {
     format!("http://localhost/#{}", answer.to_fragment())
 }
 
 /// Returns a submission of `program` for a *Build it* exercise.
-pub fn built(exercise: &'static Exercise, program: &str) -> Answer {
+pub fn exercise_submission(exercise: &'static Exercise, program: &str) -> Answer {
     Answer::for_stage(&ExerciseProgram { stage: exercise, source: Source::new(program) })
 }
 
@@ -25,18 +25,18 @@ pub fn built(exercise: &'static Exercise, program: &str) -> Answer {
 ///
 /// Three of its seven links pass. In exercise 4, two programs vote twice, and in exercise 1, one
 /// never responds. The remaining link is cut off.
-pub fn class_table() -> String {
+pub fn sample_submissions_csv() -> String {
     let store_exercise = &EXERCISES[0];
     let vote_exercise = &EXERCISES[3];
 
     let solved = solved_challenge();
-    let passing = built(store_exercise, &store_exercise.solution());
-    let unfinished = built(store_exercise, &store_exercise.start());
+    let passing = exercise_submission(store_exercise, &store_exercise.solution());
+    let unfinished = exercise_submission(store_exercise, &store_exercise.start());
     let double_voting_program = vote_exercise.solution().replace("this.votedFor && ", "false && ");
-    let votes_twice = built(vote_exercise, &double_voting_program);
+    let votes_twice = exercise_submission(vote_exercise, &double_voting_program);
 
     let link = |submission: &Answer, minutes, hints| {
-        link_of(&Answer { minutes: Some(minutes), hints, ..submission.clone() })
+        submission_link(&Answer { minutes: Some(minutes), hints, ..submission.clone() })
     };
     let rows = [
         ("Ada Lovelace", format!("{} {}", link(&solved, 4, 0), link(&passing, 9, 1))),
@@ -59,7 +59,7 @@ fn solved_challenge() -> Answer {
 
 /// Drops the sample submissions on the page, waits for them to be graded, and closes the gradebook.
 pub(super) async fn fill_gradebook(page: &Page) -> WebDriverResult<()> {
-    page.drop_files(&[("week-3.csv", &class_table())]).await?;
+    page.drop_files(&[("week-3.csv", &sample_submissions_csv())]).await?;
     page.find("list", "Where students struggled").await?;
     page.click("button", "Close").await
 }
@@ -74,17 +74,17 @@ pub(super) async fn reveal_all_hints(page: &Page) -> WebDriverResult<()> {
 
 /// Tests the open exercise's unfinished program, and waits for the failure report.
 pub(super) async fn fail_exercise(page: &Page) -> WebDriverResult<()> {
-    page.click("button", TEST).await?;
-    page.reports("First incorrect step").await
+    page.click("button", RUN_TESTS_LABEL).await?;
+    page.wait_for_report("First incorrect step").await
 }
 
 /// Passes exercise 2 with its solution, then cuts a link so that the program loses a write.
 pub(super) async fn pass_exercise(page: &Page) -> WebDriverResult<()> {
     let exercise = &EXERCISES[1];
-    page.has_program(&exercise.start()).await?;
+    page.wait_for_program(&exercise.start()).await?;
     page.paste_program(&exercise.solution()).await?;
-    page.click("button", TEST).await?;
+    page.click("button", RUN_TESTS_LABEL).await?;
 
     page.click("button", "Cut the link").await?;
-    page.reports("partition n1").await
+    page.wait_for_report("partition n1").await
 }

@@ -13,16 +13,16 @@ mod violations;
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
 
-use crate::chromium::Scheme;
+use crate::chromium::ColorScheme;
 use crate::page::Page;
 
-pub use course::{TEST, built, class_table, link_of};
+pub use course::{RUN_TESTS_LABEL, exercise_submission, sample_submissions_csv, submission_link};
 pub use runs::Run;
 pub use table::STATES;
-pub use violations::{broken_link, broken_run};
+pub use violations::{link_to_run_with_violation, run_with_violation};
 
 /// A width and a height, in CSS pixels.
-pub type Size = (u32, u32);
+pub type WindowSize = (u32, u32);
 
 /// A state of the page, such as an open dialog.
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,7 @@ pub struct State {
 }
 
 /// Returns the state with this name. Panics if there is none.
-pub fn state(name: &str) -> &'static State {
+pub fn state_named(name: &str) -> &'static State {
     STATES.iter().find(|state| state.name == name).unwrap_or_else(|| panic!("no state {name:?}"))
 }
 
@@ -48,22 +48,22 @@ pub enum DisplayMode {
     Play,
     Study,
     /// `Study` with large text.
-    Large,
+    LargeText,
     Projector,
     /// Embedded in another page, with this comma-separated list of parts.
-    Frame(&'static str),
+    Embedded(&'static str),
 }
 
 impl DisplayMode {
     /// Returns the argument for `setDisplayMode` in `show.js`.
     fn to_json(self) -> Value {
         let mode = match self {
-            Self::Frame(_) => None,
+            Self::Embedded(_) => None,
             Self::Watch | Self::Projector => Some("watch"),
             Self::Play => Some("play"),
-            Self::Study | Self::Large => Some("study"),
+            Self::Study | Self::LargeText => Some("study"),
         };
-        json!({ "mode": mode, "projector": self == Self::Projector, "large": self == Self::Large })
+        json!({ "mode": mode, "projector": self == Self::Projector, "large": self == Self::LargeText })
     }
 }
 
@@ -88,13 +88,13 @@ impl State {
     }
 
     /// Returns the file name of this state's screenshot.
-    pub fn picture(&self, size: Size, scheme: Scheme) -> String {
-        picture(&self.name.replace(' ', "-"), size, scheme)
+    pub fn screenshot_name(&self, size: WindowSize, scheme: ColorScheme) -> String {
+        screenshot_name(&self.name.replace(' ', "-"), size, scheme)
     }
 }
 
 /// Returns a screenshot's file name, such as `leader-1440x900-dark.png`.
-pub fn picture(name: &str, (width, height): Size, scheme: Scheme) -> String {
+pub fn screenshot_name(name: &str, (width, height): WindowSize, scheme: ColorScheme) -> String {
     let scheme_name = format!("{scheme:?}").to_lowercase();
     format!("{name}-{width}x{height}-{scheme_name}.png")
 }
@@ -102,7 +102,7 @@ pub fn picture(name: &str, (width, height): Size, scheme: Scheme) -> String {
 /// Shows these states of the open run one after the other, and passes the visible element of each
 /// to `check_js`, a JavaScript function that returns a list of problems. Returns the name and the
 /// problems of each state that has any.
-pub async fn judge(
+pub async fn find_problems_in_states(
     page: &Page,
     display: DisplayMode,
     states: &[&State],
@@ -146,34 +146,34 @@ fn to_js_object(state: &State) -> String {
 
 /// Resizes the window, and waits until the page has been laid out and its cards have stopped
 /// moving.
-pub async fn fit(page: &Page, (width, height): Size) -> WebDriverResult<()> {
+pub async fn resize_and_wait_for_layout(page: &Page, (width, height): WindowSize) -> WebDriverResult<()> {
     // Cards slide to their places when a partition begins or ends.
     const WAIT_FOR_CARDS: &str = "const slides = document.getAnimations()
         .filter(animation => animation.transitionProperty === 'translate');
         Promise.allSettled(slides.map(slide => slide.finished)).then(() => arguments[0]());";
 
     page.resize(width, height).await?;
-    frames(page, 5).await?;
+    wait_for_frames(page, 5).await?;
     page.driver().execute_async(WAIT_FOR_CARDS, Vec::new()).await.map(drop)
 }
 
 /// Switches to this color scheme with reduced motion, and waits until the page has been repainted.
-pub async fn paint(page: &Page, scheme: Scheme) -> WebDriverResult<()> {
+pub async fn set_scheme_and_wait_for_paint(page: &Page, scheme: ColorScheme) -> WebDriverResult<()> {
     let reduces_motion = true;
-    page.media(scheme, reduces_motion).await?;
+    page.emulate_media(scheme, reduces_motion).await?;
     // The canvas checks for a new scheme only every 30 frames. Animations are over by then.
-    frames(page, 35).await
+    wait_for_frames(page, 35).await
 }
 
 /// Reads the clock of a cluster that has just been paused.
-pub async fn paused_time(page: &Page) -> WebDriverResult<String> {
+pub async fn read_paused_clock(page: &Page) -> WebDriverResult<String> {
     // The final time is painted up to two frames after the pause.
-    frames(page, 3).await?;
-    page.text("timer", "Cluster time").await
+    wait_for_frames(page, 3).await?;
+    page.text_of("timer", "Cluster time").await
 }
 
 /// Waits until the fonts have loaded and the page has drawn `count` more frames.
-pub async fn frames(page: &Page, count: u32) -> WebDriverResult<()> {
+pub async fn wait_for_frames(page: &Page, count: u32) -> WebDriverResult<()> {
     let script = "const [count, done] = arguments;
         const next = left => left ? requestAnimationFrame(() => next(left - 1)) : done();
         document.fonts.ready.then(() => next(count));";

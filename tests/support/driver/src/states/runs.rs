@@ -6,7 +6,7 @@
 use thirtyfour::error::WebDriverResult;
 
 use super::{State, course, setup, violations};
-use crate::chromium::Scheme;
+use crate::chromium::ColorScheme;
 use crate::page::Page;
 
 /// A prepared run that the page can be opened on.
@@ -87,13 +87,13 @@ impl Run {
     pub async fn open(self, page: &Page) -> WebDriverResult<()> {
         let reduces_motion = true;
         page.resize(1440, 900).await?;
-        page.media(Scheme::Light, reduces_motion).await?;
+        page.emulate_media(ColorScheme::Light, reduces_motion).await?;
 
         let nodes = self.node_count();
         let speed = if self.is_guided() { "&speed=1000" } else { "" };
         let name = self.name_in_url();
         let suffix = self.url_suffix();
-        page.go(&format!("?seed=7&nodes={nodes}&paused{speed}&state={name}{suffix}")).await?;
+        page.open_app(&format!("?seed=7&nodes={nodes}&paused{speed}&state={name}{suffix}")).await?;
 
         // `show.js` switches modes with a shortcut, which practice mode would ignore.
         if matches!(self, Self::PracticeMessage | Self::PracticeLogs) {
@@ -103,14 +103,14 @@ impl Run {
         self.set_up(page).await?;
 
         // Move the pointer out of the way.
-        page.point_at((0.0, 0.0)).await
+        page.move_mouse_to((0.0, 0.0)).await
     }
 
     /// Opens `link`, a shared link to this run, as an embedded page that shows these `parts`.
-    pub async fn open_in_frame(self, page: &Page, parts: &str, link: &str) -> WebDriverResult<()> {
+    pub async fn open_embedded(self, page: &Page, parts: &str, link: &str) -> WebDriverResult<()> {
         let fragment = link.split_once('#').map_or("", |(_, fragment)| fragment);
         let name = self.name_in_url();
-        page.go(&format!("?paused&speed=1000&embed={parts}&state={name}#{fragment}")).await?;
+        page.open_app(&format!("?paused&speed=1000&embed={parts}&state={name}#{fragment}")).await?;
 
         page.find("main", "Cluster view").await?;
         self.run_setup_script(page).await
@@ -150,7 +150,7 @@ impl Run {
     /// Returns the extra query parameters or the fragment that the run's URL ends with, if any.
     fn url_suffix(self) -> String {
         match self {
-            Self::Broken => format!("#{}", violations::broken_run().bookmark().to_fragment()),
+            Self::Broken => format!("#{}", violations::run_with_violation().bookmark().to_fragment()),
             Self::All => {
                 format!("#{}", violations::run_with_every_status().bookmark().to_fragment())
             }
@@ -177,9 +177,9 @@ impl Run {
             Self::Failed => course::fail_exercise(page).await,
             Self::Passed => course::pass_exercise(page).await,
             Self::Desk => course::fill_gradebook(page).await,
-            Self::Paxos => page.shows("region", "Guide", "time is paused").await,
+            Self::Paxos => page.wait_for_text_in("region", "Guide", "time is paused").await,
             Self::LastLesson => {
-                page.shows("region", "Guide", "The cluster is yours now.").await?;
+                page.wait_for_text_in("region", "Guide", "The cluster is yours now.").await?;
                 page.click("button", "Next").await
             }
             Self::Answered => page.fast_forward(self.run_setup_script(page)).await,

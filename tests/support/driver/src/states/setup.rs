@@ -12,54 +12,54 @@ const MAX_EVENTS: u32 = 3_000;
 /// Steps until a node becomes the leader, and returns its number.
 pub(super) async fn elect_first_leader(page: &Page) -> WebDriverResult<u32> {
     step_until_text(page, ("list", "The cluster now"), &["Leader n"]).await?;
-    page.leader(&[]).await
+    page.wait_for_leader_except(&[]).await
 }
 
 /// Completes a write, kills the leader, and stops while a candidate is collecting votes.
 pub(super) async fn start_second_election(page: &Page, leader: u32) -> WebDriverResult<()> {
     complete_write(page, "color", "blue").await?;
-    page.press_on(leader, "Kill").await?;
+    page.click_node_button(leader, "Kill").await?;
     step_until_text(page, ("main", "Cluster view"), &["Candidate", "2 of 5"]).await
 }
 
 /// Completes one write, and stops while a second one is in progress.
 pub(super) async fn start_second_write(page: &Page) -> WebDriverResult<()> {
     complete_write(page, "color", "blue").await?;
-    page.set("shape", "circle", 1).await?;
+    page.submit_set("shape", "circle", 1).await?;
     step_events(page, 12).await
 }
 
 /// Opens the counterexample from Figure 8 of the Raft paper, and goes to its end.
 pub(super) async fn open_figure_8(page: &Page) -> WebDriverResult<()> {
-    page.command("famous current-term-commit").await?;
-    page.shows("region", "Where they differ", "The branches first differ at").await?;
+    page.submit_palette_command("famous current-term-commit").await?;
+    page.wait_for_text_in("region", "Where they differ", "The branches first differ at").await?;
     page.click("button", "Pause").await?;
     page.click("button", "Go there").await?;
-    page.press("n").await?;
-    page.shows("region", "Branch without current-term-commit", " violated").await
+    page.press_keys("n").await?;
+    page.wait_for_text_in("region", "Branch without current-term-commit", " violated").await
 }
 
 /// Sends a write to n1, and runs the cluster until the write is acknowledged.
 async fn complete_write(page: &Page, key: &str, value: &str) -> WebDriverResult<()> {
-    page.set(key, value, 1).await?;
+    page.submit_set(key, value, 1).await?;
     jump_to_next(page, "reply to you").await?;
-    page.answered(&format!("set {key} {value}"), "success").await
+    page.wait_for_response(&format!("set {key} {value}"), "success").await
 }
 
 /// Jumps to the next event of this kind, and waits until the jump has finished.
 async fn jump_to_next(page: &Page, kind: &str) -> WebDriverResult<()> {
     const DEFAULT_KIND: &str = "election";
 
-    let before = page.text("timer", "Cluster time").await?;
-    page.choose("What to jump to", kind).await?;
+    let before = page.text_of("timer", "Cluster time").await?;
+    page.select_option("What to jump to", kind).await?;
     page.click("button", &format!("Next {kind}")).await?;
 
     let has_arrived =
         "(now, before) => now !== before && !document.querySelector('.notice.progress')";
-    page.reads("timer", "Cluster time", "a later time", has_arrived, json!(before)).await?;
+    page.wait_for_js_on_text("timer", "Cluster time", "a later time", has_arrived, json!(before)).await?;
 
     // Restore the default, so that this choice doesn't show up in screenshots.
-    page.choose("What to jump to", DEFAULT_KIND).await
+    page.select_option("What to jump to", DEFAULT_KIND).await
 }
 
 /// Completes several writes while the leader is killed and restarted, then leaves one in progress.
@@ -68,13 +68,13 @@ pub(super) async fn build_history(page: &Page, leader: u32) -> WebDriverResult<(
         complete_write(page, key, value).await?;
     }
 
-    page.press_on(leader, "Kill").await?;
+    page.click_node_button(leader, "Kill").await?;
     jump_to_next(page, "election").await?;
     complete_write(page, "color", "green").await?;
-    page.press_on(leader, "Restart").await?;
+    page.click_node_button(leader, "Restart").await?;
     complete_write(page, "size", "large").await?;
 
-    page.set("taste", "sweet", leader).await?;
+    page.submit_set("taste", "sweet", leader).await?;
     let append_event = "appends set taste sweet to its log";
     step_until_text(page, ("log", "Events, newest first"), &[append_event]).await
 }
@@ -82,7 +82,7 @@ pub(super) async fn build_history(page: &Page, leader: u32) -> WebDriverResult<(
 /// Builds the history, undoes its last action, and steps forward on the resulting branch.
 pub(super) async fn fork_history(page: &Page, leader: u32) -> WebDriverResult<()> {
     build_history(page, leader).await?;
-    page.press("u").await?;
+    page.press_keys("u").await?;
     step_events(page, 120).await
 }
 
@@ -92,28 +92,28 @@ pub(super) async fn cut_off_leader(page: &Page, leader: u32) -> WebDriverResult<
     complete_write(page, "color", "blue").await?;
     let follower = leader % 5 + 1;
     partition(page, [leader, follower]).await?;
-    page.set("color", "red", leader).await?;
+    page.submit_set("color", "red", leader).await?;
 
     jump_to_next(page, "election").await?;
-    let new_leader = page.leader(&[leader, follower]).await?;
-    page.set("color", "green", new_leader).await?;
+    let new_leader = page.wait_for_leader_except(&[leader, follower]).await?;
+    page.submit_set("color", "green", new_leader).await?;
     step_events(page, 12).await
 }
 
 /// Turns off read confirmation and CheckQuorum, then reads a stale value from a leader that doesn't
 /// know that it has been replaced.
 pub(super) async fn cause_stale_read(page: &Page, leader: u32) -> WebDriverResult<()> {
-    page.press("c").await?;
+    page.press_keys("c").await?;
     for rule in ["read-confirmation", "check-quorum"] {
-        page.type_line(&format!("rule {rule} off")).await?;
+        page.submit_console_command(&format!("rule {rule} off")).await?;
     }
 
     cut_off_leader(page, leader).await?;
     jump_to_next(page, "reply to you").await?;
-    page.answered("set color green", "success").await?;
+    page.wait_for_response("set color green", "success").await?;
 
-    page.press("c").await?;
-    page.type_line(&format!("get color from n{leader}")).await?;
+    page.press_keys("c").await?;
+    page.submit_console_command(&format!("get color from n{leader}")).await?;
     step_until_text(page, ("list", "The cluster now"), &["not linearizable"]).await
 }
 
@@ -121,8 +121,8 @@ pub(super) async fn cause_stale_read(page: &Page, leader: u32) -> WebDriverResul
 /// a large cluster.
 pub(super) async fn start_write_in_large_cluster(page: &Page) -> WebDriverResult<()> {
     page.click("button", "Next election").await?;
-    let leader = page.leader(&[]).await?;
-    page.set("color", "blue", leader).await?;
+    let leader = page.wait_for_leader_except(&[]).await?;
+    page.submit_set("color", "blue", leader).await?;
     step_events(page, 40).await
 }
 
@@ -136,7 +136,7 @@ pub(super) async fn partition_across_ring(page: &Page) -> WebDriverResult<()> {
 /// Separates these two nodes from the rest of a five-node cluster.
 async fn partition(page: &Page, side_a: [u32; 2]) -> WebDriverResult<()> {
     for node in 1..=5 {
-        page.tick(&format!("n{node} on side A"), side_a.contains(&node)).await?;
+        page.set_checked(&format!("n{node} on side A"), side_a.contains(&node)).await?;
     }
     page.click("button", "Split").await
 }
@@ -144,33 +144,33 @@ async fn partition(page: &Page, side_a: [u32; 2]) -> WebDriverResult<()> {
 /// Adds a learner after the leader has compacted its log, and inspects the leader while it sends
 /// the snapshot.
 pub(super) async fn send_snapshot_to_learner(page: &Page, leader: u32) -> WebDriverResult<()> {
-    page.press("c").await?;
-    page.type_line("snapshot every 3 chunk 40").await?;
+    page.press_keys("c").await?;
+    page.submit_console_command("snapshot every 3 chunk 40").await?;
     for (key, value) in [("color", "blue"), ("shape", "circle"), ("size", "large")] {
         complete_write(page, key, value).await?;
     }
 
-    page.press("c").await?;
-    page.type_line("add n6 learner").await?;
+    page.press_keys("c").await?;
+    page.submit_console_command("add n6 learner").await?;
     page.click("tab", "Events").await?;
 
     let snapshot_event = format!("n{leader} sends n6 a snapshot");
     step_until_text(page, ("log", "Events, newest first"), &[snapshot_event.as_str()]).await?;
     step_events(page, 5).await?;
-    page.press_on(leader, "Inspect").await
+    page.click_node_button(leader, "Inspect").await
 }
 
 /// Fills the console with a response, an error, and a partly typed command with its completions.
 pub(super) async fn fill_console(page: &Page) -> WebDriverResult<()> {
     // On a phone, this shortcut also opens the console's sheet.
-    page.press("c").await?;
+    page.press_keys("c").await?;
     for command in ["set color blue", "curl \"http://localhost:8080/get?key=color\"", "kill"] {
-        page.type_line(command).await?;
+        page.submit_console_command(command).await?;
         step_events(page, 60).await?;
     }
 
     page.fill("Console", "p").await?;
-    page.press(Key::Tab + "").await
+    page.press_keys(Key::Tab + "").await
 }
 
 /// JavaScript that defines `afterRender`, which calls a function once the page has rendered. It

@@ -5,7 +5,7 @@ use kvorum_playground::{Input, Playground, Speed};
 
 /// Simulates a run with the election restriction off, in which a node that lacks a committed entry
 /// is elected leader.
-pub fn broken_run() -> Playground {
+pub fn run_with_violation() -> Playground {
     let mut playground = Playground::new(3, 5);
     apply(&mut playground, Input::Speed(Speed::new(1_000)));
     run_for_millis(&mut playground, 600);
@@ -29,15 +29,15 @@ pub fn broken_run() -> Playground {
     playground
 }
 
-/// Returns a relative link that opens [`broken_run`].
-pub fn broken_link() -> String {
-    format!("?#{}", broken_run().bookmark().to_fragment())
+/// Returns a relative link that opens [`run_with_violation`].
+pub fn link_to_run_with_violation() -> String {
+    format!("?#{}", run_with_violation().bookmark().to_fragment())
 }
 
 /// Simulates a run with every status that the header can show: a disabled rule, a violated
 /// property, a partition, and a lying disk.
 pub(super) fn run_with_every_status() -> Playground {
-    let mut playground = broken_run();
+    let mut playground = run_with_violation();
     for command in ["partition n1 | n2 n3", "disk n1 lies", "chaos 2%"] {
         apply(&mut playground, Input::Console(command.to_owned()));
     }

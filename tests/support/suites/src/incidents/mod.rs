@@ -20,7 +20,7 @@ pub struct Incident {
     pub text: String,
 }
 
-pub fn root() -> &'static Path {
+pub fn repository_root() -> &'static Path {
     let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     folders
         .find(|folder| folder.join("content/incidents").is_dir())
@@ -29,8 +29,8 @@ pub fn root() -> &'static Path {
 
 impl Incident {
     /// Loads all the incidents, sorted by file name.
-    pub fn all() -> Vec<Self> {
-        let paths = test_support::folder::entries(root().join("content/incidents"));
+    pub fn load_all() -> Vec<Self> {
+        let paths = test_support::folder::list_entries(repository_root().join("content/incidents"));
         let read = |path: PathBuf| Self { text: fs::read_to_string(&path).expect("a text"), path };
         paths.into_iter().map(read).collect()
     }
@@ -49,7 +49,7 @@ impl Incident {
     }
 
     /// Returns the value of a header field, including any indented comment lines that continue it.
-    pub fn field(&self, name: &str) -> Option<String> {
+    pub fn header_field(&self, name: &str) -> Option<String> {
         let (_, rest) = self.text.split_once(&format!("\n# {name}: "))?;
         let continuation = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
         Some(rest.lines().take(1).chain(continuation).collect::<Vec<_>>().join(" "))
@@ -57,15 +57,15 @@ impl Incident {
 
     /// The rules that prevent the incident. Any one of them is enough. The list is empty if only an
     /// operating practice prevents it.
-    pub fn rules(&self) -> Vec<Rule> {
-        let Some(names) = self.field("Rule") else { return Vec::new() };
+    pub fn protective_rules(&self) -> Vec<Rule> {
+        let Some(names) = self.header_field("Rule") else { return Vec::new() };
         let parse_rule = |name| Rule::named(name).unwrap_or_else(|| panic!("`{name}` is no rule"));
         names.split(", ").map(parse_rule).collect()
     }
 
     /// Runs the script on Kvorum's Raft with these rules turned off. Returns the runner, and the
     /// line number of the expectation that failed, if any.
-    pub fn play_without(&self, rules: &[Rule]) -> (Runner, Option<usize>) {
+    pub fn run_without_rules(&self, rules: &[Rule]) -> (Runner, Option<usize>) {
         let mut lines: Vec<String> = self.text.lines().map(str::to_string).collect();
         let cluster_line = lines.iter().position(|line| line.starts_with("cluster "));
         let insert_at = cluster_line.expect("a line `cluster`") + 1;
@@ -75,13 +75,13 @@ impl Incident {
         let failure = runner.run_script(&lines.join("\n")).err();
 
         // Subtract the inserted lines to get a line number in the original script.
-        let failing_line = failure.map(|failure| self.unmet_line(&failure) - rules.len());
+        let failing_line = failure.map(|failure| self.failed_expectation_line(&failure) - rules.len());
         (runner, failing_line)
     }
 
     /// Returns the line number of a failed expectation or wait. Panics on any other kind of
     /// failure, since that's a mistake in the script.
-    pub fn unmet_line(&self, failure: &Failure) -> usize {
+    pub fn failed_expectation_line(&self, failure: &Failure) -> usize {
         match failure {
             Failure::Unmet { line, .. } | Failure::Waited { line, .. } => *line,
             _ => panic!("{}: {failure}", self.name()),
@@ -90,8 +90,8 @@ impl Incident {
 
     /// The line at which the script fails on Kvorum's Raft when the rules that prevent the incident
     /// are turned off.
-    pub fn wrong_line(&self) -> Option<usize> {
-        self.play_without(&self.rules()).1
+    pub fn failing_line_without_rules(&self) -> Option<usize> {
+        self.run_without_rules(&self.protective_rules()).1
     }
 
     /// Parses the script's commands, listing the body of each `repeat` once.
@@ -125,7 +125,7 @@ impl Engine {
     pub const ALL: [Self; 3] = [Self::JavaScript, Self::Python, Self::Etcd];
 
     /// Whether this implementation supports everything that the incident's script does.
-    pub fn plays(self, incident: &Incident) -> bool {
+    pub fn can_run(self, incident: &Incident) -> bool {
         let commands = incident.commands();
         let runs_on = |system: System| {
             !incident.has_seed()
@@ -141,7 +141,7 @@ impl Engine {
     }
 
     /// The rules that this implementation neither follows nor has a substitute for.
-    pub fn lacks(self) -> &'static [Rule] {
+    pub fn missing_rules(self) -> &'static [Rule] {
         match self {
             Self::JavaScript | Self::Python => {
                 &[Rule::PreVote, Rule::LeaderStickiness, Rule::CheckQuorum]
@@ -153,9 +153,9 @@ impl Engine {
 
     /// Whether the incident can happen to this implementation, because it lacks every rule that
     /// would prevent it.
-    pub fn is_exposed_to(self, incident: &Incident) -> bool {
-        let rules = incident.rules();
-        !rules.is_empty() && rules.iter().all(|rule| self.lacks().contains(rule))
+    pub fn is_vulnerable_to(self, incident: &Incident) -> bool {
+        let rules = incident.protective_rules();
+        !rules.is_empty() && rules.iter().all(|rule| self.missing_rules().contains(rule))
     }
 }
 

@@ -9,7 +9,7 @@ use kvorum_playground::ViewSource;
 use kvorum_trace::{Observation, Source, TraceEvent, TraceEventKind, format};
 use test_support::sweep;
 
-use super::{Engine, Incident, root};
+use super::{Engine, Incident, repository_root};
 
 /// How many clusters run at once. They spend most of their time waiting for timers.
 const PARALLEL_CLUSTERS: usize = 8;
@@ -27,8 +27,8 @@ const MAX_RETRIES: usize = 3;
 /// For `trace_folder`, pass `CARGO_TARGET_TMPDIR`. This library can't read that variable itself,
 /// because Cargo sets it only when compiling an integration test.
 pub fn assert_all_pass(engine: Engine, binary: &str, on: &str, trace_folder: &str) {
-    let mut incidents = Incident::all();
-    incidents.retain(|incident| engine.plays(incident));
+    let mut incidents = Incident::load_all();
+    incidents.retain(|incident| engine.can_run(incident));
     assert!(incidents.len() >= 10, "{engine:?} plays only {}", incidents.len());
 
     let run = |incident: &Incident| run_once(engine, incident, binary, on, trace_folder);
@@ -71,7 +71,7 @@ fn run_once(
     let _ = fs::remove_file(&trace_path);
 
     let Output { status, stdout, stderr } = Command::new(binary)
-        .current_dir(root())
+        .current_dir(repository_root())
         .args(["run", "--on", on, "--save"])
         .args([&trace_path, &incident.path])
         .output()
@@ -97,8 +97,8 @@ fn run_once(
     assert!(is_safe, "a property broke in {}:\n{output}", trace_path.display());
 
     // An engine without the protective rules may fail where Kvorum would without them, or later.
-    if let Some(first_allowed_line) = incident.wrong_line()
-        && engine.is_exposed_to(incident)
+    if let Some(first_allowed_line) = incident.failing_line_without_rules()
+        && engine.is_vulnerable_to(incident)
         && failing_line_number(verdict).is_some_and(|line| line >= first_allowed_line)
     {
         return Ok(());

@@ -28,7 +28,7 @@ fn true_choices_by_question(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
     }
 }
 
-pub fn of_each_question_exactly_one_choice_comes_true(lessons: &[Entry]) {
+pub fn every_question_has_exactly_one_right_choice(lessons: &[Entry]) {
     for entry in [lessons, &counterexample_stories()].concat() {
         let mut lesson = Lesson::parse(entry.text).unwrap();
         let outcomes = true_choices_by_question(&lesson);

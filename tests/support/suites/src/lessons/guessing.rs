@@ -242,7 +242,7 @@ pub fn all_choices_of_a_question_give_a_reason_or_none_does(lessons: &[Entry]) {
 
 /// "Which property will break?" implies that one will. That either rules out the choice "None" or
 /// makes it a trick.
-pub fn a_question_that_offers_none_says_if_any(lessons: &[Entry]) {
+pub fn a_question_with_a_none_choice_includes_the_words_if_any(lessons: &[Entry]) {
     let leading = questions_where(lessons, |question| {
         let last_sentence = question.text.rsplit(". ").next().unwrap();
         let asks_to_pick = has_any_word(last_sentence, &["which", "who"]);

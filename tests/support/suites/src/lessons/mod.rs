@@ -73,7 +73,7 @@ fn state(player: &Player, playground: &Playground) -> LessonState {
     LessonState { caption, digest: playground.digest(), time: playground.now() }
 }
 
-pub fn at_any_speed_a_lesson_ends_in_the_state_of_its_script(lessons: &[Entry]) {
+pub fn a_lesson_ends_in_the_same_state_as_its_script_at_any_speed(lessons: &[Entry]) {
     for entry in lessons {
         let expected_digest = script_digest(entry);
 
@@ -95,7 +95,7 @@ pub fn at_any_speed_a_lesson_ends_in_the_state_of_its_script(lessons: &[Entry]) 
     }
 }
 
-pub fn each_step_back_and_forth_again_shows_the_same(lessons: &[Entry]) {
+pub fn revisiting_a_step_shows_the_same_state(lessons: &[Entry]) {
     for entry in [lessons, &counterexample_stories()].concat() {
         let (mut player, mut playground) = begin_lesson(entry.text, 1_000);
         finish_step(&mut player, &mut playground);
@@ -138,7 +138,7 @@ pub fn each_step_back_and_forth_again_shows_the_same(lessons: &[Entry]) {
     }
 }
 
-pub fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before(lessons: &[Entry]) {
+pub fn skipping_to_a_step_matches_taking_every_step(lessons: &[Entry]) {
     for entry in [lessons, &counterexample_stories()].concat() {
         // One player takes every step in order. For each step, a new one skips straight to it.
         let (mut player, mut playground) = begin_lesson(entry.text, 1_000);

@@ -116,7 +116,7 @@ struct RandomUser {
     player: Option<Player>,
 }
 
-pub fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording(lessons: &[Entry]) {
+pub fn whatever_a_user_does_the_run_matches_its_recording(lessons: &[Entry]) {
     let seeds: Vec<u64> = match seeds_from_environment() {
         Some(seeds) => seeds.collect(),
         None => REGRESSION_SEEDS.into_iter().chain(0..sweep::size(8, 64)).collect(),

@@ -43,14 +43,14 @@ fn missing_parts(subject: &Subject, playground: &Playground) -> Vec<String> {
         .collect()
 }
 
-pub fn every_step_states_its_subject(lessons: &[Entry]) {
+pub fn every_step_has_a_show_line(lessons: &[Entry]) {
     for entry in lessons {
         let show_line_count = entry.text.lines().filter(|line| line.starts_with("#show ")).count();
         assert_eq!(show_line_count, Lesson::parse(entry.text).unwrap().steps.len(), "{}", entry.id);
     }
 }
 
-pub fn the_nodes_entries_and_message_of_each_step_exist(lessons: &[Entry]) {
+pub fn everything_that_a_step_highlights_exists(lessons: &[Entry]) {
     let mut failures = String::new();
     for entry in lessons {
         let (mut player, mut playground) = begin_lesson(entry.text, 1_000);

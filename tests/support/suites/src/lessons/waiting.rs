@@ -9,7 +9,7 @@ use super::{FRAME, begin_lesson, finish_step, script_digest};
 /// The longest that a step's animation may take.
 const MAX_WAIT: RealTime = RealTime::from_secs(15);
 
-pub fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting(lessons: &[Entry]) {
+pub fn no_step_takes_too_long_at_the_automatic_speed(lessons: &[Entry]) {
     let mut waits = Vec::new();
     for entry in lessons {
         let (mut player, mut playground) = begin_lesson(entry.text, 1_000);

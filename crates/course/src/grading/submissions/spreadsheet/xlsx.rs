@@ -270,7 +270,7 @@ mod tests {
     fn the_cells_are_those_that_calamine_reads() {
         let own = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cli/platforms/downloads");
         let folder = env::var("KVORUM_SPREADSHEETS").unwrap_or(own.into());
-        let files = test_support::folder::entries(folder).into_iter();
+        let files = test_support::folder::list_entries(folder).into_iter();
         let files: Vec<_> =
             files.filter(|path| path.extension() == Some("xlsx".as_ref())).collect();
         let texts = |sheets: Vec<Rows>| -> Vec<(u64, String)> {
