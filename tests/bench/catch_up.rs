@@ -51,7 +51,10 @@ fn measure(readers: usize) -> Outcome<PeakMegabytes> {
     client.fetch_ok("POST /set?key=city&value=Oslo", "");
     kill_two_followers(&mut client)?;
     for key in 0..KEYS {
-        client.fetch_ok(&format!("POST /set?key=k{key}"), &format!("value={}", "x".repeat(VALUE_BYTES)));
+        client.fetch_ok(
+            &format!("POST /set?key=k{key}"),
+            &format!("value={}", "x".repeat(VALUE_BYTES)),
+        );
     }
 
     client.fetch_ok("POST /repair", "");
@@ -73,7 +76,8 @@ fn start_store(folder: &Path) -> (Server, Client) {
     command.args(["--no-open", "--with-parent", "--port", "0", "--page"]).arg(folder);
     let mut server = Server::start(command.arg("--data").arg(folder.join("data")));
 
-    let client = server.wait_for_line(|line| Some(Client::from_url(line.split_once("runs at ")?.1)));
+    let client =
+        server.wait_for_line(|line| Some(Client::from_url(line.split_once("runs at ")?.1)));
     (server, client)
 }
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use driver::states::wait_for_frames;
-use driver::{Outcome, Page, ColorScheme};
+use driver::{ColorScheme, Outcome, Page};
 use kvorum_render::drawing::film::{Animation, SIZE};
 use similarity::decode_png;
 

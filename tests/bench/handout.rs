@@ -14,8 +14,8 @@ const STOPWATCH: &str = "(function look() {
 
 pub(crate) async fn run() -> Outcome {
     let (site, html) = (Site::start().await, handout::export_html(&[]));
-    let mut pages =
-        [site.url(), handout::save_html("measured.html", &html)].map(|address| (address, Vec::new()));
+    let mut pages = [site.url(), handout::save_html("measured.html", &html)]
+        .map(|address| (address, Vec::new()));
     for _ in 0..VISITS {
         for (address, times) in &mut pages {
             let visit = async |page: &Page| {
@@ -26,7 +26,9 @@ pub(crate) async fn run() -> Outcome {
                 );
                 Ok(())
             };
-            Window { needs_fresh_browser: true, init_script: STOPWATCH, ..Window::LAPTOP }.with_site(visit).await?;
+            Window { needs_fresh_browser: true, init_script: STOPWATCH, ..Window::LAPTOP }
+                .with_site(visit)
+                .await?;
         }
     }
     let [served, file] = pages.map(|(_, mut times)| {

@@ -6,8 +6,11 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use driver::states::{DisplayMode, STATES, WindowSize, resize_and_wait_for_layout, set_scheme_and_wait_for_paint, screenshot_name};
-use driver::{KvorumServer, Outcome, Page, ColorScheme, Window, files};
+use driver::states::{
+    DisplayMode, STATES, WindowSize, resize_and_wait_for_layout, screenshot_name,
+    set_scheme_and_wait_for_paint,
+};
+use driver::{ColorScheme, KvorumServer, Outcome, Page, Window, files};
 use thirtyfour::error::WebDriverResult;
 
 use crate::film;
@@ -65,8 +68,17 @@ async fn of_first_screen(page: &Page, folder: &Path) -> Outcome {
 async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
     let temporary = tempfile::tempdir()?;
     let (etcd, data) = (env::var("ETCD")?, temporary.path().display().to_string());
-    let arguments =
-        ["--etcd", &etcd, "--page", &files::app_folder(), "--data", &data, "--fast", "--latency", "250"];
+    let arguments = [
+        "--etcd",
+        &etcd,
+        "--page",
+        &files::app_folder(),
+        "--data",
+        &data,
+        "--fast",
+        "--latency",
+        "250",
+    ];
     let (_hub, addresses) = KvorumServer::start(&arguments, 1).await;
     page.open_app_at(&format!("{}/?mode=watch", addresses[0])).await?;
     let leader = page.wait_for_leader_except(&[]).await?;

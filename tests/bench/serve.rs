@@ -19,7 +19,7 @@ use std::process::Command;
 use std::time::Instant;
 use std::{env, fs};
 
-use driver::serve::{DevServer, CURL_GET, CURL_SET, SET_RESPONSE, GET_RESPONSE, run_curl};
+use driver::serve::{CURL_GET, CURL_SET, DevServer, GET_RESPONSE, SET_RESPONSE, run_curl};
 use driver::{Outcome, Page, Window, files};
 use serde_json::json;
 

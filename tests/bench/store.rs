@@ -78,7 +78,8 @@ pub(crate) async fn run() -> Outcome {
     let mut serve = program();
     serve.args(["--no-open", "--port", "0", "--page"]).arg(files::app_folder());
     let (_hub, addresses) =
-        KvorumServer::start_on_own_port(serve.arg("--data").arg(folder.path().join("data")), 1).await;
+        KvorumServer::start_on_own_port(serve.arg("--data").arg(folder.path().join("data")), 1)
+            .await;
     let address = addresses[0].trim_end_matches('/');
     let dump = folder.path().join("dump");
     let line =

@@ -105,8 +105,10 @@ pub(crate) async fn all_of_it(page: &Page, site: &Site) -> Outcome {
 
 async fn is_in_order(page: &Page, context: &str) -> Outcome {
     let width = page.run_js("return innerWidth").await?.as_f64().unwrap_or_default();
-    page.wait_until(&format!("cards on the stage, {context}"), async || poll_cards_fit(page, 5, width).await)
-        .await?;
+    page.wait_until(&format!("cards on the stage, {context}"), async || {
+        poll_cards_fit(page, 5, width).await
+    })
+    .await?;
     page.wait_until(&format!("something painted on the stage, {context}"), async || {
         is(page, PAINTED).await
     })

@@ -63,7 +63,8 @@ async fn play_handout(engine: Engine) -> Outcome {
     let play = async |page: &Page| {
         let told = StoryRunner { engine, page };
         if sweep::is_full() {
-            told.story("a reload and a lesson in one file", handout::check_reload_and_lesson(page)).await;
+            told.story("a reload and a lesson in one file", handout::check_reload_and_lesson(page))
+                .await;
         }
         told.story("a search in one file", handout::check_offline_search(page)).await;
         Ok(())
@@ -80,7 +81,11 @@ async fn play(engine: Engine) -> Outcome {
         told.story("a first visit", looks::first_visit(page)).await;
         told.story("a lesson", lesson(page)).await;
         told.story("a reload", reload(page)).await;
-        told.story("the search", stories::check_search_with_rule_toggled(page, Rule::ElectionRestriction)).await;
+        told.story(
+            "the search",
+            stories::check_search_with_rule_toggled(page, Rule::ElectionRestriction),
+        )
+        .await;
         if sweep::is_full() {
             told.story("the main journey", main_journey(page)).await;
             told.story("rewind and a link", rewind_and_link(page)).await;

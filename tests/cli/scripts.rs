@@ -1,5 +1,6 @@
-//! Every script of `tests/data/scripts` passes, and its output is the one in `tests/data/golden`. The same
-//! holds for every counterexample of `famous`. Every demonstration of `lessons` passes as a script.
+//! Every script of `tests/data/scripts` passes, and its output is the one in `tests/data/golden`.
+//! The same holds for every counterexample of `famous`. Every demonstration of `lessons` passes as
+//! a script.
 //!
 //! `UPDATE_EXPECT=1 cargo test --test cli scripts` rewrites the golden files; read the difference
 //! before you commit it.
@@ -146,7 +147,7 @@ fn has_its_golden_output(file: &Path, golden: &str) {
 fn every_lesson_and_challenge_passes_as_a_script_and_is_offered() {
     kvorum_sim::program::install(&kvorum_js::JavaScript);
     for (folder, entries) in [("content/lessons", LESSONS), ("content/challenges", CHALLENGES)] {
-        let mut offered: Vec<&str> = list_entries.iter().map(|offered| offered.id).collect();
+        let mut offered: Vec<&str> = entries.iter().map(|offered| offered.id).collect();
         offered.sort_unstable();
         let files = scripts(folder);
         assert_eq!(files.iter().map(|file| name(file)).collect::<Vec<_>>(), offered);
@@ -173,7 +174,7 @@ fn the_teachers_list_is_that_of_the_files() {
             format!("| {chapter} | {title} | `{id}` | {effort} | {} |\n", entry.about())
         };
         let head = "| Chapter | Title | ID | Effort | Description |\n|---|---|---|---|---|\n";
-        head.to_string() + &list_entries.iter().map(row).collect::<String>()
+        head.to_string() + &entries.iter().map(row).collect::<String>()
     };
     let list =
         format!("\n### Lessons\n\n{}\n### Challenges\n\n{}", rows(LESSONS), rows(CHALLENGES));

@@ -11,7 +11,11 @@ async fn a_monkey_finds_nothing() -> Outcome {
     for seed in 1..=sweep::size(1, 3) {
         let report = run_monkey(&StepSource::Random { seed, limit }).await?;
         report.save_steps(&output_path(&format!("monkey-{seed}.steps")))?;
-        assert!(report.findings.is_empty(), "seed {seed}: {report}{}", report.reproduction_commands(seed));
+        assert!(
+            report.findings.is_empty(),
+            "seed {seed}: {report}{}",
+            report.reproduction_commands(seed)
+        );
     }
     Ok(())
 }

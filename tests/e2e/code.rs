@@ -34,7 +34,10 @@ async fn a_newcomer_deletes_the_vote_rule_sees_two_leaders_and_puts_it_back() ->
             page.open_paused_cluster("&mode=watch").await?;
             page.click_menu_item("Code").await?;
             page.wait_for_program(RAFT_PROGRAM).await?;
-            let line = RAFT_PROGRAM.lines().position(|line| line.contains(VOTE_RULE_COMMENT)).expect("the rule");
+            let line = RAFT_PROGRAM
+                .lines()
+                .position(|line| line.contains(VOTE_RULE_COMMENT))
+                .expect("the rule");
             page.go_to_line(line + 1).await?;
             let keys = page.driver().action_chain().key_down(Key::Control).key_down(Key::Shift);
             keys.send_keys("k").key_up(Key::Shift).key_up(Key::Control).perform().await?;
@@ -103,8 +106,12 @@ async fn a_shared_program_waits_for_a_click_and_a_kept_one_does_not() -> Outcome
 
             page.open_blank_page().await?;
             page.load_url(&link.replace("mode=code", "mode=watch&paused")).await?;
-            page.wait_for_text_in("dialog", "This run has a program", "author is listed as “<b>Ada</b>”")
-                .await?;
+            page.wait_for_text_in(
+                "dialog",
+                "This run has a program",
+                "author is listed as “<b>Ada</b>”",
+            )
+            .await?;
             Axe::new().judge_both(page, "the question before a program runs").await?;
             page.click("button", "Don't run it").await?;
             page.wait_for_text_in("timer", "Cluster time", "0.000 s").await?;

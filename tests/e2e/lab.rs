@@ -67,7 +67,8 @@ async fn is_built_again(page: &Page, lab: &Lab) -> Outcome {
     page.wait_for_stored_value(2, "blue").await?;
     page.click("button", "Play").await?;
     page.wait_until_text_gone("In the past").await?;
-    let answer = Client::from_url(&lab.url).fetch_async("GET /get?key=color", b"").await?.into_text();
+    let answer =
+        Client::from_url(&lab.url).fetch_async("GET /get?key=color", b"").await?.into_text();
     assert_eq!(answer.trim_end(), r#"{"value":"blue"}"#);
     Ok(())
 }

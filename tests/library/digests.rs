@@ -26,7 +26,8 @@ fn a_run_with_a_base_leads_to_the_recorded_next_one() {
 
 #[test]
 fn fifty_runs_of_the_swarm_have_their_digests() {
-    expect_file!["../recorded/swarm.txt"].assert_eq(&recorded::swarm_digests(recorded::SWARM_SEEDS));
+    expect_file!["../recorded/swarm.txt"]
+        .assert_eq(&recorded::swarm_digests(recorded::SWARM_SEEDS));
 }
 
 #[test]

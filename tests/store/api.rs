@@ -61,7 +61,10 @@ fn routes_statuses_and_answers_are_equal() {
         }
         let longest = "x".repeat(65_536);
         client.fetch_ok("POST /set", &format!("key=long&value={longest}"));
-        assert_eq!(client.fetch_text("POST /set", &format!("key=long&value={longest}y")).unwrap().0, 413);
+        assert_eq!(
+            client.fetch_text("POST /set", &format!("key=long&value={longest}y")).unwrap().0,
+            413
+        );
         assert_eq!(client.fetch_json("GET /get?key=long")["value"], longest);
         let cluster = client.fetch_json("GET /cluster");
         let leader = cluster["nodes"][server.leader()].as_object().unwrap();
@@ -110,7 +113,10 @@ fn a_dump_moves_from_one_kind_to_the_next() {
             .output()
             .unwrap();
         assert!(load.status.success(), "{load:?}");
-        assert_eq!(server.client().fetch_json("GET /keys")["keys"].as_array().unwrap().len(), 1_001);
+        assert_eq!(
+            server.client().fetch_json("GET /keys")["keys"].as_array().unwrap().len(),
+            1_001
+        );
         let mut dump = kvorum(folder, &format!("dump {address}"));
         let refused = dump.output().unwrap();
         assert!(
@@ -218,7 +224,12 @@ fn overwrites_do_not_fill_the_etcd_that_kvorum_starts() {
     let server = Server::of(Kind::StartedEtcd, 1);
     let body = json!({ "key": "a2V5", "value": "QUFB".repeat(100_000) }).to_string();
     // 30 MB.
-    send_in_parallel(1, || server.etcd(0), 0..100, |etcd, _| drop(etcd.fetch_ok("POST /v3/kv/put", &body)));
+    send_in_parallel(
+        1,
+        || server.etcd(0),
+        0..100,
+        |etcd, _| drop(etcd.fetch_ok("POST /v3/kv/put", &body)),
+    );
     until("a compaction", || {
         let status = server.etcd(0).fetch_json("POST /v3/maintenance/status");
         // Etcd counts its free pages at the next write.

@@ -208,7 +208,8 @@ fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
         // them.
         let mut contenders = start_contenders(&server);
         until("every increment of the counter", || {
-            server.client().fetch_json("GET /get?key=visits")["value"] == CONTENDERS.to_string().as_str()
+            server.client().fetch_json("GET /get?key=visits")["value"]
+                == CONTENDERS.to_string().as_str()
         });
 
         for contender in &mut contenders {

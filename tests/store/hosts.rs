@@ -124,7 +124,11 @@ fn cause_faults(network: &Network, processes: &mut [Vec<Process>], clients: &Cli
     clients.wait_for_progress(3);
     processes[2] = vec![replace_third_member(network), network.start_kvorum(3)];
     clients.wait_for_progress(0);
-    with_token(network.address(2, 8080), TOKEN).assert_response("GET /cluster", 200, r#""name":"n4""#);
+    with_token(network.address(2, 8080), TOKEN).assert_response(
+        "GET /cluster",
+        200,
+        r#""name":"n4""#,
+    );
     // Now every majority needs the new member.
     clients.away.store(1, SeqCst);
     processes[0].clear();

@@ -53,7 +53,11 @@ fn the_limits_of_etcd_are_named() {
     client.assert_response(&set(1), 507, "etcdctl alarm disarm");
     client.assert_response("GET /get?key=k", 200, "xx");
     until("the alarm", || client.fetch_ok("GET /cluster", "").contains("NOSPACE"));
-    client.assert_response("GET /health", 503, "the NOSPACE alarm and is rejecting writes. Compact");
+    client.assert_response(
+        "GET /health",
+        503,
+        "the NOSPACE alarm and is rejecting writes. Compact",
+    );
 }
 
 #[test]

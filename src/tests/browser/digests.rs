@@ -15,12 +15,18 @@ fn assert_same(played: &str, recorded: &str) {
 
 #[wasm_bindgen_test]
 fn a_run_has_the_native_digest_after_every_event() {
-    assert_same(&recorded::scripted_run_digests(), include_str!("../../../tests/recorded/digests.txt"));
+    assert_same(
+        &recorded::scripted_run_digests(),
+        include_str!("../../../tests/recorded/digests.txt"),
+    );
 }
 
 #[wasm_bindgen_test]
 fn a_run_with_a_base_leads_to_the_native_next_one() {
-    assert_same(&recorded::run_after_base(), include_str!("../../../tests/recorded/base-next.kvorum"));
+    assert_same(
+        &recorded::run_after_base(),
+        include_str!("../../../tests/recorded/base-next.kvorum"),
+    );
 }
 
 #[wasm_bindgen_test]

@@ -154,7 +154,8 @@ async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
     page.click("button", "Stop").await?;
     // `1,234 runs, 5,678,901 events, 99 runs per second, 2 workers, 12.3 s`
     let said = page.text_of("region", "Find a counterexample").await?;
-    let number = |words: &str| counterexample_search::number_before(&said, words).unwrap_or(f64::NAN);
+    let number =
+        |words: &str| counterexample_search::number_before(&said, words).unwrap_or(f64::NAN);
     Ok((frames, number(" runs per second") / number(" worker")))
 }
 

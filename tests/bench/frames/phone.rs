@@ -69,7 +69,8 @@ async fn watch(page: &Page) -> thirtyfour::error::WebDriverResult<(Vec<f64>, Vec
     sleep(MEASURE_DURATION).await;
     // After a split vote it takes longer.
     let saved = "return sessionStorage.getItem('kvorum-run')";
-    page.wait_until("a saved run", async || Ok(page.run_js(saved).await?.as_str().map(drop))).await?;
+    page.wait_until("a saved run", async || Ok(page.run_js(saved).await?.as_str().map(drop)))
+        .await?;
     let seen = page.run_js("return phoneSoFar()").await?;
     assert_eq!(seen[2], true, "the rest of the program arrives and saves the run meanwhile");
     let numbers = |place: usize| -> Vec<f64> {

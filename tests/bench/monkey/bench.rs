@@ -26,7 +26,8 @@ pub(crate) async fn measure() -> Outcome {
     let mut report = Map::new();
     let mut longest = 0;
     for seed in SEEDS {
-        let play = run_monkey(&StepSource::Random { seed, limit: SessionLimit::Steps(STEPS) }).await?;
+        let play =
+            run_monkey(&StepSource::Random { seed, limit: SessionLimit::Steps(STEPS) }).await?;
         longest = longest.max(play.longest_task.0);
     }
     report.insert("monkey_longest_task_ms".to_owned(), longest.into());

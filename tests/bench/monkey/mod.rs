@@ -15,7 +15,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use driver::Outcome;
-use driver::monkey::play::{self, SessionLimit, MonkeyReport, StepSource};
+use driver::monkey::play::{self, MonkeyReport, SessionLimit, StepSource};
 use driver::monkey::snapshot::Finding;
 use driver::monkey::{output_path, run_monkey};
 
@@ -27,7 +27,7 @@ const MAX_SHRINK_TRIES: usize = 80;
 
 pub(crate) async fn run() -> Outcome {
     if let Some(file) = env::var_os("KVORUM_MONKEY_REPLAY") {
-        return again(Path::new(&output_path)).await;
+        return again(Path::new(&file)).await;
     }
     if env::var_os("KVORUM_MONKEY_BENCH").is_some() {
         return bench::measure().await;
@@ -56,14 +56,17 @@ async fn again(from: &Path) -> Outcome {
     let Some((_, finding)) = report.findings.first().cloned() else { return Ok(()) };
     let short = shorten(report, &finding).await?;
     let file = output_path("monkey-short.steps");
-    short.save_steps(&output_path)?;
+    short.save_steps(&file)?;
     println!("{finding}, in {}:\n{}", file.display(), play::steps_to_json_lines(&short.steps));
     Err("the monkey has found it again".into())
 }
 
 /// Shortens the steps that lead to a finding: leaves out parts, ever smaller ones, as long as the
 /// finding stays.
-async fn shorten(found: MonkeyReport, finding: &Finding) -> Result<MonkeyReport, Box<dyn Error + Send + Sync>> {
+async fn shorten(
+    found: MonkeyReport,
+    finding: &Finding,
+) -> Result<MonkeyReport, Box<dyn Error + Send + Sync>> {
     let mut best = found;
     let (mut part, mut tries) = (best.steps.len().div_ceil(2), 0);
     while part > 0 {

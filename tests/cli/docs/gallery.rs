@@ -50,7 +50,8 @@ const BY_SEED: [(&str, &str, &str, &[&str]); 2] = [
     ),
 ];
 
-/// Scripts of `tests/data/scripts` with all rules on. Each link opens shortly before the named action.
+/// Scripts of `tests/data/scripts` with all rules on. Each link opens shortly before the named
+/// action.
 const BY_THE_RULES: [(&str, &str, &str, &[&str]); 5] = [
     (
         "Two leaders at once",

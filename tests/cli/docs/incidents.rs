@@ -42,7 +42,11 @@ fn each_incident_has_a_report_of_its_own_and_one_kind_of_guard() {
         let year = system.rsplit_once(", ").and_then(|(_, year)| year.parse::<u32>().ok());
         assert!(year >= Some(2013), "{name}: `{system}` ends with a year");
         let has_practice = incident.header_field("Practice").is_some();
-        assert_eq!(has_practice, incident.protective_rules().is_empty(), "{name}: a rule or a practice");
+        assert_eq!(
+            has_practice,
+            incident.protective_rules().is_empty(),
+            "{name}: a rule or a practice"
+        );
     }
 }
 
@@ -69,7 +73,11 @@ fn without_its_rules_each_incident_goes_wrong_as_it_says() {
     for incident in Incident::load_all() {
         let name = incident.name();
         let stops = incident.failing_line_without_rules().is_some();
-        assert_eq!(stops, !incident.protective_rules().is_empty(), "{name}: an expectation notices it");
+        assert_eq!(
+            stops,
+            !incident.protective_rules().is_empty(),
+            "{name}: an expectation notices it"
+        );
         let found = what_goes_wrong(&incident);
         if found != field(&incident, "Goes wrong") {
             wrong.push(format!("{name}: {found}"));
@@ -81,7 +89,8 @@ fn without_its_rules_each_incident_goes_wrong_as_it_says() {
 /// Real engines have no seed, so their scripts must pass whichever node wins an election.
 #[test]
 fn an_incident_for_processes_passes_with_any_seed() {
-    for incident in Incident::load_all().iter().filter(|incident| Engine::Python.can_run(incident)) {
+    for incident in Incident::load_all().iter().filter(|incident| Engine::Python.can_run(incident))
+    {
         let cluster = incident.text.lines().find(|line| line.starts_with("cluster "));
         let cluster = format!("\n{}\n", cluster.expect("a line `cluster`"));
         for seed in 2..8 {
@@ -102,7 +111,8 @@ fn engine_name(engine: Engine) -> &'static str {
 }
 
 fn row(incident: &Incident) -> Vec<String> {
-    let rules: Vec<String> = incident.protective_rules().iter().map(|rule| code(rule.about().name)).collect();
+    let rules: Vec<String> =
+        incident.protective_rules().iter().map(|rule| code(rule.about().name)).collect();
     let others = Engine::ALL.into_iter().filter(|engine| engine.can_run(incident)).map(|engine| {
         let mark = if engine.is_vulnerable_to(incident) { "†" } else { "" };
         format!(", {}{mark}", engine_name(engine))

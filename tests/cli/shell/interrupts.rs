@@ -89,8 +89,8 @@ fn a_class_finishes_its_open_requests() {
     let folder = Folder::with(&[APP]);
     let arguments = "class --data store --listen 127.0.0.1:0 --no-open --with-parent --page .";
     let mut server = Server::start(&mut folder.command(arguments));
-    let address =
-        server.wait_for_line(|line| Some(line.split_once("http://")?.1.split_once('/')?.0.to_owned()));
+    let address = server
+        .wait_for_line(|line| Some(line.split_once("http://")?.1.split_once('/')?.0.to_owned()));
 
     assert_finishes_open_write(&folder, server, &address);
 }

@@ -54,7 +54,8 @@ fn opened_link(folder: &Folder, file: &str) -> String {
     let first = server.wait_for_first_line();
     let address = first.strip_prefix("Kvorum shows the run at http://localhost:").expect(&first);
     let (port, path) = address.split_once('/').expect(&first);
-    let answer = Client::from_url(&format!("localhost:{port}")).fetch_ok(&format!("GET /{path}"), "");
+    let answer =
+        Client::from_url(&format!("localhost:{port}")).fetch_ok(&format!("GET /{path}"), "");
     let (_, link) = answer.split_once("url=/#").expect(&answer);
     link.split_once('"').expect(&answer).0.to_owned()
 }

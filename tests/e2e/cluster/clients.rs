@@ -100,9 +100,14 @@ async fn a_stale_read_is_reported_even_though_the_checker_skips_it() -> Outcome 
 
             page.switch_view("Clients").await?;
             page.wait_for_text("1 read was stale").await?;
-            page.wait_for_text_in("list", "Latest stale reads", "because Oslo was already acknowledged")
+            page.wait_for_text_in(
+                "list",
+                "Latest stale reads",
+                "because Oslo was already acknowledged",
+            )
+            .await?;
+            page.wait_for_text("The linearizability checker skipped 1 weaker read: get city")
                 .await?;
-            page.wait_for_text("The linearizability checker skipped 1 weaker read: get city").await?;
             Ok(())
         })
         .await

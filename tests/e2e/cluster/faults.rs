@@ -82,8 +82,10 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
             page.click("button", "Restore n1 → n2").await?;
             page.find("button", "Cut n1 → n2").await?;
             page.find("slider", "Loss n2 → n1").await?.send_keys(Key::Right + "").await?;
-            page.wait_until("a lossy link", async || Ok((way(page).await? == "lossy").then_some(())))
-                .await?;
+            page.wait_until("a lossy link", async || {
+                Ok((way(page).await? == "lossy").then_some(()))
+            })
+            .await?;
             page.press_keys(Key::Escape + "").await?;
 
             // The same by keyboard, from a node's card.
@@ -101,8 +103,10 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
             page.find("dialog", "Link between n1 and n2").await?;
             page.tab_to("button", "Back to normal").await?;
             page.press_keys(Key::Enter + "").await?;
-            page.wait_until("a normal link", async || Ok(way(page).await?.is_empty().then_some(())))
-                .await?;
+            page.wait_until("a normal link", async || {
+                Ok(way(page).await?.is_empty().then_some(()))
+            })
+            .await?;
             page.click("button", "Cut both ways").await?;
             page.find("button", "Restore n1 → n2").await?;
             page.click("button", "Restore both ways").await?;
@@ -124,7 +128,8 @@ async fn a_line_partitions_the_cluster_and_one_beside_all_cards_does_not() -> Ou
             page.wait_for_text_in("group", "n1", "side").await?;
             page.wait_for_text_in("list", "The cluster now", "Split 1 | 4").await?;
             page.click("button", "Heal").await?;
-            page.wait_until("no sides", async || Ok((!is_parted(page).await?).then_some(()))).await?;
+            page.wait_until("no sides", async || Ok((!is_parted(page).await?).then_some(())))
+                .await?;
 
             let top = stage.y + 4.0;
             page.drag([(left, top), (left + 200.0, top), (right, top)]).await?;
@@ -135,7 +140,8 @@ async fn a_line_partitions_the_cluster_and_one_beside_all_cards_does_not() -> Ou
             page.send_mouse_event("mouseMoved", (right, below)).await?;
             page.wait_for_text_in("group", "n1", "side").await?;
             page.press_keys(Key::Escape + "").await?;
-            page.wait_until("no sides", async || Ok((!is_parted(page).await?).then_some(()))).await?;
+            page.wait_until("no sides", async || Ok((!is_parted(page).await?).then_some(())))
+                .await?;
             page.send_mouse_event("mouseReleased", (right, below)).await?;
             assert!(!is_parted(page).await?, "what was taken back is not done");
             Ok(())
@@ -162,7 +168,8 @@ async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster()
             page.drag([(left, between), (left + 200.0, between), (right, between)]).await?;
             page.wait_for_text_in("list", "The cluster now", "Split").await?;
             for (node, side) in [(1, "A"), (2, "A"), (5, "A"), (3, "B"), (4, "B")] {
-                page.wait_for_text_in("group", &format!("n{node}"), &format!("side {side}")).await?;
+                page.wait_for_text_in("group", &format!("n{node}"), &format!("side {side}"))
+                    .await?;
             }
             Ok(())
         })
@@ -183,8 +190,10 @@ async fn a_finger_draws_the_line_on_a_phone() -> Outcome {
                 let at = stage.x + 8.0 + f64::from(step) * (stage.width - 16.0) / 8.0;
                 page.send_touch_event("touchMove", Some((at, below))).await?;
             }
-            page.wait_until("the sides of the line", async || Ok(is_parted(page).await?.then_some(())))
-                .await?;
+            page.wait_until("the sides of the line", async || {
+                Ok(is_parted(page).await?.then_some(()))
+            })
+            .await?;
             page.send_touch_event("touchEnd", None).await?;
             page.wait_for_text_in("list", "The cluster now", "1 | 4").await?;
             assert!(is_parted(page).await?, "n1 at {x},{y} is parted from the others");

@@ -1,6 +1,6 @@
 //! The leader's pulse, and the agreement between the canvas and the cards.
 
-use driver::{Outcome, Page, ColorScheme, Window};
+use driver::{ColorScheme, Outcome, Page, Window};
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
 
@@ -84,7 +84,8 @@ async fn with_reduced_motion_the_leader_does_not_pulse() -> Outcome {
                 if (seen.pulses.splice(0).length > 0) seen.lastPulseAt = now;
                 return now - seen.lastPulseAt > 0.2;
             }";
-            page.wait_for_js("four rounds of heartbeats without a pulse", has_been_quiet, &[]).await?;
+            page.wait_for_js("four rounds of heartbeats without a pulse", has_been_quiet, &[])
+                .await?;
             Ok(())
         })
         .await

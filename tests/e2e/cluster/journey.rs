@@ -7,5 +7,7 @@ use driver::{Outcome, Site, Window};
 #[tokio::test]
 async fn a_cluster_survives_its_leader_grows_and_heals() -> Outcome {
     let site = Site::start().await;
-    Window::LAPTOP.open_at(&format!("{}{FAST_QUERY}", site.url()), stories::check_main_journey).await
+    Window::LAPTOP
+        .open_at(&format!("{}{FAST_QUERY}", site.url()), stories::check_main_journey)
+        .await
 }

@@ -27,7 +27,8 @@ async fn tab_back_to(page: &Page, role: &str, name: &str) -> WebDriverResult<()>
     page.driver().action_chain().key_up(Key::Shift).perform().await
 }
 
-/// Whether the first element that matches `selector` is on screen, with nothing covering its center.
+/// Whether the first element that matches `selector` is on screen, with nothing covering its
+/// center.
 async fn is_in_view(page: &Page, selector: &str) -> WebDriverResult<bool> {
     let script = format!(
         "const element = document.querySelector('{selector}');
@@ -110,17 +111,25 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
         .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
             page.open_with_rule_toggled(Rule::ElectionRestriction).await?;
             page.click("button", "Search options").await?;
-            page.wait_for_text("Without election-restriction, Kvorum injects random faults").await?;
+            page.wait_for_text("Without election-restriction, Kvorum injects random faults")
+                .await?;
             page.fill("From seed", "1410").await?;
             let found = page.run_search(SEARCH_STALL_TIMEOUT).await?.expect("a find");
             // Any worker may win, but a seed's run is the same everywhere.
             assert!((1_410..21_410).contains(&found.seed), "{found}");
             assert_eq!(found.property, "leader-completeness");
-            assert_eq!(Some(found.original_size), size_without(Rule::ElectionRestriction, found.seed));
+            assert_eq!(
+                Some(found.original_size),
+                size_without(Rule::ElectionRestriction, found.seed)
+            );
 
             page.click("button", "Watch it").await?;
-            page.fast_forward(page.wait_for_text_in("list", "The cluster now", "leader-completeness: "))
-                .await?;
+            page.fast_forward(page.wait_for_text_in(
+                "list",
+                "The cluster now",
+                "leader-completeness: ",
+            ))
+            .await?;
             page.find("button", "Play").await?;
             page.wait_for_text_in("list", "The cluster now", "election-restriction off").await?;
             let broken = broken(page).await?;
@@ -160,7 +169,9 @@ async fn a_search_without_a_find_ends_at_its_last_seed_and_claims_no_proof() -> 
             page.select_option("Maximum runs", "100").await?;
             page.select_option("Maximum nodes", "3").await?;
             page.click("button", "Find a failure").await?;
-            let said = page.wait_for_search_text(&["No violations found in 100 runs."], SEARCH_STALL_TIMEOUT).await?;
+            let said = page
+                .wait_for_search_text(&["No violations found in 100 runs."], SEARCH_STALL_TIMEOUT)
+                .await?;
             assert!(said.contains("That doesn't prove the rules are safe"), "{said}");
             Ok(())
         })
@@ -246,7 +257,10 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.press_keys(Key::Enter + "").await?;
 
             let found = page.wait_for_search_report(SEARCH_STALL_TIMEOUT).await?.expect("a find");
-            assert_eq!((found.property.as_str(), found.original_size.nodes), ("election-safety", 3));
+            assert_eq!(
+                (found.property.as_str(), found.original_size.nodes),
+                ("election-safety", 3)
+            );
             page.wait_for_focus("button", "Find a failure").await?;
             page.tab_to("button", "Watch it").await?;
             page.press_keys(Key::Enter + "").await?;

@@ -41,12 +41,17 @@ async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outc
             page.wait_for_text_in("list", "The cluster now", PROPERTY).await?;
             page.find("button", "Play").await?;
             page.click("button", "Safety violated: committed entry lost. Show the checks").await?;
-            page.wait_for_text_in("tabpanel", "verdicts panel", "1 of 17 properties is violated.").await?;
+            page.wait_for_text_in("tabpanel", "verdicts panel", "1 of 17 properties is violated.")
+                .await?;
             assert_eq!(facts.len(), 2);
             for fact in &facts {
                 let title = fact.title.replace('`', "");
-                page.wait_for_text_in("group", &format!("Evidence that {PROPERTY} is violated"), &title)
-                    .await?;
+                page.wait_for_text_in(
+                    "group",
+                    &format!("Evidence that {PROPERTY} is violated"),
+                    &title,
+                )
+                .await?;
             }
 
             page.click("button", &format!("Why is {PROPERTY} violated?")).await?;
@@ -106,12 +111,14 @@ async fn the_inspector_explains_any_value_by_keyboard() -> Outcome {
             page.wait_for_text(&format!("led to this: n{leader}'s role")).await?;
             let why = format!("Why: n{leader}'s role");
             page.wait_for_focus("region", &why).await?;
-            page.wait_for_text_in("region", &why, &format!("n{leader} becomes leader of term 1")).await?;
+            page.wait_for_text_in("region", &why, &format!("n{leader} becomes leader of term 1"))
+                .await?;
             page.wait_for_text_in("region", &why, "timer").await?;
 
             // A missing value has an answer too.
             page.click("button", &format!("Why commit index none on n{leader}?")).await?;
-            page.wait_for_text(&format!("n{leader} doesn't know of any committed entries.")).await?;
+            page.wait_for_text(&format!("n{leader} doesn't know of any committed entries."))
+                .await?;
             Ok(())
         })
         .await

@@ -93,13 +93,21 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
             site.set_hold_mode(HoldMode::Serve);
             press(page, "Try again").await?;
             page.wait_for_text("3 of 8 submissions passed").await?;
-            page.wait_for_text_in("list", "Where students struggled", "mistake (2 students): line ").await?;
+            page.wait_for_text_in(
+                "list",
+                "Where students struggled",
+                "mistake (2 students): line ",
+            )
+            .await?;
 
             // Only the new program is played.
             let count = "window.hired = 0; window.Worker = class extends Worker { \
                 constructor(...all) { super(...all); hired += 1; } }";
             page.run_js(count).await?;
-            let late = submission_link(&exercise_submission(store, &store.solution().replace("before", "was")));
+            let late = submission_link(&exercise_submission(
+                store,
+                &store.solution().replace("before", "was"),
+            ));
             page.drop_files(&[("Niklaus.txt", &late)]).await?;
             page.wait_for_text("4 of 9 submissions passed").await?;
             page.wait_for_text_in("group", "Students", "Niklaus.txt 1 of 3").await?;

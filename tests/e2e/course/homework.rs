@@ -63,7 +63,12 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
     let old = page.wait_for_leader_except(&[]).await?;
     open(page, "Build a challenge").await?;
     page.click("button", "Check and finish").await?;
-    page.wait_for_text_in("dialog", "Build a challenge", "Not ready yet. The challenge has no start").await?;
+    page.wait_for_text_in(
+        "dialog",
+        "Build a challenge",
+        "Not ready yet. The challenge has no start",
+    )
+    .await?;
     page.wait_for_js("the result above the dialog's buttons", IS_RESULT_VISIBLE, &[]).await?;
     page.click("button", "Use this moment as the start").await?;
     page.wait_for_text_in("dialog", "Build a challenge", "Starts with 5 nodes").await?;
@@ -123,7 +128,8 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
             page.wait_for_text_in("region", "Challenge", "lead.").await?;
             page.click_node_button(old, "Kill").await?;
             page.click("button", "Play").await?;
-            page.fast_forward(page.wait_for_text_in("region", "Challenge", "Solved in 1 action")).await?;
+            page.fast_forward(page.wait_for_text_in("region", "Challenge", "Solved in 1 action"))
+                .await?;
             page.click("button", "Hand in…").await?;
             page.fill("Your name", "Ada").await?;
             let is_adas = |link: &str| {
@@ -134,7 +140,8 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
             page.reload().await?;
             page.wait_for_text_in("dialog", "Week 1", "Solved in 1 action, without hints").await?;
             page.click("button", "Hand in a solution").await?;
-            page.wait_for_text_in("dialog", "Hand in a solution", "You solved “Somebody else”").await?;
+            page.wait_for_text_in("dialog", "Hand in a solution", "You solved “Somebody else”")
+                .await?;
             assert_eq!(link(page, "Link to your submission", "#answer=").await?, answer);
             Ok(())
         })
@@ -188,7 +195,8 @@ async fn a_table_of_a_class_is_graded_as_in_the_terminal_and_each_answer_can_be_
         .open("?seed=42&paused", async |page| {
             open(page, "Grade submissions").await?;
             choose_file(page, "class.csv", &table()).await?;
-            page.wait_for_text_in("dialog", "Grade submissions", "140 of 200 submissions passed").await?;
+            page.wait_for_text_in("dialog", "Grade submissions", "140 of 200 submissions passed")
+                .await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')]
                 .map(row => [row.cells[0].firstChild.data, row.cells[1].innerText,
                     row.cells[2].firstChild.data])";
@@ -227,7 +235,8 @@ async fn the_files_of_a_class_are_dropped_on_the_page() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.drop_files(&files).await?;
-            page.wait_for_text_in("dialog", "Grade submissions", "2 of 3 submissions passed").await?;
+            page.wait_for_text_in("dialog", "Grade submissions", "2 of 3 submissions passed")
+                .await?;
             page.wait_for_text_in("dialog", "Grade submissions", "this file is empty").await?;
             page.click("button", "Close").await?;
             page.drop_files(&[("class.xlsx", "PK\u{3}\u{4}")]).await?;
@@ -348,10 +357,15 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
             open(page, "Progress as a file").await?;
             page.wait_for_text_in("dialog", "Your progress", "You've finished 0 lessons").await?;
             choose_file(page, "bad.json", &DONE[..40]).await?;
-            page.wait_for_text_in("dialog", "Your progress", "This file isn't a progress file").await?;
-            choose_file(page, "progress.json", DONE).await?;
-            page.wait_for_text_in("dialog", "Your progress", "Progress loaded. You've finished 1 lesson")
+            page.wait_for_text_in("dialog", "Your progress", "This file isn't a progress file")
                 .await?;
+            choose_file(page, "progress.json", DONE).await?;
+            page.wait_for_text_in(
+                "dialog",
+                "Your progress",
+                "Progress loaded. You've finished 1 lesson",
+            )
+            .await?;
             page.reload().await?;
             open(page, "Progress as a file").await?;
             page.wait_for_text_in("dialog", "Your progress", "You've finished 1 lesson").await?;

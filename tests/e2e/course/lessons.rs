@@ -1,6 +1,6 @@
 //! The tour, lessons and challenges.
 
-use driver::stories::{self, open_lesson, read_share_dialog, finish_lesson_step};
+use driver::stories::{self, finish_lesson_step, open_lesson, read_share_dialog};
 use driver::{Outcome, Page, Window};
 use kvorum_course::{ACTS, Entry, Lesson, LessonTranscript};
 use thirtyfour::Key;
@@ -137,7 +137,8 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                 if answered == 1 && wanted.choices.is_some() {
                     // “What happened” lists the events, and leads to their instants and back.
                     page.click("button", "What happened").await?;
-                    page.wait_for_text_in("group", "What happened since the question", "n1").await?;
+                    page.wait_for_text_in("group", "What happened since the question", "n1")
+                        .await?;
                     page.press_keys(Key::Escape + "").await?;
                     page.wait_until_gone("group", "What happened since the question").await?;
                 }
@@ -294,7 +295,12 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
         .open("?mode=watch&speed=1000", async |page| {
             page.click("button", "Take the tour").await?;
             let act = async |number: usize| {
-                page.wait_for_text_in("region", "Guide", &format!("Step {number} of {}", ACTS.len())).await?;
+                page.wait_for_text_in(
+                    "region",
+                    "Guide",
+                    &format!("Step {number} of {}", ACTS.len()),
+                )
+                .await?;
                 page.wait_for_text_in("region", "Guide", ACTS[number - 1].title).await
             };
             act(1).await?;
@@ -304,7 +310,8 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.wait_for_text_in("region", "Guide", ACTS[1].ask).await?;
             page.click("button", "Set").await?;
             page.wait_for_text_in("region", "Guide", ACTS[1].answer).await?;
-            page.wait_for_stored_value(page.wait_for_leader_except(&[]).await?, "city = Oslo").await?;
+            page.wait_for_stored_value(page.wait_for_leader_except(&[]).await?, "city = Oslo")
+                .await?;
             page.click("button", "Next").await?;
             act(3).await?;
             page.wait_for_text_in("region", "Guide", ACTS[2].ask).await?;

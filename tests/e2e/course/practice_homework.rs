@@ -51,7 +51,9 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         assert!(table.contains(&format!("\n{NAME},0,,0,2 of 4 correct,0.5\n")), "{table}");
         Ok(())
     };
-    NEW_PROFILE.open_at(&format!("{}?paused", save_html("practice-teacher.html", &PLAIN_HTML)), story).await
+    NEW_PROFILE
+        .open_at(&format!("{}?paused", save_html("practice-teacher.html", &PLAIN_HTML)), story)
+        .await
 }
 
 /// A student answers two problems correctly and one incorrectly, and hands in the unfinished set.

@@ -3,7 +3,7 @@
 //! The small sweep searches for one failure. `crates/js/tests/programs/raft/protocols.rs` gives
 //! the workers' tasks for all of them to a native engine.
 
-use driver::code::{native_digest, check_paxos_duel, check_paxos_lesson};
+use driver::code::{check_paxos_duel, check_paxos_lesson, native_digest};
 use driver::stories::read_share_dialog;
 use driver::{HoldMode, Outcome, Site, Window};
 use kvorum_course::{Experiment, PROTOCOLS};
@@ -48,7 +48,8 @@ async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
                 page.press_keys(Key::Enter + "").await?;
                 page.tab_to("button", &format!("Find {}", weakness.words)).await?;
                 page.press_keys(Key::Enter + "").await?;
-                page.wait_for_program(&Example::program(weakness.example).ok_or("no example")?).await?;
+                page.wait_for_program(&Example::program(weakness.example).ok_or("no example")?)
+                    .await?;
                 page.wait_for_report(&format!("{}: ", weakness.property)).await?;
                 page.wait_for_report(&weakness.advice.replace('`', "")).await?;
                 page.wait_for_text("Found after").await?;
@@ -80,8 +81,10 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
             page.tab_to("button", "wrong responses").await?;
             page.press_keys(Key::Enter + "").await?;
             page.wait_until_gone("dialog", COMPARISON).await?;
-            page.wait_for_text("Primary and backup, the link between n1 and n3 is cut: wrong responses.")
-                .await?;
+            page.wait_for_text(
+                "Primary and backup, the link between n1 and n3 is cut: wrong responses.",
+            )
+            .await?;
             page.wait_for_text_in("group", "n1", "view").await?;
             page.press_keys("+++++").await?;
             page.wait_for_text_in("list", "The cluster now", "linearizability").await?;

@@ -40,7 +40,8 @@ async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outco
             page.click("button", "Next").await?;
             page.wait_for_text_in("region", "Guide", "The cluster is yours now.").await?;
             page.click("button", "Next").await?;
-            page.wait_for_text_in("region", "Guide", "You answered 1 of 2 questions correctly.").await?;
+            page.wait_for_text_in("region", "Guide", "You answered 1 of 2 questions correctly.")
+                .await?;
 
             page.click("button", "Retry missed question").await?;
             page.wait_for_text_in("region", "Guide", "Question 1 of 1").await?;
@@ -85,7 +86,8 @@ async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
             let plan = &LECTURE_PLANS[0];
             begin_part(page, plan.parts.len() - 1).await?;
             page.click("button", "Show the link").await?;
-            page.wait_for_text_in("dialog", "Homework", "This link works only on this computer.").await?;
+            page.wait_for_text_in("dialog", "Homework", "This link works only on this computer.")
+                .await?;
             assert!(page.find_all("img", CODE).await?.is_empty());
             let local = link(page, "Link to the homework", "#assignment=").await?;
             assert_eq!(Assignment::parse(&local).ok(), Some(plan.assignment()));

@@ -107,11 +107,15 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
             press(page, "Hand in…").await?;
             page.wait_for_text("It passed the tests.").await?;
             let answer = Answer::parse(&link(page, "Link to your submission", "#answer=").await?)?;
-            assert_eq!((answer.trial(), answer.watched), (exercise_submission(stage, own).trial(), false));
+            assert_eq!(
+                (answer.trial(), answer.watched),
+                (exercise_submission(stage, own).trial(), false)
+            );
             page.press_keys(Key::Escape + "").await?;
             press(page, "My program").await?;
             page.wait_for_program(own).await?;
-            page.wait_for_text_in("group", "Task", "✓ Solved. The problem was: A single node").await?;
+            page.wait_for_text_in("group", "Task", "✓ Solved. The problem was: A single node")
+                .await?;
             press(page, "Reset").await?;
             page.wait_for_program(&stage.start()).await?;
             page.wait_for_focus("button", "Undo reset").await?;
@@ -186,7 +190,10 @@ async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
     // Each of these takes seconds, on the page and again in the terminal.
     if sweep::is_full() {
         let figure_8 = commit.solution().replace("!== this.currentTerm) continue", "< 0) continue");
-        answers.extend([exercise_submission(commit, &figure_8), exercise_submission(once, &once.solution())]);
+        answers.extend([
+            exercise_submission(commit, &figure_8),
+            exercise_submission(once, &once.solution()),
+        ]);
     }
     let links: String = answers.iter().map(|answer| submission_link(answer) + "\n").collect();
     let mut rows = Value::Null;
@@ -196,8 +203,11 @@ async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
             page.wait_for_text("1 of 1 submission passed").await?;
             page.click("button", "Clear gradebook").await?;
             choose_file(page, "programs.txt", &links).await?;
-            page.wait_for_text(sweep::size("1 of 6 submissions passed", "2 of 8 submissions passed"))
-                .await?;
+            page.wait_for_text(sweep::size(
+                "1 of 6 submissions passed",
+                "2 of 8 submissions passed",
+            ))
+            .await?;
             let read = "return [...document.querySelectorAll('.class-grades tbody tr')].map(row \
                 => row.cells[2].innerText)";
             rows = page.run_js(read).await?;

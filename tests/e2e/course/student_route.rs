@@ -39,7 +39,8 @@ async fn solve_challenge(page: &Page) -> Outcome {
     page.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
     page.click("button", "Actions for n2").await?;
     let menu = page.find("group", "Menu for n2").await?;
-    page.click_element(&menu.find(By::XPath(".//button[contains(., 'Make n2 leader')]")).await?).await?;
+    page.click_element(&menu.find(By::XPath(".//button[contains(., 'Make n2 leader')]")).await?)
+        .await?;
     page.click("button", "Play").await?;
     page.fast_forward(page.wait_for_text_in("region", "Challenge", "Solved in 1 action")).await?;
     Ok(())
@@ -154,11 +155,13 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         page.fill("Your name", ADA).await?;
         let first = open_set(page, "Start").await?;
         answer_votes(page, &[true, false]).await?;
-        page.wait_for_text("This attempt doesn't pass. To pass, you need at least 75% correct").await?;
+        page.wait_for_text("This attempt doesn't pass. To pass, you need at least 75% correct")
+            .await?;
         page.wait_for_text("You can also start a new attempt").await?;
         page.click("button", "Back to the assignment").await?;
         page.wait_for_text_in("dialog", "Week 3", "1 of 2 parts done (1 not passed)").await?;
-        page.wait_for_text_in("dialog", "Week 3", "Not passed. Best attempt: 2 of 2 answered").await?;
+        page.wait_for_text_in("dialog", "Week 3", "Not passed. Best attempt: 2 of 2 answered")
+            .await?;
 
         let second = open_set(page, "New attempt").await?;
         assert_ne!(second.problem_ids(), first.problem_ids());
@@ -207,7 +210,12 @@ async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
         page.wait_for_text("Still to do: “A quiet election”").await?;
 
         page.click("button", "Switch to that name").await?;
-        page.wait_for_text_in("list", "Included work", "You solved “A quiet election” without hints").await?;
+        page.wait_for_text_in(
+            "list",
+            "Included work",
+            "You solved “A quiet election” without hints",
+        )
+        .await?;
         Ok(page.wait_for_text(&format!("Still to do: “{SET_TITLE}”")).await?)
     };
     SMALL_LAPTOP.open(&query(&assignment(2)), story).await

@@ -36,8 +36,12 @@ async fn record(page: &Page) -> Outcome {
     page.click("button", "Set").await?;
     page.wait_for_stored_value(old, "Oslo").await?;
     page.click_node_button(old, "Kill").await?;
-    page.wait_for_text_in("region", "Recording", &format!("2 actions recorded, most recently kill n{old}"))
-        .await?;
+    page.wait_for_text_in(
+        "region",
+        "Recording",
+        &format!("2 actions recorded, most recently kill n{old}"),
+    )
+    .await?;
     let new = page.wait_for_leader_except(&[old]).await?;
     page.reload().await?;
     page.wait_for_text_in("region", "Recording", "2 actions").await?;

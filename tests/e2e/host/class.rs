@@ -308,7 +308,8 @@ async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> 
                     host.find("button", "Class 1").await?;
                     open_lesson(host, "One copy is not enough").await?;
                     for step in 1..=2 {
-                        host.wait_for_text_in("region", "Guide", &format!("Step {step} of")).await?;
+                        host.wait_for_text_in("region", "Guide", &format!("Step {step} of"))
+                            .await?;
                         host.find("button", "Play").await?;
                         host.click("button", "Next").await?;
                     }
@@ -362,7 +363,8 @@ async fn the_question_of_a_talk_is_a_poll_that_fits_small_phones() -> Outcome {
                     }
                     host.press_keys(thirtyfour::Key::PageDown + "").await?;
                     for page in [host, anna] {
-                        page.wait_for_text_in("list", "How the class answered", "✓ Three votes").await?;
+                        page.wait_for_text_in("list", "How the class answered", "✓ Three votes")
+                            .await?;
                     }
                     Ok(())
                 })

@@ -102,7 +102,8 @@ async fn drops_a_message(page: &Page) -> Outcome {
 /// A line between the cards cuts the network, and a button heals it.
 async fn cuts_by_hand(page: &Page, leader: u32) -> Outcome {
     let others: Vec<u32> = (1..=3).filter(|node| *node != leader).collect();
-    let (own, other) = (page.card_center(leader).await?, page.midpoint_between_cards(others[0], others[1]).await?);
+    let (own, other) =
+        (page.card_center(leader).await?, page.midpoint_between_cards(others[0], others[1]).await?);
     // The line crosses between the leader and the others, and is short enough to begin on the stage
     // for any leader.
     let middle = (own.0.midpoint(other.0), own.1.midpoint(other.1));

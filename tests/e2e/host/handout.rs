@@ -1,6 +1,8 @@
 //! The page as one file: from the teacher to a student and back, and in bad shape.
 
-use driver::handout::{PLAIN_HTML, export_html, check_reload_and_lesson, save_html, check_offline_search};
+use driver::handout::{
+    PLAIN_HTML, check_offline_search, check_reload_and_lesson, export_html, save_html,
+};
 use driver::states::{exercise_submission, submission_link};
 use driver::{Outcome, Page, Window, files};
 use kvorum_course::{Assignment, EXERCISES, Part, walkthrough_from_link};
@@ -101,7 +103,8 @@ async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
 
         let answer = solve(&save_html("Ada's copy (1).HTM", &handout)).await?;
         assert!(answer.starts_with("kvorum.html#answer=") && !answer.contains('/'), "{answer}");
-        let program = submission_link(&exercise_submission(&EXERCISES[0], &EXERCISES[0].solution()));
+        let program =
+            submission_link(&exercise_submission(&EXERCISES[0], &EXERCISES[0].solution()));
         teacher.drop_files(&[("ada.txt", &answer), ("bob.txt", &program)]).await?;
         teacher.wait_for_text("2 of 2 submissions passed").await?;
         choose_file(teacher, "week-3.html", &handout).await?;
@@ -152,7 +155,11 @@ async fn a_file_opens_with_its_run_its_board_or_its_talk_without_the_notes() -> 
     let run = exported("city.kvorum", "cluster 3 seed 1\nwait leader\nset city Oslo\nkill n3\n");
     let story = async |page: &Page| {
         page.wait_for_text_in("group", "n3", "Down").await?;
-        page.open_app_at(&save_html("board.html", &exported("board.txt", "S1: 1 2\nS2: 1 2\nS3: 1"))).await?;
+        page.open_app_at(&save_html(
+            "board.html",
+            &exported("board.txt", "S1: 1 2\nS2: 1 2\nS3: 1"),
+        ))
+        .await?;
         page.wait_for_text_in("region", "Who can win?", "S1 and S2.").await?;
 
         let from_terminal = exported("noted.kvorum", TALK);
@@ -218,7 +225,8 @@ async fn a_file_that_cannot_work_says_why() -> Outcome {
     let address = assignment("Unstored", 0);
     let html = std::fs::read_to_string(files::output_path("Unstored.html"))?;
     let story = async |page: &Page| {
-        page.wait_for_text_in("dialog", "Unstored", "This browser can't save your progress").await?;
+        page.wait_for_text_in("dialog", "Unstored", "This browser can't save your progress")
+            .await?;
         for (name, text, sentence) in [
             ("half.html", &html[..html.len() / 2], "This file is damaged"),
             ("begun.html", &html[..3_000], "Download the whole file"),

@@ -134,7 +134,8 @@ async fn what_does_not_arrive_is_explained_and_asked_for_again_while_the_cluster
             first_visit(page, &site).await?;
             page.fast_forward(page.wait_for_text("Part of the app failed to load.")).await?;
             page.press_keys("x").await?;
-            page.wait_for_text("This part of the app failed to load. One of its files may be").await?;
+            page.wait_for_text("This part of the app failed to load. One of its files may be")
+                .await?;
             plays(page).await?;
             page.press_keys("v").await?;
             page.click("button", "Lessons").await?;
@@ -227,8 +228,10 @@ async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> 
             page.wait_for_text_in("group", "n1", "Down").await?;
             page.wait_until_text_gone(LOADING_NOTICE).await?;
             let kept = "return sessionStorage.getItem('kvorum-run')";
-            page.wait_until("a kept run", async || Ok(page.run_js(kept).await?.as_str().map(|_| ())))
-                .await?;
+            page.wait_until("a kept run", async || {
+                Ok(page.run_js(kept).await?.as_str().map(|_| ()))
+            })
+            .await?;
             page.reload().await?;
             page.wait_for_text_in("group", "n1", "Down").await?;
             Ok(())
@@ -243,7 +246,11 @@ async fn a_reload_before_the_rest_is_there_says_that_actions_were_not_saved() ->
     Window::LAPTOP
         .open_at(&site.blank_page_url(), async |page| {
             first_visit(page, &site).await?;
-            page.click_node_button(page.fast_forward(page.wait_for_leader_except(&[])).await?, "Kill").await?;
+            page.click_node_button(
+                page.fast_forward(page.wait_for_leader_except(&[])).await?,
+                "Kill",
+            )
+            .await?;
             page.reload().await?;
             page.wait_for_text(LOST).await?;
             // Without an action, there is no notice.

@@ -86,7 +86,8 @@ async fn writes(page: &Page, city: &str) -> Outcome {
         attempt += 1;
         let value = format!("{city}{attempt}");
         page.submit_set("city", &value, page.wait_for_leader_except(&[]).await?).await?;
-        let tone = page.wait_for_js("an answer", ANSWER, &[json!(format!("set city {value}"))]).await?;
+        let tone =
+            page.wait_for_js("an answer", ANSWER, &[json!(format!("set city {value}"))]).await?;
         Ok((tone == "success").then_some(()))
     };
     Ok(page.wait_until(&format!("a successful write of {city}"), succeeds).await?)
@@ -118,7 +119,8 @@ async fn a_program_that_is_no_raft_is_shown_with_its_messages_and_its_problems()
         .open_at(&address, async |page| {
             page.wait_for_text_in("group", "n2", "problem").await?;
             page.wait_for_text_in("group", "n1", "Running").await?;
-            let shown = [page.text_of("list", "The cluster now").await?, page.card_text(1).await?].concat();
+            let shown =
+                [page.text_of("list", "The cluster now").await?, page.card_text(1).await?].concat();
             let words = ["term", "leader", "quorum", "violation", "entries"];
             assert!(words.iter().all(|word| !shown.to_lowercase().contains(word)), "{shown}");
             opens_gossip(page).await?;

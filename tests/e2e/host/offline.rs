@@ -12,7 +12,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use driver::stories::{self, FAST_QUERY, open_lesson, finish_lesson_step};
+use driver::stories::{self, FAST_QUERY, finish_lesson_step, open_lesson};
 use driver::{Outcome, Page, Window, code, files};
 use kvorum_course::{Entry, Lesson};
 use kvorum_raft::Rule;
@@ -90,7 +90,8 @@ async fn file(State(has_next): State<Arc<AtomicBool>>, uri: Uri) -> Response {
     if RENAMED.iter().any(|stem| name.starts_with(stem)) && is_of_next != has_next {
         return StatusCode::NOT_FOUND.into_response();
     }
-    let Ok(mut bytes) = fs::read(Path::new(&files::app_folder()).join(name.replace(NEXT, ""))) else {
+    let Ok(mut bytes) = fs::read(Path::new(&files::app_folder()).join(name.replace(NEXT, "")))
+    else {
         return StatusCode::NOT_FOUND.into_response();
     };
     let content_type = match name.rsplit('.').next().unwrap_or_default() {
@@ -136,8 +137,10 @@ async fn looks_for_the_next_version(page: &Page) -> WebDriverResult<()> {
         if (!it.installing && !it.waiting) it.update().catch(() => {});
         return !!it.waiting;
     })";
-    page.wait_until("the next version", async || Ok((page.run_js(look).await? == true).then_some(())))
-        .await
+    page.wait_until("the next version", async || {
+        Ok((page.run_js(look).await? == true).then_some(()))
+    })
+    .await
 }
 
 /// Whether the page is of the next build.
@@ -152,7 +155,8 @@ async fn is_next(page: &Page) -> bool {
 async fn takes_the_next_version(page: &Page) -> WebDriverResult<()> {
     page.wait_for_text(NOTICE).await?;
     page.click("button", "Use it now").await?;
-    page.wait_until("the next version of the page", async || Ok(is_next(page).await.then_some(()))).await
+    page.wait_until("the next version of the page", async || Ok(is_next(page).await.then_some(())))
+        .await
 }
 
 #[tokio::test]
@@ -167,7 +171,8 @@ async fn reloaded_without_any_network_it_plays_a_lesson_and_searches_in_the_labo
             page.reload().await?;
             page.fast_forward(page.wait_for_leader_except(&[])).await?;
             page.open_app(FAST_QUERY).await?;
-            stories::check_lesson(page, Entry::named("leader-lost").expect("a lesson").text).await?;
+            stories::check_lesson(page, Entry::named("leader-lost").expect("a lesson").text)
+                .await?;
             stories::check_search_with_rule_toggled(page, Rule::ElectionRestriction).await?;
             assert_eq!(page.take_console_errors().await?, Vec::<String>::new());
             Ok(())
@@ -263,12 +268,12 @@ async fn a_tab_of_the_earlier_version_goes_on_after_another_has_taken_the_next()
 #[tokio::test]
 async fn the_editor_offers_the_next_version_once_the_host_has_replaced_its_files() -> Outcome {
     const WITHOUT_CACHE: &str = "delete Navigator.prototype.serviceWorker;";
-    for script in [SKIP_CACHE_DELAY, WITHOUT_CACHE] {
+    for init_script in [SKIP_CACHE_DELAY, WITHOUT_CACHE] {
         let host = Host::start();
         Window { init_script, ..Window::FRESH_BROWSER }
             .open_at(&format!("{}?seed=5&speed=1000&mode=study", host.url), async |page| {
                 page.wait_for_leader_except(&[]).await?;
-                if script == SKIP_CACHE_DELAY {
+                if init_script == SKIP_CACHE_DELAY {
                     is_kept(page).await?;
                 }
                 page.click_node_button(2, "Kill").await?;
@@ -295,7 +300,7 @@ async fn the_editor_offers_the_next_version_once_the_host_has_replaced_its_files
 #[tokio::test]
 async fn a_notice_offers_the_next_version_once_the_host_has_replaced_the_second_download() -> Outcome
 {
-    let script = "const original = window.fetch;
+    let init_script = "const original = window.fetch;
         const released = new Promise(done => window.releaseDownload = done);
         window.fetch = async (address, ...rest) => {
             if (`${address}`.includes('kvorum-later')) await released;
@@ -312,7 +317,8 @@ async fn a_notice_offers_the_next_version_once_the_host_has_replaced_the_second_
             page.wait_for_text("Kvorum has been updated").await?;
             page.click("button", "Use it now").await?;
 
-            page.wait_until("the next version", async || Ok(is_next(page).await.then_some(()))).await?;
+            page.wait_until("the next version", async || Ok(is_next(page).await.then_some(())))
+                .await?;
             Ok(())
         })
         .await

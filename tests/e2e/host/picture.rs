@@ -73,7 +73,7 @@ async fn a_key_that_is_typed_on_the_picture_is_set() -> Outcome {
 #[tokio::test]
 async fn early_input_reaches_the_cluster_of_the_hub() -> Outcome {
     let (_hub, address) = binary::serve(&mut binary::command(&[])).await;
-    let script = "{
+    let init_script = "{
         const arrived = new Promise(done => window.arrive = done),
             start = WebAssembly.instantiateStreaming;
         WebAssembly.instantiateStreaming = (...given) => arrived.then(() => start(...given));
@@ -130,8 +130,10 @@ async fn what_begins_otherwise_has_no_picture() -> Outcome {
             page.load_url(&site.url()).await?;
             page.click_node_button(2, "Kill").await?;
             let kept = "return sessionStorage.getItem('kvorum-run')";
-            page.wait_until("a kept run", async || Ok(page.run_js(kept).await?.as_str().map(|_| ())))
-                .await?;
+            page.wait_until("a kept run", async || {
+                Ok(page.run_js(kept).await?.as_str().map(|_| ()))
+            })
+            .await?;
             site.set_hold_mode(HoldMode::Delay);
             for rest in ["", "?seed=42&nodes=7", "?projector", "?lesson=split-vote", "#run=abc"] {
                 page.load_url(&site.blank_page_url()).await?;

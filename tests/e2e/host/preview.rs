@@ -11,7 +11,9 @@ use crate::course::homework::link;
 
 static HOMEWORK: LazyLock<String> = LazyLock::new(|| {
     let parts = vec![Part::Own(CHALLENGE.into())];
-    export_html(&[&Assignment { title: "Week 3".into(), parts, ..Assignment::default() }.to_fragment()])
+    export_html(&[
+        &Assignment { title: "Week 3".into(), parts, ..Assignment::default() }.to_fragment()
+    ])
 });
 
 #[tokio::test]
@@ -43,7 +45,8 @@ async fn a_sandbox_claims_no_saved_file_and_lets_the_answer_be_copied() -> Outco
     for policy in ["sandbox allow-scripts", "sandbox allow-scripts allow-same-origin"] {
         let site = Site::start_file_preview(HOMEWORK.clone(), policy).await;
         let story = async |page: &Page| {
-            page.wait_for_text_in("dialog", "Week 3", "Before you start, download the file").await?;
+            page.wait_for_text_in("dialog", "Week 3", "Before you start, download the file")
+                .await?;
             page.click("button", "Start: One down").await?;
             page.wait_for_text_in("region", "Challenge", "Take n2 down.").await?;
             page.click_node_button(2, "Kill").await?;

@@ -91,7 +91,8 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
         assert!(String::from_utf8_lossy(&help.stdout).contains(command), "{name}: {help:?}");
     }
     let class = ["class", "--no-open"];
-    let (_hub, addresses) = KvorumServer::start_with_command(&mut program("kvorum"), &class, 2).await;
+    let (_hub, addresses) =
+        KvorumServer::start_with_command(&mut program("kvorum"), &class, 2).await;
     let class = addresses[1].clone();
 
     let ask = move || {

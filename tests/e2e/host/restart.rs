@@ -1,6 +1,6 @@
 //! Pages that stay open while their hub is restarted without a data folder.
 
-use driver::serve::{CURL_GET, CURL_SET, SET_RESPONSE, GET_RESPONSE, run_curl};
+use driver::serve::{CURL_GET, CURL_SET, GET_RESPONSE, SET_RESPONSE, run_curl};
 use driver::stories::open_lesson;
 use driver::{Outcome, Page, Window};
 use thirtyfour::error::WebDriverResult;

@@ -45,7 +45,7 @@ async fn the_page_starts_from_any_folder_and_stays_at_home() -> Outcome {
 
 #[tokio::test]
 async fn a_program_that_does_not_arrive_is_explained() -> Outcome {
-    let script = "window.fetch = () => Promise.reject(new TypeError('Failed to fetch'));";
+    let init_script = "window.fetch = () => Promise.reject(new TypeError('Failed to fetch'));";
     let offline = Window { init_script, ..Window::LAPTOP };
 
     let texts = ["Kvorum could not be loaded. Check the connection", "reload the page"];
@@ -55,7 +55,10 @@ async fn a_program_that_does_not_arrive_is_explained() -> Outcome {
 #[tokio::test]
 async fn a_file_that_the_host_lacks_is_named() -> Outcome {
     for (site, reason) in [
-        (Site::start_without_files(".wasm").await, ".wasm isn't available on this site (status 404)"),
+        (
+            Site::start_without_files(".wasm").await,
+            ".wasm isn't available on this site (status 404)",
+        ),
         (Site::start_with_fallback(".wasm").await, ".wasm is damaged, or the site sent another"),
         (Site::start_holding_files("page-", HoldMode::NotFound).await, ".js isn't available"),
         (Site::start_without_files(".css").await, ".css isn't available"),
@@ -127,7 +130,7 @@ async fn a_page_whose_scripts_never_run_says_what_to_check() -> Outcome {
 #[tokio::test]
 async fn a_browser_without_a_needed_feature_is_called_too_old() -> Outcome {
     let site = Site::start().await;
-    for script in [
+    for init_script in [
         "CSS.supports = (...query) => !query.join().includes('light-dark');",
         "delete HTMLElement.prototype.popover;",
     ] {

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use driver::monkey::executor::StepExecutor;
 use driver::monkey::step::{Step, StepGenerator};
-use driver::serve::{CURL_GET, CURL_SET, SET_RESPONSE, GET_RESPONSE, run_curl};
+use driver::serve::{CURL_GET, CURL_SET, GET_RESPONSE, SET_RESPONSE, run_curl};
 use driver::{KvorumServer, Outcome, Page, Window, stories};
 use kvorum_determinism::rng::Rng;
-use test_server::{Client, CheckedClients};
+use test_server::{CheckedClients, Client};
 use test_support::sweep;
 use tokio::time::sleep;
 

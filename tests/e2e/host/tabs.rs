@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use driver::serve::{CURL_GET, CURL_SET, SET_RESPONSE, GET_RESPONSE, run_curl};
+use driver::serve::{CURL_GET, CURL_SET, GET_RESPONSE, SET_RESPONSE, run_curl};
 use driver::{KvorumServer, Outcome, Page, Window, stories};
 use tokio::time::sleep;
 

@@ -4,7 +4,7 @@
 
 use std::{env, fs};
 
-use driver::{Outcome, Page, ColorScheme};
+use driver::{ColorScheme, Outcome, Page};
 use serde_json::json;
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;

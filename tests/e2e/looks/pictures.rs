@@ -16,10 +16,12 @@ use std::{env, fs};
 
 use base64ct::{Base64, Encoding};
 use driver::states::DisplayMode::{self, Projector, Study};
-use driver::states::{Run, WindowSize, resize_and_wait_for_layout, wait_for_frames, state_named};
-use driver::{Page, ColorScheme};
+use driver::states::{Run, WindowSize, resize_and_wait_for_layout, state_named, wait_for_frames};
+use driver::{ColorScheme, Page};
 use serde_json::{Value, json};
-use similarity::{Difference, RgbaImage, visible_difference, encode_compact_png, decode_png, decode_and_downscale};
+use similarity::{
+    Difference, RgbaImage, decode_and_downscale, decode_png, encode_compact_png, visible_difference,
+};
 use test_support::folder::list_entries;
 use thirtyfour::error::WebDriverResult;
 
@@ -78,7 +80,9 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
         page.run_js("document.activeElement.blur()").await?;
         for size in sizes {
             resize_and_wait_for_layout(page, *size).await?;
-            changed.extend(compare_one(page, &state_named(name).screenshot_name(*size, scheme)).await?);
+            changed.extend(
+                compare_one(page, &state_named(name).screenshot_name(*size, scheme)).await?,
+            );
         }
     }
     page.run_js("document.adoptedStyleSheets = []").await?;
@@ -137,7 +141,9 @@ async fn compare_one(page: &Page, name: &str) -> Result<Option<String>, Failure>
         wait_for_frames(page, STILL_FRAMES).await.map(|()| None)
     };
     let what = format!("a page that looks like {name}, or stands still");
-    let Some(screenshot) = page.wait_until(&what, matches_or_settles).await? else { return Ok(None) };
+    let Some(screenshot) = page.wait_until(&what, matches_or_settles).await? else {
+        return Ok(None);
+    };
     let new = decode_and_downscale(&screenshot)?;
     let found = kept.and_then(|kept| visible_difference(&kept, &new));
     if are_accepted() {
@@ -153,7 +159,12 @@ fn report(name: &str, screenshot: &[u8], found: Option<Difference>) -> Result<St
     fs::create_dir_all(&folder)?;
     let new = folder.join(name);
     fs::write(&new, screenshot)?;
-    let Some(Difference { pixel_count: pixels, percent, bounding_box: [left, top, right, bottom], picture }) = found
+    let Some(Difference {
+        pixel_count: pixels,
+        percent,
+        bounding_box: [left, top, right, bottom],
+        picture,
+    }) = found
     else {
         return Ok(format!("{name}: no picture of it is kept; it looks like {}", new.display()));
     };

@@ -1,7 +1,7 @@
 //! The screens on which the states of the page are judged.
 
 use driver::states::DisplayMode::{self, Embedded, LargeText, Play, Projector, Study, Watch};
-use driver::states::{Run, STATES, WindowSize, State};
+use driver::states::{Run, STATES, State, WindowSize};
 use test_support::sweep;
 
 /// A way to show the page.

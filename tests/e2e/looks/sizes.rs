@@ -2,7 +2,7 @@
 
 use driver::layout::{FIND_TRUNCATED_CONTROLS, poll_cards_fit};
 use driver::states::{WindowSize, link_to_run_with_violation, resize_and_wait_for_layout};
-use driver::{Outcome, Page, ColorScheme, Window};
+use driver::{ColorScheme, Outcome, Page, Window};
 use kvorum_raft::Rule;
 use serde_json::{Value, json};
 use test_support::sweep;
@@ -91,7 +91,8 @@ async fn a_rule_that_is_switched_moves_nothing() -> Outcome {
                 page.switch_view("Rules").await?;
                 let before = page.bounds_of("combobox", "More views").await?;
                 page.click("switch", Rule::SessionsInSnapshots.about().name).await?;
-                page.wait_for_text_in("list", "The cluster now", "sessions-in-snapshots off").await?;
+                page.wait_for_text_in("list", "The cluster now", "sessions-in-snapshots off")
+                    .await?;
                 let after = page.bounds_of("combobox", "More views").await?;
                 assert_eq!((before.x, before.y), (after.x, after.y), "{width}x{height}");
                 page.click("switch", Rule::SessionsInSnapshots.about().name).await?;
@@ -355,8 +356,12 @@ async fn a_projector_shows_less_and_larger() -> Outcome {
             page.wait_for_leader_except(&[]).await?;
             let before = page.bounds_of("group", "n1").await?;
             page.press_keys("p").await?;
-            page.wait_for_text_in("region", "What has just happened", "wins a majority and becomes leader")
-                .await?;
+            page.wait_for_text_in(
+                "region",
+                "What has just happened",
+                "wins a majority and becomes leader",
+            )
+            .await?;
             page.wait_until("no controls", async || {
                 let gone = page.find_all("button", "Split").await?.is_empty();
                 Ok(gone.then_some(()))

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use driver::states::{DisplayMode, Run, State, find_problems_in_states};
-use driver::{Outcome, Page, ColorScheme, Window, stories};
+use driver::{ColorScheme, Outcome, Page, Window, stories};
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 

@@ -4,8 +4,9 @@ use driver::{Outcome, Page, Window};
 use thirtyfour::{By, Key};
 
 async fn click(page: &Page, selector: &str) -> Outcome {
-    let element =
-        page.wait_until(selector, async || Ok(page.driver().find(By::Css(selector)).await.ok())).await?;
+    let element = page
+        .wait_until(selector, async || Ok(page.driver().find(By::Css(selector)).await.ok()))
+        .await?;
     Ok(page.click_element(&element).await?)
 }
 
@@ -40,7 +41,8 @@ async fn each_part_of_a_card_is_explained_at_its_place() -> Outcome {
             page.click("button", "Actions for n1").await?;
             page.tab_to("button", "How to read this card").await?;
             page.press_keys(Key::Enter + "").await?;
-            page.wait_for_text_in("dialog", "About n1", "city = Lima is entry 5 in n1's log").await?;
+            page.wait_for_text_in("dialog", "About n1", "city = Lima is entry 5 in n1's log")
+                .await?;
             page.click("button", "All fields…").await?;
             page.find("button", "Show the data").await?;
             Ok(())

@@ -51,10 +51,12 @@ async fn an_example_question_in_search_shows_its_answer() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.press_keys(":").await?;
             page.wait_for_focus("combobox", "Question or command").await?;
-            page.wait_for_text_in("listbox", "Results", "Why does a cluster have an odd number").await?;
+            page.wait_for_text_in("listbox", "Results", "Why does a cluster have an odd number")
+                .await?;
 
             page.press_keys(Key::Down + (Key::Down + (Key::Enter + ""))).await?;
-            page.wait_for_text_in("listbox", "Results", "Three nodes can tolerate one failure").await?;
+            page.wait_for_text_in("listbox", "Results", "Three nodes can tolerate one failure")
+                .await?;
             Ok(())
         })
         .await

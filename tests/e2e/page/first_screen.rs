@@ -80,14 +80,17 @@ async fn the_sides_of_a_partition_disagree_and_the_losing_value_goes() -> Outcom
             let new = page.wait_for_leader_except(&[old]).await?;
             page.submit_palette_command(&format!("set city Rome via n{new}")).await?;
             page.wait_for_stored_value(new, "city = Rome").await?;
-            page.wait_for_stored_value(old, "city = Oslo (out of date) Lima (not applied yet)").await?;
+            page.wait_for_stored_value(old, "city = Oslo (out of date) Lima (not applied yet)")
+                .await?;
             page.wait_for_response("set city Rome", "success").await?;
             // Otherwise its client would send the lost write again.
             page.click("button", "Details").await?;
             page.click("tab", "Requests").await?;
-            page.wait_for_response("set city Lima", "no answer: it may or may not have happened").await?;
+            page.wait_for_response("set city Lima", "no answer: it may or may not have happened")
+                .await?;
             page.click("button", "Heal").await?;
-            page.wait_for_stored_value(old, "city = Rome Lima (overwritten by a new leader)").await?;
+            page.wait_for_stored_value(old, "city = Rome Lima (overwritten by a new leader)")
+                .await?;
             Ok(())
         })
         .await
@@ -115,7 +118,8 @@ async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
             follow(page, &format!("Bring n{leader} back")).await?;
             page.wait_for_stored_value(leader, "city = Rome").await?;
             let second = page.wait_for_leader_except(&[leader]).await?;
-            let offer = page.wait_for_text_in("region", "What has just happened", ", then set city = Lima");
+            let offer =
+                page.wait_for_text_in("region", "What has just happened", ", then set city = Lima");
             page.fast_forward(offer).await?;
             let cut =
                 page.run_js("return document.querySelector('.next-step').textContent").await?;
@@ -176,7 +180,8 @@ async fn the_sentence_marks_its_card_and_is_explained() -> Outcome {
             page.wait_for_text_in("group", &format!("n{leader}"), "majority").await?;
             let stage = page.bounds_of("main", "Cluster view").await?;
             page.click("button", "Why?").await?;
-            page.wait_for_text_in("group", "Why", &format!("voted for n{leader} in term 1")).await?;
+            page.wait_for_text_in("group", "Why", &format!("voted for n{leader} in term 1"))
+                .await?;
             let after = page.bounds_of("main", "Cluster view").await?;
             assert_eq!((after.width, after.height), (stage.width, stage.height));
             let voters = page.run_js(marked).await?;

@@ -59,7 +59,8 @@ async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
                     let has_panel =
                         "has => [...document.querySelectorAll('#sheet-controls, #sheet-log')]
                         .some(it => it.checkVisibility()) === has";
-                    page.wait_for_js("the drawers", has_panel, &[json!(number < clicks.len())]).await?;
+                    page.wait_for_js("the drawers", has_panel, &[json!(number < clicks.len())])
+                        .await?;
                     assert_eq!(frame(page).await?, closed, "{query}, {size:?}, click {number}");
                 }
             }
@@ -80,8 +81,12 @@ async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
             page.click_node_button(2, "Kill").await?;
             click_in_header(page, width, "Start over").await?;
             page.find("button", "Kill n2").await?;
-            page.wait_for_text_in("region", "What has just happened", "Click Undo to get the old one back")
-                .await?;
+            page.wait_for_text_in(
+                "region",
+                "What has just happened",
+                "Click Undo to get the old one back",
+            )
+            .await?;
             page.click("button", "Undo").await?;
             page.find("button", "Restart n2").await?;
             if width < 900 {

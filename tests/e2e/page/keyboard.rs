@@ -196,7 +196,8 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
             page.tab_to("combobox", &format!("n{disk}'s disk writes")).await?;
             page.press_keys("lying").await?;
             page.wait_for_text_in("group", &format!("n{disk}"), "disk lies").await?;
-            page.wait_for_text_in("list", "The cluster now", &format!("disk of n{disk} lies")).await?;
+            page.wait_for_text_in("list", "The cluster now", &format!("disk of n{disk} lies"))
+                .await?;
             page.wait_for_focus("combobox", &format!("n{disk}'s disk writes")).await?;
 
             // In a list of choices a digit chooses.

@@ -74,7 +74,8 @@ async fn an_address_opens_a_lesson_at_a_step_and_a_challenge() -> Outcome {
             page.open_app("?challenge=quiet-election").await?;
             page.wait_for_text_in("region", "Challenge", "A quiet election").await?;
             page.open_app("?lesson=no-such&speed=2000").await?;
-            page.wait_for_text("There is no lesson “no-such” here. Choose one of these: one-copy").await?;
+            page.wait_for_text("There is no lesson “no-such” here. Choose one of these: one-copy")
+                .await?;
             page.wait_for_leader_except(&[]).await?;
             Ok(())
         })
@@ -161,8 +162,12 @@ async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
             page.press_keys(",").await?;
             page.wait_for_text_in("list", "The cluster now", "In the past").await?;
             page.click_node_button(2, "Kill").await?;
-            page.wait_for_text_in("region", "Status message", "The original events are still in branch")
-                .await?;
+            page.wait_for_text_in(
+                "region",
+                "Status message",
+                "The original events are still in branch",
+            )
+            .await?;
             // Its row is there before and after, and covers no card.
             let row = page.bounds_of("region", "Status message").await?;
             let stage = page.bounds_of("main", "Cluster view").await?;
@@ -226,7 +231,13 @@ async fn a_phones_sheet_shows_several_events_and_gives_the_request_bar_back() ->
             page.resize(390, 664).await?;
             page.press_keys("e").await?;
             let events = ("log", "Events, newest first");
-            page.wait_for_js_on_element("four whole events", events, HAS_FOUR_WHOLE_EVENTS, ().into()).await?;
+            page.wait_for_js_on_element(
+                "four whole events",
+                events,
+                HAS_FOUR_WHOLE_EVENTS,
+                ().into(),
+            )
+            .await?;
             page.wait_until_gone("textbox", "Key").await?;
 
             page.click("tab", "Requests").await?;

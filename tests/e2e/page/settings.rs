@@ -64,7 +64,7 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
 /// never arrives.
 #[tokio::test]
 async fn a_dialog_opens_again_right_after_escape() -> Outcome {
-    let script = "addEventListener('close', event => event.stopPropagation(), true)";
+    let init_script = "addEventListener('close', event => event.stopPropagation(), true)";
     Window { init_script, ..Window::LAPTOP }
         .open("?seed=42&paused", async |page| {
             for choice in ["Dark", "Reduced", "Large"] {

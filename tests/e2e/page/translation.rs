@@ -27,7 +27,8 @@ async fn translated_sentences_stay_current_and_values_stay_as_they_are() -> Outc
                 page.click_node_button(2, "Kill").await?;
                 page.wait_for_translation("#card-2", "Down").await?;
                 page.wait_for_translation(EVENTS, "n2 is killed").await?;
-                page.wait_for_js("the node's name", HAS_VERBATIM, &[json!("b"), json!("n2")]).await?;
+                page.wait_for_js("the node's name", HAS_VERBATIM, &[json!("b"), json!("n2")])
+                    .await?;
 
                 for (id, text) in [("key", "color"), ("value", "blue")] {
                     page.click_element(&page.driver().find(By::Id(id)).await?).await?;
@@ -47,14 +48,19 @@ async fn translated_sentences_stay_current_and_values_stay_as_they_are() -> Outc
                     if number > 0 {
                         page.press_keys(Key::PageDown + "").await?;
                     }
-                    page.wait_for_translation("section.guide", &step.sentence.replace('`', "")).await?;
+                    page.wait_for_translation("section.guide", &step.sentence.replace('`', ""))
+                        .await?;
                     page.find("button", "«Play»").await?;
                 }
 
                 page.press_keys("S").await?;
                 page.wait_for_translation("dialog[open]", "Settings").await?;
                 page.press_keys(Key::Escape + "").await?;
-                assert_eq!(page.take_console_errors().await?, Vec::<String>::new(), "{translator:?}");
+                assert_eq!(
+                    page.take_console_errors().await?,
+                    Vec::<String>::new(),
+                    "{translator:?}"
+                );
             }
             Ok(())
         })

@@ -225,7 +225,8 @@ async fn two_branches_offers_to_start_the_second_one() -> Outcome {
             page.wait_for_text_in("region", "Where they differ", "identical so far").await?;
 
             page.click("button", "Kill n1").await?;
-            page.wait_for_text_in("region", "Where they differ", "The branches first differ at").await?;
+            page.wait_for_text_in("region", "Where they differ", "The branches first differ at")
+                .await?;
             page.find("group", "n1 in A").await?;
             Ok(())
         })

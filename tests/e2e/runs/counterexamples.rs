@@ -93,7 +93,12 @@ async fn where_nothing_is_compared_the_view_says_how() -> Outcome {
         .open("?seed=42&speed=1000", async |page| {
             page.wait_for_leader_except(&[]).await?;
             page.press_keys("y").await?;
-            page.wait_for_text_in("region", "No branch selected", "you only have one branch so far").await?;
+            page.wait_for_text_in(
+                "region",
+                "No branch selected",
+                "you only have one branch so far",
+            )
+            .await?;
             page.run_console_command("kill n1").await?;
             page.click("button", "Undo").await?;
             page.click("button", "Compare with A").await?;

@@ -42,7 +42,8 @@ async fn shows_the_run(page: &Page) -> Outcome {
     page.wait_for_stored_value(2, "color = blue").await?;
     // A card may have room for only the key that was used last.
     page.click("button", "Data").await?;
-    page.wait_for_js_on_element("the city on n2", ("main", "Data"), N2_HAS_CITY, json!("Київ")).await?;
+    page.wait_for_js_on_element("the city on n2", ("main", "Data"), N2_HAS_CITY, json!("Київ"))
+        .await?;
     page.click("button", "Data").await?;
     assert_eq!(stories::read_share_dialog(page).await?.1, "bc862c40112240b8");
     Ok(())

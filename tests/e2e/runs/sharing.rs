@@ -117,8 +117,12 @@ async fn a_frame_for_another_page_is_written_and_shown() -> Outcome {
             }";
             page.wait_for_js("the focus in the lesson", focus, &[]).await?;
             page.press_keys(Key::Escape).await?;
-            page.wait_for_js("the closed dialog", "() => !document.querySelector('.embed[open]')", &[])
-                .await?;
+            page.wait_for_js(
+                "the closed dialog",
+                "() => !document.querySelector('.embed[open]')",
+                &[],
+            )
+            .await?;
             Ok(())
         })
         .await

@@ -120,7 +120,13 @@ async fn details_adds_the_jump_and_zoom_buttons_to_the_timeline() -> Outcome {
 
             page.click("button", "Zoom in").await?;
             let zoom_out = ("button", "Zoom out");
-            page.wait_for_js_on_element("a zoomed timeline", zoom_out, "it => !it.disabled", Value::Null).await?;
+            page.wait_for_js_on_element(
+                "a zoomed timeline",
+                zoom_out,
+                "it => !it.disabled",
+                Value::Null,
+            )
+            .await?;
             Ok(())
         })
         .await
@@ -153,8 +159,10 @@ async fn a_device_that_misses_frames_draws_clock_rings_and_slider_between_them()
             page.wait_for_leader_except(&[]).await?;
             page.run_js(LATE_FRAMES).await?;
             let all = "return new Set([...seen.within, ...seen.between]).size";
-            page.wait_until("three details", async || Ok((page.run_js(all).await? == 3).then_some(())))
-                .await?;
+            page.wait_until("three details", async || {
+                Ok((page.run_js(all).await? == 3).then_some(()))
+            })
+            .await?;
             assert_eq!(page.run_js("return [...seen.within]").await?, json!([]));
             Ok(())
         })
@@ -183,7 +191,9 @@ async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
 #[tokio::test]
 async fn a_run_goes_on_after_a_reload() -> Outcome {
     let site = Site::start().await;
-    Window::LAPTOP.open_at(&format!("{}{FAST_QUERY}", site.url()), stories::check_run_survives_reload).await
+    Window::LAPTOP
+        .open_at(&format!("{}{FAST_QUERY}", site.url()), stories::check_run_survives_reload)
+        .await
 }
 
 #[tokio::test]

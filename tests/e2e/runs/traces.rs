@@ -28,7 +28,8 @@ async fn a_recording_leads_to_its_broken_property_and_explains_it_by_keyboard() 
 
             page.click("tab", "Inspector").await?;
             page.click("button", "Why term 1 on n1?").await?;
-            page.wait_for_text_in("region", "Why: n1's term", "it starts an election for term 1").await?;
+            page.wait_for_text_in("region", "Why: n1's term", "it starts an election for term 1")
+                .await?;
             Ok(())
         })
         .await

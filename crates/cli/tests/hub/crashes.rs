@@ -15,7 +15,7 @@ use futures_util::future::join_all;
 use kvorum_determinism::rng::Rng;
 use kvorum_server::DataFolder;
 use serde_json::json;
-use test_server::{Client, CheckedClients, FollowerTab};
+use test_server::{CheckedClients, Client, FollowerTab};
 
 use crate::process::{setting, start};
 
@@ -113,7 +113,10 @@ async fn the_history_is_linearizable_although_the_hub_is_killed() {
     }
     let (_process, hub) = start(folder.path());
     for key in 0..kills + KEYS_AT_A_TIME {
-        assert!(clients.send_and_check(&mut Client::new(hub), key, false).await, "k{key} can't be read");
+        assert!(
+            clients.send_and_check(&mut Client::new(hub), key, false).await,
+            "k{key} can't be read"
+        );
     }
     let judge = clients.checker.borrow();
     assert_eq!(judge.undecided(), 0, "the judge gave up");

@@ -14,7 +14,9 @@ use std::time::Instant;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Speed};
 use serde_json::json;
-use test_server::{Client, Response, Server, FollowerTab, http_request, http_get, send_in_parallel};
+use test_server::{
+    Client, FollowerTab, Response, Server, http_get, http_request, send_in_parallel,
+};
 
 use crate::process::{setting, start};
 
@@ -112,7 +114,10 @@ async fn the_start_and_slow_dumps_of_a_large_store_are_measured() {
     let mut memory = 0;
     for mut dump in dumps {
         memory = memory.max(megabytes(&process, "VmRSS:"));
-        assert_eq!(Response::read_from(&mut dump).unwrap().into_text().lines().count() as u64, keys);
+        assert_eq!(
+            Response::read_from(&mut dump).unwrap().into_text().lines().count() as u64,
+            keys
+        );
     }
     report("large_20_dumps_mb", memory);
     drop(process);

@@ -20,7 +20,7 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Input, Playground, Ticket};
 use serde_json::json;
-use test_server::{RESPONSE_TIMEOUT, HostTab, Participant, Server};
+use test_server::{HostTab, Participant, RESPONSE_TIMEOUT, Server};
 use test_support::sweep;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;

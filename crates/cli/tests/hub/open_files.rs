@@ -7,7 +7,7 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{HubMessage, LIMITS, PageMessage, ToParticipant, write};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tempfile::TempDir;
-use test_server::{RESPONSE_TIMEOUT, HostTab, Participant, Server, http_get};
+use test_server::{HostTab, Participant, RESPONSE_TIMEOUT, Server, http_get};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;

@@ -70,9 +70,7 @@ fn a_named_node_acts_in_its_step_or_is_highlighted() {
 
 #[test]
 fn whatever_a_user_does_the_run_matches_its_recording() {
-    random::whatever_a_user_does_the_run_matches_its_recording(
-        &playable_lessons(),
-    );
+    random::whatever_a_user_does_the_run_matches_its_recording(&playable_lessons());
 }
 
 #[test]

@@ -277,7 +277,10 @@ mod tests {
             .with_header(FORWARDED_HOST, "evil.example");
         assert_eq!(rebound.fetch_async("GET /", b"").await.unwrap().status, 403);
         let mut confirmed = client("same-origin", "navigate", "document");
-        assert_eq!(confirmed.fetch_async("GET /", b"").await.unwrap().into_text(), "the real response");
+        assert_eq!(
+            confirmed.fetch_async("GET /", b"").await.unwrap().into_text(),
+            "the real response"
+        );
     }
 
     #[test]

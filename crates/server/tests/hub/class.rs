@@ -162,7 +162,10 @@ async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
     host.send_class_command(Command::MayAsk(RequestPolicy::Never)).await;
     anna.receive_until(|anna| anna.class.may_ask == RequestPolicy::Never).await;
     anna.send_version_2_set("city", "Oslo").await;
-    assert_eq!(anna.wait_for_response().await, (403, "the host has switched requests off".to_string()));
+    assert_eq!(
+        anna.wait_for_response().await,
+        (403, "the host has switched requests off".to_string())
+    );
     host.send_class_command(Command::End).await;
     let ended = loop {
         match anna.receive().await {
@@ -260,7 +263,10 @@ async fn a_participant_who_is_waiting_for_a_client_gets_one_when_another_leaves(
     let mut seated = Vec::new();
     for number in 1..=100 {
         let mut participant = Participant::join(hub, &format!("Student {number}")).await;
-        assert_eq!(participant.receive().await, Ok(ToParticipant::Welcome { client: Some(number) }));
+        assert_eq!(
+            participant.receive().await,
+            Ok(ToParticipant::Welcome { client: Some(number) })
+        );
         seated.push(participant);
     }
     let mut late = Participant::join(hub, "Late").await;

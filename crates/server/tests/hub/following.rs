@@ -11,7 +11,7 @@ use kvorum_playground::{Archive, Chain, Input, Playground};
 use kvorum_server::{Audience, Listeners, StoreListener};
 use serde_json::json;
 use tempfile::{TempDir, tempdir};
-use test_server::{HostTab, FollowerTab, http_get};
+use test_server::{FollowerTab, HostTab, http_get};
 use tokio::net::TcpListener;
 
 use crate::restart::{crashed, open, value};
@@ -49,7 +49,8 @@ async fn no_page_plays_or_delays_a_store_and_each_sees_what_the_others_do() {
     let mut older = HostTab::connect(hub).await;
     older.send(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
     assert_eq!(older.receive().await, FromHub::Hosted);
-    let (mut one, mut frozen) = (FollowerTab::connect(hub).await.unwrap(), FollowerTab::connect(hub).await.unwrap());
+    let (mut one, mut frozen) =
+        (FollowerTab::connect(hub).await.unwrap(), FollowerTab::connect(hub).await.unwrap());
     assert_eq!(http_get(hub, "/set?key=city&value=Oslo").await.0, 200);
     one.run_command("kill n5").await.unwrap();
     frozen.apply_next_message().await.unwrap();

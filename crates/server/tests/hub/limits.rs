@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{FromPage, LIMITS, OfferedRun, add, write};
-use test_server::{Client, RESPONSE_TIMEOUT, HostTab, http_request, http_get};
+use test_server::{Client, HostTab, RESPONSE_TIMEOUT, http_get, http_request};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::timeout;

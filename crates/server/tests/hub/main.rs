@@ -17,7 +17,7 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, OfferedRun, Position, VERSION, write};
 use kvorum_playground::{Archive, Speed};
-use test_server::{Client, RESPONSE_TIMEOUT, HostTab, http_request, http_get};
+use test_server::{Client, HostTab, RESPONSE_TIMEOUT, http_get, http_request};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::connect_async;
@@ -68,7 +68,8 @@ async fn twenty_terminals_at_once_lose_nothing() {
         terminals.spawn(async move {
             for round in 0..5 {
                 let own = http_get(hub, &format!("/set?key=t{terminal}&value={round}")).await;
-                let shared = http_get(hub, &format!("/set?key=shared&value={terminal}-{round}")).await;
+                let shared =
+                    http_get(hub, &format!("/set?key=shared&value={terminal}-{round}")).await;
                 assert_eq!((own.0, shared.0), (200, 200));
                 assert_eq!(http_get(hub, "/get?key=shared").await.0, 200);
             }
@@ -164,7 +165,9 @@ async fn rubbish_and_other_versions_end_the_connection_with_a_reason() {
         page.socket.send(Message::Binary(bytes.into())).await.unwrap();
         let end = timeout(RESPONSE_TIMEOUT, page.socket.next()).await.unwrap();
         let end = match end {
-            Some(Ok(Message::Ping(_))) => timeout(RESPONSE_TIMEOUT, page.socket.next()).await.unwrap(),
+            Some(Ok(Message::Ping(_))) => {
+                timeout(RESPONSE_TIMEOUT, page.socket.next()).await.unwrap()
+            }
             end => end,
         };
         let Some(Ok(Message::Close(Some(frame)))) = end else { panic!("{end:?}") };

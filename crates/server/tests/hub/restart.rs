@@ -102,7 +102,8 @@ async fn a_class_in_a_data_folder_keeps_its_address_its_question_and_its_votes()
     let (hub, token) = class_with(open(&folder)).await;
     http_get(hub, "/set?key=city&value=Oslo").await;
     let mut host = HostTab::host_store_class(hub, &token).await;
-    host.send_class_command(Command::put("Who?", &["n1".into(), "n2".into()], false).unwrap()).await;
+    host.send_class_command(Command::put("Who?", &["n1".into(), "n2".into()], false).unwrap())
+        .await;
     for name in ["Anna", "Ben"] {
         let mut participant = Participant::join(hub, name).await;
         participant.receive_until(|it| it.class.question.is_some()).await;
@@ -117,7 +118,8 @@ async fn a_class_in_a_data_folder_keeps_its_address_its_question_and_its_votes()
     anna.receive_until(|it| it.mirror.keys().len() == 1).await;
     anna.send(FromParticipant::Answer { question: 1, choice: 1 }).await;
     HostTab::host_store_class(hub, &token).await.send_class_command(Command::Reveal).await;
-    anna.receive_until(|it| it.class.question.as_ref().is_some_and(|put| put.tally.is_some())).await;
+    anna.receive_until(|it| it.class.question.as_ref().is_some_and(|put| put.tally.is_some()))
+        .await;
     assert_eq!(anna.class.question.unwrap().tally, Some(vec![0, 2]));
 }
 
@@ -127,7 +129,10 @@ async fn a_participant_from_before_the_restart_sees_no_other_cluster_than_the_ho
     let mut anna = Participant::connect(hub).await;
     anna.send(FromParticipant::Join { id: "a".into(), name: String::new(), client: Some(4) }).await;
     assert_eq!(anna.receive().await, Ok(ToParticipant::Welcome { client: Some(4) }));
-    Participant::join(hub, "Newcomer").await.receive_until(|it| it.mirror.instant().events > 0).await;
+    Participant::join(hub, "Newcomer")
+        .await
+        .receive_until(|it| it.mirror.instant().events > 0)
+        .await;
     let host = HostTab::host_class(hub, &token).await;
     assert!(matches!(anna.receive().await, Ok(ToParticipant::Shows(_))));
     assert_eq!(anna.mirror.recording(), host.playground.recording());

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use kvorum_playground::{Chain, ServedStore};
 use tempfile::tempdir;
-use test_server::{HostTab, Participant, FollowerTab, http_request, http_get};
+use test_server::{FollowerTab, HostTab, Participant, http_get, http_request};
 
 use crate::class::class_with;
 use crate::restart::{crashed, open, value};
@@ -99,7 +99,8 @@ async fn a_class_follows_a_host_who_steps_aside_while_terminals_keep_their_clust
     host.switch_to_new_cluster().await;
     let mut anna = Participant::join(hub, "Anna").await;
     anna.receive_until(|anna| anna.mirror.recording() == host.playground.recording()).await;
-    let ((status, _), ()) = tokio::join!(anna.request_and_wait("set order lost"), host.respond_to_next_request());
+    let ((status, _), ()) =
+        tokio::join!(anna.request_and_wait("set order lost"), host.respond_to_next_request());
     assert_eq!(status, 200);
     assert_eq!(http_get(hub, "/get?key=order").await, value("paid"));
     drop(host);

@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 
 use serde_json::{Value, json};
-use test_server::{Client, http_request, http_get};
+use test_server::{Client, http_get, http_request};
 
 use crate::support::hub;
 
@@ -69,7 +69,10 @@ async fn text_comes_back() {
             assert_eq!(set(hub, format, bytes, bytes).await.0, 200, "{format:?} {text:?}");
             let stored: Value = serde_json::from_str(&http_get(hub, "/dump").await.1).unwrap();
             assert_eq!(stored, json!({ "key": text, "value": text }), "{format:?}");
-            assert_eq!(http_request(hub, "POST /delete", &format!("key={}", escaped(bytes))).await.0, 200);
+            assert_eq!(
+                http_request(hub, "POST /delete", &format!("key={}", escaped(bytes))).await.0,
+                200
+            );
         }
     }
 }

@@ -15,8 +15,9 @@ impl Page {
         }";
 
         let what = format!("a leader that is none of {excluded:?}");
-        let leader =
-            self.wait_for_js_on_text("list", "The cluster now", &what, FIND_LEADER, json!(excluded)).await?;
+        let leader = self
+            .wait_for_js_on_text("list", "The cluster now", &what, FIND_LEADER, json!(excluded))
+            .await?;
         Ok(serde_json::from_value(leader)?)
     }
 

@@ -15,7 +15,8 @@ use crate::{Outcome, Page, stories};
 /// The source of the JavaScript implementation of Raft.
 pub const RAFT_PROGRAM: &str = include_str!("../../../../content/programs/raft.js");
 
-/// The comment that marks the line in [`RAFT_PROGRAM`] that keeps a node from voting twice in a term.
+/// The comment that marks the line in [`RAFT_PROGRAM`] that keeps a node from voting twice in a
+/// term.
 pub const VOTE_RULE_COMMENT: &str = "// one vote a term";
 
 /// How long the search for dueling Paxos proposers may take. WebKit needs over a minute on a busy
@@ -74,7 +75,8 @@ impl Page {
     }
 }
 
-/// Returns [`RAFT_PROGRAM`] without the line marked [`VOTE_RULE_COMMENT`], so that a node can vote twice in a term.
+/// Returns [`RAFT_PROGRAM`] without the line marked [`VOTE_RULE_COMMENT`], so that a node can vote
+/// twice in a term.
 pub fn raft_without_vote_rule() -> String {
     RAFT_PROGRAM.split_inclusive('\n').filter(|line| !line.contains(VOTE_RULE_COMMENT)).collect()
 }

@@ -48,15 +48,22 @@ impl Page {
     }
 
     /// Clicks *Find a failure*, and waits for the result as [`Page::wait_for_search_report`] does.
-    pub async fn run_search(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
+    pub async fn run_search(
+        &self,
+        stall_timeout: Duration,
+    ) -> WebDriverResult<Option<SearchReport>> {
         self.click("button", "Find a failure").await?;
         self.wait_for_search_report(stall_timeout).await
     }
 
     /// Waits for a running search to finish. Returns `None` if it found no counterexample.
-    pub async fn wait_for_search_report(&self, stall_timeout: Duration) -> WebDriverResult<Option<SearchReport>> {
-        let text =
-            self.wait_for_search_text(&[" to shrink it (", "No violations found in"], stall_timeout).await?;
+    pub async fn wait_for_search_report(
+        &self,
+        stall_timeout: Duration,
+    ) -> WebDriverResult<Option<SearchReport>> {
+        let text = self
+            .wait_for_search_text(&[" to shrink it (", "No violations found in"], stall_timeout)
+            .await?;
         Ok(SearchReport::parse(&text))
     }
 
@@ -139,7 +146,15 @@ pub fn number_before(text: &str, unit: &str) -> Option<f64> {
 /// Formats the report as cells of a Markdown table row.
 impl fmt::Display for SearchReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { property, seed, runs, search_seconds: searched, shrink_seconds: shrunk, original_size: before, shrunk_size: after } = self;
+        let Self {
+            property,
+            seed,
+            runs,
+            search_seconds: searched,
+            shrink_seconds: shrunk,
+            original_size: before,
+            shrunk_size: after,
+        } = self;
         let size = |Size { nodes, actions, events }: &Size| format!("{nodes}, {actions}, {events}");
         write!(f, "{property} | {seed} | {searched:.1} s, {runs} | {} | ", size(before))?;
         write!(f, "{shrunk:.1} s | {}", size(after))

@@ -34,10 +34,15 @@ impl KvorumServer {
         arguments: &[&str],
         url_count: usize,
     ) -> (Self, Vec<String>) {
-        Self::start_on_own_port(command.args(arguments).args(["--listen", "127.0.0.1:0"]), url_count).await
+        Self::start_on_own_port(
+            command.args(arguments).args(["--listen", "127.0.0.1:0"]),
+            url_count,
+        )
+        .await
     }
 
-    /// Like [`KvorumServer::start_with_command`], for a command that already has its arguments and chooses its own port.
+    /// Like [`KvorumServer::start_with_command`], for a command that already has its arguments and
+    /// chooses its own port.
     pub async fn start_on_own_port(command: &mut Command, url_count: usize) -> (Self, Vec<String>) {
         let mut server = Server::start(command.arg("--with-parent").stdin(Stdio::null()));
 

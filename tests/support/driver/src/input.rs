@@ -21,8 +21,9 @@ impl Page {
         }";
 
         let what = format!("a textbox named {name:?}");
-        let focus_and_value =
-            self.wait_for_js_on_element(&what, ("textbox", name), REPLACE_TEXT, json!(text)).await?;
+        let focus_and_value = self
+            .wait_for_js_on_element(&what, ("textbox", name), REPLACE_TEXT, json!(text))
+            .await?;
         assert_eq!(focus_and_value, json!([true, text]), "the field {name:?} takes all of it");
         Ok(())
     }
@@ -41,7 +42,9 @@ impl Page {
         }";
 
         let what = format!("the option {option:?} in the list {name:?}");
-        self.wait_for_js_on_element(&what, ("combobox", name), SELECT_OPTION, json!(option)).await.map(drop)
+        self.wait_for_js_on_element(&what, ("combobox", name), SELECT_OPTION, json!(option))
+            .await
+            .map(drop)
     }
 
     /// Opens the menu in the header, and clicks `item`.
@@ -68,7 +71,8 @@ impl Page {
         // The result is wrapped in an array, because a plain `false` would mean "keep waiting."
         let compare = "(box, ticked) => [box.checked === ticked]";
         let is_already_set =
-            self.wait_for_js_on_element(&what, checkbox, compare, json!(ticked)).await? == json!([true]);
+            self.wait_for_js_on_element(&what, checkbox, compare, json!(ticked)).await?
+                == json!([true]);
         if is_already_set {
             return Ok(());
         }
@@ -134,7 +138,8 @@ impl Page {
     pub async fn bounds_of(&self, role: &str, name: &str) -> WebDriverResult<ElementRect> {
         let what = format!("a {role} named {name:?}");
         let get_bounds = "it => it.getBoundingClientRect().toJSON()";
-        let bounds = self.wait_for_js_on_element(&what, (role, name), get_bounds, Value::Null).await?;
+        let bounds =
+            self.wait_for_js_on_element(&what, (role, name), get_bounds, Value::Null).await?;
         Ok(serde_json::from_value(bounds)?)
     }
 
@@ -187,7 +192,11 @@ impl Page {
     }
 
     /// Sends a DevTools touch event, such as `touchStart`. Pass no point to lift the finger.
-    pub async fn send_touch_event(&self, kind: &str, point: Option<(f64, f64)>) -> WebDriverResult<()> {
+    pub async fn send_touch_event(
+        &self,
+        kind: &str,
+        point: Option<(f64, f64)>,
+    ) -> WebDriverResult<()> {
         let points: Vec<Value> = point.iter().map(|(x, y)| json!({ "x": x, "y": y })).collect();
         let event = json!({ "type": kind, "touchPoints": points });
         self.driver().cdp().send_raw("Input.dispatchTouchEvent", event).await.map(drop)
@@ -215,13 +224,21 @@ impl Page {
 
     /// Waits for the element with this role and name, and returns its text joined into one line.
     pub async fn text_of(&self, role: &str, name: &str) -> WebDriverResult<String> {
-        let text = self.wait_for_js_on_text(role, name, "any text", "text => text", Value::Null).await?;
+        let text =
+            self.wait_for_js_on_text(role, name, "any text", "text => text", Value::Null).await?;
         Ok(text.as_str().unwrap_or_default().to_owned())
     }
 
     /// Waits until the text of the element with this role and name contains `expected`.
-    pub async fn wait_for_text_in(&self, role: &str, name: &str, expected: &str) -> WebDriverResult<()> {
+    pub async fn wait_for_text_in(
+        &self,
+        role: &str,
+        name: &str,
+        expected: &str,
+    ) -> WebDriverResult<()> {
         let contains = "(text, expected) => text.includes(expected)";
-        self.wait_for_js_on_text(role, name, &format!("{expected:?}"), contains, json!(expected)).await.map(drop)
+        self.wait_for_js_on_text(role, name, &format!("{expected:?}"), contains, json!(expected))
+            .await
+            .map(drop)
     }
 }

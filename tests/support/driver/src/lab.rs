@@ -98,7 +98,10 @@ pub fn read_cached_module(link: &str) -> Vec<u8> {
 /// Checks that the `fixed-leader` lab keeps a value across a restart, and that `kvorum replay`
 /// reaches the same digest as the browser. Leaves the run paused, and returns its link, digest, and
 /// time.
-pub async fn check_stores_a_value(page: &Page, lab: &Lab) -> WebDriverResult<(String, String, String)> {
+pub async fn check_stores_a_value(
+    page: &Page,
+    lab: &Lab,
+) -> WebDriverResult<(String, String, String)> {
     page.open_app_at(&format!("{}?seed=4&speed=2000&mode=study", lab.url)).await?;
     page.wait_for_text_in("list", "The cluster now", "of 3").await?;
     assert_eq!(page.wait_for_leader_except(&[]).await?, 1);
@@ -119,8 +122,8 @@ pub async fn check_stores_a_value(page: &Page, lab: &Lab) -> WebDriverResult<(St
     Ok((link, digest, time))
 }
 
-/// Runs [`check_stores_a_value`], and then checks that the counterexample search can run the lab in its
-/// workers.
+/// Runs [`check_stores_a_value`], and then checks that the counterexample search can run the lab in
+/// its workers.
 pub async fn check_run_and_search(page: &Page, lab: &Lab) -> Outcome {
     check_stores_a_value(page, lab).await?;
 

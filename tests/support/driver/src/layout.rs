@@ -38,7 +38,11 @@ impl Card {
 
 /// Returns `Some` if the page doesn't scroll sideways and every node's card is fully visible. Poll
 /// this with [`Page::wait_until`], because the layout takes a few frames to settle after a resize.
-pub async fn poll_cards_fit(page: &Page, node_count: u32, window_width: f64) -> WebDriverResult<Option<()>> {
+pub async fn poll_cards_fit(
+    page: &Page,
+    node_count: u32,
+    window_width: f64,
+) -> WebDriverResult<Option<()>> {
     // If the page was only just opened, the cluster view may not exist yet.
     let is_drawn_without_overflow = "return document.querySelector('.stage') !== null
         && document.documentElement.scrollWidth <= innerWidth";

@@ -182,7 +182,8 @@ impl Page {
     pub async fn find(&self, role: &str, name: &str) -> WebDriverResult<WebElement> {
         let what = format!("a {role} named {name:?}");
         if self.role_source == RoleSource::AccessibilityTree {
-            let element = self.wait_for_js(&what, "findByRole", &[json!(role), json!(name)]).await?;
+            let element =
+                self.wait_for_js(&what, "findByRole", &[json!(role), json!(name)]).await?;
             return WebElement::from_json(element, self.driver.handle().clone());
         }
 
@@ -204,8 +205,10 @@ impl Page {
             return self.wait_for_js(&what, is_gone, &[json!(role), json!(name)]).await.map(drop);
         }
 
-        self.wait_until(&what, async || Ok(self.find_all(role, name).await?.is_empty().then_some(())))
-            .await
+        self.wait_until(&what, async || {
+            Ok(self.find_all(role, name).await?.is_empty().then_some(()))
+        })
+        .await
     }
 
     /// Waits for the element with this role and name, and clicks it. In Chromium, this also waits
@@ -267,7 +270,8 @@ impl Page {
         WebElement::from_json(element, self.driver.handle().clone())
     }
 
-    /// Like [`Page::wait_for_js_on_element`], but passes `function` the element's text, joined into one line.
+    /// Like [`Page::wait_for_js_on_element`], but passes `function` the element's text, joined into
+    /// one line.
     pub(crate) async fn wait_for_js_on_text(
         &self,
         role: &str,
@@ -281,8 +285,8 @@ impl Page {
         self.wait_for_js_on_element(&what, (role, name), &condition, argument).await
     }
 
-    /// Like [`Page::wait_for_js`], but calls `function` with the element that has this role and name,
-    /// followed by `argument`.
+    /// Like [`Page::wait_for_js`], but calls `function` with the element that has this role and
+    /// name, followed by `argument`.
     pub async fn wait_for_js_on_element(
         &self,
         what: &str,
@@ -399,7 +403,10 @@ impl Page {
         if let Ok(result) = timeout(time_limit, polling).await {
             return result;
         }
-        panic!("{what} did not come within {time_limit:?}; {last_error}{}", self.describe_for_failure().await)
+        panic!(
+            "{what} did not come within {time_limit:?}; {last_error}{}",
+            self.describe_for_failure().await
+        )
     }
 
     /// Writes a screenshot to a PNG file.

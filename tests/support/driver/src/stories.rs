@@ -68,7 +68,11 @@ pub async fn check_main_journey(page: &Page) -> Outcome {
     assert_ne!(blue_digest, empty_digest, "n6 has the others' store, which is not empty");
     page.wait_for_text_in("list", "The cluster now", "of 6").await?;
     page.click_node_button(first_leader, "Restart").await?;
-    assert_eq!(page.wait_for_same_digest(&ALL_NODES).await?, blue_digest, "{first_leader} has caught up");
+    assert_eq!(
+        page.wait_for_same_digest(&ALL_NODES).await?,
+        blue_digest,
+        "{first_leader} has caught up"
+    );
 
     check_only_majority_commits(page).await?;
     page.click("button", "Heal").await?;
@@ -107,7 +111,11 @@ async fn check_only_majority_commits(page: &Page) -> WebDriverResult<()> {
     let blue_digest = page.wait_for_same_digest(&minority).await?;
     let majority: Vec<u32> =
         ALL_NODES.into_iter().filter(|node| !minority.contains(node)).collect();
-    assert_ne!(page.wait_for_same_digest(&majority).await?, blue_digest, "only the majority has changed");
+    assert_ne!(
+        page.wait_for_same_digest(&majority).await?,
+        blue_digest,
+        "only the majority has changed"
+    );
     Ok(())
 }
 
@@ -147,11 +155,17 @@ pub async fn check_rewind_and_fork(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// Checks that the app, opened from a link to the run of [`check_rewind_and_fork`], shows the same run
-/// and can continue it.
-pub async fn check_same_run_from_link(page: &Page, (link, digest, time): (&str, &str, &str)) -> Outcome {
+/// Checks that the app, opened from a link to the run of [`check_rewind_and_fork`], shows the same
+/// run and can continue it.
+pub async fn check_same_run_from_link(
+    page: &Page,
+    (link, digest, time): (&str, &str, &str),
+) -> Outcome {
     page.wait_for_text_in("timer", "Cluster time", time).await?;
-    assert_eq!(read_share_dialog(page).await?, (link.to_string(), digest.to_string(), time.to_string()));
+    assert_eq!(
+        read_share_dialog(page).await?,
+        (link.to_string(), digest.to_string(), time.to_string())
+    );
 
     page.submit_get("color").await?;
     page.click("button", "Play").await?;
@@ -245,7 +259,11 @@ pub async fn check_search_with_rule_toggled(page: &Page, rule: Rule) -> Outcome 
 
 /// Waits until the guide shows step `number`, counting from 1, and the step has finished playing.
 /// If the step asks a question, this clicks *Show me*.
-pub async fn finish_lesson_step(page: &Page, number: usize, lesson: &Lesson) -> WebDriverResult<()> {
+pub async fn finish_lesson_step(
+    page: &Page,
+    number: usize,
+    lesson: &Lesson,
+) -> WebDriverResult<()> {
     let sentence = lesson.steps[number - 1].sentence.replace('`', "");
     page.wait_for_text_in("region", "Guide", &sentence).await?;
 

@@ -30,7 +30,11 @@ impl Page {
 
     /// Waits until the element matching `selector` is fully translated, and contains the
     /// translation of `original`.
-    pub async fn wait_for_translation(&self, selector: &str, original: &str) -> WebDriverResult<()> {
+    pub async fn wait_for_translation(
+        &self,
+        selector: &str,
+        original: &str,
+    ) -> WebDriverResult<()> {
         const HAS_TRANSLATION: &str = "(selector, original) => {
             const element = document.querySelector(selector);
             if (!element?.textContent.includes('«') || !translator.isDone(element)) return null;
@@ -38,6 +42,8 @@ impl Page {
         }";
 
         let what = format!("the translation of {original:?} in {selector}");
-        self.wait_for_js(&what, HAS_TRANSLATION, &[json!(selector), json!(original)]).await.map(drop)
+        self.wait_for_js(&what, HAS_TRANSLATION, &[json!(selector), json!(original)])
+            .await
+            .map(drop)
     }
 }

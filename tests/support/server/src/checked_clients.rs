@@ -20,7 +20,12 @@ pub struct CheckedClients {
 impl CheckedClients {
     /// Reads or writes the key `k{key_number}`, and asserts that the history is still linearizable.
     /// Returns false if the connection failed or the store was unavailable.
-    pub async fn send_and_check(&self, client: &mut Client, key_number: u64, is_write: bool) -> bool {
+    pub async fn send_and_check(
+        &self,
+        client: &mut Client,
+        key_number: u64,
+        is_write: bool,
+    ) -> bool {
         let id = self.next_request_id.get();
         self.next_request_id.set(id + 1);
 

@@ -1,8 +1,8 @@
 //! Helpers for tests that need a running server. Start a [`Server`], and then use a [`Client`] to
 //! send it requests, or [`CheckedClients`] to also check that the responses are linearizable.
 //!
-//! Three types stand in for the app. A [`HostTab`] runs the cluster of a demonstration, a [`FollowerTab`]
-//! follows a store, and a [`Participant`] takes part in a class.
+//! Three types stand in for the app. A [`HostTab`] runs the cluster of a demonstration, a
+//! [`FollowerTab`] follows a store, and a [`Participant`] takes part in a class.
 #![cfg(any(unix, windows))]
 
 mod checked_clients;
@@ -19,7 +19,7 @@ use std::thread;
 use std::time::Duration;
 
 pub use checked_clients::CheckedClients;
-pub use client::{Client, Response, http_request, http_get, send_in_parallel};
+pub use client::{Client, Response, http_get, http_request, send_in_parallel};
 pub use gateway::ReverseProxy;
 pub use page::HostTab;
 pub use participant::{Participant, join_message};

@@ -68,7 +68,8 @@ impl HostTab {
 
     pub async fn receive(&mut self) -> FromHub {
         loop {
-            let message = timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
+            let message =
+                timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
             if let Message::Binary(bytes) = message.unwrap().unwrap() {
                 return read(&bytes, LIMITS.host_message_bytes).unwrap();
             }

@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::{RESPONSE_TIMEOUT, HostTab};
+use crate::{HostTab, RESPONSE_TIMEOUT};
 
 pub fn join_message(id: &str, name: &str) -> FromParticipant {
     FromParticipant::Join { id: id.to_string(), name: name.to_string(), client: None }
@@ -65,7 +65,8 @@ impl Participant {
     /// the reason that the server gave, or an empty string if it gave none.
     pub async fn receive(&mut self) -> Result<ToParticipant, String> {
         loop {
-            let received = timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
+            let received =
+                timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
             match received {
                 Some(Ok(Message::Binary(bytes))) => {
                     let message = read(&bytes, LIMITS.host_message_bytes).unwrap();

@@ -36,7 +36,7 @@ impl FollowerTab {
     pub async fn send_and_load_run(&mut self, message: FromFollower) -> Option<()> {
         self.send(message).await?;
         loop {
-            if let ToFollower::Run { run, text, .. } = self.hear().await? {
+            if let ToFollower::Run { run, text, .. } = self.receive().await? {
                 self.playground.open_at_once(SavedRun::parse(&text).unwrap()).unwrap();
                 self.follower = Follower::new(run, &self.playground);
                 return Some(());
@@ -51,7 +51,8 @@ impl FollowerTab {
     /// Waits for the next message that's meant for a follower, without applying it.
     pub async fn receive(&mut self) -> Option<ToFollower> {
         loop {
-            let message = timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
+            let message =
+                timeout(RESPONSE_TIMEOUT, self.socket.next()).await.expect("a message in time");
             if let Message::Binary(bytes) = message?.ok()?
                 && let HubMessage::Follower(message) = HubMessage::read(&bytes).unwrap()
             {
@@ -71,7 +72,7 @@ impl FollowerTab {
     /// diverged from the store. If the server says that the tab is lost, this reloads the run.
     pub async fn apply_next_message(&mut self) -> Option<()> {
         self.send_pending_messages().await?;
-        let message = self.hear().await?;
+        let message = self.receive().await?;
         if matches!(message, ToFollower::Lost(_)) {
             return self.send_and_load_run(FromFollower::Begin).await;
         }
@@ -81,7 +82,8 @@ impl FollowerTab {
             self.follower.advance(RealTime::from_millis(20), &mut self.playground).unwrap();
         }
 
-        let has_diverged = self.follower.needs_whole_run() || self.playground.differs_from().is_some();
+        let has_diverged =
+            self.follower.needs_whole_run() || self.playground.differs_from().is_some();
         assert!(self.follower.is_on_store_branch(&self.playground) && !has_diverged);
         Some(())
     }

@@ -68,7 +68,8 @@ pub fn encode_compact_png(picture: &RgbaImage) -> Result<Vec<u8>, EncodingError>
     let indices: Vec<u8> = picture.pixels().map(|pixel| palette.index_of(&pixel.0) as u8).collect();
     let indexed = encode(picture, &indices, Some(palette.color_map_rgb()))?;
 
-    let looks_same = decode_png(&indexed).is_ok_and(|decoded| visible_difference(&decoded, picture).is_none());
+    let looks_same =
+        decode_png(&indexed).is_ok_and(|decoded| visible_difference(&decoded, picture).is_none());
     if looks_same { Ok(indexed) } else { encode(picture, picture.as_raw(), None) }
 }
 
@@ -111,7 +112,12 @@ impl Pass {
 
         let fraction = f64::from(pixels) / f64::from(picture.width() * picture.height());
         let area = changed_area(&picture);
-        let difference = Difference { pixel_count: pixels, percent: fraction * 100.0, bounding_box: area, picture };
+        let difference = Difference {
+            pixel_count: pixels,
+            percent: fraction * 100.0,
+            bounding_box: area,
+            picture,
+        };
         (fraction > self.tolerance).then_some(difference)
     }
 }
@@ -183,7 +189,10 @@ mod tests {
         let stored = decode_png(&encode_compact_png(&picture).unwrap()).unwrap();
 
         assert!(visible_difference(&stored, &picture).is_none());
-        assert!(visible_difference(&stored, &decode_and_downscale(screenshot.get_ref()).unwrap()).is_none());
+        assert!(
+            visible_difference(&stored, &decode_and_downscale(screenshot.get_ref()).unwrap())
+                .is_none()
+        );
     }
 
     #[test]
@@ -192,8 +201,16 @@ mod tests {
 
         // In a screenshot, the icon spans (216, 140) to (236, 160). Blurring widens that a little.
         let [left, top, right, bottom] = found.bounding_box;
-        assert!((206..=216).contains(&left) && (130..=140).contains(&top), "{:?}", found.bounding_box);
-        assert!((236..=246).contains(&right) && (160..=170).contains(&bottom), "{:?}", found.bounding_box);
+        assert!(
+            (206..=216).contains(&left) && (130..=140).contains(&top),
+            "{:?}",
+            found.bounding_box
+        );
+        assert!(
+            (236..=246).contains(&right) && (160..=170).contains(&bottom),
+            "{:?}",
+            found.bounding_box
+        );
     }
 
     #[test]

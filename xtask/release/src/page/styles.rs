@@ -147,7 +147,9 @@ mod tests {
     /// sibling selector instead.
     #[test]
     fn no_rule_asks_what_the_whole_page_has() {
-        for file in test_support::folder::list_files_recursively(xtask::repository().unwrap().join("styles")) {
+        for file in test_support::folder::list_files_recursively(
+            xtask::repository().unwrap().join("styles"),
+        ) {
             let styles = fs::read_to_string(&file).unwrap();
             let rule = styles.lines().find(|line| line.contains(".page:has("));
             assert_eq!(rule, None, "in {}", file.display());

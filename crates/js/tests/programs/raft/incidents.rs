@@ -17,11 +17,18 @@ fn an_incident_happens_to_it_only_if_it_lacks_the_rule() {
         let mut runner = Runner::with_program(Verbosity::Summary, Source::new(RAFT));
         if let Err(failure) = runner.run_script(&incident.text) {
             assert!(engine.is_vulnerable_to(incident), "{name}: {failure}");
-            assert_eq!(Some(incident.failed_expectation_line(&failure)), incident.failing_line_without_rules(), "{name}");
+            assert_eq!(
+                Some(incident.failed_expectation_line(&failure)),
+                incident.failing_line_without_rules(),
+                "{name}"
+            );
             happened.push(name.to_string());
         }
         let violations = runner.run().violations();
-        assert!(incident.protective_rules().is_empty() || violations.is_empty(), "{name}: {violations:?}");
+        assert!(
+            incident.protective_rules().is_empty() || violations.is_empty(),
+            "{name}: {violations:?}"
+        );
         played += 1;
     }
     assert!(played >= 20, "only {played} were played");

@@ -59,8 +59,8 @@ const AUTOMATION_FLAGS: [&str; 14] = [
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder` removes
-/// their folders.
+/// The pool of unused browsers. They exit with the test process, and the next `ScratchFolder`
+/// removes their folders.
 static IDLE_BROWSERS: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
 /// A running Chromium and its driver. Dropping this stops both.

@@ -91,7 +91,11 @@ impl Page {
     }
 
     /// Emulates the system's preferences for color scheme and reduced motion.
-    pub async fn emulate_media(&self, scheme: ColorScheme, reduced_motion: bool) -> WebDriverResult<()> {
+    pub async fn emulate_media(
+        &self,
+        scheme: ColorScheme,
+        reduced_motion: bool,
+    ) -> WebDriverResult<()> {
         let scheme = match scheme {
             ColorScheme::Light => "light",
             ColorScheme::Dark => "dark",

@@ -94,8 +94,11 @@ impl Window {
         F: AsyncFnOnce(&Page) -> Outcome,
     {
         failures::print_panics();
-        let browser =
-            if self.needs_fresh_browser { Browser::start().await } else { Browser::take_from_pool().await };
+        let browser = if self.needs_fresh_browser {
+            Browser::start().await
+        } else {
+            Browser::take_from_pool().await
+        };
         let session = browser.open_session(self.records_requests).await?;
 
         session

@@ -28,7 +28,11 @@ pub struct StepExecutor<'a> {
 impl<'a> StepExecutor<'a> {
     /// Installs the monkey's script, blocks downloads, and opens the app with this query string.
     /// `window_size` must be the window's current size.
-    pub async fn open_app(page: &'a Page, window_size: (u32, u32), query: &str) -> WebDriverResult<Self> {
+    pub async fn open_app(
+        page: &'a Page,
+        window_size: (u32, u32),
+        query: &str,
+    ) -> WebDriverResult<Self> {
         let devtools = page.driver().cdp();
         devtools.send_raw("Page.enable", json!({})).await?;
         page.add_init_script(PAGE_SCRIPT).await?;

@@ -93,7 +93,10 @@ pub(super) async fn run_session(page: &Page, source: &StepSource) -> WebDriverRe
         snapshot: None,
         is_snapshot_stale: false,
         started_at: Instant::now(),
-        continues_after_finding: matches!(source, StepSource::Random { limit: SessionLimit::Time(_), .. }),
+        continues_after_finding: matches!(
+            source,
+            StepSource::Random { limit: SessionLimit::Time(_), .. }
+        ),
         prints_missed_steps: matches!(source, StepSource::Recorded(_)),
     };
     session.refresh_snapshot().await?;

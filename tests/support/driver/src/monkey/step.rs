@@ -282,9 +282,15 @@ impl StepGenerator {
                 click_timeline_at(percent / 2),
             ],
             // Act on a shared run, undo that, and seek.
-            6 => vec![Step::Link(self.random_link()), action, press('u'), click_timeline_at(percent)],
+            6 => {
+                vec![Step::Link(self.random_link()), action, press('u'), click_timeline_at(percent)]
+            }
             // Open a saved run.
-            _ => vec![press('r'), click_button(&self.random_saved_run_label()), click_timeline_at(percent)],
+            _ => vec![
+                press('r'),
+                click_button(&self.random_saved_run_label()),
+                click_timeline_at(percent),
+            ],
         }
     }
 

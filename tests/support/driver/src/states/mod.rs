@@ -146,7 +146,10 @@ fn to_js_object(state: &State) -> String {
 
 /// Resizes the window, and waits until the page has been laid out and its cards have stopped
 /// moving.
-pub async fn resize_and_wait_for_layout(page: &Page, (width, height): WindowSize) -> WebDriverResult<()> {
+pub async fn resize_and_wait_for_layout(
+    page: &Page,
+    (width, height): WindowSize,
+) -> WebDriverResult<()> {
     // Cards slide to their places when a partition begins or ends.
     const WAIT_FOR_CARDS: &str = "const slides = document.getAnimations()
         .filter(animation => animation.transitionProperty === 'translate');
@@ -158,7 +161,10 @@ pub async fn resize_and_wait_for_layout(page: &Page, (width, height): WindowSize
 }
 
 /// Switches to this color scheme with reduced motion, and waits until the page has been repainted.
-pub async fn set_scheme_and_wait_for_paint(page: &Page, scheme: ColorScheme) -> WebDriverResult<()> {
+pub async fn set_scheme_and_wait_for_paint(
+    page: &Page,
+    scheme: ColorScheme,
+) -> WebDriverResult<()> {
     let reduces_motion = true;
     page.emulate_media(scheme, reduces_motion).await?;
     // The canvas checks for a new scheme only every 30 frames. Animations are over by then.

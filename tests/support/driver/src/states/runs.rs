@@ -150,7 +150,9 @@ impl Run {
     /// Returns the extra query parameters or the fragment that the run's URL ends with, if any.
     fn url_suffix(self) -> String {
         match self {
-            Self::Broken => format!("#{}", violations::run_with_violation().bookmark().to_fragment()),
+            Self::Broken => {
+                format!("#{}", violations::run_with_violation().bookmark().to_fragment())
+            }
             Self::All => {
                 format!("#{}", violations::run_with_every_status().bookmark().to_fragment())
             }

@@ -56,7 +56,8 @@ async fn jump_to_next(page: &Page, kind: &str) -> WebDriverResult<()> {
 
     let has_arrived =
         "(now, before) => now !== before && !document.querySelector('.notice.progress')";
-    page.wait_for_js_on_text("timer", "Cluster time", "a later time", has_arrived, json!(before)).await?;
+    page.wait_for_js_on_text("timer", "Cluster time", "a later time", has_arrived, json!(before))
+        .await?;
 
     // Restore the default, so that this choice doesn't show up in screenshots.
     page.select_option("What to jump to", DEFAULT_KIND).await

@@ -75,7 +75,8 @@ impl Incident {
         let failure = runner.run_script(&lines.join("\n")).err();
 
         // Subtract the inserted lines to get a line number in the original script.
-        let failing_line = failure.map(|failure| self.failed_expectation_line(&failure) - rules.len());
+        let failing_line =
+            failure.map(|failure| self.failed_expectation_line(&failure) - rules.len());
         (runner, failing_line)
     }
 
