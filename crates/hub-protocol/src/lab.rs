@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_status_is_read_as_it_was_written() {
+    fn a_status_round_trips_through_text() {
         let failed = BuildState::Failed("# raft\n./raft.go:1:1: expected 'package'".into());
         for (nodes, build) in
             [(None, BuildState::Done), (Some(3), BuildState::Running), (None, failed)]
@@ -119,6 +119,10 @@ mod tests {
             let status = LabStatus { nodes, build, ..status(module(1, Part::Log)) };
             assert_eq!(LabStatus::parse(&status.to_string()), Some(status));
         }
+    }
+
+    #[test]
+    fn an_html_page_is_not_a_status() {
         assert_eq!(LabStatus::parse("<!DOCTYPE html>"), None);
     }
 
@@ -126,8 +130,16 @@ mod tests {
     fn a_run_follows_the_lab_to_its_next_part_unless_it_has_a_part_of_its_own() {
         let (old, new) = (module(1, Part::Log), module(2, Part::Persistence));
         let strict = |digest| ModuleRef { is_strict: true, ..module(digest, Part::Elections) };
+
+        // The arguments are the run's program and the lab's previous program. A run that was on the
+        // lab's part moves on with it.
         assert_eq!(status(new).program_for(old, Some(old)), new);
+
+        // A run on another part gets the new code, but keeps its part and its strictness.
         assert_eq!(status(new).program_for(strict(1), Some(old)), strict(2));
+
+        // It moves on anyway if the lab's previous program is unknown, or if the run's part is
+        // `LinKv`.
         assert_eq!(status(new).program_for(module(1, Part::Elections), None), new);
         assert_eq!(status(new).program_for(module(1, Part::LinKv), Some(old)), new);
     }

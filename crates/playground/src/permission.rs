@@ -100,29 +100,36 @@ mod tests {
     use crate::{Input, Permission, Playground, Problem};
 
     #[test]
-    fn what_a_run_does_not_permit_is_refused_however_it_is_done() {
+    fn an_allowlist_rejects_other_commands_until_a_new_run_starts() {
         let mut playground = Playground::new(3, 1);
         let only = Permission::Only(vec!["kill".to_string(), "set".to_string()]);
         playground.apply(Input::Permit(Some(only.clone()))).unwrap();
-        let mut types = |line: &str| playground.apply(Input::Console(line.to_string()));
-        assert_eq!(types("kill n1"), Ok(()));
-        assert_eq!(types("as c2 set color blue"), Ok(()));
+
+        let mut enter = |line: &str| playground.apply(Input::Console(line.to_string()));
+        assert_eq!(enter("kill n1"), Ok(()));
+        assert_eq!(enter("as c2 set color blue"), Ok(()));
+
+        // Naming a client or starting with an allowed command doesn't get around the list.
         for line in ["restart n1", "as c2 get color", "heal", "kill n2\nrestart n1"] {
-            let refused = types(line).unwrap_err().to_string();
-            assert!(refused.contains(&only.to_string()), "{line}: {refused}");
+            let rejection = enter(line).unwrap_err().to_string();
+            assert!(rejection.contains(&only.to_string()), "{line}: {rejection}");
         }
+
+        // The restriction ends with the run.
         playground.apply(Input::Restart { nodes: 3, seed: 1 }).unwrap();
-        let restart = Input::Console("pause n1".to_string());
-        assert_eq!(playground.apply(restart), Ok(()), "it belongs to the run");
+        let pause = Input::Console("pause n1".to_string());
+        assert_eq!(playground.apply(pause), Ok(()));
     }
 
     #[test]
-    fn all_but_the_forbidden_can_be_done() {
+    fn a_denylist_rejects_only_the_listed_commands() {
         let mut playground = Playground::new(3, 1);
-        let but = Permission::AllBut(vec!["timeout".to_string()]);
-        playground.apply(Input::Permit(Some(but.clone()))).unwrap();
-        let refused = playground.apply(Input::Console("timeout n1".to_string()));
-        assert_eq!(refused, Err(Problem::NotPermitted(but)));
+        let all_but_timeout = Permission::AllBut(vec!["timeout".to_string()]);
+        playground.apply(Input::Permit(Some(all_but_timeout.clone()))).unwrap();
+
+        let rejection = playground.apply(Input::Console("timeout n1".to_string()));
+        assert_eq!(rejection, Err(Problem::NotPermitted(all_but_timeout)));
+
         assert_eq!(playground.apply(Input::Console("kill n1".to_string())), Ok(()));
     }
 }

@@ -124,23 +124,36 @@ impl Command {
 mod tests {
     use super::*;
 
+    fn choices(texts: &[&str]) -> Vec<String> {
+        texts.iter().map(ToString::to_string).collect()
+    }
+
     #[test]
-    fn a_question_is_short_and_has_answers() {
-        let choices = |texts: &[&str]| texts.iter().map(ToString::to_string).collect::<Vec<_>>();
+    fn a_question_is_stripped_of_extra_whitespace_control_characters_and_blank_choices() {
         let put = Command::put("  Who\nleads? ", &choices(&["n1", " ", "n2\u{7}"]), false);
+
         let expected = Command::Put {
             text: "Who leads?".to_string(),
             choices: choices(&["n1", "n2"]),
             is_of_lesson: false,
         };
         assert_eq!(put, Some(expected));
+    }
+
+    #[test]
+    fn a_question_needs_a_text_and_two_choices() {
         assert_eq!(Command::put("Who?", &choices(&["n1", ""]), false), None);
         assert_eq!(Command::put(" ", &choices(&["n1", "n2"]), false), None);
+    }
+
+    #[test]
+    fn a_long_question_is_truncated_by_characters() {
         let Some(Command::Put { text, .. }) =
             Command::put(&"é".repeat(9_000), &choices(&["a", "b"]), false)
         else {
             panic!("a question");
         };
+
         assert_eq!(text.chars().count(), LIMITS.question_letters);
     }
 }

@@ -126,12 +126,14 @@ mod tests {
 
     use crate::Follower;
 
-    fn line(text: &str) -> Input {
+    fn console_input(text: &str) -> Input {
         Input::Console(text.into())
     }
 
     #[test]
-    fn only_the_action_that_takes_the_majority_away_counts() {
+    fn only_the_action_that_breaks_the_majority_is_flagged() {
+        // Each row has earlier actions on five nodes, the next action, and whether that action
+        // would cost the cluster its majority.
         for (before, next, expected) in [
             (&[][..], "kill n1 n2", false),
             (&[], "kill n1 n2 n3", true),
@@ -148,20 +150,27 @@ mod tests {
         ] {
             let mut playground = Playground::new(5, 1);
             for text in ["set a 1"].iter().chain(before) {
-                playground.apply(line(text)).unwrap();
+                playground.apply(console_input(text)).unwrap();
                 playground.finish_run();
             }
+
             let follower = Follower::new(0, &playground);
-            assert_eq!(follower.would_lose_majority(&line(next), &playground), expected, "{next}");
+            assert_eq!(
+                follower.would_lose_majority(&console_input(next), &playground),
+                expected,
+                "{next}"
+            );
         }
     }
 
     #[test]
-    fn actions_that_the_server_has_not_confirmed_yet_count() {
+    fn unconfirmed_actions_count_toward_losing_the_majority() {
         let playground = Playground::new(3, 1);
         let mut follower = Follower::new(0, &playground);
-        assert!(!follower.would_lose_majority(&line("kill n2"), &playground));
-        follower.forward_input(&line("kill n1"), &playground).unwrap();
-        assert!(follower.would_lose_majority(&line("kill n2"), &playground));
+        assert!(!follower.would_lose_majority(&console_input("kill n2"), &playground));
+
+        // The kill goes to the server, but hasn't been applied to the playground yet.
+        follower.forward_input(&console_input("kill n1"), &playground).unwrap();
+        assert!(follower.would_lose_majority(&console_input("kill n2"), &playground));
     }
 }

@@ -44,16 +44,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_are_read_as_they_were_added() {
+    fn a_batch_splits_into_its_messages_unless_it_is_truncated() {
         let mut body = Vec::new();
         for message in [&[7, 8][..], &[], &[9]] {
             add(&mut body, message);
         }
+
         assert_eq!(split(&body), Some(vec![&[7, 8][..], &[], &[9]]));
+
+        // Each message has a 4-byte length prefix, so the messages end at bytes 6, 10, and 15.
         for end in [1, 3, 5, 9, 14] {
             assert_eq!(split(&body[..end]), None, "cut at {end}");
         }
+    }
+
+    #[test]
+    fn a_length_prefix_that_exceeds_the_body_is_rejected() {
         assert_eq!(split(&[255; 8]), None);
+    }
+
+    #[test]
+    fn an_empty_body_has_no_messages() {
         assert_eq!(split(&[]), Some(Vec::new()));
     }
 }

@@ -122,8 +122,11 @@ mod tests {
     use crate::write;
 
     #[test]
-    fn a_location_is_sent_as_the_name_that_earlier_versions_expect() {
+    fn a_store_location_keeps_the_encoding_that_earlier_versions_expect() {
         let shop = StoreLocation::Folder("shop".into());
+
+        // The body is the message's tag and an optional folder name, which is empty for a store in
+        // memory.
         for (location, body) in [
             (None, &b"\x01\x00"[..]),
             (Some(StoreLocation::Memory), b"\x01\x01\x00"),
@@ -131,6 +134,7 @@ mod tests {
         ] {
             let message = HubMessage::Folder(location);
             let bytes = write(&message);
+
             assert!(bytes.ends_with(body), "{bytes:?}");
             assert_eq!(HubMessage::read(&bytes).unwrap(), message);
         }

@@ -225,60 +225,81 @@ mod tests {
 
     use super::*;
 
-    fn ask() -> FromHub {
+    fn get_request() -> FromHub {
         let parameters = vec![("key".to_string(), "color".to_string())];
         let request = StoreRequest { path: "get".to_string(), parameters, client: None };
         FromHub::Ask { ticket: 7, request }
     }
 
     #[test]
-    fn a_message_is_read_as_it_was_written() {
-        assert_eq!(read(&write(&ask()), 100), Ok(ask()));
-        assert_eq!(read::<FromHub>(&write(&ask()), 10), Err(MessageError::TooLong));
+    fn a_message_round_trips() {
+        assert_eq!(read(&write(&get_request()), 100), Ok(get_request()));
     }
 
     #[test]
-    fn a_damaged_message_is_refused() {
-        let whole = write(&ask());
+    fn a_message_over_the_size_limit_is_rejected() {
+        assert_eq!(read::<FromHub>(&write(&get_request()), 10), Err(MessageError::TooLong));
+    }
+
+    #[test]
+    fn a_message_with_missing_or_extra_bytes_is_rejected() {
+        let whole = write(&get_request());
+
         for length in 0..whole.len() {
             assert_eq!(read::<FromHub>(&whole[..length], 100), Err(MessageError::Damaged));
         }
+
         let more = [&whole[..], &[0]].concat();
         assert_eq!(read::<FromHub>(&more, 100), Err(MessageError::Damaged));
     }
 
-    /// The bytes are those of version 2.
+    /// A message starts with its version in two bytes, followed by the tag of its variant.
     #[test]
-    fn messages_of_the_version_before_are_the_same() {
+    fn messages_from_version_2_keep_their_encoding() {
         let get: &[u8] = b"\x03get\x01\x03key\x05color\x00";
-        let asked = [&[2, 0, 2, 7], get].concat();
-        assert_eq!((read(&asked, 100), write(&ask())), (Ok(ask()), asked));
-        let FromHub::Ask { request, .. } = ask() else { panic!("it asks") };
-        let (ask, asked) = (FromParticipant::Ask(request), [&[2, 0, 1], get].concat());
-        assert_eq!((read(&asked, 100), write(&ask)), (Ok(ask), asked));
-        // A `NodeId` is encoded like a plain number.
-        let names = vec![NodeId(3), NodeId(300)];
-        assert_eq!(postcard::to_allocvec(&names), postcard::to_allocvec(&[3_u32, 300].to_vec()));
-        assert_eq!(serde_json::to_string(&names).unwrap(), "[3,300]");
+
+        // The server's message has ticket 7 before the request.
+        let bytes = [&[2, 0, 2, 7], get].concat();
+        assert_eq!((read(&bytes, 100), write(&get_request())), (Ok(get_request()), bytes));
+
+        // A participant sends the same request without a ticket.
+        let FromHub::Ask { request, .. } = get_request() else { panic!("expected `Ask`") };
+        let message = FromParticipant::Ask(request);
+        let bytes = [&[2, 0, 1], get].concat();
+        assert_eq!((read(&bytes, 100), write(&message)), (Ok(message), bytes));
+    }
+
+    #[test]
+    fn a_node_id_is_encoded_as_a_plain_number() {
+        let ids = vec![NodeId(3), NodeId(300)];
+
+        assert_eq!(postcard::to_allocvec(&ids), postcard::to_allocvec(&[3_u32, 300].to_vec()));
+        assert_eq!(serde_json::to_string(&ids).unwrap(), "[3,300]");
     }
 
     /// An older reader then reports different versions, instead of a damaged message.
     #[test]
-    fn a_new_message_has_the_new_version() {
+    fn messages_added_in_version_3_are_marked_with_that_version() {
         let line = "delete color".to_string();
+
+        // The first two bytes are the version, and the third is the variant's tag.
         assert_eq!(write(&FromParticipant::Request(line.clone()))[..3], [3, 0, 3]);
         assert_eq!(write(&FromHub::Request { ticket: 7, line })[..4], [3, 0, 4, 7]);
     }
 
     #[test]
-    fn another_version_is_named() {
-        let mut bytes = write(&ask());
+    fn a_version_mismatch_is_reported_with_both_versions() {
+        let mut bytes = write(&get_request());
         bytes[0] = 99;
-        let unreadable = read::<FromHub>(&bytes, 100).unwrap_err();
-        assert_eq!(unreadable, MessageError::Version(99));
-        let sentence = "the app and the server have different versions (99, 5); reload the page or \
+
+        let error = read::<FromHub>(&bytes, 100).unwrap_err();
+
+        assert_eq!(error, MessageError::Version(99));
+        let expected = "the app and the server have different versions (99, 5); reload the page or \
             restart the server";
-        assert_eq!(unreadable.to_string(), sentence);
-        assert!(sentence.len() <= 123);
+        assert_eq!(error.to_string(), expected);
+
+        // The text must fit in a WebSocket close frame.
+        assert!(expected.len() <= 123);
     }
 }

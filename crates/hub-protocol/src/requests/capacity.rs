@@ -92,13 +92,18 @@ mod tests {
     use crate::ClientRequest;
 
     #[test]
-    fn only_writes_that_add_data_beyond_a_limit_are_refused() {
+    fn only_writes_that_grow_the_store_beyond_a_limit_are_rejected() {
+        // The store ends up with a=1234 and b=12, which is 2 keys and 8 bytes.
         let mut runner = Runner::default();
         runner.run_script("set a 123456\nset b 12\nset c 1\ndelete c\nset a 1234").unwrap();
         let (_, store) = runner.run().cluster().latest_store().unwrap();
+
         let operation = |line: &str| ClientRequest::parse(line).unwrap().operation;
         let bytes = Some("10 bytes of keys and values");
-        for (line, under_way, limit) in [
+
+        // Each row has a request, another that's still in progress, and the limit that the first
+        // would exceed.
+        for (line, in_progress, limit) in [
             ("set c 1", "get a", None),
             ("set c 1", "set a 4321", None),
             ("set c 12", "get a", bytes),
@@ -109,9 +114,14 @@ mod tests {
             ("get a", "set d 12345", None),
         ] {
             let max = Size { keys: 3, bytes: 10 };
-            let found =
-                exceeded_limit(store, store, &operation(line), [operation(under_way)].iter(), max);
-            assert_eq!(found.as_deref(), limit, "{line} during {under_way}");
+            let found = exceeded_limit(
+                store,
+                store,
+                &operation(line),
+                [operation(in_progress)].iter(),
+                max,
+            );
+            assert_eq!(found.as_deref(), limit, "{line} during {in_progress}");
         }
     }
 }

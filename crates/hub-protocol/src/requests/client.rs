@@ -123,13 +123,13 @@ mod tests {
 
     /// Sends the line as the client of a participant, and returns the status and the body of the
     /// answer.
-    fn ask(playground: &mut Playground, line: &str) -> (u16, String) {
+    fn send(playground: &mut Playground, line: &str) -> (u16, String) {
         let client = ClientId::named(1).unwrap();
         let request = ClientRequest::parse(line).unwrap().sent_by(client).unwrap();
         // The host's page receives it as a line, too.
         let request = ClientRequest::parse(&request.to_string()).unwrap();
-        let at_once = request.ask(Ticket(1), playground);
-        let answer = at_once.unwrap_or_else(|| {
+        let immediate_answer = request.ask(Ticket(1), playground);
+        let answer = immediate_answer.unwrap_or_else(|| {
             let mut answers = Vec::new();
             while answers.is_empty() {
                 playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
@@ -140,30 +140,36 @@ mod tests {
         (answer.status, answer.body)
     }
 
+    fn error_text(line: &str) -> String {
+        ClientRequest::parse(line).unwrap_err().to_string()
+    }
+
     #[test]
     fn every_request_about_a_key_is_sent_as_the_participants_client() {
         let mut playground = Playground::new(3, 1);
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-        let done = r#"{"status":"success"}"#;
+
+        let success = r#"{"status":"success"}"#;
         for (line, status, body) in [
-            ("set \"my city\" Oslo", 200, done),
+            ("set \"my city\" Oslo", 200, success),
             ("get \"my city\"", 200, r#"{"value":"Oslo"}"#),
             ("get \"my city\" from n2 stale", 200, r#"{"value":"Oslo"}"#),
             ("cas \"my city\" Rome Paris", 412, "not changed: the value is Oslo"),
-            ("cas \"my city\" Oslo \"New\\nYork\" via n1", 200, done),
-            ("delete \"my city\"", 200, done),
+            ("cas \"my city\" Oslo \"New\\nYork\" via n1", 200, success),
+            ("delete \"my city\"", 200, success),
             ("delete \"my city\"", 404, "Key not found"),
             ("get \"my city\"", 404, "Key not found"),
         ] {
-            assert_eq!(ask(&mut playground, line), (status, body.to_string()), "{line}");
+            assert_eq!(send(&mut playground, line), (status, body.to_string()), "{line}");
+
+            // The recording attributes the request to the participant's client.
             let last = playground.recording().actions.last().unwrap().action.to_string();
             assert_eq!(last, format!("as c1 {line}"));
         }
     }
 
     #[test]
-    fn everything_else_is_refused_with_a_sentence() {
-        let refused = |line: &str| ClientRequest::parse(line).unwrap_err().to_string();
+    fn commands_other_than_key_requests_are_rejected() {
         for line in [
             "kill n1",
             "partition n1 | n2 n3",
@@ -183,16 +189,32 @@ mod tests {
             "",
         ] {
             assert!(
-                refused(line).starts_with("participants can send"),
+                error_text(line).starts_with("participants can send"),
                 "{line}: {}",
-                refused(line)
+                error_text(line)
             );
         }
-        assert_eq!(refused("set city Oslo\nkill n1"), "a request must fit on one line");
-        assert_eq!(refused("set city\r Oslo"), "a request must fit on one line");
-        assert!(refused("set city").starts_with("line 1, column 9: expected"));
+    }
+
+    #[test]
+    fn a_request_with_a_line_break_is_rejected() {
+        assert_eq!(error_text("set city Oslo\nkill n1"), "a request must fit on one line");
+        assert_eq!(error_text("set city\r Oslo"), "a request must fit on one line");
+    }
+
+    #[test]
+    fn a_syntax_error_is_reported_with_its_position() {
+        assert!(error_text("set city").starts_with("line 1, column 9: expected"));
+    }
+
+    #[test]
+    fn an_overlong_request_is_rejected() {
         let long = format!("set city {}", "x".repeat(MAX_LINE_BYTES));
-        assert_eq!(refused(&long), "this request is too long");
+        assert_eq!(error_text(&long), "this request is too long");
+    }
+
+    #[test]
+    fn a_participant_cannot_choose_its_client() {
         let other = ClientRequest::parse("as c7 set city Oslo").unwrap();
         assert_eq!(other.sent_by(ClientId(1)), Err(ClientRequestError::NamesClient));
     }

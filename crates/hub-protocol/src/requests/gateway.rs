@@ -201,7 +201,7 @@ mod tests {
     use crate::ClientRequest;
 
     /// Sends a request and runs the cluster until it has finished.
-    fn ask(playground: &mut Playground, line: &str) -> CurlAnswer {
+    fn send(playground: &mut Playground, line: &str) -> CurlAnswer {
         let mut gateway = Gateway::default();
         let request = ClientRequest::parse(line).unwrap().into();
         assert_eq!(gateway.start_request(1, &request, playground), None);
@@ -220,10 +220,10 @@ mod tests {
     /// Returns a working cluster whose client has kept trying to write throughout a long outage.
     fn after_outage() -> Playground {
         let mut playground = Playground::new(1, 1);
-        assert_eq!(ask(&mut playground, "set city Oslo").status, 200);
+        assert_eq!(send(&mut playground, "set city Oslo").status, 200);
         act(&mut playground, "kill n1");
         for _ in 0..25 {
-            assert_eq!(ask(&mut playground, "set city Rome").status, 503);
+            assert_eq!(send(&mut playground, "set city Rome").status, 503);
         }
         act(&mut playground, "restart n1");
         playground
@@ -232,16 +232,21 @@ mod tests {
     #[test]
     fn a_write_is_resent_if_its_session_had_already_expired() {
         let mut playground = after_outage();
-        assert_eq!(ask(&mut playground, "cas city Oslo Lima").status, 200);
+
+        // The client's session expired during the outage, so this only succeeds if the gateway
+        // resends it.
+        assert_eq!(send(&mut playground, "cas city Oslo Lima").status, 200);
     }
 
     #[test]
     fn a_write_is_not_resent_if_its_session_may_have_expired_after_it_was_executed() {
+        // After a change to the session timeout or to a clock, the gateway can't tell when the
+        // session expired.
         for experiment in ["timing session 20s", "clock n1 offset 100s"] {
             let mut playground = after_outage();
             act(&mut playground, experiment);
 
-            let answer = ask(&mut playground, "set city Lima");
+            let answer = send(&mut playground, "set city Lima");
             assert!(answer.body.contains("may or may not"), "{experiment}: {answer:?}");
         }
     }

@@ -108,7 +108,9 @@ mod tests {
 
     use super::*;
 
-    fn ask(playground: &mut Playground, path: &str, pairs: &[(&str, &str)]) -> (u16, String) {
+    /// Sends an HTTP request, and returns the status and body of the response. Waits for one second
+    /// if the response isn't immediate.
+    fn send(playground: &mut Playground, path: &str, pairs: &[(&str, &str)]) -> (u16, String) {
         let pair = |(name, value): &(&str, &str)| (name.to_string(), value.to_string());
         let parameters = pairs.iter().map(pair).collect();
         let request = StoreRequest { path: path.to_string(), parameters, client: None };
@@ -124,75 +126,99 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_sets_and_gets_and_looks_around() {
+    fn the_http_endpoints_reflect_a_write() {
         let mut playground = Playground::new(3, 1);
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+
+        // Write a key.
         let set = [("key", "myKey"), ("value", "myValue")];
         let success = r#"{"status":"success"}"#.to_string();
-        assert_eq!(ask(&mut playground, "set", &set), (200, success));
+        assert_eq!(send(&mut playground, "set", &set), (200, success));
+
+        // Read that key and a missing one.
         let value = r#"{"value":"myValue"}"#.to_string();
-        assert_eq!(ask(&mut playground, "get", &[("key", "myKey")]), (200, value));
-        let missing = ask(&mut playground, "get", &[("key", "other")]);
+        assert_eq!(send(&mut playground, "get", &[("key", "myKey")]), (200, value));
+        let missing = send(&mut playground, "get", &[("key", "other")]);
         assert_eq!(missing, (404, "Key not found".to_string()));
+
+        // List the keys.
         let keys = r#"{"keys":["myKey"]}"#.to_string();
-        assert_eq!(ask(&mut playground, "keys", &[]), (200, keys));
-        let (status, cluster) = ask(&mut playground, "cluster", &[]);
+        assert_eq!(send(&mut playground, "keys", &[]), (200, keys));
+
+        // The cluster's status names the leader and no broken property.
+        let (status, cluster) = send(&mut playground, "cluster", &[]);
         let leader = playground.view().summary.leader.unwrap();
         assert_eq!(status, 200);
         assert!(cluster.contains(&format!(r#""leader":"{leader}""#)), "{cluster}");
         assert!(cluster.contains(r#""broken":[]"#), "{cluster}");
-        assert_eq!(ask(&mut playground, "shutdown", &[]).0, 404);
+
+        // Unknown paths aren't found.
+        assert_eq!(send(&mut playground, "shutdown", &[]).0, 404);
     }
 
-    /// As a page of version 2 asks.
+    /// Version 2 of the app builds its requests with the deprecated `StoreRequest::of`.
     #[test]
     #[expect(deprecated, reason = "it must keep working")]
-    fn a_participant_is_a_client_of_its_own() {
+    fn a_request_is_recorded_under_the_participants_client() {
         let mut playground = Playground::new(3, 1);
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-        let mut ask = |operation: &Operation, via: Option<NodeId>, client: Option<u32>| {
-            let request = StoreRequest { client, ..StoreRequest::of(operation, via).unwrap() };
-            assert_eq!(request.ask(Ticket(1), &mut playground), None);
-            playground.recording().actions.last().unwrap().action.to_string()
-        };
+
+        let mut recorded_line =
+            |operation: &Operation, via: Option<NodeId>, client: Option<u32>| {
+                let request = StoreRequest { client, ..StoreRequest::of(operation, via).unwrap() };
+                assert_eq!(request.ask(Ticket(1), &mut playground), None);
+                playground.recording().actions.last().unwrap().action.to_string()
+            };
         let key = || Key::new("my city").unwrap();
         let set = Operation::Write(Command::Set { key: key(), value: Value::new("Oslo").unwrap() });
         let get = |consistency| Operation::Read { key: key(), consistency };
-        assert_eq!(ask(&set, None, Some(1)), "as c1 set \"my city\" Oslo");
-        let stale = ask(&get(Consistency::Stale), Some(NodeId(2)), Some(1));
+
+        assert_eq!(recorded_line(&set, None, Some(1)), "as c1 set \"my city\" Oslo");
+
+        let stale = recorded_line(&get(Consistency::Stale), Some(NodeId(2)), Some(1));
         assert_eq!(stale, "as c1 get \"my city\" from n2 stale");
-        let of_terminal = ask(&get(Consistency::default()), None, None);
-        assert_eq!(of_terminal, "as c2 get \"my city\"", "c1 belongs to somebody");
+
+        // A request without a client gets c2, because c1 is taken.
+        let without_client = recorded_line(&get(Consistency::default()), None, None);
+        assert_eq!(without_client, "as c2 get \"my city\"");
+
+        // Version 2 has no way to express a delete.
         let delete = Operation::Write(Command::Delete { key: key() });
         assert_eq!(StoreRequest::of(&delete, None), None);
     }
 
     #[test]
-    fn a_cluster_without_a_leader_says_how_long_it_was_asked() {
+    fn a_write_without_a_majority_times_out_with_503() {
         let mut playground = Playground::new(3, 1);
         playground.apply(Input::Speed(Speed::new(10_000))).unwrap();
         playground.apply(Input::Console("kill n1 n2".to_string())).unwrap();
-        let (status, body) = ask(&mut playground, "set", &[("key", "k"), ("value", "v")]);
+
+        let (status, body) = send(&mut playground, "set", &[("key", "k"), ("value", "v")]);
+
         assert_eq!(status, 503);
         assert!(body.starts_with("no response within 3s of simulated time"), "{body}");
     }
 
     #[test]
-    fn a_cluster_is_healthy_while_it_plays_with_a_majority() {
+    fn the_health_check_needs_a_majority_and_an_unpaused_cluster() {
         let mut playground = Playground::new(3, 1);
+
         for (line, status) in [("kill n1", 200), ("partition n2 | n3", 503), ("heal", 200)] {
             playground.apply(Input::Console(line.to_string())).unwrap();
-            assert_eq!(ask(&mut playground, "health", &[]).0, status, "{line}");
+            assert_eq!(send(&mut playground, "health", &[]).0, status, "{line}");
         }
+
         playground.apply(Input::Pause).unwrap();
-        assert_eq!(ask(&mut playground, "health", &[]).0, 503);
+        assert_eq!(send(&mut playground, "health", &[]).0, 503);
     }
 
     #[test]
-    fn a_paused_cluster_says_so() {
+    fn a_paused_cluster_responds_with_503() {
         let mut playground = Playground::new(3, 1);
         playground.apply(Input::Pause).unwrap();
-        let (status, body) = ask(&mut playground, "get", &[("key", "k")]);
+
+        let (status, body) = send(&mut playground, "get", &[("key", "k")]);
+
         assert_eq!(status, 503);
         assert!(body.contains("paused"), "{body}");
     }

@@ -376,6 +376,7 @@ mod tests {
         ArchivedBranch { name, left, recording, played, shown, done, digest, differs_from }
     }
 
+    /// Returns an archive with two branches, the second of which forks from the first at 1.5 s.
     fn archive() -> Archive {
         let branches = vec![
             branch("A", None, "at 1s 100 kill n1\nat 2s 200 set \"# a\" b"),
@@ -390,11 +391,23 @@ mod tests {
     }
 
     #[test]
-    fn an_archive_is_read_as_it_was_written_and_is_a_script() {
+    fn an_archive_round_trips_through_text() {
         let text = archive().to_string();
         assert_eq!(Archive::parse(&text), Ok(archive()));
+    }
+
+    #[test]
+    fn an_archive_stores_times_in_microseconds() {
+        let text = archive().to_string();
+
         let instants = "#: left 0 1500000\n#: played 900 9000000\n#: shown 300 2500000 1\n";
-        assert!(text.contains(instants), "in microseconds: {text}");
+        assert!(text.contains(instants), "{text}");
+    }
+
+    #[test]
+    fn parsing_tolerates_changed_line_endings_and_whitespace() {
+        let text = archive().to_string();
+
         for saved in [
             text.replace('\n', "\r\n"),
             text.replace('\n', "\n\n"),
@@ -404,39 +417,62 @@ mod tests {
         ] {
             assert_eq!(Archive::parse(&saved), Ok(archive()), "{saved}");
         }
+    }
+
+    #[test]
+    fn an_archive_is_a_valid_script() {
+        let text = archive().to_string();
+
         assert!(kvorum_script::parse_script(&text).is_ok());
     }
 
     #[test]
-    fn an_archive_has_what_was_said_of_the_run() {
+    fn an_archive_preserves_the_title_and_note() {
+        // The second note looks like a recording's header, and the third has two lines.
         for (title, note) in [("A title", ""), ("", "# Kvorum recording, version 1"), ("a", "b\nc")]
         {
-            let said = Archive { introduction: Introduction::new(title, note), ..archive() };
-            let text = said.to_string();
-            assert_eq!(Archive::parse(&text).as_ref(), Ok(&said));
-            assert_eq!(said.shown_alone().introduction, said.introduction);
+            let introduced = Archive { introduction: Introduction::new(title, note), ..archive() };
+            let text = introduced.to_string();
+
+            assert_eq!(Archive::parse(&text).as_ref(), Ok(&introduced));
+            assert_eq!(introduced.shown_alone().introduction, introduced.introduction);
             assert!(kvorum_script::parse_script(&text).is_ok());
         }
     }
 
     #[test]
-    fn a_recording_alone_is_an_archive_of_one_story() {
+    fn a_plain_recording_parses_as_an_archive_with_one_branch() {
         let alone = Archive::parse(&archive().branches[0].recording.to_string()).unwrap();
+
         assert_eq!((alone.branches.len(), alone.branches[0].name.as_str()), (1, "A"));
         assert_eq!(alone.branches[0].shown.events, 200, "shown at its end");
     }
 
     #[test]
-    fn an_archive_that_was_cut_or_changed_is_refused() {
+    fn a_truncated_archive_is_rejected() {
         let text = archive().to_string();
+
+        // Cut the text after each line, from the third to the next-to-last.
         let whole_lines = text.match_indices('\n').map(|(at, _)| at + 1);
         for at in whole_lines.filter(|at| *at < text.len()).skip(2) {
             assert_eq!(Archive::parse(&text[..at]), Err(RecordingError::Damaged), "{at}");
         }
+    }
+
+    #[test]
+    fn an_edited_archive_fails_its_checksum() {
+        let text = archive().to_string();
+
         assert_eq!(
             Archive::parse(&text.replace("kill n1", "kill n2")),
             Err(RecordingError::Damaged)
         );
+    }
+
+    #[test]
+    fn an_archive_without_a_checksum_can_be_edited_but_is_still_validated() {
+        let text = archive().to_string();
+
         let edited: String = text
             .lines()
             .filter(|line| !line.contains("checksum"))
@@ -445,15 +481,39 @@ mod tests {
             Archive::parse(&edited).is_ok(),
             "without the checksum line the rest may be changed"
         );
-        let refused = |from: &str, to: &str| Archive::parse(&edited.replacen(from, to, 1)).err();
-        assert_eq!(refused("left 0", "left 7"), Some(RecordingError::Damaged));
-        assert_eq!(refused("#: shown 300", "#: shown x"), Some(RecordingError::Line(4)));
-        assert_eq!(refused("#: left 0 ", "#: left 0 1 "), Some(RecordingError::Line(11)));
-        assert_eq!(refused("#: played 900", "#: played 99999999999"), Some(RecordingError::TooFar));
+
+        let error_after_replacing =
+            |from: &str, to: &str| Archive::parse(&edited.replacen(from, to, 1)).err();
+
+        // There's no branch 7 to fork from.
+        assert_eq!(error_after_replacing("left 0", "left 7"), Some(RecordingError::Damaged));
+
+        // Malformed lines are reported by number.
         assert_eq!(
-            refused("seed 9", "seed x").map(|error| error.to_string().contains("line 6")),
+            error_after_replacing("#: shown 300", "#: shown x"),
+            Some(RecordingError::Line(4))
+        );
+        assert_eq!(
+            error_after_replacing("#: left 0 ", "#: left 0 1 "),
+            Some(RecordingError::Line(11))
+        );
+
+        // This event count is over the limit.
+        assert_eq!(
+            error_after_replacing("#: played 900", "#: played 99999999999"),
+            Some(RecordingError::TooFar)
+        );
+
+        // Line 6 is the first branch's `cluster` command.
+        assert_eq!(
+            error_after_replacing("seed 9", "seed x")
+                .map(|error| error.to_string().contains("line 6")),
             Some(true)
         );
+    }
+
+    #[test]
+    fn an_oversized_archive_is_rejected() {
         assert_eq!(
             Archive::parse(&"x".repeat(MAX_ARCHIVE_BYTES + 1)),
             Err(RecordingError::TooLong)
@@ -461,9 +521,17 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_one_line() {
+    fn a_branch_name_is_trimmed_and_joined_into_one_line() {
         assert_eq!(normalize_branch_name("  what\nif  "), Some("what if".to_string()));
+    }
+
+    #[test]
+    fn a_blank_branch_name_is_rejected() {
         assert_eq!(normalize_branch_name(" \t"), None);
+    }
+
+    #[test]
+    fn a_branch_name_is_truncated_to_40_characters() {
         assert_eq!(
             normalize_branch_name(&"é".repeat(90)).map(|name| name.chars().count()),
             Some(40)

@@ -146,11 +146,12 @@ mod tests {
         entries: StorageEntries,
         /// The saved texts by their ids.
         saved: BTreeMap<String, String>,
-        drawn: u32,
+        last_id: u32,
     }
 
     impl Page {
-        /// A page on which a long run of seed 7 was saved before.
+        /// Returns a page with two saved runs of one action each. The run with seed 8 is on screen,
+        /// and the entry "old" has a run with seed 7 that's too long to open at once.
         fn new() -> Self {
             let mut before = Playground::new(5, 7);
             before.apply(Input::Act(Action::Kill(NodeId(1)))).expect("it runs");
@@ -160,8 +161,9 @@ mod tests {
             }
             let saved = BTreeMap::from([("old".to_string(), before.archive().to_string())]);
             let playground = Playground::new(3, 8);
-            let mut page = Self { playground, entries: StorageEntries::default(), saved, drawn: 0 };
-            page.act(1);
+            let mut page =
+                Self { playground, entries: StorageEntries::default(), saved, last_id: 0 };
+            page.kill(1);
             page.save();
             page
         }
@@ -170,13 +172,13 @@ mod tests {
             self.playground.apply(input).expect("it can be done");
         }
 
-        fn act(&mut self, node: u32) {
+        fn kill(&mut self, node: u32) {
             self.apply(Input::Act(Action::Kill(NodeId(node))));
         }
 
         fn save(&mut self) {
-            self.drawn += 1;
-            let fresh = || Entry::new(format!("new{}", self.drawn), self.playground.title());
+            self.last_id += 1;
+            let fresh = || Entry::new(format!("new{}", self.last_id), self.playground.title());
             let entry = self.entries.entry(self.playground.run_id(), fresh).clone();
             self.saved.insert(entry.id.clone(), self.playground.archive().to_string());
             entry.replaces.and_then(|old| self.saved.remove(&old));
@@ -184,23 +186,23 @@ mod tests {
         }
 
         /// Starts to open the run saved under this id.
-        fn open(&mut self, id: &str) {
+        fn start_opening(&mut self, id: &str) {
             let archive = Archive::parse(&self.saved[id]).expect("it was kept");
             self.apply(Input::Open(Box::new(archive)));
-            self.drawn += 1;
+            self.last_id += 1;
             let run = self.playground.opening_id().expect("it takes a while");
-            let entry = Entry::of_kept(format!("new{}", self.drawn), String::new(), id, "old");
+            let entry = Entry::of_kept(format!("new{}", self.last_id), String::new(), id, "old");
             self.entries.expect(run, entry);
         }
 
-        fn wait(&mut self) {
+        fn finish_opening(&mut self) {
             while self.playground.opening_id().is_some() {
                 self.apply(Input::Advance(RealTime::ZERO));
             }
         }
 
         /// The seed and the number of actions of each saved run.
-        fn runs(&self) -> Vec<(u64, usize)> {
+        fn saved_seeds_and_action_counts(&self) -> Vec<(u64, usize)> {
             let run = |text: &String| {
                 let archive = Archive::parse(text).expect("it was kept");
                 let recording = &archive.branches[0].recording;
@@ -215,60 +217,86 @@ mod tests {
     #[test]
     fn an_opened_run_continues_in_a_new_entry_that_replaces_the_old_one() {
         let mut page = Page::new();
-        page.open("old");
-        page.wait();
-        assert_eq!(page.runs(), [(7, 1), (8, 1)], "both are kept until it is saved");
-        page.act(2);
+        page.start_opening("old");
+        page.finish_opening();
+        assert_eq!(
+            page.saved_seeds_and_action_counts(),
+            [(7, 1), (8, 1)],
+            "both are kept until it is saved"
+        );
+
+        // The first save replaces the old entry.
+        page.kill(2);
         page.save();
-        assert_eq!(page.runs(), [(7, 2), (8, 1)]);
+        assert_eq!(page.saved_seeds_and_action_counts(), [(7, 2), (8, 1)]);
         assert!(!page.saved.contains_key("old"));
-        page.act(3);
+
+        // Later saves reuse the new entry.
+        page.kill(3);
         page.save();
-        assert_eq!(page.runs(), [(7, 3), (8, 1)], "later it stays in that entry");
+        assert_eq!(
+            page.saved_seeds_and_action_counts(),
+            [(7, 3), (8, 1)],
+            "later it stays in that entry"
+        );
     }
 
     #[test]
     fn a_new_cluster_during_an_opening_does_not_replace_the_run_being_opened() {
         let mut page = Page::new();
-        page.open("old");
+        page.start_opening("old");
+
         page.apply(Input::Restart { nodes: 3, seed: 9 });
         page.apply(Input::GiveUp);
-        page.act(2);
+        page.kill(2);
         page.save();
-        assert_eq!(page.runs(), [(7, 1), (8, 1), (9, 1)]);
+
+        // The new cluster, with seed 9, gets an entry of its own.
+        assert_eq!(page.saved_seeds_and_action_counts(), [(7, 1), (8, 1), (9, 1)]);
     }
 
     #[test]
-    fn another_run_opened_instead_does_not_replace_it_either() {
+    fn opening_a_second_run_does_not_overwrite_the_entry_of_the_first() {
         let mut page = Page::new();
         let other = Playground::new(3, 10).archive();
-        page.open("old");
+        page.start_opening("old");
+
         page.apply(Input::Open(Box::new(other)));
-        page.wait();
-        page.act(2);
+        page.finish_opening();
+        page.kill(2);
         page.save();
-        assert_eq!(page.runs(), [(7, 1), (8, 1), (10, 1)]);
+
+        // The second run, with seed 10, gets an entry of its own.
+        assert_eq!(page.saved_seeds_and_action_counts(), [(7, 1), (8, 1), (10, 1)]);
     }
 
     #[test]
     fn a_run_keeps_its_entry_when_an_opening_is_cancelled() {
         let mut page = Page::new();
-        page.open("old");
+        page.start_opening("old");
+
         page.apply(Input::GiveUp);
-        page.act(2);
+        page.kill(2);
         page.save();
-        assert_eq!(page.runs(), [(7, 1), (8, 2)]);
+
+        // The second action was saved to the run that stayed on screen, which has seed 8.
+        assert_eq!(page.saved_seeds_and_action_counts(), [(7, 1), (8, 2)]);
     }
 
     #[test]
-    fn a_state_is_saved_once_and_retried_after_a_failure() {
+    fn an_unchanged_state_is_saved_again_only_after_a_failure_or_a_rename() {
         let mut entry = Entry::new("a".to_string(), "name".to_string());
         let state = (1, Time::from_micros(5));
+
+        // `take_up` returns whether the state needs to be saved.
         assert!(entry.take_up(state));
         assert!(!entry.take_up(state));
+
+        // The save failed.
         entry.mark_unsaved();
         assert!(entry.take_up(state));
+
         entry.rename("another".to_string());
-        assert!(entry.take_up(state), "its name is to be kept too");
+        assert!(entry.take_up(state), "the new name must be saved");
     }
 }

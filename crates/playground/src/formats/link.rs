@@ -347,6 +347,8 @@ mod tests {
 
     use super::*;
 
+    /// Builds a bookmark from actions, each given as an event count, a time in microseconds, and a
+    /// command.
     fn bookmark(lines: &[(u64, u64, &str)]) -> Bookmark {
         let timed = |(events, micros, line): &(u64, u64, &str)| {
             let when = Instant { events: *events, at: Time::from_micros(*micros) };
@@ -367,17 +369,26 @@ mod tests {
         }
     }
 
+    fn sample_fragment() -> String {
+        bookmark(&[(3, 70, "kill n1"), (90, 700, "set color blue")]).to_fragment()
+    }
+
     #[test]
-    fn a_link_holds_the_run() {
+    fn a_bookmark_round_trips_through_a_url_safe_fragment() {
         let bookmark = bookmark(&[
             (3, 70, "kill n1"),
             (3, 70, "set \"a b\" ü via n2"),
             (500, 8_000_000, "heal"),
         ]);
+
         let fragment = bookmark.to_fragment();
         assert_eq!(Bookmark::parse(&fragment).as_ref(), Ok(&bookmark));
+
+        // The fragment is also found in a full URL.
         let link = format!("http://localhost:8080/?seed=3#{fragment}");
         assert_eq!(Bookmark::parse(&link), Ok(bookmark));
+
+        // None of its characters needs escaping.
         assert!(
             fragment.chars().all(|c| c.is_ascii_alphanumeric() || "=._-".contains(c)),
             "{fragment}"
@@ -385,52 +396,91 @@ mod tests {
     }
 
     #[test]
-    fn a_link_holds_what_was_said_of_the_run_and_where_to_start() {
+    fn a_link_preserves_the_title_note_and_starting_point() {
         let plain = bookmark(&[(3, 70, "kill n1")]);
         let lines = plain.to_text().lines().count();
+
         for start in LinkStart::ALL {
             for (title, note) in [("", ""), ("Who leads?", ""), ("", "3 of 5 run.\nstart nowhere")]
             {
                 let introduction = Introduction::new(title, note);
-                let said = Bookmark { introduction, start, ..plain.clone() };
-                assert_eq!(Bookmark::parse(&said.to_fragment()).as_ref(), Ok(&said));
-                let starts = usize::from(start != LinkStart::Shared);
-                let more = title.lines().count() + note.lines().count() + starts;
-                assert_eq!(said.to_text().lines().count(), lines + more);
+                let introduced = Bookmark { introduction, start, ..plain.clone() };
+                assert_eq!(Bookmark::parse(&introduced.to_fragment()).as_ref(), Ok(&introduced));
+
+                // Empty and default values take up no lines.
+                let start_lines = usize::from(start != LinkStart::Shared);
+                let extra_lines = title.lines().count() + note.lines().count() + start_lines;
+                assert_eq!(introduced.to_text().lines().count(), lines + extra_lines);
             }
         }
-        let read = |line: &str| Bookmark::from_text(&plain.to_text().replacen('\n', line, 1));
-        assert_eq!(read("\nstart nowhere\n"), Err(BadLink::Line(2)));
-        assert_eq!(read("\ntitle A\nauthor B\n"), Err(BadLink::Line(3)));
-        assert_eq!(read("\ntitle A\n0 0 nothing\n"), Err(BadLink::Line(3)));
+    }
+
+    #[test]
+    fn an_invalid_line_in_a_link_is_reported_by_number() {
+        let plain = bookmark(&[(3, 70, "kill n1")]);
+
+        let parse_with_inserted =
+            |line: &str| Bookmark::from_text(&plain.to_text().replacen('\n', line, 1));
+
+        // Each text is inserted after line 1.
+        assert_eq!(parse_with_inserted("\nstart nowhere\n"), Err(BadLink::Line(2)));
+        assert_eq!(parse_with_inserted("\ntitle A\nauthor B\n"), Err(BadLink::Line(3)));
+        assert_eq!(parse_with_inserted("\ntitle A\n0 0 nothing\n"), Err(BadLink::Line(3)));
     }
 
     /// A link of version 1 must stay readable forever.
     #[test]
     fn a_link_of_version_1_opens() {
-        let kept = include_str!("../../../../tests/recorded/link-1.txt");
-        let bookmark = Bookmark::parse(kept).unwrap();
+        let link = include_str!("../../../../tests/recorded/link-1.txt");
+        let bookmark = Bookmark::parse(link).unwrap();
         assert_eq!(bookmark.recording.actions.len(), 3);
         assert_eq!(bookmark.recording.cluster_config, ClusterConfig { nodes: 5, seed: 42 });
     }
 
     #[test]
-    fn a_link_that_was_damaged_is_refused() {
-        let whole = bookmark(&[(3, 70, "kill n1"), (90, 700, "set color blue")]).to_fragment();
+    fn a_url_without_a_run_is_not_a_link() {
         assert_eq!(Bookmark::parse("https://example.org/#top"), Err(BadLink::NoLink));
+    }
+
+    #[test]
+    fn a_link_without_a_payload_is_damaged() {
         assert_eq!(Bookmark::parse("#run=1"), Err(BadLink::Damaged));
+    }
+
+    #[test]
+    fn a_link_with_an_unknown_version_is_rejected() {
+        let whole = sample_fragment();
+
         let other = whole.replacen("1.", "7.", 1);
         assert_eq!(Bookmark::parse(&other), Err(BadLink::Version("7".to_string())));
+    }
+
+    #[test]
+    fn a_truncated_link_is_rejected() {
+        let whole = sample_fragment();
+
+        // Keep the mark and the version, "1.".
         for length in RUN_MARK.len() + 2..whole.len() {
             assert!(Bookmark::parse(&whole[..length]).is_err(), "{length} characters");
         }
+    }
+
+    #[test]
+    fn changing_one_character_never_yields_a_different_run() {
+        let whole = sample_fragment();
+
         for at in RUN_MARK.len() + 2..whole.len() {
             let mut bytes = whole.clone().into_bytes();
             bytes[at] = if bytes[at] == b'A' { b'B' } else { b'A' };
             let altered = String::from_utf8(bytes).unwrap();
-            let same = Bookmark::parse(&altered).ok();
-            assert!(same.is_none() || same == Bookmark::parse(&whole).ok(), "character {at}");
+
+            let parsed = Bookmark::parse(&altered).ok();
+            assert!(parsed.is_none() || parsed == Bookmark::parse(&whole).ok(), "character {at}");
         }
+    }
+
+    #[test]
+    fn an_overlong_link_is_rejected() {
         assert_eq!(
             Bookmark::parse(&format!("run=1.{}", "A".repeat(LIMITS.link))),
             Err(BadLink::TooLong)
@@ -443,14 +493,20 @@ mod tests {
         let packed = compress_to_vec(&vec![b'1'; 3 * LIMITS.branch_bytes], 9);
         let bytes = [&[0; 4][..], &packed].concat();
         let link = format!("run=1.{}", Base64UrlUnpadded::encode_string(&bytes));
+
         assert_eq!(Bookmark::parse(&link), Err(BadLink::TooLong));
     }
 
     #[test]
-    fn a_link_that_leads_too_far_is_refused() {
+    fn a_link_beyond_the_event_limit_is_rejected() {
         let far = Instant { events: LIMITS.events + 1, at: Time::ZERO };
         let link = Bookmark { shown: far, ..bookmark(&[]) }.to_fragment();
         assert_eq!(Bookmark::parse(&link), Err(BadLink::TooFar));
+    }
+
+    #[test]
+    fn a_link_beyond_the_time_limit_is_rejected() {
+        // The action comes after 25 hours.
         let late = bookmark(&[(1, 90_000_000_000, "heal")]);
         assert_eq!(Bookmark::parse(&late.to_fragment()), Err(BadLink::TooFar));
     }

@@ -199,7 +199,8 @@ mod tests {
 
     use super::*;
 
-    /// Texts of many lengths, so that every Base64 length modulo 4 occurs.
+    /// Returns pairs of a link and the text packed into it. The texts have many lengths, so that
+    /// every Base64 length modulo 4 occurs.
     fn samples() -> impl Iterator<Item = (String, String)> {
         let mut rng = Rng::new(5, 0);
         (0..60_usize).map(move |length| {
@@ -216,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_found_wherever_people_leave_it() {
+    fn a_link_is_found_in_prose_markup_spreadsheets_and_email() {
         for (link, text) in samples() {
             let address = format!("http://localhost:8080/?seed=3#{link}");
             let forms = [
@@ -235,12 +236,15 @@ mod tests {
                 format!("{address}?fbclid=IwAR0x"),
                 format!("Hi,\r\n{address}\r\nAda\r\n"),
                 format!("{address}\nhttp://localhost:8080/#run=1.AAAA"),
+                // Percent-encoded.
                 address.replace('#', "%23").replace("run=", "run%3D"),
+                // Wrapped by an email client, then also quoted or encoded as quoted-printable.
                 wrapped(&address, 76, "\n"),
                 wrapped(&address, 76, "\r\n"),
                 format!("{}\nAda\n", wrapped(&address, 76, "\r\n> ")),
                 format!("{}\n-- \nAda\n", wrapped(&address.replace('=', "=3D"), 75, "=\r\n")),
             ];
+
             for form in forms {
                 assert_eq!(unpack("run=", "1", &form), Ok(text.clone()), "{form}");
             }
@@ -248,13 +252,14 @@ mod tests {
     }
 
     #[test]
-    fn a_link_that_was_cut_is_damaged_whatever_follows() {
+    fn a_truncated_link_is_damaged_whatever_follows_it() {
         for (link, text) in samples() {
             for end in "run=1.".len()..link.len() {
                 for tail in ["", ".", ")"] {
                     let cut = format!("{}{tail}", &link[..end]);
                     assert_eq!(unpack("run=", "1", &cut), Err(UnpackError::Damaged), "{cut}");
                 }
+
                 // Trailing letters may happen to complete the link, but must never yield a
                 // different text.
                 let followed = unpack("run=", "1", &format!("{}\nAda", &link[..end]));
@@ -264,18 +269,23 @@ mod tests {
     }
 
     #[test]
-    fn words_that_only_look_like_a_mark_are_no_link() {
+    fn text_that_only_resembles_the_mark_is_not_a_link() {
         for text in ["rerun=1.AAAA", "run=", "run", "a run = 1.AAAA", "run=fast", "trun%3D1."] {
             assert_eq!(unpack("run=", "1", text), Err(UnpackError::NoMark), "{text}");
         }
+    }
+
+    #[test]
+    fn a_link_is_found_after_text_that_resembles_the_mark() {
         let (link, text) = samples().last().expect("a sample");
         assert_eq!(unpack("run=", "1", &format!("run=fast, see {link}")), Ok(text));
     }
 
     #[test]
-    fn every_link_of_a_text_has_its_place() {
+    fn every_link_in_a_text_is_located() {
         let links: Vec<String> = samples().map(|(link, _)| link).collect();
         let text = links.join("\n");
+
         assert_eq!(places(&text, "run=").count(), links.len());
     }
 }

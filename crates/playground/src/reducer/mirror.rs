@@ -136,30 +136,30 @@ mod tests {
     use crate::tests::driver::{advance, playing};
     use crate::{Input, MirrorUpdate, Playground, Problem};
 
-    fn updates(other: &Playground) -> [Input; 2] {
+    fn run_and_position_updates(source: &Playground) -> [Input; 2] {
         let position = MirrorUpdate::Position {
-            instant: other.instant(),
-            done: other.done_of_the_instant(),
-            digest: other.digest(),
-            playing: other.is_playing(),
-            speed: other.speed(),
+            instant: source.instant(),
+            done: source.done_of_the_instant(),
+            digest: source.digest(),
+            playing: source.is_playing(),
+            speed: source.speed(),
         };
-        [MirrorUpdate::Run(other.recording().clone(), other.behavior()), position]
+        [MirrorUpdate::Run(source.recording().clone(), source.behavior()), position]
             .map(Input::Mirror)
     }
 
     /// A source that has played for a second, and its mirror.
-    fn both() -> (Playground, Playground) {
-        let mut other = playing(3, 1);
+    fn source_and_mirror() -> (Playground, Playground) {
+        let mut source = playing(3, 1);
         for _ in 0..100 {
-            advance(&mut other, 10);
+            advance(&mut source, 10);
         }
         let mut mirror = Playground::new(5, 1);
-        for input in updates(&other) {
+        for input in run_and_position_updates(&source) {
             mirror.apply(input).unwrap();
         }
         settle(&mut mirror);
-        (other, mirror)
+        (source, mirror)
     }
 
     fn settle(mirror: &mut Playground) {
@@ -169,44 +169,51 @@ mod tests {
     }
 
     #[test]
-    fn a_mirror_does_nothing_of_its_own_until_its_run_is_taken() {
-        let (other, mut mirror) = both();
-        assert_eq!(mirror.digest(), other.digest());
+    fn a_mirror_rejects_inputs_until_mirroring_ends() {
+        let (source, mut mirror) = source_and_mirror();
+        assert_eq!(mirror.digest(), source.digest());
+
         let kill = || Input::Console("kill n1".to_string());
         assert_eq!(mirror.apply(kill()), Err(Problem::IsMirror));
         assert_eq!(mirror.apply(Input::Play), Err(Problem::IsMirror));
-        assert_eq!(mirror.digest(), other.digest());
+        assert_eq!(mirror.digest(), source.digest());
 
         mirror.apply(Input::Mirror(MirrorUpdate::End)).unwrap();
-        assert_eq!(mirror.now(), other.now(), "it goes on from that very instant");
+        assert_eq!(mirror.now(), source.now(), "it continues from the same instant");
         mirror.apply(kill()).unwrap();
         assert_eq!(mirror.view().branches.len(), 1);
-        assert_ne!(mirror.digest(), other.digest());
+        assert_ne!(mirror.digest(), source.digest());
     }
 
     #[test]
-    fn a_mirror_moves_steadily_to_where_the_other_is() {
-        let (mut other, mut mirror) = both();
-        let from = other.now();
+    fn a_mirror_catches_up_with_its_source_at_a_steady_pace() {
+        let (mut source, mut mirror) = source_and_mirror();
+        let from = source.now();
         for _ in 0..10 {
-            advance(&mut other, 10);
+            advance(&mut source, 10);
         }
-        let [_, position] = updates(&other);
+
+        let [_, position] = run_and_position_updates(&source);
         mirror.apply(position).unwrap();
-        let way = other.now().since(from).as_micros();
-        let parts = (0..11).map(|_| {
+
+        // Each eleventh of the catch-up time covers an eleventh of the distance. The division
+        // rounds down, except on arrival.
+        let distance = source.now().since(from).as_micros();
+        let elevenths = (0..11).map(|_| {
             mirror.apply(Input::Advance(CATCH_UP_TIME / 11)).unwrap();
-            11 * mirror.now().since(from).as_micros() / way
+            11 * mirror.now().since(from).as_micros() / distance
         });
-        assert_eq!(parts.collect::<Vec<_>>(), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
-        assert_eq!(mirror.digest(), other.digest());
+        assert_eq!(elevenths.collect::<Vec<_>>(), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
+        assert_eq!(mirror.digest(), source.digest());
     }
 
     #[test]
-    fn another_state_at_the_same_position_is_noticed() {
-        let (other, mut mirror) = both();
+    fn a_different_digest_at_the_same_position_is_detected_as_divergence() {
+        let (source, mut mirror) = source_and_mirror();
         assert!(!mirror.has_diverged());
-        let [_, position] = updates(&other);
+
+        // Send the same position again, with one bit of its digest flipped.
+        let [_, position] = run_and_position_updates(&source);
         let Input::Mirror(MirrorUpdate::Position { instant, done, digest, playing, speed }) =
             position
         else {
@@ -216,6 +223,7 @@ mod tests {
         let wrong = MirrorUpdate::Position { instant, done, digest, playing, speed };
         mirror.apply(Input::Mirror(wrong)).unwrap();
         settle(&mut mirror);
+
         assert!(mirror.has_diverged());
     }
 }

@@ -254,7 +254,7 @@ mod tests {
     }
 
     /// The reports of a worker for the run of seed 1, which breaks without this rule.
-    fn finds() -> Vec<String> {
+    fn counterexample_reports() -> Vec<String> {
         let shard = Shard { search: search(Rule::StepDown), first: 1, stride: 2, end: 9 };
         let mut reports = Vec::new();
         shard.run(&mut |report| reports.push(report.to_string()));
@@ -262,31 +262,34 @@ mod tests {
     }
 
     /// A search by three workers, begun at 1 s.
-    fn begun() -> (Coordinator, Vec<WorkerId>) {
+    fn started_search() -> (Coordinator, Vec<WorkerId>) {
         let mut coordinator = Coordinator::default();
-        let shares = coordinator.begin(&search(Rule::StepDown), 0..9, 3, ms(1_000));
-        (coordinator, shares.into_iter().map(|(worker_id, _)| worker_id).collect())
+        let shards = coordinator.begin(&search(Rule::StepDown), 0..9, 3, ms(1_000));
+        (coordinator, shards.into_iter().map(|(worker_id, _)| worker_id).collect())
     }
 
     #[test]
     fn the_shards_of_the_workers_cover_every_seed_once() {
         let mut coordinator = Coordinator::default();
         for (seeds, workers) in [(0..9, 3), (5..25, 4), (7..8, 2), (3..3, 2)] {
-            let shares = coordinator.begin(&search(Rule::NoOp), seeds.clone(), workers, ms(0));
-            let of = |shard: &Shard| {
+            let shards = coordinator.begin(&search(Rule::NoOp), seeds.clone(), workers, ms(0));
+
+            let seeds_of = |shard: &Shard| {
                 (shard.first..shard.end).step_by(usize::try_from(shard.stride).unwrap())
             };
-            let mut all: Vec<u64> = shares.iter().flat_map(|(_, shard)| of(shard)).collect();
+            let mut all: Vec<u64> = shards.iter().flat_map(|(_, shard)| seeds_of(shard)).collect();
             all.sort_unstable();
             assert_eq!(all, seeds.collect::<Vec<_>>());
         }
     }
 
     #[test]
-    fn the_first_find_ends_the_other_workers_and_is_opened_when_it_is_small() {
-        let (mut coordinator, workers) = begun();
+    fn the_first_counterexample_stops_the_other_workers_and_opens_once_shrunk() {
+        let (mut coordinator, workers) = started_search();
         assert_eq!(coordinator.hear(workers[0], "ran 4 900", ms(1_500)), SearchUpdate::Progress);
-        let reports = finds();
+
+        // The second worker finds a counterexample at 3 s, and only it keeps working.
+        let reports = counterexample_reports();
         let (last, before) = reports.split_last().unwrap();
         for text in before {
             assert_eq!(
@@ -299,10 +302,14 @@ mod tests {
         let at_work = workers.iter().filter(|worker_id| coordinator.is_at_work(**worker_id));
         assert_eq!(at_work.collect::<Vec<_>>(), [&workers[1]]);
 
+        // It finishes shrinking at 7.5 s.
         let SearchUpdate::Opens(archive) = coordinator.hear(workers[1], last, ms(7_500)) else {
             panic!("{last}")
         };
         assert!(archive.playing);
+
+        // The two workers did 4 runs and 1 run. Searching lasted from 1 s to 3 s, and shrinking
+        // from then until 7.5 s.
         let status = coordinator.status();
         assert!(matches!(&status.stage, SearchPhase::Found(find) if find.seed == 1), "{status:?}");
         assert_eq!((status.runs, status.searched, status.shrunk), (5, ms(2_000), ms(4_500)));
@@ -311,13 +318,16 @@ mod tests {
 
     #[test]
     fn reports_of_inactive_workers_are_ignored() {
-        let reports = finds();
-        let (mut coordinator, workers) = begun();
+        let reports = counterexample_reports();
+        let (mut coordinator, workers) = started_search();
+
+        // The second worker finds a counterexample, which deactivates the others.
         for text in &reports[..2] {
             coordinator.hear(workers[1], text, ms(2_000));
         }
         let shrinking = coordinator.status().clone();
         assert!(matches!(shrinking.stage, SearchPhase::Shrinking(1, _)), "{shrinking:?}");
+
         // These reports were sent before the worker was terminated.
         for text in ["ran 7 100", "found 2", "smaller 3 1 9", "over", "nonsense"] {
             assert_eq!(coordinator.hear(workers[0], text, ms(9_000)), SearchUpdate::Progress);
@@ -325,7 +335,7 @@ mod tests {
         assert_eq!(coordinator.fail(workers[2], "it stopped"), SearchUpdate::Progress);
         assert_eq!(coordinator.status(), &shrinking);
 
-        // A worker of the search before is ignored too, whatever its place.
+        // Reports from the workers of a previous search are ignored too.
         coordinator.begin(&search(Rule::NoOp), 0..9, 3, ms(10_000));
         let searching = coordinator.status().clone();
         for (worker_id, text) in workers
@@ -338,60 +348,89 @@ mod tests {
     }
 
     #[test]
-    fn it_is_over_when_the_last_worker_has_no_seed_left() {
-        let (mut coordinator, workers) = begun();
+    fn a_search_is_over_when_its_last_worker_runs_out_of_seeds() {
+        let (mut coordinator, workers) = started_search();
+
         for worker_id in &workers {
             assert!(coordinator.status().is_busy());
             coordinator.hear(*worker_id, "ran 3 50", ms(2_000));
             coordinator.hear(*worker_id, "over", ms(2_000));
-            // A second report counts nothing.
+            // A duplicate report must not count as another worker finishing.
             coordinator.hear(*worker_id, "over", ms(2_000));
         }
+
+        // Each of the three workers did three runs.
         let status = coordinator.status();
         assert_eq!((&status.stage, status.runs), (&SearchPhase::Over, 9));
     }
 
     #[test]
-    fn repeating_a_search_continues_and_another_starts_anew() {
-        let (mut coordinator, workers) = begun();
+    fn only_a_repeated_search_resumes_after_the_seed_it_found() {
+        let (mut coordinator, workers) = started_search();
         let same = search(Rule::StepDown);
         assert_eq!(coordinator.first_seed(&same, 0), 0, "nothing was found yet");
-        for text in finds() {
+
+        // Seed 1 yields a counterexample, so the same search resumes at seed 2.
+        for text in counterexample_reports() {
             coordinator.hear(workers[1], &text, ms(2_000));
         }
         assert_eq!(coordinator.first_seed(&same, 0), 2);
         assert_eq!(coordinator.first_seed(&same, 40), 40, "a later seed is respected");
+
+        // A search for another rule or cluster size starts over.
         assert_eq!(coordinator.first_seed(&search(Rule::NoOp), 0), 0);
         let larger = Search { most_nodes: 7, ..same.clone() };
         assert_eq!(coordinator.first_seed(&larger, 0), 0);
-        let (mut failed, workers) = begun();
-        failed.hear(workers[0], "over", ms(0));
-        assert_eq!(failed.first_seed(&same, 0), 0);
     }
 
     #[test]
-    fn a_stopped_search_reports_its_find_and_a_failure_ends_it() {
-        let (mut coordinator, workers) = begun();
+    fn a_search_that_found_nothing_is_repeated_from_the_requested_seed() {
+        let same = search(Rule::StepDown);
+
+        let (mut coordinator, workers) = started_search();
+        coordinator.hear(workers[0], "over", ms(0));
+        assert_eq!(coordinator.first_seed(&same, 0), 0);
+    }
+
+    #[test]
+    fn stopping_a_search_stops_its_workers_and_records_its_duration() {
+        let (mut coordinator, workers) = started_search();
+
+        // The search started at 1 s.
         coordinator.stop(ms(4_000));
+
         assert_eq!(
             (&coordinator.status().stage, coordinator.status().searched),
             (&SearchPhase::Stopped(None), ms(3_000))
         );
         assert!(workers.iter().all(|worker_id| !coordinator.is_at_work(*worker_id)));
-        let (mut coordinator, workers) = begun();
+    }
+
+    #[test]
+    fn a_search_stopped_while_shrinking_reports_the_seed_it_found() {
+        let (mut coordinator, workers) = started_search();
         coordinator.hear(workers[2], "found 5", ms(2_000));
+
         coordinator.stop(ms(4_000));
         assert_eq!(coordinator.status().stage, SearchPhase::Stopped(Some(5)));
-        coordinator.stop(ms(9_000));
-        assert_eq!(coordinator.status().shrunk, ms(2_000), "it is stopped once");
 
-        let (mut coordinator, workers) = begun();
+        // Stopping it again doesn't add to the time spent shrinking.
+        coordinator.stop(ms(9_000));
+        assert_eq!(coordinator.status().shrunk, ms(2_000));
+    }
+
+    #[test]
+    fn a_worker_failure_ends_the_search() {
+        let (mut coordinator, workers) = started_search();
+
         let fails = SearchUpdate::Fails("no memory is left".to_string());
         assert_eq!(coordinator.hear(workers[1], "failed no memory is left", ms(2_000)), fails);
         assert_eq!(
             coordinator.status().stage,
             SearchPhase::Failed("no memory is left".to_string())
         );
+
+        // A later report from another worker is ignored.
         assert_eq!(coordinator.hear(workers[0], "found 3", ms(2_000)), SearchUpdate::Progress);
     }
 }

@@ -381,11 +381,14 @@ mod tests {
 
     #[test]
     fn a_worker_finds_and_shrinks_a_run_and_links_to_where_it_breaks() {
+        // Without the step-down rule, seed 1 is the first to break election safety.
         let all = reports(shard(Rule::StepDown, 0..10));
         let Some(WorkerReport::Small(find)) = all.last() else { panic!("{all:?}") };
         assert_eq!((find.seed, find.property), (1, Property::ElectionSafety));
         assert!(find.after < find.before, "{find:?}");
         assert!(all.contains(&WorkerReport::Found { seed: 1 }), "{all:?}");
+
+        // The link and the report's text both point to the violation.
         let bookmark = Bookmark::parse(&find.link).unwrap();
         assert_eq!(bookmark.shown.at, find.at);
         let line = WorkerReport::Small(find.clone()).to_string();
@@ -398,16 +401,20 @@ mod tests {
         playground.apply(Input::Speed(Speed::FASTEST)).unwrap();
         advance(&mut playground, 100);
         assert_eq!((playground.now(), playground.is_playing()), (find.at, false));
+
+        // Every report round-trips through text.
         for report in &all {
             assert_eq!(WorkerReport::parse(&report.to_string()).as_ref(), Some(report));
         }
     }
 
-    /// Here an action breaks the property, the restart of a node, and not an event.
+    /// In this counterexample, the property is broken by a node's restart rather than by an event.
     #[test]
-    fn a_break_by_an_action_is_reported_and_pauses_the_run_too() {
+    fn a_violation_caused_by_an_action_is_reported_and_pauses_playback() {
         let all = reports(shard(Rule::SessionsInSnapshots, 0..1));
         let Some(WorkerReport::Small(find)) = all.last() else { panic!("{all:?}") };
+
+        // Play the counterexample until it pauses by itself.
         let mut playground = Playground::new(1, 0);
         playground.apply(Input::Open(Box::new(find.archive().unwrap()))).unwrap();
         playground.apply(Input::Speed(Speed::UNBOUNDED)).unwrap();
@@ -415,19 +422,25 @@ mod tests {
             assert!(playground.now() <= find.at, "it has not stopped");
             advance(&mut playground, 1);
         }
+
         let violation = playground.view().summary.violation.unwrap().sentence;
         assert!(violation.contains("state-machine-safety"), "{violation}");
+
         let marks = playground.timeline().marks();
-        let is_it = |mark: &MarkView| mark.kind == MarkKind::Violation && mark.at == find.at;
-        assert!(marks.iter().any(is_it), "{marks:?}");
+        let is_the_violation =
+            |mark: &MarkView| mark.kind == MarkKind::Violation && mark.at == find.at;
+        assert!(marks.iter().any(is_the_violation), "{marks:?}");
     }
 
     #[test]
-    fn a_search_without_a_find_ends_at_its_last_seed_and_counts_its_runs() {
+    fn a_search_that_finds_nothing_ends_at_its_last_seed_and_counts_its_runs() {
+        // With no rule switched off, there's nothing to find.
         let mut shard = shard(Rule::StepDown, 0..7);
         shard.search.switched.clear();
         shard.stride = 2;
+
         let all = reports(shard);
+
         assert_eq!(all.last(), Some(&WorkerReport::Over));
         let runs = |report: &WorkerReport| {
             if let WorkerReport::Ran { runs, .. } = report { *runs } else { 0 }
@@ -456,13 +469,18 @@ mod tests {
     }
 
     #[test]
-    fn a_shard_is_read_as_it_was_written_and_nothing_else_is_one() {
-        let mut asked = shard(Rule::NoOp, 3..9);
-        asked.search.faults = vec![FaultKind::Kill, FaultKind::Cut];
-        asked.search.aimed_at = vec![Rule::VoteOnDisk, Rule::NoOp];
-        assert_eq!(Shard::parse(&asked.to_string()), Some(asked));
+    fn a_shard_round_trips_through_text() {
+        let mut custom = shard(Rule::NoOp, 3..9);
+        custom.search.faults = vec![FaultKind::Kill, FaultKind::Cut];
+        custom.search.aimed_at = vec![Rule::VoteOnDisk, Rule::NoOp];
+        assert_eq!(Shard::parse(&custom.to_string()), Some(custom));
+
         let any = Shard { search: Search::default(), first: 0, stride: 2, end: 5 };
         assert_eq!(Shard::parse(&any.to_string()), Some(any));
+    }
+
+    #[test]
+    fn a_malformed_line_is_neither_a_shard_nor_a_report() {
         for line in
             ["", "first 0", "ran 1", "first 0 stride 1 end 2 nodes 5 property x rules aims faults"]
         {

@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn marks_are_counted_as_they_come_and_go() {
+    fn mark_counts_stay_correct_after_pushing_popping_and_truncating() {
         let mut timeline = Timeline::default();
         let kinds = [MarkKind::Commit, MarkKind::Fault, MarkKind::Commit, MarkKind::Answer];
         for (at, kind) in (0..).zip(kinds) {
@@ -202,8 +202,12 @@ mod tests {
             [MarkKind::Commit, MarkKind::Fault, MarkKind::Answer].map(|kind| timeline.count(kind))
         };
         assert_eq!(counts(&timeline), [2, 1, 1]);
+
+        // The oldest mark is a commit.
         timeline.pop_oldest_mark();
         assert_eq!(counts(&timeline), [1, 1, 1]);
+
+        // A prefix counts only the marks that it keeps, even if it's asked for more than exist.
         assert_eq!(counts(&timeline.prefix(0, 2)), [1, 1, 0]);
         assert_eq!(timeline.prefix(0, 5).marks().len(), 3);
     }

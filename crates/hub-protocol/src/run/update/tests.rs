@@ -28,7 +28,7 @@ const LINES: [&str; 14] = [
     "snapshot n1",
 ];
 
-fn draw(rng: &mut Rng) -> Input {
+fn random_input(rng: &mut Rng) -> Input {
     match rng.range(0..=20) {
         0 => Input::Undo,
         1 => Input::StepBack,
@@ -56,7 +56,7 @@ impl Participant {
         Self { tracker: UpdateTracker::new(Extent::Branch), mirror: Playground::new(5, 1) }
     }
 
-    fn hear(&mut self, host: &Playground) {
+    fn receive_update(&mut self, host: &Playground) {
         let Some(news) = self.tracker.news(host) else { return };
         let message = read(&write(&ToParticipant::Shows(news)), usize::MAX);
         let Ok(ToParticipant::Shows(news)) = message else { panic!("{message:?}") };
@@ -65,27 +65,33 @@ impl Participant {
         }
     }
 
-    fn pass(&mut self) {
+    fn advance_frame(&mut self) {
         self.mirror.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
     }
 }
 
-fn class(seed: u64) {
+/// Gives a host random inputs while two unreliable participants follow it. Checks that both
+/// participants and the server's archive catch up in the end.
+fn assert_class_converges(seed: u64) {
     let mut rng = Rng::new(seed, 77);
     let mut host = Playground::new(3, seed);
     host.apply(Input::Speed(Speed::new(1_000))).unwrap();
     let mut participants = vec![Participant::new(), Participant::new()];
+
     // Keep an archive as the hub does, which continues the run when the host is gone.
     let (mut tracker, mut archive) = (UpdateTracker::new(Extent::Run), host.archive());
+
     for _ in 0..80 {
-        // Some are refused.
-        let _ = host.apply(draw(&mut rng));
+        // Some random inputs are rejected, which is fine.
+        let _ = host.apply(random_input(&mut rng));
         for _ in 0..rng.range(0..=20) {
             let _ = host.apply(Input::Advance(RealTime::from_millis(16)));
         }
+
         if let Some(news) = tracker.news(&host) {
             news.note_in(&mut archive).unwrap();
         }
+
         for participant in &mut participants {
             match rng.range(0..=15) {
                 // The connection is lost, and the page comes back to the class.
@@ -94,24 +100,27 @@ fn class(seed: u64) {
                 1 => *participant = Participant::new(),
                 // It is slow.
                 2..=5 => {}
-                _ => participant.hear(&host),
+                _ => participant.receive_update(&host),
             }
             for _ in 0..rng.range(0..=12) {
-                participant.pass();
+                participant.advance_frame();
             }
         }
     }
+
+    // Let the host finish any seek, and the participants catch up.
     while host.progress().is_some() {
         let _ = host.apply(Input::Advance(RealTime::from_millis(16)));
     }
     for participant in &mut participants {
-        participant.hear(&host);
+        participant.receive_update(&host);
         for _ in 0..300 {
-            participant.pass();
+            participant.advance_frame();
         }
         assert_eq!(participant.mirror.digest(), host.digest());
         assert!(!participant.mirror.has_diverged());
     }
+
     if let Some(news) = tracker.news(&host) {
         news.note_in(&mut archive).unwrap();
     }
@@ -119,24 +128,32 @@ fn class(seed: u64) {
 }
 
 #[test]
-fn a_class_reaches_its_hosts_state_whatever_that_does() {
+fn participants_converge_on_the_hosts_state_after_random_inputs() {
     let range = env::var("KVORUM_SEEDS").unwrap_or_else(|_| "0..40".to_string());
     let (from, to) = range.split_once("..").expect("a range of seeds");
+
     for seed in from.parse().unwrap()..to.parse().unwrap() {
         println!("KVORUM_SEEDS={seed}..{}", seed + 1);
-        class(seed);
+        assert_class_converges(seed);
     }
 }
 
 #[test]
-fn only_what_is_new_is_told() {
-    let (mut host, mut tracker) = (Playground::new(3, 1), UpdateTracker::new(Extent::Run));
+fn an_update_contains_only_what_changed_since_the_last_one() {
+    let mut host = Playground::new(3, 1);
+    let mut tracker = UpdateTracker::new(Extent::Run);
+
+    // The first update has the whole run, and there's no second one until something changes.
     let first = tracker.news(&host).unwrap();
     assert!(Archive::parse(first.run.as_ref().unwrap()).is_ok() && first.lines.is_empty());
     assert_eq!(tracker.news(&host), None);
+
+    // An action is sent as a single line.
     host.apply(Input::Console("kill n1".to_string())).unwrap();
     let next = tracker.news(&host).unwrap();
     assert_eq!((next.run, next.lines.as_str()), (None, "at 0ms 0 kill n1\n"));
+
+    // A new run is sent whole again.
     host.apply(Input::Restart { nodes: 3, seed: 1 }).unwrap();
     assert!(tracker.news(&host).unwrap().run.is_some());
 }

@@ -46,24 +46,49 @@ fn choose_minority(nodes: &[Rc<NodeView>], leader: Option<NodeId>) -> Vec<NodeId
 mod tests {
     use super::{NodeId, NodeView, Rc, RoleView, Status, partition};
 
-    #[test]
-    fn the_leader_or_a_running_node_is_cut_off_and_the_others_can_elect() {
-        let minority = |count: u32, leader: Option<u32>, down: u32, joining: u32| {
-            let node = |id| {
-                let status = if id == down { Status::Down } else { Status::Running };
-                let role = (id == joining).then_some(RoleView::Joining);
-                Rc::new(NodeView { role, ..NodeView::blank(NodeId(id), status) })
-            };
-            let nodes: Vec<_> = (1..=count).map(node).collect();
-            let sides = partition(&nodes, leader.map(NodeId));
-            assert_eq!(sides.concat().len(), nodes.len());
-            sides[0].iter().map(|node| node.0).collect::<Vec<_>>()
+    /// Partitions `count` nodes and returns the smaller side. `down` and `joining` each name one
+    /// node that's in that state.
+    fn minority(
+        count: u32,
+        leader: Option<u32>,
+        down: Option<u32>,
+        joining: Option<u32>,
+    ) -> Vec<u32> {
+        let node = |id| {
+            let status = if Some(id) == down { Status::Down } else { Status::Running };
+            let role = (Some(id) == joining).then_some(RoleView::Joining);
+            Rc::new(NodeView { role, ..NodeView::blank(NodeId(id), status) })
         };
-        assert_eq!(minority(5, Some(3), 0, 0), [3, 4]);
-        assert_eq!(minority(5, Some(5), 0, 0), [1, 5]);
-        assert_eq!(minority(5, Some(3), 1, 0), [1, 3]);
-        assert_eq!(minority(6, None, 1, 0), [1, 2]);
-        assert_eq!(minority(6, Some(5), 0, 6), [1, 5]);
-        assert_eq!(minority(2, Some(2), 1, 0), [2]);
+        let nodes: Vec<_> = (1..=count).map(node).collect();
+
+        let sides = partition(&nodes, leader.map(NodeId));
+        assert_eq!(sides.concat().len(), nodes.len());
+        sides[0].iter().map(|node| node.0).collect()
+    }
+
+    #[test]
+    fn the_leader_is_cut_off_with_the_next_node_around_the_ring() {
+        assert_eq!(minority(5, Some(3), None, None), [3, 4]);
+        assert_eq!(minority(5, Some(5), None, None), [1, 5]);
+    }
+
+    #[test]
+    fn a_stopped_node_joins_the_minority_so_that_the_majority_can_elect() {
+        assert_eq!(minority(5, Some(3), Some(1), None), [1, 3]);
+    }
+
+    #[test]
+    fn without_a_leader_the_first_running_node_is_cut_off() {
+        assert_eq!(minority(6, None, Some(1), None), [1, 2]);
+    }
+
+    #[test]
+    fn a_joining_node_is_skipped_when_choosing_the_minority() {
+        assert_eq!(minority(6, Some(5), None, Some(6)), [1, 5]);
+    }
+
+    #[test]
+    fn the_leader_of_two_nodes_is_cut_off_alone() {
+        assert_eq!(minority(2, Some(2), Some(1), None), [2]);
     }
 }

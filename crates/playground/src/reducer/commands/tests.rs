@@ -31,7 +31,7 @@ fn printed(playground: &Playground, kind: ConsoleKind) -> Vec<String> {
 }
 
 /// Lets time pass until the script has ended.
-fn play_on(playground: &mut Playground) -> Result<(), Problem> {
+fn finish_script(playground: &mut Playground) -> Result<(), Problem> {
     while playground.script_progress().is_some() {
         playground.apply(Input::Advance(RealTime::from_millis(16)))?;
     }
@@ -45,22 +45,27 @@ fn paused(nodes: u32, seed: u64) -> Playground {
 }
 
 #[test]
-fn at_every_speed_a_script_leads_to_the_run_that_it_leads_to_without_a_page() {
+fn a_script_gives_the_same_run_as_the_headless_runner_at_every_speed() {
     let mut runner = Runner::default();
     assert_eq!(runner.run_script(SCRIPT), Ok(()));
+
     for speed in [Speed::new(700), Speed::new(20_000), Speed::UNBOUNDED] {
         let mut playground = paused(5, 1);
         playground.apply(Input::Speed(speed)).unwrap();
         act(&mut playground, SCRIPT);
-        assert!(playground.is_playing(), "until it ends");
-        play_on(&mut playground).unwrap();
+        assert!(playground.is_playing(), "a script starts playback");
+
+        finish_script(&mut playground).unwrap();
         assert_eq!(playground.digest(), runner.run().cluster().digest(), "{speed}");
-        assert!(!playground.is_playing(), "as before");
+        assert!(!playground.is_playing(), "it's paused again");
+
+        // The console echoes every command and reports no errors.
         let typed: Vec<&str> = SCRIPT.lines().filter(|line| !line.starts_with('#')).collect();
         assert_eq!(printed(&playground, ConsoleKind::Input), typed);
         assert_eq!(printed(&playground, ConsoleKind::Error), [""; 0]);
         let output = printed(&playground, ConsoleKind::Output);
         assert_eq!(output.last().map(String::as_str), Some("the script has finished"));
+
         // The recording has all actions, with names such as `leader` resolved to nodes.
         let recorded = playground.recording().to_string();
         assert!(!recorded.contains("leader") && !recorded.contains("all"), "{recorded}");
@@ -68,17 +73,20 @@ fn at_every_speed_a_script_leads_to_the_run_that_it_leads_to_without_a_page() {
 }
 
 #[test]
-fn by_single_steps_a_script_leads_to_the_same_run() {
+fn stepping_through_a_script_records_the_same_actions_as_playing_it() {
     let mut runner = Runner::default();
     assert_eq!(runner.run_script(SCRIPT), Ok(()));
+
     let mut playground = paused(5, 1);
     act(&mut playground, SCRIPT);
     while playground.script_progress().is_some() {
         playground.apply(Input::Step).unwrap();
     }
-    // The step handled one event more than the script, which ended with a span of time.
+
+    // The script ends between two events, so the last step may handle one extra event.
     let events = runner.run().cluster().events();
     assert!(playground.instant().events - events <= 1, "{:?} {events}", playground.instant());
+
     playground.apply(Input::Seek(Time::from_micros(30_000_000))).unwrap();
     assert_eq!(playground.recording().actions.len(), recorded_by(SCRIPT).len());
     assert_eq!(actions(&playground), recorded_by(SCRIPT));
@@ -92,16 +100,19 @@ fn actions(playground: &Playground) -> Vec<String> {
 fn recorded_by(script: &str) -> Vec<String> {
     let mut playground = paused(5, 1);
     act(&mut playground, script);
-    play_on(&mut playground).unwrap();
+    finish_script(&mut playground).unwrap();
     actions(&playground)
 }
 
 #[test]
-fn a_line_that_waits_goes_on_at_the_very_event() {
+fn a_wait_ends_at_exactly_the_event_that_satisfies_it() {
     let mut playground = paused(3, 1);
+
     act(&mut playground, "wait leader");
     assert!(playground.is_playing() && playground.script_progress().is_some());
-    play_on(&mut playground).unwrap();
+    finish_script(&mut playground).unwrap();
+
+    // The headless runner stops at that event, so the two states must match.
     let mut runner = Runner::default();
     runner.run_script("cluster 3 seed 1\nwait leader").unwrap();
     assert_eq!(playground.digest(), runner.run().cluster().digest());
@@ -110,95 +121,130 @@ fn a_line_that_waits_goes_on_at_the_very_event() {
 }
 
 #[test]
-fn success_prints_one_line_and_an_expectation_whether_it_holds() {
+fn each_command_prints_one_line_with_its_result() {
     let mut playground = paused(3, 1);
     act(&mut playground, "timeout n2\nwait leader");
-    play_on(&mut playground).unwrap();
-    let mut says = |line: &str| {
+    finish_script(&mut playground).unwrap();
+
+    let mut output_of = |line: &str| {
         let before = playground.console(0).count();
         let _ = types(&mut playground, line);
         let lines = playground.console(0).skip(before + 1).map(|line| line.text.clone());
         lines.collect::<Vec<_>>()
     };
-    assert_eq!(says("kill leader"), ["done: kill n2"]);
-    assert_eq!(says("restart all"), ["done: restart n2"]);
-    assert_eq!(says("cut n1 <-> n3"), ["done: cut n1 -> n3, cut n3 -> n1"]);
-    assert_eq!(says("expect no leader"), ["as expected"]);
-    assert_eq!(says("expect leader n1"), ["not as expected: there is no leader"]);
-    assert_eq!(says("expect n2 leads"), ["not as expected: n2 is a follower"]);
-    let nobody = "there is no leader right now, so `leader` doesn't refer to any node";
-    assert_eq!(says("kill leader"), [nobody]);
-    assert_eq!(says("restart all"), ["there is no node to restart"]);
-    let meant = "line 1, column 1: expected a command (see `help` for a list), found `kil`; did \
-                 you mean `kill n2`?";
-    assert_eq!(says("kil n2"), [meant]);
+
+    // Actions are confirmed with their nodes resolved.
+    assert_eq!(output_of("kill leader"), ["done: kill n2"]);
+    assert_eq!(output_of("restart all"), ["done: restart n2"]);
+    assert_eq!(output_of("cut n1 <-> n3"), ["done: cut n1 -> n3, cut n3 -> n1"]);
+
+    // Expectations report whether they hold.
+    assert_eq!(output_of("expect no leader"), ["as expected"]);
+    assert_eq!(output_of("expect leader n1"), ["not as expected: there is no leader"]);
+    assert_eq!(output_of("expect n2 leads"), ["not as expected: n2 is a follower"]);
+
+    // Rejected commands give the reason.
+    let no_leader = "there is no leader right now, so `leader` doesn't refer to any node";
+    assert_eq!(output_of("kill leader"), [no_leader]);
+    assert_eq!(output_of("restart all"), ["there is no node to restart"]);
+    let suggestion = "line 1, column 1: expected a command (see `help` for a list), found `kil`; \
+        did you mean `kill n2`?";
+    assert_eq!(output_of("kil n2"), [suggestion]);
 }
 
 #[test]
-fn of_several_things_all_are_done_or_none() {
+fn a_command_on_several_nodes_is_atomic() {
     let mut playground = paused(5, 1);
     act(&mut playground, "kill n3");
     let before = shown(&playground);
+
+    // n3 is already down, so n1 and n2 aren't killed either.
     let refused = types(&mut playground, "kill n1 n2 n3").unwrap_err();
     assert_eq!(refused.to_string(), "n3 is down");
     assert_eq!(shown(&playground), before);
+
+    // A valid command records one action per node, and a single undo reverts them all.
     act(&mut playground, "kill n1 n2");
     assert_eq!(commands(&playground), ["kill n3", "kill n1", "kill n2"]);
     playground.apply(Input::Undo).unwrap();
-    assert_eq!(shown(&playground), before, "they are taken back together");
+    assert_eq!(shown(&playground), before);
 }
 
 #[test]
-fn a_script_stops_at_what_is_wrong_and_names_the_line() {
+fn a_script_with_a_syntax_error_is_rejected_before_it_starts() {
     let mut playground = paused(3, 1);
     let before = shown(&playground);
+
     let mistake = types(&mut playground, "kill n1\nkil n2").unwrap_err();
     assert!(mistake.to_string().starts_with("line 2, column 1: "), "{mistake}");
     assert_eq!(shown(&playground), before, "nothing is done");
+}
+
+#[test]
+fn a_script_with_a_late_cluster_command_is_rejected_before_it_starts() {
+    let mut playground = paused(3, 1);
+    let before = shown(&playground);
+
     let late = types(&mut playground, "kill n1\ncluster 5").unwrap_err();
     assert_eq!(
         late.to_string(),
         "line 2: `cluster` is only allowed as the first command in a script"
     );
     assert_eq!(shown(&playground), before, "nothing is done");
+}
+
+#[test]
+fn a_script_stops_at_the_first_failing_line_and_reports_its_number() {
+    let mut playground = paused(3, 1);
 
     let bad = types(&mut playground, "curl \"http://localhost:8080/get\"\nkill n1").unwrap_err();
     assert_eq!(bad.to_string(), "line 1: the parameter `key` is missing");
+
+    // The first `kill n1` succeeds, and it's the only action recorded in this test.
     let refused = types(&mut playground, "kill n1\nkill n1\nkill n2").unwrap_err();
     assert_eq!(refused.to_string(), "line 2: n1 is down");
+
+    // n1 is down, so the expectation fails. The blank line counts toward the line number.
     act(&mut playground, "wait leader\n\nexpect leader n1\nkill n2");
-    let unmet = play_on(&mut playground).unwrap_err().to_string();
+    let unmet = finish_script(&mut playground).unwrap_err().to_string();
     assert!(unmet.starts_with("line 3: not as expected: the leader is n"), "{unmet}");
     assert!(unmet.ends_with(", not n1"), "{unmet}");
     assert_eq!(printed(&playground, ConsoleKind::Error).last(), Some(&unmet));
     assert_eq!(playground.recording().actions.len(), 1);
-    assert!(!playground.is_playing(), "as before");
+    assert!(!playground.is_playing(), "it's paused again");
 }
 
 #[test]
-fn a_wait_in_vain_ends_at_its_limit_and_says_what_is_instead() {
+fn a_wait_times_out_at_its_limit_and_reports_the_actual_state() {
     let mut playground = paused(3, 1);
+
+    // One node out of three can't elect a leader.
     act(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
-    let problem = play_on(&mut playground).unwrap_err().to_string();
+    let problem = finish_script(&mut playground).unwrap_err().to_string();
+
     let expected =
         "line 2: timed out after waiting 2s of cluster time for a leader: there is no leader";
     assert_eq!(problem, expected);
     assert_eq!(playground.now(), Time::from_micros(2_000_000));
-    assert!(!playground.is_playing(), "as before");
+    assert!(!playground.is_playing(), "it's paused again");
 }
 
 #[test]
-fn a_script_can_be_stopped() {
+fn a_running_script_blocks_other_scripts_until_it_is_stopped() {
     let mut playground = paused(3, 1);
     act(&mut playground, "kill n1 n2\nwait leader");
+
+    // While it waits, a second script is rejected, but a single action is accepted.
     let second = types(&mut playground, "wait 1s").unwrap_err();
     assert_eq!(second, Problem::ScriptRuns);
     act(&mut playground, "set color blue");
+
     playground.apply(Input::GiveUp).unwrap();
     assert!(playground.script_progress().is_none() && !playground.is_playing());
     let output = printed(&playground, ConsoleKind::Output);
     assert_eq!(output.last().map(String::as_str), Some("the script was stopped at line 2"));
 
+    // Seeking, undoing, and restarting also stop a script.
     for input in
         [Input::Seek(Time::from_micros(0)), Input::Undo, Input::Restart { nodes: 3, seed: 1 }]
     {
@@ -212,29 +258,40 @@ fn a_script_can_be_stopped() {
 }
 
 #[test]
-fn a_script_stands_still_while_the_cluster_is_paused() {
+fn a_script_is_suspended_while_the_cluster_is_paused() {
     let mut playground = paused(3, 1);
     act(&mut playground, "wait 50ms\nkill n1");
     advance(&mut playground, 16);
+
     playground.apply(Input::Pause).unwrap();
     for _ in 0..10 {
         advance(&mut playground, 16);
     }
     assert_eq!(playground.now(), Time::from_micros(16_000));
+
+    // After resuming, the kill still happens at exactly 50 ms.
     playground.apply(Input::Play).unwrap();
-    play_on(&mut playground).unwrap();
+    finish_script(&mut playground).unwrap();
     assert_eq!(actions(&playground), ["at 50ms 0 kill n1"]);
     assert!(!playground.is_playing(), "as before the script");
 }
 
 #[test]
-fn lines_of_a_recording_are_no_script() {
+fn a_recording_line_with_an_event_count_is_rejected() {
     let mut playground = paused(3, 1);
+
     let problem = types(&mut playground, "at 1s 10 kill n1").unwrap_err();
     assert_eq!(problem, Problem::Recorded);
+}
+
+#[test]
+fn an_action_scheduled_in_the_past_fails_the_script() {
+    let mut playground = paused(3, 1);
+
     act(&mut playground, "at 1s kill n1\nat 500ms kill n2");
+
     assert_eq!(
-        play_on(&mut playground).unwrap_err().to_string(),
+        finish_script(&mut playground).unwrap_err().to_string(),
         "line 2: this run is already past that time"
     );
 }

@@ -14,8 +14,9 @@ use crate::history::run::MAX_UNFOLDED_BRANCHES;
 use crate::jobs::WORK_PER_PIECE;
 use crate::tests::driver::{act, advance, commands, go, opened, pass, playing, seek, shown};
 
-/// 1.9 s with a workload, a leader that is killed, a write, and the leader's restart.
-fn a_run() -> Playground {
+/// Returns a run of 1.9 s. A workload starts at 0.5 s, the leader is killed at 0.8 s, a write
+/// follows at 1.3 s, and the old leader restarts at 1.6 s.
+fn run_with_leader_failure() -> Playground {
     let mut playground = playing(5, 7);
     pass(&mut playground, 500);
     act(&mut playground, "clients 4 keys 3 writes 50% every 20ms");
@@ -37,17 +38,22 @@ fn from_link(link: &str) -> Playground {
 
 #[test]
 fn seeking_back_and_forth_restores_both_instants() {
-    let mut playground = a_run();
+    let mut playground = run_with_leader_failure();
     let present = shown(&playground);
     let leader = playground.view().summary.leader;
     assert!(!playground.view().clock.past);
+
+    // Go to just before the leader is killed.
     seek(&mut playground, 790_000);
     assert!(playground.view().clock.past);
     assert_ne!(playground.view().summary.leader, leader, "the old leader leads");
+
     go(&mut playground, Input::SeekEnd).unwrap();
     assert_eq!(shown(&playground), present);
+
     seek(&mut playground, 0);
     assert_eq!(playground.instant(), Instant::default());
+
     // Playing on from the past replays the recording.
     pass(&mut playground, 1_900);
     assert_eq!(shown(&playground), present);
@@ -55,25 +61,32 @@ fn seeking_back_and_forth_restores_both_instants() {
 
 #[test]
 fn a_step_back_undoes_a_step() {
-    let mut playground = a_run();
+    let mut playground = run_with_leader_failure();
     playground.apply(Input::Step).unwrap();
+
     for _ in 0..40 {
         let before = shown(&playground);
+
         playground.apply(Input::Step).unwrap();
         go(&mut playground, Input::StepBack).unwrap();
         assert_eq!(shown(&playground), before);
+
         playground.apply(Input::Step).unwrap();
     }
 }
 
 #[test]
 fn acting_in_the_past_begins_a_branch_and_keeps_the_old_one() {
-    let mut playground = a_run();
+    let mut playground = run_with_leader_failure();
     let present = shown(&playground);
     seek(&mut playground, 790_000);
+
+    // There's no n9.
     let problem = playground.apply(Input::Console("kill n9".to_string()));
     assert!(problem.is_err());
     assert_eq!(playground.view().branches.len(), 1, "a refused action begins no branch");
+
+    // A valid action forks branch B from here.
     act(&mut playground, "set shape circle");
     let view = playground.view();
     assert_eq!((view.branches.len(), view.clock.past), (2, false));
@@ -84,26 +97,32 @@ fn acting_in_the_past_begins_a_branch_and_keeps_the_old_one() {
     pass(&mut playground, 500);
     let other = shown(&playground);
     assert_ne!(other, present);
+
+    // Each branch keeps its own position and events.
     go(&mut playground, Input::Branch(0)).unwrap();
     assert!(playground.view().clock.past, "it was left in the past");
     go(&mut playground, Input::SeekEnd).unwrap();
     assert_eq!(shown(&playground), present);
     go(&mut playground, Input::Branch(1)).unwrap();
     assert_eq!(shown(&playground), other);
+
     assert_eq!(go(&mut playground, Input::Branch(2)), Err(Problem::NoBranch));
 }
 
 #[test]
-fn undo_takes_back_the_last_action() {
+fn undo_reverts_the_last_action_and_keeps_it_on_the_old_branch() {
     let mut playground = playing(3, 2);
     pass(&mut playground, 400);
     let before = shown(&playground);
+
     act(&mut playground, "kill n1");
     pass(&mut playground, 400);
+
     go(&mut playground, Input::Undo).unwrap();
     assert_eq!(shown(&playground), before);
     assert_eq!(playground.recording().actions.len(), 0);
     assert_eq!(go(&mut playground, Input::Undo), Err(Problem::NothingToUndo));
+
     go(&mut playground, Input::Branch(0)).unwrap();
     assert_eq!(playground.recording().actions.len(), 1, "it is kept on the other branch");
 }
@@ -114,34 +133,43 @@ fn actions_done_together_are_undone_together() {
     pass(&mut playground, 400);
     act(&mut playground, "kill n1");
     let before = shown(&playground);
+
+    // There's no n9, so only two kills are added to the first.
     let actions = [Action::Kill(NodeId(2)), Action::Kill(NodeId(9)), Action::Kill(NodeId(3))];
     playground.apply(Input::Together(actions.to_vec())).unwrap();
-    assert_eq!(playground.recording().actions.len(), 3, "there is no n9");
+    assert_eq!(playground.recording().actions.len(), 3);
     go(&mut playground, Input::Undo).unwrap();
     assert_eq!(shown(&playground), before);
+
     // Two separate actions at the same instant are undone separately.
     act(&mut playground, "kill n2");
     act(&mut playground, "kill n3");
     go(&mut playground, Input::Undo).unwrap();
     assert_eq!(playground.recording().actions.len(), 2);
+
+    // A group with no valid action is rejected.
     let nobody = Input::Together(vec![Action::Kill(NodeId(9))]);
-    assert!(playground.apply(nobody).is_err(), "nothing of it can be done");
+    assert!(playground.apply(nobody).is_err());
     assert_eq!(playground.recording().actions.len(), 2);
 }
 
 #[test]
 fn a_recording_is_a_script_that_gives_the_same_run() {
-    let playground = a_run();
+    let playground = run_with_leader_failure();
     let text = playground.recording().to_string();
     assert_eq!(Recording::parse(&text).as_ref(), Ok(playground.recording()));
+
+    // Run as a script, it ends at its last action.
     let mut runner = Runner::default();
     runner.run_script(&text).unwrap();
     let last = playground.recording().actions.last().unwrap().when;
     let cluster = runner.run().cluster();
     assert_eq!((cluster.events(), cluster.now()), (last.events, last.at));
-    let mut back = playground;
-    go(&mut back, Input::Seek(last.at)).unwrap();
-    assert_eq!(back.digest(), cluster.digest());
+
+    // The original has the same state at that instant.
+    let mut rewound = playground;
+    go(&mut rewound, Input::Seek(last.at)).unwrap();
+    assert_eq!(rewound.digest(), cluster.digest());
 }
 
 /// A command that is possible with three nodes at any time.
@@ -188,11 +216,14 @@ proptest! {
             // An action at the instant of a stop would belong to that instant.
             pass(&mut playground, 1);
         }
+
         for at in order {
             let stop = &stops[at % stops.len()];
             go(&mut playground, Input::Seek(stop.0.at)).unwrap();
             prop_assert_eq!(&shown(&playground), stop);
         }
+
+        // The recording also round-trips through text.
         let text = playground.recording().to_string();
         let parsed = Recording::parse(&text);
         prop_assert_eq!(parsed.as_ref(), Ok(playground.recording()));
@@ -210,17 +241,23 @@ fn an_action_during_a_long_seek_is_refused() {
         "{:?}",
         playground.instant()
     );
+
+    // Fork early, and reopen the run so that the long branch has to be replayed.
     seek(&mut playground, 50_000);
     act(&mut playground, "kill n2");
     let mut other = opened(playground.archive());
-    // This playground has not played the other branch yet.
+
+    // Start seeking to the end of the long branch.
     go(&mut other, Input::Branch(0)).unwrap();
     other.apply(Input::SeekEnd).unwrap();
     let before = shown(&other);
+
     let refused = other.apply(Input::Console("kill n1".to_string()));
     assert_eq!((refused, other.progress().is_some()), (Err(Problem::Seeking), true));
     assert!(shown(&other) == before);
     assert_eq!(other.console(0).last().unwrap().text, Problem::Seeking.to_string());
+
+    // After the seek, the action is added to the end of that branch without forking.
     while other.progress().is_some() {
         advance(&mut other, 16);
     }
@@ -234,25 +271,32 @@ fn an_action_during_a_long_seek_is_refused() {
 }
 
 #[test]
-fn the_next_and_previous_landmarks_are_found() {
-    let mut playground = a_run();
+fn next_and_previous_agree_on_the_first_landmark_of_each_kind() {
+    let mut playground = run_with_leader_failure();
     seek(&mut playground, 0);
+
     for landmark in [Landmark::Election, Landmark::Commit, Landmark::Fault, Landmark::Answer] {
         seek(&mut playground, 0);
         assert_eq!(playground.apply(Input::Previous(landmark)), Err(Problem::NoneBefore(landmark)));
         go(&mut playground, Input::Next(landmark)).unwrap();
         let first = shown(&playground);
         assert!(first.0 > Instant::default(), "{landmark}");
+
+        // Going backward from the end stops at the same landmark.
         seek(&mut playground, 1_900_000);
         let mut count = 0;
         while go(&mut playground, Input::Previous(landmark)).is_ok() {
             count += 1;
         }
         assert_eq!(shown(&playground), first, "{landmark}: {count} steps back");
+
+        // So does going forward from one event before it.
         go(&mut playground, Input::StepBack).unwrap();
         go(&mut playground, Input::Next(landmark)).unwrap();
         assert_eq!(shown(&playground), first);
     }
+
+    // The first fault is the second action, which kills the leader.
     seek(&mut playground, 0);
     go(&mut playground, Input::Next(Landmark::Fault)).unwrap();
     assert_eq!(
@@ -263,12 +307,15 @@ fn the_next_and_previous_landmarks_are_found() {
 }
 
 #[test]
-fn a_landmark_that_has_not_come_yet_is_played_up_to() {
+fn next_plays_into_the_future_to_find_a_landmark() {
     let mut playground = playing(3, 2);
+
     go(&mut playground, Input::Next(Landmark::Election)).unwrap();
     assert!(playground.view().summary.leader.is_some() && !playground.is_playing());
     assert!(!playground.is_past(), "it happens now");
     let elected = playground.instant();
+
+    // A correct cluster has no violation, so the search gives up after 60 s.
     let violation = Landmark::Violation;
     assert_eq!(
         go(&mut playground, Input::Next(violation)),
@@ -276,6 +323,7 @@ fn a_landmark_that_has_not_come_yet_is_played_up_to() {
         "a sound cluster"
     );
     assert_eq!(playground.now(), elected.at + Duration::from_secs(60));
+
     go(&mut playground, Input::Previous(Landmark::Election)).unwrap();
     assert_eq!(playground.instant(), elected);
 }
@@ -287,75 +335,93 @@ fn a_long_seek_is_done_in_pieces_and_can_be_cancelled() {
     pass(&mut playground, 9_000);
     let end = shown(&playground);
     assert!(end.0.events > 4 * u64::from(WORK_PER_PIECE), "{} events", end.0.events);
+
     // Far from the beginning, and before the first keyframe.
-    let near = Time::from_micros(end.0.at.as_micros() / 3);
-    playground.apply(Input::Seek(near)).unwrap();
-    assert!(playground.progress().is_some() && shown(&playground) == end, "it is on its way");
+    let target = Time::from_micros(end.0.at.as_micros() / 3);
+    playground.apply(Input::Seek(target)).unwrap();
+    assert!(
+        playground.progress().is_some() && shown(&playground) == end,
+        "the seek is in progress"
+    );
+
+    // Canceling the seek leaves the run where it was.
     playground.apply(Input::GiveUp).unwrap();
     advance(&mut playground, 16);
     assert!(playground.progress().is_none() && shown(&playground) == end);
+
     // An action during a short seek is done at its destination.
-    playground.apply(Input::Seek(near)).unwrap();
+    playground.apply(Input::Seek(target)).unwrap();
     act(&mut playground, "kill n1");
-    assert_eq!(playground.recording().actions.last().unwrap().when.at, near);
+    assert_eq!(playground.recording().actions.last().unwrap().when.at, target);
 }
 
-/// Repeating a recorded action restores the space-time diagram too.
+/// The view that `shown` returns includes the space-time diagram.
 #[test]
-fn a_repeated_action_is_drawn_again() {
+fn repeating_a_recorded_action_restores_the_view_without_forking() {
     let mut playground = playing(5, 7);
     pass(&mut playground, 500);
     let spot = playground.spot();
     act(&mut playground, "kill n1");
     let end = shown(&playground);
+
+    // Go back to just before the kill.
     go(&mut playground, Input::Return(spot)).unwrap();
     assert_ne!(shown(&playground), end);
+
     act(&mut playground, "kill n1");
     assert_eq!((shown(&playground), playground.view().branches.len()), (end, 1));
 }
 
-/// An action right after the last event, at its very instant, has one mark, also after a seek back
-/// to it and in a run that was opened.
+/// An action at the same instant as the last event has exactly one timeline mark, however that
+/// instant is reached.
 #[test]
 fn an_action_at_the_last_instant_is_marked_once() {
     let marks = |playground: &Playground| {
         let marks = playground.timeline().marks().iter();
         marks.map(|mark| (mark.at, mark.kind)).collect::<Vec<_>>()
     };
+
     let mut playground = playing(5, 1);
     pass(&mut playground, 400);
     go(&mut playground, Input::Step).unwrap();
     act(&mut playground, "kill n1");
     act(&mut playground, "partition n2 n3");
     let expected = marks(&playground);
+
     let mut other = from_link(&playground.bookmark().to_fragment());
     assert_eq!(marks(&other), expected, "opened");
+
     for playground in [&mut playground, &mut other] {
         seek(playground, 200_000);
         go(playground, Input::SeekEnd).unwrap();
-        assert_eq!(marks(playground), expected, "gone back to");
+        assert_eq!(marks(playground), expected, "after seeking");
+
         go(playground, Input::Undo).unwrap();
         act(playground, "partition n2 n3");
-        assert_eq!(marks(playground), expected, "taken back and done again");
+        assert_eq!(marks(playground), expected, "after undoing and repeating");
+
         go(playground, Input::Play).unwrap();
         pass(playground, 100);
     }
-    assert_eq!(marks(&other), marks(&playground), "gone on with");
+    assert_eq!(marks(&other), marks(&playground), "after playing on");
 }
 
-/// Keyframes and marks for all branches would take too much memory (273 MB were measured).
+/// A folded branch has dropped its keyframes and marks to save memory.
 #[test]
-fn of_many_branches_those_shown_last_are_kept_whole_and_all_can_be_shown() {
-    const MANY: u64 = 20;
-    let mut playground = a_run();
+fn only_recently_shown_branches_stay_unfolded_but_all_can_be_restored() {
+    const BRANCH_COUNT: u64 = 20;
+    let mut playground = run_with_leader_failure();
     let mut ends = vec![shown(&playground)];
-    for number in 1..MANY {
+
+    // Fork repeatedly from the first branch, and remember how each fork ends.
+    for number in 1..BRANCH_COUNT {
         go(&mut playground, Input::Branch(0)).unwrap();
         seek(&mut playground, 300_000 + number * 50_000);
         act(&mut playground, &format!("set story {number}"));
         pass(&mut playground, 100);
         ends.push(shown(&playground));
     }
+
     let unfolded = |playground: &Playground| {
         playground.context.run.branches.iter().filter(|branch| !branch.history.is_folded()).count()
     };
@@ -365,6 +431,8 @@ fn of_many_branches_those_shown_last_are_kept_whole_and_all_can_be_shown() {
         !playground.context.run.branches[0].history.is_folded(),
         "it was shown again and again"
     );
+
+    // Every fork can be shown again without exceeding the limit.
     for (number, end) in ends.iter().enumerate().skip(1) {
         go(&mut playground, Input::Branch(number)).unwrap();
         assert!(shown(&playground) == *end, "branch {number}");
@@ -373,20 +441,24 @@ fn of_many_branches_those_shown_last_are_kept_whole_and_all_can_be_shown() {
 }
 
 #[test]
-fn several_actions_that_are_taken_back_leave_one_branch() {
+fn consecutive_undos_keep_only_the_original_branch_and_the_current_one() {
     let mut playground = playing(5, 2);
     for node in 1..=3 {
         pass(&mut playground, 300);
         act(&mut playground, &format!("kill n{node}"));
     }
-    let there = |playground: &Playground| {
+    let remaining_branches = |playground: &Playground| {
         let branches = playground.view().branches.into_iter().filter(|branch| !branch.is_gone);
         branches.map(|branch| (branch.name, branch.actions)).collect::<Vec<_>>()
     };
+
+    // Each undo forks a branch, but the intermediate branches B and C are discarded.
     for _ in 0..3 {
         go(&mut playground, Input::Undo).unwrap();
     }
-    assert_eq!(there(&playground), [("A".to_string(), 3), ("D".to_string(), 0)]);
+    assert_eq!(remaining_branches(&playground), [("A".to_string(), 3), ("D".to_string(), 0)]);
+
+    // The archive has only the two, with D as a fork of A.
     act(&mut playground, "kill n5");
     let archive = playground.archive();
     assert_eq!((archive.branches.len(), archive.current), (2, 1));
@@ -394,7 +466,8 @@ fn several_actions_that_are_taken_back_leave_one_branch() {
 }
 
 #[test]
-fn a_branch_that_is_deleted_is_gone_and_those_that_left_it_stay() {
+fn deleting_a_branch_reattaches_its_forks_to_its_parent() {
+    // Branch 1 forks from branch 0, and branch 2 forks from branch 1.
     let mut playground = playing(5, 2);
     pass(&mut playground, 300);
     act(&mut playground, "kill n1");
@@ -402,12 +475,17 @@ fn a_branch_that_is_deleted_is_gone_and_those_that_left_it_stay() {
     act(&mut playground, "kill n2");
     go(&mut playground, Input::Undo).unwrap();
     act(&mut playground, "kill n3");
-    assert_eq!(playground.apply(Input::Delete(2)), Err(Problem::NoBranch), "it is shown");
+
+    // Neither the current branch nor an unknown one can be deleted.
+    assert_eq!(playground.apply(Input::Delete(2)), Err(Problem::NoBranch));
     assert_eq!(playground.apply(Input::Delete(9)), Err(Problem::NoBranch));
+
     playground.apply(Input::Delete(1)).unwrap();
     let branches = playground.view().branches;
     assert!(branches[1].is_gone);
-    assert_eq!(branches[2].left.map(|(from, _)| from), Some(0), "it hangs on what is there");
+    assert_eq!(branches[2].left.map(|(from, _)| from), Some(0));
+
+    // The deleted branch isn't saved.
     let other = opened(playground.archive());
     assert_eq!(other.view().branches.len(), 2);
     assert_eq!(other.digest(), playground.digest());

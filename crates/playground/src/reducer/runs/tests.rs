@@ -1,4 +1,4 @@
-//! Inputs while a run is being opened.
+//! Opening runs, and the inputs that arrive in the meantime.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_script::recording::{Instant, TimedAction};
@@ -39,7 +39,7 @@ fn three_branches() -> Playground {
 }
 
 /// Waits until an opening ends, whatever the result.
-fn wait(playground: &mut Playground) {
+fn finish_opening(playground: &mut Playground) {
     while playground.progress().is_some() {
         // It may be refused.
         let _ = playground.apply(Input::Advance(RealTime::from_millis(16)));
@@ -47,12 +47,13 @@ fn wait(playground: &mut Playground) {
 }
 
 #[test]
-fn seeking_while_a_run_is_opened_is_refused_and_the_right_run_is_shown() {
+fn seeking_is_rejected_while_a_run_is_opening() {
     let archive = long_run();
     for mut playground in [three_branches(), playing(3, 7)] {
         pass(&mut playground, 100);
         let before = shown(&playground);
         playground.apply(Input::Open(Box::new(archive.clone()))).unwrap();
+
         for micros in [900_000, 700_000, 770_000] {
             let refused = playground.apply(Input::Seek(Time::from_micros(micros)));
             assert_eq!(
@@ -62,20 +63,24 @@ fn seeking_while_a_run_is_opened_is_refused_and_the_right_run_is_shown() {
             advance(&mut playground, 16);
         }
         assert_eq!(shown(&playground), before, "nothing has moved");
-        wait(&mut playground);
+
+        // The rejected seeks don't affect the run that opens.
+        finish_opening(&mut playground);
         advance(&mut playground, 16);
         let now = playground.archive();
         assert_eq!(now.branches, archive.branches, "what was opened is shown, where it was left");
+
         // It can be stored and opened again.
         assert_eq!(opened(now).digest(), playground.digest());
     }
 }
 
 #[test]
-fn changes_of_the_old_run_while_another_is_opened_are_refused() {
+fn changes_to_the_current_run_are_rejected_while_another_is_opening() {
     let mut playground = three_branches();
     let before = shown(&playground);
     playground.apply(Input::Open(Box::new(long_run()))).unwrap();
+
     let inputs = [
         Input::Act(kvorum_sim::cluster::Action::Heal),
         Input::Step,
@@ -91,28 +96,35 @@ fn changes_of_the_old_run_while_another_is_opened_are_refused() {
         let refused = playground.apply(input.clone());
         assert_eq!(refused, Err(Problem::Opening), "{input:?}");
     }
+
     // Inputs that don't change the run are accepted: help, a pause, a speed.
     act(&mut playground, "help");
     assert_eq!(shown(&playground), before);
     playground.apply(Input::Pause).unwrap();
     playground.apply(Input::Speed(Speed::new(77))).unwrap();
-    wait(&mut playground);
+
+    // The pause and the speed carry over to the opened run.
+    finish_opening(&mut playground);
     assert_eq!(playground.view().branches.len(), 1, "the other run is there");
-    assert!(!playground.is_playing() && playground.speed() == Speed::new(77), "as the user wants");
+    assert!(!playground.is_playing() && playground.speed() == Speed::new(77));
 }
 
 #[test]
-fn a_run_begun_during_an_opening_is_not_replaced_by_it() {
+fn starting_a_new_run_cancels_an_opening() {
     let begin: [fn(&mut Playground); 2] = [
         |playground| playground.apply(Input::Restart { nodes: 7, seed: 5 }).unwrap(),
         |playground| act(playground, "cluster 7 seed 5"),
     ];
+
     for begin in begin {
         let mut playground = playing(3, 7);
         playground.apply(Input::Open(Box::new(long_run()))).unwrap();
         advance(&mut playground, 16);
+
         begin(&mut playground);
         assert_eq!(playground.progress(), None);
+
+        // The run that was opening has seed 3. It doesn't replace the new one, now or later.
         let cluster_config = playground.recording().cluster_config;
         assert_ne!(cluster_config.seed, 3);
         for _ in 0..50 {
@@ -125,13 +137,16 @@ fn a_run_begun_during_an_opening_is_not_replaced_by_it() {
 /// A handmade link: thousands of requests at the same instant.
 #[test]
 fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
-    let (mut recording, requests) = (playing(3, 7).recording().clone(), 6_000);
+    let requests = 6_000;
+    let mut recording = playing(3, 7).recording().clone();
     let set = kvorum_script::parse_command("set a b").unwrap();
     let Some(kvorum_script::Command::Act { action, .. }) = set else { panic!("an action") };
     let when = Instant::default();
     recording.actions = vec![TimedAction { when, action }; requests];
     let shown = Instant { events: 0, at: Time::from_micros(1) };
     let bookmark = Bookmark::new(recording, shown);
+
+    // No single frame does more than one piece of work.
     let mut playground = playing(3, 1);
     playground.apply(Input::Open(Box::new(bookmark.into()))).unwrap();
     let mut before = 0;
@@ -141,22 +156,27 @@ fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
         before = work;
         advance(&mut playground, 16);
     }
+
+    // The total work is linear in the number of requests.
     assert_eq!(playground.recording().actions.len(), requests, "it is open");
     let all = playground.context.run.playback.work;
     assert!(all <= 2 * requests as u64, "{all} events for {requests} requests");
 }
 
 #[test]
-fn a_shared_run_says_what_it_is_about_and_starts_where_it_should() {
+fn a_shared_run_keeps_its_introduction_and_opens_at_the_chosen_start() {
     let mut playground = playing(3, 1);
     pass(&mut playground, 400);
     act(&mut playground, "kill n1");
     let last = playground.now();
     pass(&mut playground, 300);
+
+    // The introduction replaces the default title.
     assert_eq!(playground.title(), "3 nodes, seed 1");
     let introduction = Introduction::new(" Who\nleads? ", "Look at n2.");
     playground.apply(Input::Introduce(introduction.clone())).unwrap();
     assert_eq!(playground.title(), "Who leads?");
+
     for (start, at) in [
         (LinkStart::Shared, playground.now()),
         (LinkStart::Beginning, Time::ZERO),
@@ -166,25 +186,30 @@ fn a_shared_run_says_what_it_is_about_and_starts_where_it_should() {
         let other = opened(Bookmark::parse(&link).unwrap());
         assert_eq!((other.now(), other.end()), (at, playground.end()), "{start:?}");
         assert_eq!(other.introduction(), &introduction);
+
+        // Both other starting points come before n1 is killed.
         let is_down = other.view().nodes[0].status == Status::Down;
-        assert_eq!(is_down, start == LinkStart::Shared, "{start:?}: it is killed only later");
-        // Stored, it goes on where it is.
+        assert_eq!(is_down, start == LinkStart::Shared, "{start:?}");
+
+        // Saving and reopening it keeps the position and the introduction.
         let again = opened(Archive::parse(&other.archive().to_string()).unwrap());
         assert_eq!((again.now(), again.introduction()), (at, &introduction));
     }
 }
 
 #[test]
-fn a_film_visits_a_stretch_at_regular_instants() {
+fn a_film_samples_a_time_range_at_even_intervals_without_moving_the_run() {
     let mut playground = playing(3, 1);
     pass(&mut playground, 900);
     let (from, to) = (Time::from_micros(300_000), Time::from_micros(800_000));
     let before = shown(&playground);
+
     let mut film = playground.film((from, to), 6);
     let mut frames = Vec::new();
     while !film.is_whole() {
         frames.extend(film.go_on());
     }
+
     let at: Vec<u64> = frames.iter().map(|frame| frame.at.as_millis()).collect();
     assert_eq!(at, [300, 400, 500, 600, 700, 800]);
     assert!(frames.iter().any(|frame| frame.view.summary.leader.is_some()));

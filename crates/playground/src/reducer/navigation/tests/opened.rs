@@ -6,113 +6,148 @@ use super::*;
 
 #[test]
 fn a_link_opens_elsewhere_at_the_same_instant() {
-    let mut playground = a_run();
+    let mut playground = run_with_leader_failure();
     seek(&mut playground, 790_000);
     let link = playground.bookmark().to_fragment();
+
     let mut other = playing(3, 1);
     pass(&mut other, 100);
     go(&mut other, Input::Open(Box::new(Bookmark::parse(&link).unwrap().into()))).unwrap();
     assert_eq!(shown(&other), shown(&playground));
     assert!(other.view().clock.past && !other.is_playing());
+
+    // The link also has the actions that come after the shared instant.
     go(&mut other, Input::SeekEnd).unwrap();
     let last = playground.recording().actions.last().unwrap().when;
     go(&mut playground, Input::Seek(last.at)).unwrap();
     assert_eq!(shown(&other), shown(&playground), "the link has all actions");
+
     assert!(link.len() < 400, "{} characters", link.len());
 }
 
 #[test]
-fn an_opening_that_is_given_up_changes_nothing() {
+fn canceling_an_opening_leaves_the_current_run_unchanged() {
     let mut other = playing(3, 1);
     pass(&mut other, 300);
     let before = shown(&other);
-    other.apply(Input::Open(Box::new(a_run().bookmark().into()))).unwrap();
+
+    other.apply(Input::Open(Box::new(run_with_leader_failure().bookmark().into()))).unwrap();
     other.apply(Input::GiveUp).unwrap();
+
     assert!(shown(&other) == before);
 }
 
 #[test]
-fn a_text_that_is_no_recording_is_refused_with_a_reason() {
-    let refusal = |text: &str| Recording::parse(text).unwrap_err().to_string();
+fn an_invalid_recording_is_rejected_with_its_reason_or_line() {
+    let error_text = |text: &str| Recording::parse(text).unwrap_err().to_string();
     let version = "# Kvorum recording, version 1\n";
-    assert!(refusal("").contains("isn't a recording"));
-    assert!(refusal("# Kvorum recording, version 9\n").contains("version 9"));
-    assert!(refusal(&format!("{version}kill n1")).contains("line 2"));
-    assert!(refusal(&format!("{version}cluster 3\nkill n1")).contains("line 3"));
-    assert!(refusal(&format!("{version}cluster 3\nat 1s kill n1")).contains("line 3"));
-    assert!(refusal(&format!("{version}cluster 3\nat 1s 2 kill x")).contains("line 3, column 14"));
+
+    // The header is missing or has an unknown version.
+    assert!(error_text("").contains("isn't a recording"));
+    assert!(error_text("# Kvorum recording, version 9\n").contains("version 9"));
+
+    // The `cluster` line is missing.
+    assert!(error_text(&format!("{version}kill n1")).contains("line 2"));
+
+    // An action lacks its time, its event count, or a valid node.
+    assert!(error_text(&format!("{version}cluster 3\nkill n1")).contains("line 3"));
+    assert!(error_text(&format!("{version}cluster 3\nat 1s kill n1")).contains("line 3"));
+    assert!(
+        error_text(&format!("{version}cluster 3\nat 1s 2 kill x")).contains("line 3, column 14")
+    );
+
+    // Time goes backward.
     let back = "at 2s 20 kill n1\nat 1s 30 kill n2";
-    assert!(refusal(&format!("{version}cluster 3\n{back}")).contains("line 4"));
+    assert!(error_text(&format!("{version}cluster 3\n{back}")).contains("line 4"));
+
+    // Deep nesting must not overflow the stack.
     let nested = "at 1s ".repeat(5_000);
-    assert!(refusal(&format!("{version}cluster 3\n{nested}kill n1")).contains("line 3"));
+    assert!(error_text(&format!("{version}cluster 3\n{nested}kill n1")).contains("line 3"));
 }
 
 #[test]
-fn a_run_that_plays_differently_here_keeps_every_action_at_its_time() {
-    let original = a_run();
-    let was = original.recording().actions[2].when.events;
+fn a_run_that_replays_differently_keeps_its_action_times_and_reports_the_difference() {
+    let original = run_with_leader_failure();
+    let recorded_events = original.recording().actions[2].when.events;
+
     // Fake a higher event count before the action, or a different final digest.
-    for (more, digest, from) in [
-        (1, Some(original.digest()), was + 1),
-        (40, None, was + 1),
+    for (extra_events, digest, first_difference) in [
+        (1, Some(original.digest()), recorded_events + 1),
+        (40, None, recorded_events + 1),
         (0, Some(Digest(1)), original.instant().events),
     ] {
         let mut bookmark = original.bookmark();
-        bookmark.recording.actions[2].when.events += more;
+        bookmark.recording.actions[2].when.events += extra_events;
         bookmark.digest = digest;
+
         let other = from_link(&bookmark.to_fragment());
         assert_eq!(shown(&other), shown(&original));
         assert_eq!(other.recording(), original.recording());
-        assert_eq!(other.view().branches[0].differs_from, Some(from), "{more} events more");
+        assert_eq!(
+            other.view().branches[0].differs_from,
+            Some(first_difference),
+            "{extra_events} events more"
+        );
+
         let remark = other.remark().map(|remark| remark.text.clone()).unwrap_or_default();
-        let says = format!("differently, starting at event {}.", grouped(from));
-        assert!(remark.contains(&says), "{remark}");
+        let expected = format!("differently, starting at event {}.", grouped(first_difference));
+        assert!(remark.contains(&expected), "{remark}");
         assert!(!other.is_past(), "its end is where it ends here");
     }
+
+    // An unaltered link reports no difference.
     let same = from_link(&original.bookmark().to_fragment());
     assert_eq!((same.view().branches[0].differs_from, same.remark()), (None, None));
 }
 
-/// The link was made before three bugs of the protocol were fixed, and passes a leader's failure.
+/// This link includes a leader failure, which the version that made it simulated differently.
 #[test]
-fn a_link_of_a_version_that_played_differently_is_opened_by_its_times() {
+fn a_link_from_an_incompatible_simulation_is_replayed_by_action_times() {
     let link = include_str!("../../../../../../tests/recorded/link-1-before-mending.txt").trim();
+
     let playground = from_link(link);
+
     let lines =
         ["rule check-quorum off", "partition n3", "set color blue", "heal", "set shape round"];
     assert_eq!(commands(&playground), lines);
+
     let shown = Bookmark::parse(link).unwrap().shown;
     assert_eq!(playground.instant().at, shown.at);
     assert!(playground.view().branches[0].differs_from.is_some());
     assert!(playground.verdicts().iter().all(|verdict| verdict.broken.is_none()));
 }
 
-/// Both branches are of version 0.1.0, which answered a removal later.
+/// Both branches replay differently now, because version 0.1.0 responded to a node's removal later.
 #[test]
-fn a_branch_that_is_not_shown_loses_nothing_either() {
+fn every_branch_of_an_old_archive_keeps_its_actions_and_length() {
     let text =
         include_str!("../../../../../../tests/recorded/0.1.0/two-branches-that-differ.kvorum");
-    let kept = Archive::parse(text).unwrap();
+    let archived = Archive::parse(text).unwrap();
+
     let actions = |archive: &Archive, branch: usize| -> Vec<(Time, Action)> {
         let timed = archive.branches[branch].recording.actions.iter();
         timed.map(|timed| (timed.when.at, timed.action.clone())).collect()
     };
-    let is_whole = |playground: &Playground| {
+    let is_intact = |playground: &Playground| {
         let now = playground.archive();
-        (0..2).all(|branch| actions(&now, branch) == actions(&kept, branch))
+        (0..2).all(|branch| actions(&now, branch) == actions(&archived, branch))
             && (0..2)
-                .all(|branch| now.branches[branch].played.at == kept.branches[branch].played.at)
+                .all(|branch| now.branches[branch].played.at == archived.branches[branch].played.at)
     };
-    let mut playground = opened(kept.clone());
-    assert!(is_whole(&playground), "the other branch was not played yet");
+
+    let mut playground = opened(archived.clone());
+    assert!(is_intact(&playground), "the other branch was not played yet");
+
     for branch in [0, 1] {
         go(&mut playground, Input::Branch(branch)).unwrap();
-        assert_eq!(playground.now(), kept.branches[branch].shown.at);
+        assert_eq!(playground.now(), archived.branches[branch].shown.at);
+
+        // Replaying the branch reveals the difference, which comes after event 483.
         go(&mut playground, Input::SeekEnd).unwrap();
-        let marks: Vec<_> =
+        let differences: Vec<_> =
             playground.view().branches.iter().map(|branch| branch.differs_from).collect();
-        assert!(marks[branch].is_some_and(|event| event > 483), "{marks:?}");
-        assert!(is_whole(&playground), "{branch}");
+        assert!(differences[branch].is_some_and(|event| event > 483), "{differences:?}");
+        assert!(is_intact(&playground), "{branch}");
 
         // A reload keeps everything, and does not repeat the remark.
         let text = playground.archive().to_string();
@@ -124,13 +159,16 @@ fn a_branch_that_is_not_shown_loses_nothing_either() {
     }
 }
 
-/// An action was done between two events: the instant before it has the same number of events.
+/// An action falls between two events, so the event count alone doesn't tell whether it has
+/// happened yet.
 #[test]
 fn a_link_to_just_before_an_action_opens_there() {
-    let mut playground = a_run();
+    let mut playground = run_with_leader_failure();
     let times: Vec<Time> = playground.recording().actions.iter().map(|act| act.when.at).collect();
+
     for at in times {
         go(&mut playground, Input::Seek(at - Duration::from_micros(1))).unwrap();
+
         let other = from_link(&playground.bookmark().to_fragment());
         assert_eq!(shown(&other), shown(&playground));
     }
@@ -138,7 +176,8 @@ fn a_link_to_just_before_an_action_opens_there() {
 
 #[test]
 fn a_stored_run_continues_where_it_was_left() {
-    let mut playground = a_run();
+    // Store a run that's playing on a second, renamed branch.
+    let mut playground = run_with_leader_failure();
     seek(&mut playground, 790_000);
     act(&mut playground, "set shape circle");
     pass(&mut playground, 500);
@@ -152,6 +191,8 @@ fn a_stored_run_continues_where_it_was_left() {
     assert!(other.is_playing());
     assert_eq!(other.archive().to_string(), text);
     assert_eq!(other.view().branches, playground.view().branches);
+
+    // The first branch is restored too, and both copies continue identically.
     go(&mut other, Input::Branch(0)).unwrap();
     go(&mut playground, Input::Branch(0)).unwrap();
     assert_eq!(shown(&other), shown(&playground), "the other branch too");
