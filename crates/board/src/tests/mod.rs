@@ -5,13 +5,14 @@ mod oracle;
 mod pastes;
 mod texts;
 
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 
 use crate::model::{Log, Reign, Term, can_win, receive};
 use crate::{Board, Ending, Explanation, FIGURES, Fate, Square};
 
 /// A number below `count`.
-fn pick(rng: &mut Rng, count: usize) -> usize {
+fn random_below(rng: &mut Rng, count: usize) -> usize {
     rng.range(0..=count as u64 - 1) as usize
 }
 
@@ -20,13 +21,13 @@ fn random_logs(rng: &mut Rng, nodes: usize, terms: Term, max_entries: usize) -> 
     let mut logs = vec![Log::new(); nodes];
     for term in 1..=terms {
         let winners: Vec<usize> = (0..nodes).filter(|node| can_win(&logs, *node)).collect();
-        let leader = winners[pick(rng, winners.len())];
-        let length = (logs[leader].len() + pick(rng, 3)).min(max_entries);
+        let leader = winners[random_below(rng, winners.len())];
+        let length = (logs[leader].len() + random_below(rng, 3)).min(max_entries);
         logs[leader].resize(length, term);
         let offered = logs[leader].clone();
         for log in &mut logs {
-            if pick(rng, 5) < 2 {
-                receive(log, &offered[..pick(rng, length + 2).min(length)]);
+            if random_below(rng, 5) < 2 {
+                receive(log, &offered[..random_below(rng, length + 2).min(length)]);
             }
         }
     }
@@ -37,7 +38,8 @@ fn explain(text: &str) -> Explanation {
     Board::parse(text).unwrap().explain()
 }
 
-fn marked(text: &str) -> Vec<(usize, usize)> {
+/// The squares that make the board impossible, as (node, index), counting from 1.
+fn contradicting_squares(text: &str) -> Vec<(usize, usize)> {
     let squares = explain(text).contradiction().expect(text).squares.clone();
     squares.iter().map(|square| (square.node + 1, square.index + 1)).collect()
 }
@@ -45,17 +47,17 @@ fn marked(text: &str) -> Vec<(usize, usize)> {
 /// Checks that each reign is a term of the model, and returns the last logs.
 fn replay(mut logs: Vec<Log>, mut term: u8, reigns: &[Reign]) -> Vec<Log> {
     for reign in reigns {
-        let (had, has) = (&logs[reign.leader], &reign.logs[reign.leader]);
+        let (before, after) = (&logs[reign.leader], &reign.logs[reign.leader]);
         assert!(
             reign.term == term || reign.term > term && can_win(&logs, reign.leader),
             "{reigns:?}"
         );
         assert!(
-            has.starts_with(had) && has[had.len()..].iter().all(|it| *it == reign.term),
+            after.starts_with(before) && after[before.len()..].iter().all(|it| *it == reign.term),
             "{reigns:?}"
         );
         for (old, new) in logs.iter().zip(&reign.logs) {
-            assert!(old == new || has.starts_with(new) && !old.starts_with(new), "{reigns:?}");
+            assert!(old == new || after.starts_with(new) && !old.starts_with(new), "{reigns:?}");
         }
         logs.clone_from(&reign.logs);
         term = reign.term;
@@ -64,7 +66,7 @@ fn replay(mut logs: Vec<Log>, mut term: u8, reigns: &[Reign]) -> Vec<Log> {
 }
 
 /// Checks the history of a possible board, and both continuations of each entry that is not safe.
-fn check_witnesses(explanation: &Explanation) {
+fn assert_witnesses_are_valid(explanation: &Explanation) {
     let (board, history) = (&explanation.board, explanation.history().unwrap());
     assert_eq!(replay(vec![Log::new(); board.logs.len()], 0, history), board.logs, "{board}");
     for entry in explanation.unsafe_entries() {
@@ -88,7 +90,8 @@ fn check_witnesses(explanation: &Explanation) {
 }
 
 #[test]
-fn an_impossible_board_names_its_rule_and_its_squares() {
+fn an_impossible_board_reports_the_broken_rule_and_the_squares_involved() {
+    // Each square is (node, index), counting from 1.
     for (text, rule, squares) in [
         ("1 1 3 2 2 / 1 1 / 1 1", "Terms never decrease", &[(1, 3), (1, 4)][..]),
         ("1 1 3 3 3 5 / 1 1 2 2 3 / 1 1", "both have entry 5", &[(1, 3), (2, 3), (1, 5), (2, 5)]),
@@ -99,24 +102,31 @@ fn an_impossible_board_names_its_rule_and_its_squares() {
     ] {
         let reason = explain(text).reason();
         assert!(reason.contains(rule), "{text}: {reason}");
-        assert_eq!(marked(text), squares, "{text}");
+        assert_eq!(contradicting_squares(text), squares, "{text}");
     }
 }
 
 #[test]
-fn leaders_without_an_entry_are_found_and_no_more_than_needed() {
-    for (text, silent) in [("1 / 1 / 2", 1), ("1 / 1 / 2 / 2 / 3", 2), (FIGURES[2].text, 0)] {
+fn a_history_has_only_as_many_leaders_without_entries_as_it_needs() {
+    for (text, idle_leaders) in [("1 / 1 / 2", 1), ("1 / 1 / 2 / 2 / 3", 2), (FIGURES[2].text, 0)] {
         let explanation = explain(text);
         let history = explanation.history().expect(text);
-        let writes = |it: &&Reign| it.logs[it.leader].contains(&it.term);
-        assert_eq!(history.len() - history.iter().filter(writes).count(), silent, "{text}");
+
+        let writes_an_entry = |it: &&Reign| it.logs[it.leader].contains(&it.term);
+        assert_eq!(
+            history.len() - history.iter().filter(writes_an_entry).count(),
+            idle_leaders,
+            "{text}"
+        );
     }
 }
 
 #[test]
-fn the_answers_of_courses_and_of_the_paper_come_out() {
+fn electable_nodes_and_safe_entries_match_textbook_examples() {
+    // `FIGURES` holds Figures 6, 7, and 8 (c) of the Raft paper.
     let without_leader = FIGURES[1].text.replacen(" /", " down /", 1);
-    for (text, electable, safe) in [
+
+    for (text, electable, safe_index) in [
         ("5 6 7 / 5 8 / 5 8", "n2 n3", 2),
         ("1 1 2 2 2 2 4 / 1 1 1 3 / 1 1 2 2 2 / 1 / 1 1 2 2 2 2", "n1 n2 n5", 2),
         (FIGURES[0].text, "n1 n3 n5", 7),
@@ -128,22 +138,27 @@ fn the_answers_of_courses_and_of_the_paper_come_out() {
         ("1 down / 1 down / 1", "", 1),
     ] {
         let explanation = explain(text);
+
         assert_eq!(explanation.electable().join(" "), electable, "{text}");
-        assert_eq!(explanation.safe_index(), Some(safe), "{text}");
-        check_witnesses(&explanation);
+        assert_eq!(explanation.safe_index(), Some(safe_index), "{text}");
+        assert_witnesses_are_valid(&explanation);
     }
 }
 
 #[test]
 fn figure_8_has_the_history_and_both_endings_of_the_paper() {
     let explanation = explain(FIGURES[2].text);
-    let texts = |reigns: &[Reign]| -> Vec<String> {
+    let logs_after_each_term = |reigns: &[Reign]| -> Vec<String> {
         reigns.iter().map(|it| Board::from_logs(it.logs.clone()).to_string()).collect()
     };
+
+    // The history passes through parts (a), (b), and (c) of the figure.
     assert_eq!(
-        texts(explanation.history().unwrap())[1..],
+        logs_after_each_term(explanation.history().unwrap())[1..],
         ["1 2 / 1 2 / 1 / 1 / 1", "1 2 / 1 2 / 1 / 1 / 1 3", "1 2 4 / 1 2 / 1 2 / 1 / 1 3"]
     );
+
+    // Entry 2 is on a majority, but it isn't safe.
     let entry = &explanation.unsafe_entries()[0];
     assert_eq!(entry.label, "entry 2 of term 2");
     assert_eq!(
@@ -151,7 +166,9 @@ fn figure_8_has_the_history_and_both_endings_of_the_paper() {
         "It's stored on 3 of 5 nodes (a majority), but S5 could win without it. It can still be \
          committed, because S1 could win with it."
     );
-    let ending = |ending| texts(&explanation.future(ending, entry.square).unwrap());
+
+    // It is overwritten in part (d), and committed in part (e).
+    let ending = |ending| logs_after_each_term(&explanation.future(ending, entry.square).unwrap());
     assert_eq!(ending(Ending::Lost), ["1 3 / 1 3 / 1 3 / 1 3 / 1 3"]);
     assert_eq!(ending(Ending::Committed), ["1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3"]);
 }
@@ -160,22 +177,27 @@ fn figure_8_has_the_history_and_both_endings_of_the_paper() {
 fn logs_that_the_model_reaches_are_never_impossible() {
     let mut rng = Rng::new(1, 0);
     let mut undecided = 0;
+
     for _ in 0..3_000 {
-        let nodes = 1 + pick(&mut rng, 9);
-        let terms = 1 + pick(&mut rng, 20) as u8;
+        let nodes = 1 + random_below(&mut rng, 9);
+        let terms = 1 + random_below(&mut rng, 20) as u8;
         let explanation = Board::from_logs(random_logs(&mut rng, nodes, terms, 8)).explain();
         match explanation.is_possible() {
-            Some(true) => check_witnesses(&explanation),
+            Some(true) => assert_witnesses_are_valid(&explanation),
             Some(false) => panic!("{}: {}", explanation.board, explanation.reason()),
             None => undecided += 1,
         }
     }
+
+    // The solver may give up, but only rarely.
     assert!(undecided <= 3, "{undecided}");
 }
 
 #[test]
-fn sentences_have_the_names_and_indexes_of_the_teacher() {
+fn an_explanation_uses_the_boards_own_node_names_and_indexes() {
+    // The first line numbers the entries from 10.
     let explanation = explain("10 11 12\n(a) 3\n(b) 3 3 4\n(c) 3 3 5");
+
     assert_eq!(explanation.winners(), "(b) and (c).");
     assert_eq!(explanation.safety().0, "Entries 10 and 11.");
     assert_eq!(explanation.unsafe_entries()[0].label, "entry 12 of term 4");
@@ -186,43 +208,66 @@ fn sentences_have_the_names_and_indexes_of_the_teacher() {
             .text
             .contains("(c) is elected by (a) and (c). It writes entry 12.")
     );
+
+    // The machine-readable results keep the default names and indexes.
     assert_eq!(
         (explanation.electable().join(" "), explanation.safe_index()),
         ("n2 n3".into(), Some(2))
     );
-    let reason = explain("index 7 8\nS1: 1 3\nS2: 2 3").reason();
-    assert!(reason.contains("S1 and S2 both have entry 8"), "{reason}");
-    let mistake = Board::parse("index 7 8\nS1: 1 x\nS2: 1").unwrap_err();
-    assert!(mistake.sentence.starts_with("S1, entry 8: "), "{mistake}");
 }
 
 #[test]
-fn a_no_says_when_more_nodes_or_a_row_of_indexes_would_make_it_a_yes() {
+fn a_contradiction_uses_the_boards_own_node_names_and_indexes() {
+    let reason = explain("index 7 8\nS1: 1 3\nS2: 2 3").reason();
+
+    expect![""].assert_eq(&reason);
+}
+
+#[test]
+fn a_parse_error_uses_the_boards_own_node_names_and_indexes() {
+    let mistake = Board::parse("index 7 8\nS1: 1 x\nS2: 1").unwrap_err();
+
+    expect![""].assert_eq(&mistake.sentence);
+}
+
+#[test]
+fn an_impossible_board_suggests_a_larger_cluster_only_if_that_would_help() {
     assert!(explain("1 1 / 1 2").reason().contains("If these are only 2 of 3"));
     assert!(explain("1 1 / 1 2 2 / 1 3").reason().contains("If these are only 3 of 5"));
+
+    // These logs violate Log Matching, which more nodes can't fix.
     assert!(!explain("1 3 / 2 3").reason().contains("larger cluster"));
+}
+
+#[test]
+fn an_impossible_board_suggests_that_its_first_row_may_be_indexes() {
     assert!(explain("1 2 3\n1 1 2\n1 1\n1").reason().contains("start it with `index:`"));
 }
 
-fn fate(text: &str, node: usize, index: usize) -> Fate {
+/// The fate of an unsafe entry. Both `node` and `index` count from 0.
+fn fate_at(text: &str, node: usize, index: usize) -> Fate {
     let entries = explain(text).unsafe_entries();
     entries.iter().find(|entry| entry.square == Square { node, index }).expect(text).fate
 }
 
 #[test]
-fn an_entry_that_can_still_be_committed_differs_from_a_doomed_one() {
+fn an_unsafe_entry_is_committable_only_if_a_node_that_has_it_can_become_leader() {
+    // n1 can win with its second entry, but n2's log is too far behind.
     let logs = "2 6 / 2 2 / 2 7 / 2 7 7 / 2";
-    assert_eq!(fate(logs, 0, 1), Fate::Committable);
-    assert_eq!(fate(logs, 1, 1), Fate::Doomed);
+    assert_eq!(fate_at(logs, 0, 1), Fate::Committable);
+    assert_eq!(fate_at(logs, 1, 1), Fate::Doomed);
 
     // n4 can't win now, but it can once n3 has replaced n1's last entry with an older one.
-    assert_eq!(fate("1 2 4 / 1 2 4 / 1 2 2 5 / 1 3 / 1", 3, 1), Fate::Committable);
+    assert_eq!(fate_at("1 2 4 / 1 2 4 / 1 2 2 5 / 1 3 / 1", 3, 1), Fate::Committable);
 }
 
 #[test]
-fn logs_without_a_known_history_never_promise_a_commit() {
+fn entries_are_not_called_committable_if_the_history_is_undecided() {
+    // The solver can't tell whether Raft could produce these logs.
     let logs = "2 / 3 / 5 7 / 5 6 / 2 / -";
     assert_eq!(explain(logs).is_possible(), None);
-    assert_eq!(fate(logs, 2, 1), Fate::Undecided);
-    assert_eq!(fate(logs, 0, 0), Fate::Doomed);
+
+    // n3's last entry stays undecided, but n1's entry is doomed either way.
+    assert_eq!(fate_at(logs, 2, 1), Fate::Undecided);
+    assert_eq!(fate_at(logs, 0, 0), Fate::Doomed);
 }

@@ -4,22 +4,22 @@ use std::collections::{BTreeSet, VecDeque};
 
 use test_support::sweep;
 
-use super::check_witnesses;
+use super::assert_witnesses_are_valid;
 use crate::{Board, Explanation, Fate, Square};
 
 /// The logs of a cluster, sorted: the order of the nodes does not count.
 type State = Vec<Vec<u8>>;
 
 fn wins(state: &State, node: usize) -> bool {
-    let newness = |log: &Vec<u8>| (log.last().copied(), log.len());
-    2 * state.iter().filter(|log| newness(log) <= newness(&state[node])).count() > state.len()
+    let rank = |log: &Vec<u8>| (log.last().copied(), log.len());
+    2 * state.iter().filter(|log| rank(log) <= rank(&state[node])).count() > state.len()
 }
 
-/// Every state after one more term, in which no log grows past `longest`.
-fn successors(state: &State, term: u8, longest: usize) -> BTreeSet<State> {
+/// Every state after one more term, in which no log grows past `max_entries`.
+fn successors(state: &State, term: u8, max_entries: usize) -> BTreeSet<State> {
     let mut all = BTreeSet::from([state.clone()]);
     for leader in (0..state.len()).filter(|node| wins(state, *node)) {
-        for length in state[leader].len()..=longest.max(state[leader].len()) {
+        for length in state[leader].len()..=max_entries.max(state[leader].len()) {
             let mut own = state[leader].clone();
             own.resize(length, term);
             let mut partial = BTreeSet::from([vec![own.clone()]]);
@@ -41,32 +41,40 @@ fn successors(state: &State, term: u8, longest: usize) -> BTreeSet<State> {
     all
 }
 
-/// Renumbers the terms after `last` without gaps. Only their order matters, so this keeps the
+/// Renumbers the terms after `last_term` without gaps. Only their order matters, so this keeps the
 /// number of states finite.
-fn compact(mut state: State, last: u8) -> State {
-    let later: BTreeSet<u8> = state.iter().flatten().copied().filter(|term| *term > last).collect();
-    for term in state.iter_mut().flatten().filter(|term| **term > last) {
-        *term = last + 1 + later.range(..*term).count() as u8;
+fn compact(mut state: State, last_term: u8) -> State {
+    let later: BTreeSet<u8> =
+        state.iter().flatten().copied().filter(|term| *term > last_term).collect();
+    for term in state.iter_mut().flatten().filter(|term| **term > last_term) {
+        *term = last_term + 1 + later.range(..*term).count() as u8;
     }
     state
 }
 
-/// Every state after any number of terms that are later than `last`.
-fn closure(mut known: BTreeSet<State>, last: u8, longest: usize) -> BTreeSet<State> {
+/// Every state after any number of terms that are later than `last_term`.
+fn reachable_states(
+    mut known: BTreeSet<State>,
+    last_term: u8,
+    max_entries: usize,
+) -> BTreeSet<State> {
     let mut open: Vec<State> = known.iter().cloned().collect();
     while let Some(state) = open.pop() {
-        let next = successors(&state, u8::MAX, longest).into_iter().map(|it| compact(it, last));
+        let next =
+            successors(&state, u8::MAX, max_entries).into_iter().map(|it| compact(it, last_term));
         open.extend(next.filter(|next| known.insert(next.clone())));
     }
     known
 }
 
 /// All sets of logs whose terms never fall.
-fn all_states(nodes: usize, terms: u8, longest: usize) -> Vec<State> {
+fn all_states(nodes: usize, terms: u8, max_entries: usize) -> Vec<State> {
     let mut logs = vec![Vec::new()];
     for term in 1..=terms {
         let grow = |log: &Vec<u8>| -> State {
-            (0..=longest - log.len()).map(|more| [log.clone(), vec![term; more]].concat()).collect()
+            (0..=max_entries - log.len())
+                .map(|more| [log.clone(), vec![term; more]].concat())
+                .collect()
         };
         logs = logs.iter().flat_map(grow).collect();
     }
@@ -80,7 +88,7 @@ fn all_states(nodes: usize, terms: u8, longest: usize) -> Vec<State> {
 }
 
 /// Whether a continuation removes every copy of the last of these entries.
-fn can_lose(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
+fn can_lose(state: &State, entries: &[u8], last_term: u8, max_entries: usize) -> bool {
     let mut known = BTreeSet::from([state.clone()]);
     let mut open = vec![state.clone()];
     while let Some(state) = open.pop() {
@@ -88,7 +96,8 @@ fn can_lose(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
             return true;
         }
         // One of the next states has the entry on fewest nodes; try it first.
-        let next = successors(&state, u8::MAX, longest).into_iter().map(|it| compact(it, last));
+        let next =
+            successors(&state, u8::MAX, max_entries).into_iter().map(|it| compact(it, last_term));
         let mut next: Vec<State> = next.filter(|next| known.insert(next.clone())).collect();
         next.sort_by_key(|it| it.iter().filter(|log| !log.starts_with(entries)).count());
         open.extend(next);
@@ -98,7 +107,7 @@ fn can_lose(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
 
 /// Whether a continuation elects a leader that has these entries. That leader can commit them by
 /// replicating a new entry after them, and nobody else can.
-fn can_commit(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
+fn can_commit(state: &State, entries: &[u8], last_term: u8, max_entries: usize) -> bool {
     let mut known = BTreeSet::from([state.clone()]);
     let mut open = VecDeque::from([state.clone()]);
     while let Some(state) = open.pop_front() {
@@ -106,8 +115,8 @@ fn can_commit(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
             return true;
         }
 
-        for next in successors(&state, u8::MAX, longest) {
-            let next = compact(next, last);
+        for next in successors(&state, u8::MAX, max_entries) {
+            let next = compact(next, last_term);
             let has_copy = next.iter().any(|log| log.starts_with(entries));
             if has_copy && known.insert(next.clone()) {
                 open.push_back(next);
@@ -117,32 +126,46 @@ fn can_commit(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
     false
 }
 
-fn check_fates(explanation: &Explanation, last: u8, longest: usize) {
+/// Checks whether each unsafe entry can still be committed in a term after `last_term`.
+fn assert_fates_match_brute_force(explanation: &Explanation, last_term: u8, max_entries: usize) {
     let state = &explanation.board.logs;
     for entry in explanation.unsafe_entries() {
         let entries = &state[entry.square.node][..=entry.square.index];
-        let is_committable = can_commit(state, entries, last, longest);
+        let is_committable = can_commit(state, entries, last_term, max_entries);
         let expected = if is_committable { Fate::Committable } else { Fate::Doomed };
         assert_eq!(entry.fate, expected, "{state:?}: {}", entry.label);
     }
 }
 
 #[test]
-fn fates_that_depend_on_several_elections() {
+fn fates_that_depend_on_several_elections_match_brute_force() {
+    let last_term = 7;
+    let max_entries = 3;
+
     for text in ["2 6 / 2 2 / 2 7 / 2 7 7 / 2", "2 4 / 2 4 / 2 2 5 / 3 / -"] {
-        check_fates(&Board::parse(text).unwrap().explain(), 7, 3);
+        assert_fates_match_brute_force(
+            &Board::parse(text).unwrap().explain(),
+            last_term,
+            max_entries,
+        );
     }
 }
 
+#[derive(Debug, PartialEq)]
+struct BoardCounts {
+    all: usize,
+    possible: usize,
+}
+
 /// Compares all three answers on a sweep over the sets of logs within the bounds. Returns the
-/// numbers of all sets and of possible ones.
-fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
+/// number of boards within the bounds, and how many of them Raft can produce.
+fn compare_with_brute_force(nodes: usize, terms: u8, max_entries: usize) -> BoardCounts {
     let mut reached = BTreeSet::from([vec![Vec::new(); nodes]]);
     for term in 1..=terms {
-        reached = reached.iter().flat_map(|state| successors(state, term, longest)).collect();
+        reached = reached.iter().flat_map(|state| successors(state, term, max_entries)).collect();
     }
-    let reached = closure(reached, terms, longest);
-    let states = all_states(nodes, terms, longest);
+    let reached = reachable_states(reached, terms, max_entries);
+    let states = all_states(nodes, terms, max_entries);
     for state in sweep::sample(states.len().div_ceil(400), &states) {
         let explanation = Board::from_logs(state.clone()).explain();
         assert_eq!(explanation.is_possible(), Some(reached.contains(state)), "{state:?}");
@@ -155,13 +178,13 @@ fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
         if !reached.contains(state) {
             continue;
         }
-        check_witnesses(&explanation);
-        check_fates(&explanation, terms, longest);
+        assert_witnesses_are_valid(&explanation);
+        assert_fates_match_brute_force(&explanation, terms, max_entries);
         for (node, log) in
             state.iter().enumerate().filter(|(node, log)| !state[..*node].contains(log))
         {
             for index in 0..log.len() {
-                let is_safe = !can_lose(state, &log[..=index], terms, longest);
+                let is_safe = !can_lose(state, &log[..=index], terms, max_entries);
                 assert_eq!(
                     explanation.is_safe(Square { node, index }),
                     is_safe,
@@ -170,28 +193,44 @@ fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
             }
         }
     }
-    (states.len(), states.iter().filter(|state| reached.contains(*state)).count())
+
+    let possible = states.iter().filter(|state| reached.contains(*state)).count();
+    BoardCounts { all: states.len(), possible }
 }
 
 #[test]
-fn three_nodes_with_three_terms() {
-    assert_eq!(compare(3, 3, 3), (1_540, 589));
+fn the_solver_matches_brute_force_for_three_nodes_with_three_terms() {
+    let max_entries = 3;
+
+    let counts = compare_with_brute_force(3, 3, max_entries);
+
+    assert_eq!(counts, BoardCounts { all: 1_540, possible: 589 });
 }
 
 #[test]
-fn three_nodes_with_four_terms() {
-    assert_eq!(compare(3, 4, 3), (7_770, 1_983));
+fn the_solver_matches_brute_force_for_three_nodes_with_four_terms() {
+    let max_entries = 3;
+
+    let counts = compare_with_brute_force(3, 4, max_entries);
+
+    assert_eq!(counts, BoardCounts { all: 7_770, possible: 1_983 });
 }
 
 #[test]
-fn five_nodes_with_three_terms() {
-    assert_eq!(compare(5, 3, 2), (2_002, 875));
+fn the_solver_matches_brute_force_for_five_nodes_with_three_terms() {
+    let max_entries = 2;
+
+    let counts = compare_with_brute_force(5, 3, max_entries);
+
+    assert_eq!(counts, BoardCounts { all: 2_002, possible: 875 });
 }
 
 #[test]
-fn even_and_larger_clusters() {
-    for (nodes, terms, longest) in [(1, 3, 3), (2, 3, 3), (4, 4, 2), (6, 4, 1)] {
-        let (all, possible) = compare(nodes, terms, longest);
+fn the_solver_matches_brute_force_for_other_cluster_sizes() {
+    for (nodes, terms, max_entries) in [(1, 3, 3), (2, 3, 3), (4, 4, 2), (6, 4, 1)] {
+        let BoardCounts { all, possible } = compare_with_brute_force(nodes, terms, max_entries);
+
+        // Some boards are possible and some are not, except that a lone node can have any log.
         assert!(possible > 0 && (possible < all || nodes == 1));
     }
 }

@@ -2,10 +2,12 @@
 
 use crate::{Board, Draft};
 
-fn read(text: &str) -> String {
+/// Parses `text`, and returns either its logs on one line or the error message.
+fn logs_or_error(text: &str) -> String {
     Board::parse(text).map_or_else(|mistake| mistake.sentence, |board| board.to_string())
 }
 
+/// The logs `1 1 2 / 1 1 / 1` in many layouts.
 const PASTES: &[&str] = &[
     "\t1\t2\t3\n1\t1\t1\t2\n2\t1\t1\t\n3\t1\t\t",
     "0 [1, 1, 2]\n1 [1, 1]\n2 [1]",
@@ -112,16 +114,17 @@ fn every_layout_is_read_with_any_text_around_it() {
     ] {
         for paste in PASTES {
             let text = format!("{before}{paste}{after}");
-            if read(&text) != "1 1 2 / 1 1 / 1" {
-                misread.push(format!("{text:?}: {}", read(&text)));
+            if logs_or_error(&text) != "1 1 2 / 1 1 / 1" {
+                misread.push(format!("{text:?}: {}", logs_or_error(&text)));
             }
         }
     }
+
     assert!(misread.is_empty(), "{}", misread.join("\n"));
 }
 
 #[test]
-fn indexes_titles_and_empty_rows_are_told_apart() {
+fn indexes_titles_and_empty_rows_are_distinguished_from_terms() {
     for (text, logs) in [
         ("10 11 12 13\nS1: 3\nS2: 3 3 4\nS3: 3 3 5", "3 / 3 3 4 / 3 3 5"),
         ("Figure 8\nS1: 1 2\nS2: 1 2\nS3: 1", "1 2 / 1 2 / 1"),
@@ -145,16 +148,25 @@ fn indexes_titles_and_empty_rows_are_told_apart() {
         ("[[1 1] [2 1]] / [[1 1]]", "1 1 / 1"),
         (r"$S_1$: $\langle 1, 2 \rangle$ \\ $S_2$: $\langle \rangle$", "1 2 / -"),
     ] {
-        assert_eq!(read(text), logs, "{text:?}");
+        assert_eq!(logs_or_error(text), logs, "{text:?}");
     }
+}
+
+#[test]
+fn a_remark_that_mentions_the_leader_does_not_mark_the_row_as_leader() {
     assert!(!Draft::parse("S1: 1 (behind the leader)").rows[0].is_leader);
+}
+
+#[test]
+fn titles_and_comments_are_dropped_and_listed_as_ignored() {
     let draft = Draft::parse("Figure 8\nS1: 1 2 // term 3\nS2: 1 (leader)");
+
     assert_eq!(draft.skipped_sentence().unwrap(), "Ignored: “Figure 8”, “term 3”.");
     assert_eq!(draft.to_string(), "S1: 1 2\nS2: 1 leader");
 }
 
 #[test]
-fn a_text_with_another_meaning_is_refused_with_its_cause() {
+fn ambiguous_text_is_rejected_with_the_cause() {
     for (text, cause) in [
         ("index\tS1\tS2\n1\t1\t1\n2\t1\t2", "a column for each node"),
         ("S1 S2 S3\n1 1 1\n2 2", "a column for each node"),
@@ -187,23 +199,28 @@ fn a_text_with_another_meaning_is_refused_with_its_cause() {
         ("S1: 1 1/2\nS2: 1", "`1/2` looks like one entry"),
         ("S1: 1 ... 2\nS2: 1", "`...` is not a term"),
     ] {
-        assert!(read(text).contains(cause), "{text:?}: {}", read(text));
+        assert!(logs_or_error(text).contains(cause), "{text:?}: {}", logs_or_error(text));
     }
 }
 
 #[test]
-fn a_stored_board_with_unclear_names_keeps_its_logs() {
+fn migration_keeps_the_logs_of_a_board_with_duplicate_or_missing_names() {
     for stored in ["S1: 1 1 / S1: 2 / S3: 1 down", "S1: 1 1\n2\nS3: 1 down"] {
         assert!(Board::parse(stored).is_err(), "{stored}");
-        assert_eq!(read(&crate::migrate(stored)), "1 1 / 2 / 1 down");
-    }
-    for kept in PASTES.iter().chain(&["S1: 1 0 / S1: 1"]) {
-        assert_eq!(crate::migrate(kept), *kept);
+        assert_eq!(logs_or_error(&crate::migrate(stored)), "1 1 / 2 / 1 down");
     }
 }
 
 #[test]
-fn a_stored_board_keeps_its_names() {
+fn migration_changes_nothing_unless_names_are_the_only_problem() {
+    // The pastes are valid, and the last text also has an invalid term.
+    for text in PASTES.iter().chain(&["S1: 1 0 / S1: 1"]) {
+        assert_eq!(crate::migrate(text), *text);
+    }
+}
+
+#[test]
+fn migration_makes_names_unique_and_keeps_those_that_already_are() {
     for (stored, names) in [
         ("S1: 1 1 / S1: 2 / S3: 1 down", ["S1", "S1b", "S3"]),
         ("S1: 1 / S1: 1 / S1b: 1", ["S1", "S1c", "S1b"]),
@@ -215,12 +232,13 @@ fn a_stored_board_keeps_its_names() {
         ("datacenter12: 1 / datacenter12: 1 / 1", ["datacenter12", "datacenter1b", "n3"]),
     ] {
         let board = Board::parse(&crate::migrate(stored)).expect(stored);
+
         assert_eq!(board.naming().names, names, "{stored:?}");
     }
 }
 
 #[test]
-fn the_lines_of_a_logger_are_refused_for_their_times() {
+fn timestamped_program_output_is_rejected() {
     for time in [
         "2026/03/04 10:15:02",
         "2026/03/04",
@@ -231,16 +249,21 @@ fn the_lines_of_a_logger_are_refused_for_their_times() {
         "I0304 10:15:02.1 raft.go:12]",
     ] {
         let text = format!("{time} peer 0 terms [1 1 2]\n{time} peer 1 terms [1 1]");
-        assert!(read(&text).contains("looks like a timestamp"), "{text:?}: {}", read(&text));
+        assert!(
+            logs_or_error(&text).contains("looks like a timestamp"),
+            "{text:?}: {}",
+            logs_or_error(&text)
+        );
     }
 }
 
 #[test]
-fn a_placeholder_is_listed_as_left_out_and_has_index_0() {
+fn a_leading_term_0_placeholder_is_dropped_and_listed_as_skipped() {
     for text in
         ["index 0 1 2\nA [0 1 1]\nB [0 1]", "A [{<nil> 0} {7 1} {8 1}]\nB [{<nil> 0} {7 1}]"]
     {
         let draft = Draft::parse(text);
+
         assert_eq!(draft.to_string(), "A: 1 1\nB: 1");
         assert_eq!(draft.skipped, ["term 0 at the start of each log"]);
     }

@@ -1,10 +1,12 @@
+//! Parsing and editing logs that were typed by hand.
+
 use kvorum_determinism::rng::Rng;
 
-use super::pick;
+use super::random_below;
 use crate::{Board, Draft, Square};
 
 #[test]
-fn logs_are_read_as_people_write_them() {
+fn the_same_logs_are_parsed_from_many_notations() {
     for text in [
         "1 2 / 1 / -",
         "1 2/1/-/",
@@ -31,14 +33,19 @@ fn logs_are_read_as_people_write_them() {
             "{text:?}"
         );
     }
+}
+
+#[test]
+fn a_node_can_be_marked_as_down_in_several_ways() {
     for text in ["1 down / 2", "S1 (down): 1\nS2: 2", "down 1 / 2", "S1: 1 (crashed) / S2: 2"] {
         assert_eq!(Board::parse(text).unwrap().to_string(), "1 down / 2", "{text:?}");
     }
 }
 
 #[test]
-fn a_mistake_gets_a_sentence_at_its_square() {
+fn a_parse_error_reports_its_square_and_cause() {
     let (ten_nodes, long_log) = ("1 /".repeat(10), "1 ".repeat(21));
+
     for (text, node, index, sentence) in [
         ("1 2 / 1 x 2", 1, 1, "n2, entry 2: `x` is not a term"),
         ("abc", 0, 0, "`abc` is not a term"),
@@ -55,18 +62,28 @@ fn a_mistake_gets_a_sentence_at_its_square() {
         assert_eq!(mistake.square, Some(Square { node, index }), "{text}");
         assert!(mistake.sentence.contains(sentence), "{text}: {mistake}");
     }
+}
+
+#[test]
+fn blank_input_is_rejected_with_an_example() {
     assert!(Board::parse(" \n").unwrap_err().sentence.contains("such as"));
+}
+
+#[test]
+fn oversized_input_is_rejected() {
     assert!(Board::parse(&"1 ".repeat(100_000)).unwrap_err().sentence.contains("too long"));
 }
 
 #[test]
-fn an_edited_square_changes_nothing_else() {
+fn a_randomly_edited_draft_round_trips_through_its_text() {
     let mut rng = Rng::new(2, 0);
     for text in ["1 2 / - / 3 down", "S1: 1 2\n(b) -\n3 (down)"] {
         let mut draft = Draft::parse(text);
         for _ in 0..2_000 {
-            let square = Square { node: pick(&mut rng, 3), index: pick(&mut rng, 4) };
-            draft.set(square, ["", "", "1", "20", "0", "x", "/", "é"][pick(&mut rng, 8)]);
+            let square =
+                Square { node: random_below(&mut rng, 3), index: random_below(&mut rng, 4) };
+            draft.set(square, ["", "", "1", "20", "0", "x", "/", "é"][random_below(&mut rng, 8)]);
+
             let rows = |it: &Draft| {
                 it.rows.iter().map(|it| (it.cells.clone(), it.is_down)).collect::<Vec<_>>()
             };
@@ -76,33 +93,41 @@ fn an_edited_square_changes_nothing_else() {
 }
 
 #[test]
-fn any_text_is_a_board_or_a_mistake() {
+fn random_text_either_fails_to_parse_or_round_trips() {
+    // Texts are assembled from these fragments, which are separated by `~`.
     let pieces: Vec<&str> =
         "1~2~3~20~ ~ ~/~\n~,~\t~|~[~]~(~)~:~-~S1~down~é~node~.".split('~').collect();
     let mut rng = Rng::new(3, 0);
     let mut boards = 0;
+
     for _ in 0..5_000 {
-        let text: String =
-            (0..pick(&mut rng, 14)).map(|_| pieces[pick(&mut rng, pieces.len())]).collect();
+        let text: String = (0..random_below(&mut rng, 14))
+            .map(|_| pieces[random_below(&mut rng, pieces.len())])
+            .collect();
         if let Ok(board) = Board::parse(&text) {
             assert_eq!(Board::parse(&board.to_string()).unwrap().logs, board.logs, "{text:?}");
             assert_eq!(Board::parse(&board.to_text()), Ok(board), "{text:?}");
             boards += 1;
         }
     }
+
+    // Enough texts must parse for the round trips to mean something.
     assert!(boards > 500, "{boards}");
 }
 
 #[test]
-fn broken_markup_is_a_board_or_a_mistake() {
+fn random_markup_either_fails_to_parse_or_round_trips() {
+    // Texts are assembled from these fragments, which are separated by `~`.
     let pieces: Vec<&str> =
         "1~0~ ~\n~/~&~\\~\\textbf~\\begin~\\multirow~_~{~}~[~]~–~-~S1~é~10:15:02"
             .split('~')
             .collect();
     let mut rng = Rng::new(4, 0);
+
     for _ in 0..5_000 {
-        let text: String =
-            (0..pick(&mut rng, 14)).map(|_| pieces[pick(&mut rng, pieces.len())]).collect();
+        let text: String = (0..random_below(&mut rng, 14))
+            .map(|_| pieces[random_below(&mut rng, pieces.len())])
+            .collect();
         if let Ok(board) = Board::parse(&crate::migrate(&text)) {
             assert_eq!(Board::parse(&board.to_text()).unwrap().logs, board.logs, "{text:?}");
         }
@@ -110,7 +135,8 @@ fn broken_markup_is_a_board_or_a_mistake() {
 }
 
 #[test]
-fn entries_with_a_dot_are_read_if_only_one_meaning_fits() {
+fn dotted_entries_are_parsed_if_only_one_interpretation_fits() {
+    // Either number could be the term, and the other could be an index or a counter.
     for text in [
         "A: 2.1 6.1\nB: 2.1 2.2\nC: -",
         "A 2.1 6.1\nB 2.1 2.2\nC -",
@@ -123,5 +149,9 @@ fn entries_with_a_dot_are_read_if_only_one_meaning_fits() {
         let logs = Board::parse(text).map(|board| board.to_string());
         assert_eq!(logs.as_deref(), Ok("2 6 / 2 2 / -"), "{text:?}");
     }
+}
+
+#[test]
+fn dotted_entries_can_set_the_first_index() {
     assert_eq!(Board::parse("10.2 11.6 / 10.2").unwrap().naming().index(0), 10);
 }

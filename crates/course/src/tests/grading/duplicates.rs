@@ -1,11 +1,11 @@
-//! Which equal answers are marked as copies.
+//! Detecting submissions that were copied from another student.
 
 use std::rc::Rc;
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
 
-use super::submissions::{collected, graded, link, of_text};
+use super::submissions::{class_from_files, class_from_text, grade_to_rows, solution_link};
 use crate::tests::type_line;
 use crate::{Answer, Attempt, CHALLENGES, Challenge, ClassGrader, Entry, Submissions};
 
@@ -19,7 +19,7 @@ enum Wait {
 }
 
 /// The link of an attempt in which each wait is followed by an action.
-fn attempt(waits: &[&[Wait]]) -> String {
+fn attempt_link(waits: &[&[Wait]]) -> String {
     let text = Entry::named("two-believe").unwrap().text;
     let mut playground = Playground::new(1, 1);
     let attempt =
@@ -51,29 +51,38 @@ fn attempt(waits: &[&[Wait]]) -> String {
     format!("#{}", attempt.unsolved_answer(&playground).unwrap().to_fragment())
 }
 
-fn marks(class: &Submissions) -> Vec<String> {
-    let rows = graded(class, &mut ClassGrader::default());
+/// For each submission, the source that it seems to be copied from, or "" if there is none.
+fn copy_marks(class: &Submissions) -> Vec<String> {
+    let rows = grade_to_rows(class, &mut ClassGrader::default());
     assert!(rows.iter().all(|row| row.is_graded()), "{rows:?}");
     rows.into_iter().map(|row| row.same_as).collect()
 }
 
-/// The marks of two students who hand in the same link.
-fn marks_of_two(link: &str) -> Vec<String> {
-    marks(&of_text("t.csv", &format!("Name,Link\nAda,{link}\nBo,{link}\n")))
+/// The copy marks of two students who hand in the same link.
+fn copy_marks_for_shared_link(link: &str) -> Vec<String> {
+    copy_marks(&class_from_text("t.csv", &format!("Name,Link\nAda,{link}\nBo,{link}\n")))
 }
 
-const BY_HAND: [&[Wait]; 2] = [&[Wait::Play(16_700)], &[Wait::Play(33_400)]];
+/// Two pauses at arbitrary instants, which another student is unlikely to reproduce.
+const HAND_TIMED_WAITS: [&[Wait]; 2] = [&[Wait::Play(16_700)], &[Wait::Play(33_400)]];
 
 #[test]
-fn the_best_solution_of_a_challenge_is_nobodys_copy() {
+fn a_challenges_reference_solution_is_not_marked_as_a_copy() {
     for entry in CHALLENGES {
-        assert_eq!(marks_of_two(&link(entry.text, "")), ["", ""], "{}", entry.id);
+        assert_eq!(
+            copy_marks_for_shared_link(&solution_link(entry.text, "")),
+            ["", ""],
+            "{}",
+            entry.id
+        );
     }
 }
 
 #[test]
-fn instants_that_everybody_can_reach_are_no_evidence() {
+fn identical_runs_with_reproducible_timing_are_not_marked_as_copies() {
     let (steps, wait) = (Wait::Steps(7), Wait::Line("wait 100ms"));
+
+    // Each attempt lists how the student waits before each of three actions.
     let attempts: [&[&[Wait]]; 5] = [
         &[&[], &[], &[]],
         &[&[steps], &[steps], &[steps]],
@@ -82,32 +91,50 @@ fn instants_that_everybody_can_reach_are_no_evidence() {
         // In a large class, two students hit one arbitrary instant by chance.
         &[&[Wait::Play(16_700)], &[], &[steps]],
     ];
+
     for (number, waits) in attempts.iter().enumerate() {
-        assert_eq!(marks_of_two(&attempt(waits)), ["", ""], "attempt {number}");
+        assert_eq!(copy_marks_for_shared_link(&attempt_link(waits)), ["", ""], "attempt {number}");
     }
 }
 
 #[test]
-fn a_run_that_was_timed_by_hand_is_marked_unless_its_author_hands_it_in_again() {
-    let link = attempt(&BY_HAND);
-    assert_eq!(marks_of_two(&link), ["", "t.csv:2"]);
+fn a_hand_timed_run_is_marked_as_a_copy_only_for_a_different_student() {
+    let link = attempt_link(&HAND_TIMED_WAITS);
+
+    // The second student is marked with the row of the first.
+    assert_eq!(copy_marks_for_shared_link(&link), ["", "t.csv:2"]);
+
+    // The email address shows that the first two rows are both Ada's.
     let again = format!("Name,Email,Link\nAda,a@x,{link}\nA. Okafor,A@x,{link}\nBo,b@x,{link}\n");
-    assert_eq!(marks(&of_text("t.csv", &again)), ["", "", "t.csv:2"]);
+    assert_eq!(copy_marks(&class_from_text("t.csv", &again)), ["", "", "t.csv:2"]);
+
+    // Anonymous participants are told apart by their numbers.
     let anonymous =
         ["Participant_1_assignsubmission_file/a", "Participant_2_assignsubmission_file/a"];
-    let class = collected(&anonymous.map(|name| (name, link.clone().into_bytes())));
-    assert_eq!(marks(&class), ["", anonymous[0]]);
+    let class = class_from_files(&anonymous.map(|name| (name, link.clone().into_bytes())));
+    assert_eq!(copy_marks(&class), ["", anonymous[0]]);
 }
 
 #[test]
-fn a_link_with_another_students_name_is_marked_whoever_comes_first() {
-    let signed =
-        Answer { name: "Ada Okafor".to_string(), ..Answer::parse(&attempt(&BY_HAND)).unwrap() };
-    for link in [link(CHALLENGES[0].text, "Ada Okafor"), format!("#{}", signed.to_fragment())] {
+fn a_link_signed_by_another_student_is_marked_even_if_it_comes_first() {
+    let signed = Answer {
+        name: "Ada Okafor".to_string(),
+        ..Answer::parse(&attempt_link(&HAND_TIMED_WAITS)).unwrap()
+    };
+
+    for link in
+        [solution_link(CHALLENGES[0].text, "Ada Okafor"), format!("#{}", signed.to_fragment())]
+    {
+        // Bo hands in Ada's link, in the row above hers.
         let table = format!("Name,Link\nBo Lind,{link}\n\"Okafor, Ada\",{link}\n");
-        assert_eq!(marks(&of_text("t.csv", &table)), ["t.csv:3", ""]);
+        assert_eq!(copy_marks(&class_from_text("t.csv", &table)), ["t.csv:3", ""]);
     }
-    let alex = link(CHALLENGES[0].text, "Alex");
+}
+
+#[test]
+fn a_signature_that_fits_both_students_is_not_marked_as_a_copy() {
+    let alex = solution_link(CHALLENGES[0].text, "Alex");
     let namesakes = format!("Name,Link\nAlex Kim,{alex}\nAlexandra Lee,{alex}\n");
-    assert_eq!(marks(&of_text("t.csv", &namesakes)), ["", ""]);
+
+    assert_eq!(copy_marks(&class_from_text("t.csv", &namesakes)), ["", ""]);
 }

@@ -1,6 +1,6 @@
 //! The student behind each answer, according to the downloads of learning platforms and forms.
 
-use super::submissions::{archive, collected, grade, link, of_text};
+use super::submissions::{class_from_files, class_from_text, grade, solution_link, zip_archive};
 use crate::{
     Assignment, CHALLENGES, CsvStyle, Gradebook, MAX_FORM_FIELD_CHARS, Part, PointValues, Slug,
     SubmissionGrader, Submissions, gradescope_results, submissions_as_json,
@@ -8,26 +8,27 @@ use crate::{
 
 const PICTURE: &str = "\u{0}PNG";
 
-/// Replaces `ONE` and `TWO` with unsigned answers to two challenges, and `ADA` with an answer that
-/// Ada has signed.
-fn with_links(text: &str) -> String {
-    let links = [("ONE", 0, ""), ("TWO", 1, ""), ("ADA", 0, "Ada")];
+/// Replaces `LINK_1` and `LINK_2` with unsigned answers to two challenges, and `ADAS_LINK`
+/// with an answer that Ada has signed.
+fn expand_links(text: &str) -> String {
+    let links = [("LINK_1", 0, ""), ("LINK_2", 1, ""), ("ADAS_LINK", 0, "Ada")];
     let links = links.iter().filter(|(mark, ..)| text.contains(mark));
     links.fold(text.to_string(), |text, (mark, challenge, name)| {
-        text.replace(mark, &link(CHALLENGES[*challenge].text, name))
+        text.replace(mark, &solution_link(CHALLENGES[*challenge].text, name))
     })
 }
 
-fn class(files: &[(&str, &str)]) -> Submissions {
+/// Collects files, given by name and text, after expanding the link placeholders in them.
+fn class_with_links(files: &[(&str, &str)]) -> Submissions {
     let files: Vec<_> =
-        files.iter().map(|(name, text)| (*name, with_links(text).into_bytes())).collect();
-    let mut class = collected(&files);
+        files.iter().map(|(name, text)| (*name, expand_links(text).into_bytes())).collect();
+    let mut class = class_from_files(&files);
     class.complete();
     class
 }
 
 /// Each student as `name|email|id|tasks passed`.
-fn students(class: &Submissions) -> Vec<String> {
+fn student_summaries(class: &Submissions) -> Vec<String> {
     let rows = grade(class, &mut SubmissionGrader::default());
     let gradebook = Gradebook::new(&rows, &class.columns, None, &PointValues::default());
     let students = gradebook.students().map(|(student, record)| (student, &record.identity));
@@ -36,106 +37,151 @@ fn students(class: &Submissions) -> Vec<String> {
         .collect()
 }
 
-fn of_table(table: &str) -> Vec<String> {
-    students(&class(&[("t.csv", table)]))
+/// The [`student_summaries`] of a class that consists of one CSV file.
+fn students_in_table(table: &str) -> Vec<String> {
+    student_summaries(&class_with_links(&[("t.csv", table)]))
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn moodles_numbers_tell_namesakes_apart_with_and_without_folders() {
-    let class = class(&[
-        ("m/Alex Kim_101_assignsubmission_file/a.txt", "ADA"),
-        ("m/Alex Kim_101_assignsubmission_onlinetext/onlinetext.html", "<a href=\"TWO\">TWO</a>"),
-        ("m/Alex Kim_102_assignsubmission_file_/a.txt", "Here: ONE"),
-        ("m/Bo Lind_103_assignsubmission_file_a.txt", "ONE"),
+fn moodle_submissions_are_grouped_by_participant_id_rather_than_name() {
+    let class = class_with_links(&[
+        ("m/Alex Kim_101_assignsubmission_file/a.txt", "ADAS_LINK"),
+        (
+            "m/Alex Kim_101_assignsubmission_onlinetext/onlinetext.html",
+            "<a href=\"LINK_2\">LINK_2</a>",
+        ),
+        ("m/Alex Kim_102_assignsubmission_file_/a.txt", "Here: LINK_1"),
+        ("m/Bo Lind_103_assignsubmission_file_a.txt", "LINK_1"),
         ("m/Bo Lind_103_assignsubmission_file_shot.png", PICTURE),
         ("m/Cam Ruiz_104_assignsubmission_file_shot.png", PICTURE),
         ("m/Cam Ruiz_104_assignsubmission_file_shot 2.png", PICTURE),
     ]);
+
     assert_eq!(
-        students(&class),
+        student_summaries(&class),
         ["Alex Kim||101|2", "Alex Kim||102|1", "Bo Lind||103|1", "Cam Ruiz||104|0"]
     );
+
+    // Bo's picture and Cam's second picture are skipped.
     assert_eq!(class.skipped.len(), 2, "{:?}", class.skipped);
 
-    let parts = [0, 1].map(|place| Part::Known(Slug::new(CHALLENGES[place].id).unwrap()));
-    let mut judge =
+    // The list of missing work also tells the two students named Alex Kim apart.
+    let parts = [0, 1].map(|index| Part::Known(Slug::new(CHALLENGES[index].id).unwrap()));
+    let mut grader =
         SubmissionGrader::of(&Assignment { parts: parts.into(), ..Assignment::default() }).unwrap();
-    let missing = grade(&class, &mut judge);
+    let rows = grade(&class, &mut grader);
     let missing =
-        submissions_as_json(&judge.missing(&missing), &class.columns, &PointValues::default());
+        submissions_as_json(&grader.missing(&rows), &class.columns, &PointValues::default());
     let ids: Vec<_> = missing.as_array().unwrap().iter().map(|row| &row["id"]).collect();
     assert_eq!(ids, ["102", "103"]);
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn anonymous_marking_shows_no_name_from_an_answer() {
-    let class = class(&[
-        ("Participant_7_assignsubmission_file/a.txt", "ADA"),
-        ("Teilnehmerin_8_assignsubmission_file/a.txt", "ADA"),
-        ("anon_x7Kp2_901_a.txt", "ADA"),
-        ("LATE_anon_X7kp2_text.html", "ADA"),
+fn anonymous_marking_hides_the_name_in_a_signed_link() {
+    let class = class_with_links(&[
+        ("Participant_7_assignsubmission_file/a.txt", "ADAS_LINK"),
+        ("Teilnehmerin_8_assignsubmission_file/a.txt", "ADAS_LINK"),
+        ("anon_x7Kp2_901_a.txt", "ADAS_LINK"),
+        ("LATE_anon_X7kp2_text.html", "ADAS_LINK"),
     ]);
+
     assert_eq!(
-        students(&class),
+        student_summaries(&class),
         ["anon x7Kp2||x7Kp2|1", "anon X7kp2||X7kp2|1", "Participant 7||7|1", "Teilnehmerin 8||8|1"]
     );
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn a_student_stays_one_over_two_moodle_assignments() {
-    let class = class(&[
-        ("week-1/Ada Okafor_101_assignsubmission_file/a.txt", "ONE"),
-        ("week-2/Ada Okafor_205_assignsubmission_file/a.txt", "TWO"),
-        ("week-1/Participant_102_assignsubmission_file/a.txt", "ONE"),
-        ("week-2/Participant_206_assignsubmission_file/a.txt", "TWO"),
+fn a_named_student_is_merged_across_moodle_assignments() {
+    // Moodle gives each student a new participant ID in each assignment.
+    let class = class_with_links(&[
+        ("week-1/Ada Okafor_101_assignsubmission_file/a.txt", "LINK_1"),
+        ("week-2/Ada Okafor_205_assignsubmission_file/a.txt", "LINK_2"),
+        ("week-1/Participant_102_assignsubmission_file/a.txt", "LINK_1"),
+        ("week-2/Participant_206_assignsubmission_file/a.txt", "LINK_2"),
     ]);
+
     assert_eq!(
-        students(&class),
+        student_summaries(&class),
         ["Ada Okafor||101|2", "Participant 102||102|1", "Participant 206||206|1"]
     );
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn anonymous_participants_of_two_assignments_stay_apart_even_with_one_number() {
-    let class = class(&[
-        ("week-1/Participant_101_assignsubmission_file/a.txt", "ONE"),
-        ("week-2/Participant_101_assignsubmission_file/a.txt", "TWO"),
-        ("week-2/Participant_101_assignsubmission_file/b.txt", "ONE"),
+fn anonymous_participants_with_the_same_id_are_not_merged_across_assignments() {
+    let class = class_with_links(&[
+        ("week-1/Participant_101_assignsubmission_file/a.txt", "LINK_1"),
+        ("week-2/Participant_101_assignsubmission_file/a.txt", "LINK_2"),
+        ("week-2/Participant_101_assignsubmission_file/b.txt", "LINK_1"),
     ]);
-    assert_eq!(students(&class), ["Participant 101||101|1", "Participant 101||101|2"]);
+
+    assert_eq!(student_summaries(&class), ["Participant 101||101|1", "Participant 101||101|2"]);
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn japanese_headers_tell_namesakes_apart() {
+fn japanese_name_id_and_email_headers_are_recognized() {
+    // The columns are name, student ID, email address, and answer.
     let table =
-        "氏名,学籍番号,メールアドレス,回答\n山田太郎,1001,a@x.org,ONE\n山田太郎,1002,,ONE\n";
-    assert_eq!(of_table(table), ["山田太郎|a@x.org|1001|1", "山田太郎||1002|1"]);
+        "氏名,学籍番号,メールアドレス,回答\n山田太郎,1001,a@x.org,LINK_1\n山田太郎,1002,,LINK_1\n";
+
+    assert_eq!(students_in_table(table), ["山田太郎|a@x.org|1001|1", "山田太郎||1002|1"]);
 }
 
 #[test]
-fn a_platforms_list_of_students_adds_addresses_and_those_who_sent_nothing() {
+fn a_moodle_worksheet_adds_emails_and_students_without_submissions() {
     let worksheet = "Identifier,\"Full name\",\"Email address\",Status,Grade\n\"Participant \
         101\",\"Alex Kim\",kim1@x.org,Submitted,\n\"Participant 102\",\"Alex \
         Kim\",kim2@x.org,\"No submission\",\n";
-    let moodle =
-        class(&[("Alex Kim_101_assignsubmission_file/a.txt", "ONE"), ("Grades.csv", worksheet)]);
-    assert_eq!(students(&moodle), ["Alex Kim|kim1@x.org|101|1", "Alex Kim|kim2@x.org|102|0"]);
-    let hidden = "Identifier,Status,Grade\n\"Participant 7\",Submitted,\n";
-    let anonymous =
-        class(&[("Participant_7_assignsubmission_file/a.txt", "ADA"), ("Grades.csv", hidden)]);
-    assert_eq!(students(&anonymous), ["Participant 7||7|1"]);
-    let gradebook = "Student,ID,SIS User ID,SIS Login ID,Section\n    Points Possible,,,,\n\
-        \"Okafor, Ada\",11,U1001,ada@x.org,A\n\"Lind, Bo\",12,U1002,bo@x.org,A\n";
-    let canvas = class(&[("okaforada_11_901_a.txt", "ONE"), ("Grades.csv", gradebook)]);
-    assert_eq!(students(&canvas), ["Lind, Bo|bo@x.org|12|0", "Okafor, Ada|ada@x.org|11|1"]);
+    let moodle = class_with_links(&[
+        ("Alex Kim_101_assignsubmission_file/a.txt", "LINK_1"),
+        ("Grades.csv", worksheet),
+    ]);
+
+    assert_eq!(
+        student_summaries(&moodle),
+        ["Alex Kim|kim1@x.org|101|1", "Alex Kim|kim2@x.org|102|0"]
+    );
 }
 
 #[test]
-fn every_kind_of_canvas_submission_names_its_student() {
-    let upload = archive(&[("src/a.txt", with_links("ONE").as_bytes())]);
+fn an_anonymous_moodle_worksheet_keeps_the_students_name_hidden() {
+    let worksheet = "Identifier,Status,Grade\n\"Participant 7\",Submitted,\n";
+    let anonymous = class_with_links(&[
+        ("Participant_7_assignsubmission_file/a.txt", "ADAS_LINK"),
+        ("Grades.csv", worksheet),
+    ]);
+
+    assert_eq!(student_summaries(&anonymous), ["Participant 7||7|1"]);
+}
+
+#[test]
+fn a_canvas_gradebook_adds_emails_and_students_without_submissions() {
+    let gradebook = "Student,ID,SIS User ID,SIS Login ID,Section\n    Points Possible,,,,\n\
+        \"Okafor, Ada\",11,U1001,ada@x.org,A\n\"Lind, Bo\",12,U1002,bo@x.org,A\n";
+    let canvas =
+        class_with_links(&[("okaforada_11_901_a.txt", "LINK_1"), ("Grades.csv", gradebook)]);
+
+    assert_eq!(
+        student_summaries(&canvas),
+        ["Lind, Bo|bo@x.org|12|0", "Okafor, Ada|ada@x.org|11|1"]
+    );
+}
+
+/// Each student is summarized as `name|email|id|tasks passed`.
+#[test]
+fn the_student_is_identified_in_every_kind_of_canvas_file_name() {
+    let upload = zip_archive(&[("src/a.txt", expand_links("LINK_1").as_bytes())]);
     let [ada, two, url] =
-        ["ADA", "TWO", "<meta content=\"0; url=ONE\">\n<a href=\"ONE\">Click</a>"].map(with_links);
-    let download = archive(&[
+        ["ADAS_LINK", "LINK_2", "<meta content=\"0; url=LINK_1\">\n<a href=\"LINK_1\">Click</a>"]
+            .map(expand_links);
+
+    // Two file uploads, a late URL, a text entry, an archive, and an upload to a quiz.
+    let zip = zip_archive(&[
         ("okaforada_11_901_answer_12_345_b.txt", ada.as_bytes()),
         ("okaforada_11_902_b.txt", two.as_bytes()),
         ("lindbo_LATE_12_link.html", url.as_bytes()),
@@ -143,14 +189,15 @@ fn every_kind_of_canvas_submission_names_its_student() {
         ("ruizcam_14_903_all.zip", &upload),
         ("wu_li15_question_7_904_a.txt", ada.as_bytes()),
     ]);
+
     assert_eq!(
-        students(&collected(&[("submissions.zip", download)])),
+        student_summaries(&class_from_files(&[("submissions.zip", zip)])),
         ["lindbo||12|1", "müllerzoë||13|1", "okaforada||11|2", "ruizcam||14|1", "wu li||15|1"]
     );
 }
 
 #[test]
-fn numbers_in_a_name_that_somebody_chose_are_no_account() {
+fn numbers_in_an_ordinary_file_name_are_not_taken_for_a_canvas_id() {
     for name in [
         "week_3_12345_a.txt",
         "answer_2031_03_14.txt",
@@ -162,60 +209,101 @@ fn numbers_in_a_name_that_somebody_chose_are_no_account() {
         "11_901_a.txt",
         "_2031_1114_a.txt",
     ] {
-        assert_eq!(students(&class(&[(name, "ADA")])), ["Ada|||1"], "{name}");
+        // The name comes from the link, and the email and ID stay empty.
+        assert_eq!(
+            student_summaries(&class_with_links(&[(name, "ADAS_LINK")])),
+            ["Ada|||1"],
+            "{name}"
+        );
     }
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn the_score_columns_of_a_quiz_are_no_part_of_a_name() {
+fn score_and_feedback_columns_are_not_taken_for_name_columns() {
     for table in [
         "Timestamp,Total score,Name,Name [Score],Name [Feedback],Student link,Student link \
-         [Score]\n2031/03/14 9:26:53 PM GMT+1,0.00 / 0,Ada Okafor,-- / 0,Good,ONE,-- / 0\n",
+         [Score]\n2031/03/14 9:26:53 PM GMT+1,0.00 / 0,Ada Okafor,-- / 0,Good,LINK_1,-- / 0\n",
         "Horodateur,Prénom,Prénom [Score],Prénom [Commentaires],Nom,Nom [Commentaires],Lien\n\
-         2031/03/14 9:26,Ada,-- / 0,Bien,Okafor,Bien,ONE\n",
+         2031/03/14 9:26,Ada,-- / 0,Bien,Okafor,Bien,LINK_1\n",
         "ID,Start time,Completion time,Email,Name,Your name,Points - Your name,Feedback - Your \
-         name,Link\n1,3/14/31 9:00,3/14/31 9:05,anonymous,,Ada Okafor,0,Good,ONE\n",
-        "Name [as in Moodle],Team name,Your name,Link\nAda Okafor,Red,ada o.,ONE\n",
+         name,Link\n1,3/14/31 9:00,3/14/31 9:05,anonymous,,Ada Okafor,0,Good,LINK_1\n",
+        "Name [as in Moodle],Team name,Your name,Link\nAda Okafor,Red,ada o.,LINK_1\n",
     ] {
-        assert_eq!(of_table(table), ["Ada Okafor|||1"], "{table}");
+        assert_eq!(students_in_table(table), ["Ada Okafor|||1"], "{table}");
     }
 }
 
 #[test]
-fn an_anonymous_response_is_a_student_unless_it_is_signed() {
-    for (head, nobody) in [
+fn anonymous_form_responses_are_merged_only_if_their_links_are_signed() {
+    for (head, placeholder) in [
         ("ID;Start time;Completion time;Email;Name;Comment;Link", "anonymous"),
         ("ID;Startzeit;Fertigstellungszeit;E-Mail;Name;Kommentar;Link", "anonym"),
     ] {
-        let row = |(id, link)| format!("{id};3/14/31 9:00;3/14/31 9:05;{nobody};;none;{link}\n");
-        let rows = (1..).zip(["ONE", "ONE", "ADA", "ADA"]).map(row).collect::<String>();
-        assert_eq!(of_table(&format!("{head}\n{rows}")), ["Ada|||1", "t.csv:2|||1", "t.csv:3|||1"]);
+        let row =
+            |(id, link)| format!("{id};3/14/31 9:00;3/14/31 9:05;{placeholder};;none;{link}\n");
+        let rows =
+            (1..).zip(["LINK_1", "LINK_1", "ADAS_LINK", "ADAS_LINK"]).map(row).collect::<String>();
+
+        // Each unsigned response counts as a separate student, named after its row.
+        assert_eq!(
+            students_in_table(&format!("{head}\n{rows}")),
+            ["Ada|||1", "t.csv:2|||1", "t.csv:3|||1"]
+        );
+    }
+}
+
+/// Each student is summarized as `name|email|id|tasks passed`.
+#[test]
+fn students_are_identified_by_email_rather_than_name() {
+    for head in ["Email Address", "Username", "E-Mail-Adresse", "What is your university email?"] {
+        let table = format!(
+            "Name,{head},Link\nAlex Kim,k1@x.org,LINK_1\nAlex Kim,k2@x.org,ADAS_LINK\n\
+             Sasha,K1@x.org ,LINK_2\n"
+        );
+        assert_eq!(
+            students_in_table(&table),
+            ["Alex Kim|k1@x.org||2", "Alex Kim|k2@x.org||1"],
+            "{head}"
+        );
     }
 }
 
 #[test]
-fn an_address_or_id_joins_answers_and_parts_namesakes() {
-    for head in ["Email Address", "Username", "E-Mail-Adresse", "What is your university email?"] {
-        let table = format!(
-            "Name,{head},Link\nAlex Kim,k1@x.org,ONE\nAlex Kim,k2@x.org,ADA\nSasha,K1@x.org ,TWO\n"
-        );
-        assert_eq!(of_table(&table), ["Alex Kim|k1@x.org||2", "Alex Kim|k2@x.org||1"], "{head}");
-    }
+fn students_are_identified_by_id_rather_than_name() {
     for head in ["Student ID", "Student number", "Matrikelnummer", "ID", "Login"] {
-        let table = format!("Name,{head},Link\nAlex Kim,s1,ONE\nAlex Kim,s2,ADA\nalex,s1,TWO\n");
-        assert_eq!(of_table(&table), ["Alex Kim||s1|2", "Alex Kim||s2|1"], "{head}");
+        let table = format!(
+            "Name,{head},Link\nAlex Kim,s1,LINK_1\nAlex Kim,s2,ADAS_LINK\nalex,s1,LINK_2\n"
+        );
+        assert_eq!(students_in_table(&table), ["Alex Kim||s1|2", "Alex Kim||s2|1"], "{head}");
     }
-    let exported = "Name,Student ID,Link\nAda,71.0,ONE\nAda,71,TWO\n---,---,---\n";
-    assert_eq!(of_table(exported), ["Ada||71|2"]);
-    assert_eq!(of_table("Email,Link\ns1@x.org,TWO\ns1@x.org,ADA\n"), ["Ada|s1@x.org||2"]);
+}
+
+#[test]
+fn an_id_exported_as_a_decimal_matches_the_integer() {
+    let exported = "Name,Student ID,Link\nAda,71.0,LINK_1\nAda,71,LINK_2\n---,---,---\n";
+    assert_eq!(students_in_table(exported), ["Ada||71|2"]);
+}
+
+#[test]
+fn a_student_listed_only_by_email_gets_the_name_from_a_signed_link() {
     assert_eq!(
-        of_table("Name,メール,Link\nAda Okafor,okafor@x.org,ONE\n"),
-        ["Ada Okafor|okafor@x.org||1"]
+        students_in_table("Email,Link\ns1@x.org,LINK_2\ns1@x.org,ADAS_LINK\n"),
+        ["Ada|s1@x.org||2"]
     );
 }
 
 #[test]
-fn a_value_that_students_share_does_not_make_them_one() {
+fn an_email_column_with_a_short_japanese_header_is_recognized() {
+    assert_eq!(
+        students_in_table("Name,メール,Link\nAda Okafor,okafor@x.org,LINK_1\n"),
+        ["Ada Okafor|okafor@x.org||1"]
+    );
+}
+
+/// Each student is summarized as `name|email|id|tasks passed`.
+#[test]
+fn students_are_not_merged_by_a_shared_value_that_identifies_neither() {
     for (head, value) in [
         ("Tutor's email", "tutor@x.org"),
         ("Which node id won?", "n3"),
@@ -224,18 +312,35 @@ fn a_value_that_students_share_does_not_make_them_one() {
         ("Student ID", "0"),
         ("Student ID", "1.23E+11"),
     ] {
-        let table = format!("Name,{head},Link\nAda,{value},ONE\nBo,{value},TWO\n");
-        assert_eq!(of_table(&table), ["Ada|||1", "Bo|||1"], "{head}: {value}");
+        let table = format!("Name,{head},Link\nAda,{value},LINK_1\nBo,{value},LINK_2\n");
+        assert_eq!(students_in_table(&table), ["Ada|||1", "Bo|||1"], "{head}: {value}");
     }
-    assert_eq!(of_table("Name,Student ID,Link\nAda,7,ONE\nBo,7,TWO\n"), ["Ada||7|1", "Bo||7|1"]);
 }
 
 #[test]
-fn a_link_that_a_row_has_twice_is_one_answer() {
-    let shortened = format!("[{}…](ONE)", &with_links("ONE")[..60]);
-    for cell in ["ONE ONE", "<a href='ONE'>ONE</a>", "\"ONE\nONE\nThanks\"", "ONE,ONE", &shortened]
-    {
-        let class = class(&[("t.csv", &format!("Name,Link,Again\nAda,{cell}\nBo,ONE TWO\n"))]);
+fn students_with_different_names_are_not_merged_by_a_shared_id() {
+    assert_eq!(
+        students_in_table("Name,Student ID,Link\nAda,7,LINK_1\nBo,7,LINK_2\n"),
+        ["Ada||7|1", "Bo||7|1"]
+    );
+}
+
+#[test]
+fn a_link_repeated_within_a_row_counts_once() {
+    let shortened = format!("[{}…](LINK_1)", &expand_links("LINK_1")[..60]);
+    for cell in [
+        "LINK_1 LINK_1",
+        "<a href='LINK_1'>LINK_1</a>",
+        "\"LINK_1\nLINK_1\nThanks\"",
+        "LINK_1,LINK_1",
+        &shortened,
+    ] {
+        let class = class_with_links(&[(
+            "t.csv",
+            &format!("Name,Link,Again\nAda,{cell}\nBo,LINK_1 LINK_2\n"),
+        )]);
+
+        // Bo's two links differ, so both count.
         let answers: Vec<_> =
             class.answers.iter().map(|it| (&*it.beside, it.answer.is_ok())).collect();
         assert_eq!(answers, [("Ada", true), ("Bo", true), ("Bo", true)], "{cell}");
@@ -243,61 +348,95 @@ fn a_link_that_a_row_has_twice_is_one_answer() {
 }
 
 #[test]
-fn uploaded_files_are_asked_for_and_join_their_rows() {
+fn a_forms_uploads_are_requested_and_then_matched_to_their_rows() {
     let table = "Name,Email,File\nAda,a@x.org,https://x.sharepoint.com/a.txt\nBo,b@x.org,\n";
-    let alone = class(&[("t.csv", table)]);
+
+    // With only the table, the teacher is asked to download Ada's file.
+    let alone = class_with_links(&[("t.csv", table)]);
     let rows = grade(&alone, &mut SubmissionGrader::default());
     assert!(alone.has_uploads() && rows[0].reason().contains("download"), "{rows:?}");
     assert_eq!(rows[1].reason(), "nothing was handed in");
-    let both = class(&[("t.csv", table), ("files/a.txt", "ADA")]);
-    assert_eq!(students(&both), ["Ada|a@x.org||1", "Bo|b@x.org||0"]);
 
-    let mixed = class(&[("t.csv", "Name,Link\nAda,ONE\nBo,https://drive.example.org/open?id=2\n")]);
-    assert!(mixed.doubts[0].1.starts_with("the column “Link” contains file URLs"));
-    assert_eq!(class(&[("t.csv", "Name,Home page,Link\nAda,https://x.org,\n")]).doubts, []);
+    // Once the file is added, it counts for her row.
+    let both = class_with_links(&[("t.csv", table), ("files/a.txt", "ADAS_LINK")]);
+
+    assert_eq!(student_summaries(&both), ["Ada|a@x.org||1", "Bo|b@x.org||0"]);
 }
 
 #[test]
-fn a_link_that_fills_a_forms_field_is_said_to_be_cut() {
+fn file_urls_cause_a_warning_only_in_the_link_column() {
+    let mixed = class_with_links(&[(
+        "t.csv",
+        "Name,Link\nAda,LINK_1\nBo,https://drive.example.org/open?id=2\n",
+    )]);
+
+    assert!(mixed.doubts[0].1.starts_with("the column “Link” contains file URLs"));
+
+    assert_eq!(
+        class_with_links(&[("t.csv", "Name,Home page,Link\nAda,https://x.org,\n")]).doubts,
+        []
+    );
+}
+
+#[test]
+fn a_link_at_a_forms_length_limit_is_reported_as_possibly_truncated() {
+    // Returns the warnings for a link that is padded to `length` characters.
     let doubts = |length: usize| {
-        of_text("t.csv", &format!("Name,Link\nAda,{:A<length$}\n", "https://x.org/#answer=1."))
-            .doubts
+        class_from_text(
+            "t.csv",
+            &format!("Name,Link\nAda,{:A<length$}\n", "https://x.org/#answer=1."),
+        )
+        .doubts
     };
+
     let advice = "the form may have cut off this long link; ask for a file instead";
     assert_eq!(doubts(MAX_FORM_FIELD_CHARS), [("t.csv:2".to_string(), advice.to_string())]);
     assert_eq!(doubts(300), []);
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn a_canvas_name_that_has_lost_its_letters_keeps_its_id() {
+fn a_canvas_file_name_without_a_student_name_is_identified_by_id() {
+    // Canvas can drop some or all of a non-Latin name from the file name.
     let files = [
-        ("_11_901_a.txt", "ADA"),
-        ("_11_902_b.txt", "TWO"),
-        ("_LATE_12_text.html", "ONE"),
-        ("_13_question_7_904_a.txt", "ONE"),
-        ("14_question_7_905_a.txt", "ONE"),
-        ("o_15_question_7_906_a.txt", "ONE"),
+        ("_11_901_a.txt", "ADAS_LINK"),
+        ("_11_902_b.txt", "LINK_2"),
+        ("_LATE_12_text.html", "LINK_1"),
+        ("_13_question_7_904_a.txt", "LINK_1"),
+        ("14_question_7_905_a.txt", "LINK_1"),
+        ("o_15_question_7_906_a.txt", "LINK_1"),
     ];
+
     assert_eq!(
-        students(&class(&files)),
+        student_summaries(&class_with_links(&files)),
         ["12||12|1", "13||13|1", "14||14|1", "Ada||11|2", "o||15|1"]
     );
+
+    // The gradebook supplies the missing name.
     let gradebook = ("Grades.csv", "Student,ID,SIS Login ID\n\"山田, 太郎\",11,y@x.org\n");
-    assert_eq!(students(&class(&[files[0], gradebook])), ["山田, 太郎|y@x.org|11|1"]);
+
+    assert_eq!(
+        student_summaries(&class_with_links(&[files[0], gradebook])),
+        ["山田, 太郎|y@x.org|11|1"]
+    );
 }
 
 #[test]
-fn a_list_of_the_class_says_nothing_was_handed_in_only_if_no_file_came() {
+fn only_listed_students_without_a_file_are_reported_as_missing() {
     let worksheet = "Identifier,Full name,Email address\n\
         Participant 101,Alex Kim,kim1@x.org\nParticipant 102,Alex Kim,kim2@x.org\n";
-    let class =
-        class(&[("Grades.csv", worksheet), ("Alex Kim_101_assignsubmission_file/a.txt", "ONE")]);
+    let class = class_with_links(&[
+        ("Grades.csv", worksheet),
+        ("Alex Kim_101_assignsubmission_file/a.txt", "LINK_1"),
+    ]);
+
     let rows = submissions_as_json(
         &grade(&class, &mut SubmissionGrader::default()),
         &class.columns,
         &PointValues::default(),
     );
-    let fields = |row| ["/email", "/why", "/columns/Identifier"].map(|it| field(row, it));
+
+    let fields = |row| ["/email", "/why", "/columns/Identifier"].map(|it| string_at(row, it));
     assert_eq!(
         rows.as_array().unwrap().iter().map(fields).collect::<Vec<_>>(),
         [
@@ -307,20 +446,24 @@ fn a_list_of_the_class_says_nothing_was_handed_in_only_if_no_file_came() {
     );
 }
 
-fn field<'v>(value: &'v serde_json::Value, pointer: &str) -> &'v str {
+fn string_at<'v>(value: &'v serde_json::Value, pointer: &str) -> &'v str {
     value.pointer(pointer).and_then(|it| it.as_str()).unwrap_or_default()
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn a_forms_name_counts_for_more_than_the_name_in_a_link() {
-    assert_eq!(of_table("Name,Link\nBo Lind,ADA\nBo Lind,TWO\n"), ["Bo Lind|||2"]);
-    assert_eq!(of_table("Name,Link\n,ADA\n"), ["Ada|||1"]);
+fn the_name_in_a_form_takes_precedence_over_the_name_in_a_link() {
+    assert_eq!(
+        students_in_table("Name,Link\nBo Lind,ADAS_LINK\nBo Lind,LINK_2\n"),
+        ["Bo Lind|||2"]
+    );
+    assert_eq!(students_in_table("Name,Link\n,ADAS_LINK\n"), ["Ada|||1"]);
 }
 
 #[test]
-fn the_students_have_the_marks_of_their_copies() {
+fn the_gradebook_exports_copy_marks_only_if_there_are_copies() {
     let gradebook = |table| {
-        let class = class(&[("t.csv", table)]);
+        let class = class_with_links(&[("t.csv", table)]);
         Gradebook::new(
             &grade(&class, &mut SubmissionGrader::default()),
             &class.columns,
@@ -328,88 +471,118 @@ fn the_students_have_the_marks_of_their_copies() {
             &PointValues::default(),
         )
     };
-    let copied = gradebook("Name,Link\nAda,ADA\nBo,ADA\n");
+
+    // Bo hands in Ada's link, so his record is marked in the JSON...
+    let copied = gradebook("Name,Link\nAda,ADAS_LINK\nBo,ADAS_LINK\n");
     let mark = format!("{}: the same run as t.csv:2", CHALLENGES[0].id);
     assert_eq!(
-        ["/0/same_as/0", "/1/same_as/0"].map(|it| field(&copied.to_json(), it).to_string()),
+        ["/0/same_as/0", "/1/same_as/0"].map(|it| string_at(&copied.to_json(), it).to_string()),
         ["", &mark]
     );
+
+    // ...and in the CSV.
     let table = copied.to_csv(CsvStyle::default());
     assert!(table.contains(",same_as\n") && table.ends_with(&format!(",{mark}\n")), "{table}");
+
+    // Without copies, the column is left out.
     assert!(
-        !gradebook("Name,Link\nAda,ADA\nBo,ONE\n").to_csv(CsvStyle::default()).contains("same_as")
+        !gradebook("Name,Link\nAda,ADAS_LINK\nBo,LINK_1\n")
+            .to_csv(CsvStyle::default())
+            .contains("same_as")
     );
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn a_student_whose_only_file_is_skipped_has_a_row() {
-    let mut class = class(&[
-        ("m/Ada_1_assignsubmission_file/.answer", "ONE"),
+fn a_student_is_listed_even_if_their_only_file_is_hidden_or_unreadable() {
+    let mut class = class_with_links(&[
+        ("m/Ada_1_assignsubmission_file/.answer", "LINK_1"),
         ("m/Bo_2_assignsubmission_file/.DS_Store", PICTURE),
         ("m/Cam_3_assignsubmission_file/a.zip", "PK\u{3}\u{4}cut"),
-        ("m/Dan_4_assignsubmission_file/a.txt", "ONE"),
-        ("m/Dan_4_assignsubmission_file/.a.txt.swp", "\u{0}ONE"),
+        ("m/Dan_4_assignsubmission_file/a.txt", "LINK_1"),
+        ("m/Dan_4_assignsubmission_file/.a.txt.swp", "\u{0}LINK_1"),
         ("m/__MACOSX/Dan_4_assignsubmission_file/._a.txt", PICTURE),
         ("m/.DS_Store", PICTURE),
     ]);
+
+    // Completing the class a second time must not add more rows.
     class.complete();
-    assert_eq!(students(&class), ["Ada||1|1", "Bo||2|0", "Cam||3|0", "Dan||4|1"]);
+
+    assert_eq!(student_summaries(&class), ["Ada||1|1", "Bo||2|0", "Cam||3|0", "Dan||4|1"]);
     assert_eq!((class.answers.len(), class.skipped.len()), (4, 5));
 }
 
 #[test]
-fn the_test_student_of_canvas_is_skipped() {
-    let class = class(&[
+fn canvas_test_student_is_skipped() {
+    let class = class_with_links(&[
         ("Grades.csv", "Student,ID,Section\n\"Lind, Bo\",12,A\n\"Student, Test\",99,A\n"),
-        ("studenttest_99_901_a.txt", "ONE"),
+        ("studenttest_99_901_a.txt", "LINK_1"),
         ("student_test99_question_7_902_a.png", PICTURE),
     ]);
-    assert_eq!(students(&class), ["Lind, Bo||12|0"]);
+
+    assert_eq!(student_summaries(&class), ["Lind, Bo||12|0"]);
+
+    // Its gradebook row and both of its files are skipped.
     let why: Vec<_> = class.skipped.iter().map(|(_, why)| why).collect();
     assert_eq!(why, ["it belongs to Canvas's test student"; 3]);
 }
 
 #[test]
-fn gradescope_says_why_an_answer_could_not_be_read() {
+fn gradescope_output_explains_why_a_submission_is_unreadable() {
     let parts = vec![Part::Known(Slug::new(CHALLENGES[0].id).unwrap())];
     let assignment = Assignment { parts, ..Assignment::default() };
     let output = |file: (&str, &str)| {
-        let class = class(&[file]);
+        let class = class_with_links(&[file]);
         let rows = grade(&class, &mut SubmissionGrader::of(&assignment).unwrap());
-        field(
+        string_at(
             &gradescope_results(&rows, &class.skipped, &assignment, &PointValues::default()),
             "/tests/0/output",
         )
         .to_string()
     };
+
     for (file, why) in [
-        (("a.txt", &with_links("ONE")[..80]), "a.txt: this link is damaged"),
+        (("a.txt", &expand_links("LINK_1")[..80]), "a.txt: this link is damaged"),
         (("a.png", PICTURE), "a.png: this file isn't text"),
         (("a.zip", "PK\u{3}\u{4}cut"), "a.zip: this archive is damaged"),
     ] {
         let output = output(file);
         assert!(output.contains(why) && !output.contains("nothing"), "{output}");
     }
+
+    // An unassigned challenge or a system file counts as no submission.
     assert_eq!(
-        [("a.txt", "TWO"), (".DS_Store", PICTURE)].map(output),
+        [("a.txt", "LINK_2"), (".DS_Store", PICTURE)].map(output),
         ["nothing was handed in"; 2]
     );
 }
 
 #[test]
-fn canvas_may_spell_a_name_in_ascii() {
+fn a_canvas_file_name_in_ascii_matches_the_accented_name() {
     for file in ["mullerjorg", "muellerjoerg", "mllerjrg"] {
         let file = format!("{file}_7100_99001_a.txt");
-        let class = class(&[(&file, "ONE"), ("list.csv", "Student,ID\n\"Müller, Jörg\",7100\n")]);
-        assert_eq!(students(&class), ["Müller, Jörg||7100|1"], "{file}");
+        let class = class_with_links(&[
+            (&file, "LINK_1"),
+            ("list.csv", "Student,ID\n\"Müller, Jörg\",7100\n"),
+        ]);
+        assert_eq!(student_summaries(&class), ["Müller, Jörg||7100|1"], "{file}");
     }
-    let other =
-        class(&[("meierbo_7100_99001_a.txt", "ONE"), ("list.csv", "Student,ID\nMüller,7100\n")]);
-    assert_eq!(students(&other).len(), 2);
+
+    // An unrelated name is a different student, even with the same ID.
+    let other = class_with_links(&[
+        ("meierbo_7100_99001_a.txt", "LINK_1"),
+        ("list.csv", "Student,ID\nMüller,7100\n"),
+    ]);
+
+    assert_eq!(student_summaries(&other).len(), 2);
 }
 
+/// Each student is summarized as `name|email|id|tasks passed`.
 #[test]
-fn a_remark_in_the_header_of_an_id_counts_only_if_it_names_somebody_else() {
-    assert_eq!(of_table("Name,Student ID (as on your card),Link\nAda,0042,ONE\n"), ["Ada||0042|1"]);
-    assert_eq!(of_table("Name,ID (of your tutor),Link\nAda,0042,ONE\n"), ["Ada|||1"]);
+fn an_id_column_is_ignored_if_its_header_refers_to_someone_else() {
+    assert_eq!(
+        students_in_table("Name,Student ID (as on your card),Link\nAda,0042,LINK_1\n"),
+        ["Ada||0042|1"]
+    );
+    assert_eq!(students_in_table("Name,ID (of your tutor),Link\nAda,0042,LINK_1\n"), ["Ada|||1"]);
 }

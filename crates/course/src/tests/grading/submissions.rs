@@ -12,13 +12,14 @@ use crate::{
     GradedSubmission, NoAnswer, Part, SubmissionGrader, Submissions, grades_as_csv, try_solution,
 };
 
-/// The links of a few persons: the solution of a challenge each.
-fn links() -> Vec<(&'static str, String)> {
+/// The names of three students, each with a signed solution to a different challenge.
+fn signed_links() -> Vec<(&'static str, String)> {
     let each = CHALLENGES.iter().zip(["Ada", "Bjørn", "Çelik"]);
-    each.map(|(entry, name)| (name, link(entry.text, name))).collect()
+    each.map(|(entry, name)| (name, solution_link(entry.text, name))).collect()
 }
 
-pub(super) fn link(text: &str, name: &str) -> String {
+/// A link that submits the reference solution of the challenge in `text`, signed with `name`.
+pub(super) fn solution_link(text: &str, name: &str) -> String {
     let challenge = Rc::new(Challenge::parse(text).unwrap());
     let (grade, recording, _) = try_solution(&challenge).unwrap();
     let answer = Answer::new(&challenge, &recording, grade.solved.unwrap(), 0);
@@ -26,14 +27,14 @@ pub(super) fn link(text: &str, name: &str) -> String {
     format!("http://127.0.0.1:8080/#{}", answer.to_fragment())
 }
 
-pub(super) fn collected(files: &[(&str, Vec<u8>)]) -> Submissions {
+pub(super) fn class_from_files(files: &[(&str, Vec<u8>)]) -> Submissions {
     let mut collected = Submissions::default();
     files.iter().for_each(|(name, bytes)| collected.add(name, bytes));
     collected
 }
 
-pub(super) fn of_text(name: &str, text: &str) -> Submissions {
-    collected(&[(name, text.as_bytes().to_vec())])
+pub(super) fn class_from_text(name: &str, text: &str) -> Submissions {
+    class_from_files(&[(name, text.as_bytes().to_vec())])
 }
 
 pub(super) fn grade(class: &Submissions, grader: &mut SubmissionGrader) -> Vec<GradedSubmission> {
@@ -42,19 +43,19 @@ pub(super) fn grade(class: &Submissions, grader: &mut SubmissionGrader) -> Vec<G
 }
 
 /// Like [`grade`], but goes through the released API.
-pub(super) fn graded(collected: &Submissions, judge: &mut ClassGrader) -> Vec<GradeRow> {
-    judge.identify(collected);
-    collected.answers.iter().map(|handed| judge.begin(handed).finish()).collect()
+pub(super) fn grade_to_rows(collected: &Submissions, grader: &mut ClassGrader) -> Vec<GradeRow> {
+    grader.identify(collected);
+    collected.answers.iter().map(|handed| grader.begin(handed).finish()).collect()
 }
 
-/// The source, the student and the result of each answer.
+/// Grades the class and formats each submission as `source student: result`.
 fn summaries(collected: &Submissions) -> Vec<String> {
-    let rows = graded(collected, &mut ClassGrader::default());
-    let word = |row: &GradeRow| if row.passed { "passed".to_string() } else { row.why.clone() };
-    rows.iter().map(|row| format!("{} {}: {}", row.from, row.name, word(row))).collect()
+    let rows = grade_to_rows(collected, &mut ClassGrader::default());
+    let result = |row: &GradeRow| if row.passed { "passed".to_string() } else { row.why.clone() };
+    rows.iter().map(|row| format!("{} {}: {}", row.from, row.name, result(row))).collect()
 }
 
-pub(super) fn archive(files: &[(&str, &[u8])]) -> Vec<u8> {
+pub(super) fn zip_archive(files: &[(&str, &[u8])]) -> Vec<u8> {
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     for (name, bytes) in files {
         zip.start_file(*name, SimpleFileOptions::default()).unwrap();
@@ -64,27 +65,29 @@ pub(super) fn archive(files: &[(&str, &[u8])]) -> Vec<u8> {
 }
 
 /// Base64, as mail clients encode a text with umlauts.
-fn packed(text: &str) -> String {
-    let letters = Base64::encode_string(format!("Grüße,\n{text}\n").as_bytes());
-    letters.as_bytes().chunks(76).map(|line| String::from_utf8_lossy(line) + "\n").collect()
+fn base64_mail_body(text: &str) -> String {
+    let encoded = Base64::encode_string(format!("Grüße,\n{text}\n").as_bytes());
+    encoded.as_bytes().chunks(76).map(|line| String::from_utf8_lossy(line) + "\n").collect()
 }
 
 #[test]
-fn a_letter_is_one_answer_however_it_was_sent() {
-    const NAME: &str = "a.txt";
-    let (_, link) = links().remove(0);
-    let shown = format!("{}…", &link[..60]);
+fn a_message_yields_one_submission_in_any_text_or_mail_format() {
+    let (_, link) = signed_links().remove(0);
+    let shortened = format!("{}…", &link[..60]);
+
+    // Quoted-printable encoding escapes `=` and wraps long lines.
     let quoted = link.replace('=', "=3D");
     let wrapped: Vec<String> = quoted
         .as_bytes()
         .chunks(70)
         .map(|line| String::from_utf8_lossy(line).into_owned())
         .collect();
+
     for (name, text) in [
-        (NAME, format!("{link}\n")),
-        (NAME, format!("\u{feff}\r\n\r\n{link}.\r\n\r\n")),
-        (NAME, format!("Hello,\nhere is mine:\n{link}\n\n-- \nAda, https://school.example\n")),
-        ("a.html", format!("<p>Hi</p><a href=\"{link}\">{shown}</a>")),
+        ("a.txt", format!("{link}\n")),
+        ("a.txt", format!("\u{feff}\r\n\r\n{link}.\r\n\r\n")),
+        ("a.txt", format!("Hello,\nhere is mine:\n{link}\n\n-- \nAda, https://school.example\n")),
+        ("a.html", format!("<p>Hi</p><a href=\"{link}\">{shortened}</a>")),
         ("a.html", format!("<a href=\"{link}\">{link}</a>")),
         (
             "a.eml",
@@ -93,44 +96,51 @@ fn a_letter_is_one_answer_however_it_was_sent() {
                 wrapped.join("=\r\n")
             ),
         ),
-        ("a.md", format!("[{shown}]({link})")),
+        ("a.md", format!("[{shortened}]({link})")),
         (
             "a.eml",
-            format!("Subject: mine\nContent-Transfer-Encoding: base64\n\n{}\n\n", packed(&link)),
+            format!(
+                "Subject: mine\nContent-Transfer-Encoding: base64\n\n{}\n\n",
+                base64_mail_body(&link)
+            ),
         ),
     ] {
-        let told = summaries(&of_text(name, &text));
-        assert_eq!(told.len(), 1, "{text}: {told:?}");
-        assert!(told[0].ends_with("Ada: passed"), "{text}: {told:?}");
+        let results = summaries(&class_from_text(name, &text));
+
+        assert_eq!(results.len(), 1, "{text}: {results:?}");
+        assert!(results[0].ends_with("Ada: passed"), "{text}: {results:?}");
     }
 }
 
 #[test]
-fn the_lines_of_a_list_keep_their_numbers_and_names() {
-    let links = links();
-    let cut = &links[1].1[..links[1].1.len() - 30];
-    let text = format!("Answers\n\n{}\n\n\nBjørn: {cut}\n{}\n", links[0].1, links[2].1);
+fn each_link_in_a_list_is_reported_with_its_line_number_and_name() {
+    let links = signed_links();
+    let truncated = &links[1].1[..links[1].1.len() - 30];
+    let text = format!("Answers\n\n{}\n\n\nBjørn: {truncated}\n{}\n", links[0].1, links[2].1);
+
     let damaged = "this link is damaged: some of it is missing or was changed";
     let expected = [
         "l:3 Ada: passed".to_string(),
         format!("l:6 Bjørn: {damaged}"),
         "l:7 Çelik: passed".to_string(),
     ];
-    assert_eq!(summaries(&of_text("l", &text)), expected);
+    assert_eq!(summaries(&class_from_text("l", &text)), expected);
 }
 
 #[test]
-fn a_table_has_a_row_for_each_person_in_any_of_its_forms() {
-    let links = links();
-    let cell = |delimiter: char, text: &str| {
+fn a_csv_table_is_read_with_any_delimiter_and_title_line() {
+    let links = signed_links();
+    let quote_cell = |delimiter: char, text: &str| {
         if text.contains([delimiter, '"', ' ']) {
             format!("\"{}\"", text.replace('"', "\"\""))
         } else {
             text.to_string()
         }
     };
+
     for (delimiter, end) in [(',', "\r\n"), (';', "\r\n"), ('\t', "\n")] {
         for title in ["", "Week 3", "\u{feff}sep="] {
+            // One student without a link, then three with links, separated by empty rows.
             let mut rows = vec![vec!["Surname, first name", "Link", "Points"]];
             rows.push(vec!["Nobody", "", ""]);
             for (name, link) in &links {
@@ -138,66 +148,88 @@ fn a_table_has_a_row_for_each_person_in_any_of_its_forms() {
                 rows.push(vec!["", "", ""]);
             }
             let lines = rows.iter().map(|row| {
-                let cells: Vec<String> = row.iter().map(|text| cell(delimiter, text)).collect();
+                let cells: Vec<String> =
+                    row.iter().map(|text| quote_cell(delimiter, text)).collect();
                 cells.join(&delimiter.to_string()) + end
             });
+
+            // Excel's `sep=` line declares the delimiter.
             let title = match title {
                 "" => String::new(),
                 "Week 3" => format!("Week 3{end}"),
                 mark => format!("{mark}{delimiter}{end}"),
             };
             let text = title + &lines.collect::<String>();
-            let class = of_text("class.csv", &text);
+
+            let class = class_from_text("class.csv", &text);
+
             assert_eq!(class.columns, ["Surname, first name", "Points"], "{text}");
-            let told = summaries(&class);
-            assert_eq!(told.len(), 4, "{text}: {told:?}");
-            assert!(told[0].ends_with("Nobody: nothing was handed in"), "{told:?}");
-            assert!(told[1..].iter().all(|row| row.ends_with(": passed")), "{told:?}");
+            let results = summaries(&class);
+            assert_eq!(results.len(), 4, "{text}: {results:?}");
+            assert!(results[0].ends_with("Nobody: nothing was handed in"), "{results:?}");
+            assert!(results[1..].iter().all(|row| row.ends_with(": passed")), "{results:?}");
             assert_eq!(class.answers[1].cells, ["Ada", "3,5"]);
         }
     }
 }
 
 #[test]
-fn a_table_with_titles_and_empty_lines_keeps_its_persons_and_their_lines() {
-    let links = links();
+fn title_rows_and_blank_lines_are_skipped_but_count_toward_line_numbers() {
+    let links = signed_links();
     let text = format!(
         "Course;Systems;\nTeacher;Dr. Who;\n\nName;E-Mail;Link\n\nZoe;z@x;\nAda;a@x;{}\n",
         links[0].1
     );
+
     let nothing = "nothing was handed in";
     assert_eq!(
-        summaries(&of_text("t.csv", &text)),
+        summaries(&class_from_text("t.csv", &text)),
         [format!("t.csv:6 Zoe: {nothing}"), "t.csv:7 Ada: passed".to_string()]
-    );
-    let twice = of_text("t.csv", &format!("Name,Note,Note,Link\nAda,a,b,{}\n", links[0].1));
-    assert_eq!(twice.columns, ["Name", "Note", "column 3"]);
-    assert_eq!(twice.answers[0].cells, ["Ada", "a", "b"]);
-    let nobody = of_text("t.csv", "Name,Link\nZoe,\nBob,\n");
-    assert_eq!(
-        summaries(&nobody),
-        [format!("t.csv:2 Zoe: {nothing}"), format!("t.csv:3 Bob: {nothing}")]
     );
 }
 
 #[test]
-fn folders_archives_and_documents_are_looked_through_and_litter_is_named() {
-    let links = links();
+fn a_repeated_column_header_is_replaced_by_the_columns_number() {
+    let links = signed_links();
+
+    let class = class_from_text("t.csv", &format!("Name,Note,Note,Link\nAda,a,b,{}\n", links[0].1));
+
+    assert_eq!(class.columns, ["Name", "Note", "column 3"]);
+    assert_eq!(class.answers[0].cells, ["Ada", "a", "b"]);
+}
+
+#[test]
+fn a_table_without_links_still_lists_its_students() {
+    let class = class_from_text("t.csv", "Name,Link\nZoe,\nBob,\n");
+
+    let nothing = "nothing was handed in";
+    assert_eq!(
+        summaries(&class),
+        [format!("t.csv:2 Zoe: {nothing}"), format!("t.csv:3 Bob: {nothing}")]
+    );
+}
+
+/// A Word document in which `link` is split across two runs of text.
+fn docx_with_link(link: &str) -> Vec<u8> {
     let document = format!(
         "<w:p><w:r><w:t>Here: {}</w:t></w:r><w:r><w:t>{}</w:t></w:r></w:p>",
-        &links[1].1[..50],
-        &links[1].1[50..]
+        &link[..50],
+        &link[50..]
     );
-    let letter =
-        archive(&[("[Content_Types].xml", b"<x/>"), ("word/document.xml", document.as_bytes())]);
+
+    zip_archive(&[("[Content_Types].xml", b"<x/>"), ("word/document.xml", document.as_bytes())])
+}
+
+/// An Excel workbook with the columns Name and Link, and Çelik's `link` in row 3.
+fn xlsx_with_link(link: &str) -> Vec<u8> {
     let sheet = "<worksheet \
         xmlns=\"http://schemas.openxmlformats.org/spreadsheetml/2006/main\"><sheetData><row \
         r=\"1\"><c r=\"A1\" t=\"inlineStr\"><is><t>Name</t></is></c><c r=\"B1\" \
         t=\"inlineStr\"><is><t>Link</t></is></c></row><row r=\"3\"><c r=\"A3\" \
         t=\"inlineStr\"><is><t>Çelik</t></is></c><c r=\"B3\" \
         t=\"inlineStr\"><is><t>LINK</t></is></c></row></sheetData></worksheet>"
-        .replace("LINK", &links[2].1);
-    let book = archive(&[
+        .replace("LINK", link);
+    zip_archive(&[
         ("[Content_Types].xml", b"<Types \
             xmlns=\"http://schemas.openxmlformats.org/package/2006/content-types\"/>"),
         ("_rels/.rels", b"<Relationships \
@@ -215,18 +247,26 @@ fn folders_archives_and_documents_are_looked_through_and_litter_is_named() {
             Type=\"http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet\" \
             Target=\"worksheets/sheet1.xml\"/></Relationships>"),
         ("xl/worksheets/sheet1.xml", sheet.as_bytes()),
-    ]);
-    let class = archive(&[
+    ])
+}
+
+#[test]
+fn links_are_found_in_an_archives_documents_and_other_files_are_skipped() {
+    let links = signed_links();
+    let document = docx_with_link(&links[1].1);
+    let workbook = xlsx_with_link(&links[2].1);
+    let download = zip_archive(&[
         ("Ada_1_assignsubmission_file/answer.txt", links[0].1.as_bytes()),
         ("Ada_1_assignsubmission_file/.DS_Store", b"\0\0\0\x01Bud1"),
         ("__MACOSX/Ada/._answer.txt", b"\0\x05\x16\x07"),
-        ("Bob_2/mine.docx", &letter),
+        ("Bob_2/mine.docx", &document),
         ("Eve_3/empty.txt", b" \r\n"),
         ("desktop.ini", b"[.ShellClassInfo]"),
         ("photo.png", b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR"),
-        ("marks.xlsx", &book),
+        ("marks.xlsx", &workbook),
     ]);
-    let class = collected(&[("class.zip", class)]);
+    let class = class_from_files(&[("class.zip", download)]);
+
     assert_eq!(
         summaries(&class),
         [
@@ -236,77 +276,97 @@ fn folders_archives_and_documents_are_looked_through_and_litter_is_named() {
             "class.zip/marks.xlsx:3 Çelik: passed",
         ]
     );
-    assert_eq!(class.skipped.len(), 4, "{:?}", class.skipped);
 
-    let mut moodle = collected(&[
+    // The three system files and the photo are skipped.
+    assert_eq!(class.skipped.len(), 4, "{:?}", class.skipped);
+}
+
+#[test]
+fn a_picture_is_reported_only_if_its_student_sent_no_link() {
+    let link = solution_link(CHALLENGES[0].text, "Ada");
+    let mut moodle = class_from_files(&[
         ("m/Ada L_1_assignsubmission_file/shot.png", b"\x89PNG\r\n\x1a\n\0".to_vec()),
         ("m/Bob_2_assignsubmission_file/shot.png", b"\x89PNG\r\n\x1a\n\0".to_vec()),
-        ("m/Bob_2_assignsubmission_file/a.txt", links[0].1.as_bytes().to_vec()),
+        ("m/Bob_2_assignsubmission_file/a.txt", link.into_bytes()),
     ]);
     moodle.complete();
+
     let picture =
         "m/Ada L_1_assignsubmission_file/shot.png Ada L: this file isn't text, so ask for the link";
     assert_eq!(summaries(&moodle), ["m/Bob_2_assignsubmission_file/a.txt Bob: passed", picture]);
 }
 
 #[test]
-fn an_archive_that_unpacks_to_gigabytes_is_passed_over() {
-    let zeros = vec![b' '; 40 << 20];
-    let bomb = archive(&[("a.txt", &zeros), ("b.txt", &zeros)]);
+fn zip_bombs_and_truncated_archives_are_skipped() {
+    // 80 MiB of spaces compress to less than 1 MiB.
+    let spaces = vec![b' '; 40 << 20];
+    let bomb = zip_archive(&[("a.txt", &spaces), ("b.txt", &spaces)]);
     assert!(bomb.len() < 1 << 20);
-    let class =
-        collected(&[("bomb.zip", bomb.clone()), ("cut.zip", bomb[..bomb.len() / 2].to_vec())]);
+
+    let class = class_from_files(&[
+        ("bomb.zip", bomb.clone()),
+        ("cut.zip", bomb[..bomb.len() / 2].to_vec()),
+    ]);
+
     assert!(class.answers.is_empty());
     assert_eq!(class.skipped.len(), 2, "{:?}", class.skipped);
 }
 
 #[test]
-fn an_assignment_says_what_counts_and_what_is_missing() {
+fn only_assigned_challenges_count_and_missing_ones_are_listed() {
     let own = "# Down\n# Somebody must go.\n#id own-down\n#chapter own\n#challenge\n\
         cluster 3 seed 4\n#: Kill n3.\n#goal n3 is down :: now n3 is down\n#limit 1 action\n\
         #solution\nkill n3\n";
-    // The same id, and a goal that is met by anything.
+    // Mallory keeps the ID but removes the limit on actions.
     let easy = own.replace("#limit 1 action\n", "").replace("kill n3\n", "kill n1\nkill n3\n");
     let parts =
         vec![Part::Own(own.to_string()), Part::Known(crate::Slug::new(CHALLENGES[0].id).unwrap())];
     let assignment = Assignment { parts, ..Assignment::default() };
+
     let text = [
-        link(own, "Ada"),
-        link(&easy, "Mallory"),
-        link(CHALLENGES[1].text, "Ada"),
-        link(CHALLENGES[0].text, "Ada"),
+        solution_link(own, "Ada"),
+        solution_link(&easy, "Mallory"),
+        solution_link(CHALLENGES[1].text, "Ada"),
+        solution_link(CHALLENGES[0].text, "Ada"),
     ]
     .join("\n");
-    let mut judge = ClassGrader::of(&assignment).unwrap();
-    let rows = graded(&of_text("l", &text), &mut judge);
-    let told: Vec<_> = rows.iter().map(|row| (row.passed, &*row.why)).collect();
-    let other = "this submission is for a different version of the challenge";
+
+    let mut grader = ClassGrader::of(&assignment).unwrap();
+    let rows = grade_to_rows(&class_from_text("l", &text), &mut grader);
+
+    let results: Vec<_> = rows.iter().map(|row| (row.passed, &*row.why)).collect();
+    let wrong_version = "this submission is for a different version of the challenge";
     assert_eq!(
-        told,
+        results,
         [
             (true, ""),
-            (false, other),
+            (false, wrong_version),
             (false, "this challenge is not part of the assignment"),
             (true, "")
         ]
     );
-    let missing = judge.missing(&rows);
+
+    // Mallory handed in nothing for the second part.
+    let missing = grader.missing(&rows);
     let missing: Vec<_> = missing.iter().map(|row| (&*row.name, &*row.challenge)).collect();
     assert_eq!(missing, [("Mallory", CHALLENGES[0].id)]);
 }
 
 #[test]
-fn a_table_of_grades_has_no_formula_from_outside() {
+fn the_grades_csv_escapes_text_that_could_be_a_formula() {
     let row = |name: &str| GradeRow {
         from: "=a.txt".to_string(),
         name: name.to_string(),
         cells: vec!["-5".to_string()],
         ..GradeRow::default()
     };
+
     let table = grades_as_csv(
         &[row(" =1+1"), row("@x"), row("Ada")],
         &Submissions { columns: vec!["+head".to_string()], ..Submissions::default() },
     );
+
+    // A leading apostrophe disables a formula. The number -5 needs none.
     assert!(table.starts_with("\u{feff}'+head,from,"), "{table}");
     assert!(
         table.contains("\n-5,'=a.txt,' =1+1,")
@@ -317,64 +377,78 @@ fn a_table_of_grades_has_no_formula_from_outside() {
 }
 
 #[test]
-fn an_assignment_in_the_place_of_an_answer_is_named() {
+fn an_assignment_link_handed_in_as_a_submission_is_explained() {
     let parts = vec![Part::Known(crate::Slug::new(CHALLENGES[0].id).unwrap())];
     let assignment = Assignment { parts, ..Assignment::default() };
     let link = format!("http://127.0.0.1:8080/#{}", assignment.to_fragment());
-    let mut collected = of_text("Ada.txt", &link);
-    collected.add_link("link 1", &link);
+
+    // The link arrives once in a file and once on its own.
+    let mut class = class_from_text("Ada.txt", &link);
+    class.add_link("link 1", &link);
+
     let why = "this is an assignment, not a submission; use “Hand in…” to create one";
-    assert_eq!(summaries(&collected), [format!("Ada.txt : {why}"), format!("link 1 : {why}")]);
+    assert_eq!(summaries(&class), [format!("Ada.txt : {why}"), format!("link 1 : {why}")]);
 }
 
 #[test]
-fn the_time_in_a_form_is_nobody() {
-    let link = link(CHALLENGES[0].text, "");
+fn a_forms_timestamp_is_not_taken_for_the_students_name() {
+    let link = solution_link(CHALLENGES[0].text, "");
     let table =
         format!("Timestamp,Email,Link\n2031/03/14 9:26:53 PM GMT+1,1ada@example.org,{link}\n");
-    assert_eq!(summaries(&of_text("a.csv", &table)), ["a.csv:2 1ada@example.org: passed"]);
+
+    assert_eq!(summaries(&class_from_text("a.csv", &table)), ["a.csv:2 1ada@example.org: passed"]);
 }
 
 #[test]
-fn later_files_are_added_and_a_newer_copy_of_a_table_counts_once() {
-    let [one, two] = [0, 1].map(|place| link(CHALLENGES[place].text, ""));
-    let mut class = of_text("a.csv", &format!("Name;Link\nAda;{one}\nBob;\n"));
-    class.merge(of_text("late.txt", &one));
+fn merging_keeps_files_with_the_same_name_but_replaces_an_older_table() {
+    let [one, two] = [0, 1].map(|index| solution_link(CHALLENGES[index].text, ""));
+    let mut class = class_from_text("a.csv", &format!("Name;Link\nAda;{one}\nBob;\n"));
+
+    class.merge(class_from_text("late.txt", &one));
     // Another student's file can have the same name.
-    class.merge(of_text("late.txt", &two));
-    class.merge(of_text("a.csv", &format!("Group;Name;Link\nA;Ada;{one}\nB;Bob;{two}\n")));
-    let all =
+    class.merge(class_from_text("late.txt", &two));
+
+    // The newer copy of the table adds a column and Bob's link.
+    class.merge(class_from_text("a.csv", &format!("Group;Name;Link\nA;Ada;{one}\nB;Bob;{two}\n")));
+
+    let expected =
         ["late.txt : passed", "late.txt : passed", "a.csv:2 Ada: passed", "a.csv:3 Bob: passed"];
-    assert_eq!(summaries(&class), all);
+    assert_eq!(summaries(&class), expected);
     assert_eq!(class.columns, ["Name", "Group"]);
     assert_eq!(class.answers[3].cells, ["Bob", "B"]);
 }
 
 #[test]
-fn a_link_that_is_pasted_again_counts_once_and_the_teacher_is_told() {
-    let [one, two] = [0, 1].map(|place| link(CHALLENGES[place].text, "Ada"));
+fn a_link_pasted_repeatedly_counts_once_and_causes_one_warning() {
+    let [one, two] = [0, 1].map(|index| solution_link(CHALLENGES[index].text, "Ada"));
     let mut class = Submissions::default();
+
     for link in [&one, &two, &one, &one] {
         class.paste(link);
     }
+
     assert_eq!(summaries(&class), ["link 1 Ada: passed", "link 2 Ada: passed"]);
     let again = ("link 1".to_string(), "it was added again but counts once".to_string());
     assert_eq!(class.doubts, [again]);
 }
 
 #[test]
-fn a_row_that_sums_up_a_table_is_nobody() {
-    let link = link(CHALLENGES[0].text, "");
+fn summary_rows_without_a_link_are_skipped() {
+    let link = solution_link(CHALLENGES[0].text, "");
     let table = format!("Name;Points;Link\nTotal;1;{link}\nSum;2;\nTOTAL:;3;\n;Average 1.5;\n");
-    let class = of_text("a.csv", &table);
+
+    let class = class_from_text("a.csv", &table);
+
+    // The row "Total" has a link, and "Sum" is also a name, so only the last two are skipped.
     assert_eq!(summaries(&class), ["a.csv:2 Total: passed", "a.csv:3 Sum: nothing was handed in"]);
+
     let skipped: Vec<_> = class.skipped.iter().map(|(row, why)| format!("{row}: {why}")).collect();
     assert_eq!(skipped, ["a.csv:4: it's a summary row", "a.csv:5: it's a summary row"]);
 }
 
 #[test]
 fn text_that_starts_with_run_is_not_a_run_link() {
-    let class = of_text("ada.txt", "running late, sorry");
+    let class = class_from_text("ada.txt", "running late, sorry");
 
     assert_eq!(class.answers[0].answer, Err(NoAnswer::Bad(BadHomework::NoLink)));
 }

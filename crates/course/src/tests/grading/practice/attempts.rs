@@ -2,11 +2,11 @@
 
 use kvorum_practice::{Misconception, Problem, Response};
 
-use super::{grade_links, gradebook_of, link_to, set, work};
+use super::{grade_links, gradebook_of, link_to, practice_submission, set};
 use crate::{Gradebook, PointValues, Points, PracticeSubmission};
 
 /// Answers the first `correct` problems of one of Ada's attempts.
-fn attempt(number: u32, correct: usize) -> String {
+fn attempt_link(number: u32, correct: usize) -> String {
     let mut submission = PracticeSubmission::for_attempt(set(), "Ada", number, Vec::new());
     for id in submission.variant().problem_ids().into_iter().take(correct) {
         submission.responses.push(Some(Problem::generate(id).unwrap().key().clone()));
@@ -16,7 +16,8 @@ fn attempt(number: u32, correct: usize) -> String {
 
 #[test]
 fn the_best_attempt_counts_without_a_warning() {
-    let links = [attempt(71, 2), attempt(72, 4), attempt(73, 3)].join("\n");
+    // Attempts 71 to 73 have 2, 4, and 3 correct answers out of 8.
+    let links = [attempt_link(71, 2), attempt_link(72, 4), attempt_link(73, 3)].join("\n");
     let gradebook = gradebook_of(&[("ada.txt", &links)]);
 
     assert_eq!(gradebook.records[0].points.to_string(), "0.5");
@@ -27,19 +28,24 @@ fn the_best_attempt_counts_without_a_warning() {
 
 #[test]
 fn changing_an_answer_causes_a_warning_but_continuing_doesnt() {
-    let unfinished = link_to(&work(&set(), "Ada", 2, 1));
+    // Ada first hands in two correct answers and a wrong one.
+    let unfinished = link_to(&practice_submission(&set(), "Ada", 2, 1));
     let warnings = |later: PracticeSubmission| {
         gradebook_of(&[("a.txt", &unfinished), ("b.txt", &link_to(&later))]).warnings()
     };
 
-    assert!(warnings(work(&set(), "Ada", 2, 6)).is_empty());
-    let changed = warnings(work(&set(), "ADA", 3, 0));
+    // Adding five more answers leaves the first three unchanged.
+    assert!(warnings(practice_submission(&set(), "Ada", 2, 6)).is_empty());
+
+    // Correcting the third answer changes one.
+    let changed = warnings(practice_submission(&set(), "ADA", 3, 0));
     assert!(changed[0].contains("b.txt: the first answers differ from those in a.txt"));
 }
 
 #[test]
 fn every_answer_is_available_for_review() {
-    let submission = work(&set(), "Ada", 1, 1);
+    // The first answer is correct, the second is wrong, and the rest are missing.
+    let submission = practice_submission(&set(), "Ada", 1, 1);
     let (_, graded) = grade_links(&[link_to(&submission)]);
     let answers = &graded[0].practice().unwrap().answers;
 
@@ -51,7 +57,7 @@ fn every_answer_is_available_for_review() {
 
 /// Answers correctly, except that the student never updates their state when they deny a vote.
 fn keeps_term_when_denying(name: &str) -> PracticeSubmission {
-    let mut submission = work(&set(), name, 8, 0);
+    let mut submission = practice_submission(&set(), name, 8, 0);
     for (id, response) in submission.variant().problem_ids().iter().zip(&mut submission.responses) {
         if let Some(Response::Vote(vote)) = response
             && vote.vote_granted == Some(false)
@@ -67,14 +73,17 @@ fn keeps_term_when_denying(name: &str) -> PracticeSubmission {
 #[test]
 fn a_misconception_counts_once_for_each_student() {
     let names = ["Ada", "Ben", "Cleo", "Dan", "Eve", "Finn"];
-    let is_affected = |name: &&str| keeps_term_when_denying(name) != work(&set(), name, 8, 0);
+    let is_affected =
+        |name: &&str| keeps_term_when_denying(name) != practice_submission(&set(), name, 8, 0);
     let links = names.map(|name| link_to(&keeps_term_when_denying(name)));
 
+    // Every student hands in the same link twice.
     let (_, graded) = grade_links(&[links.clone(), links].concat());
     let common = Gradebook::new(&graded, &[], None, &PointValues::default()).misconceptions[0];
     assert_eq!(common.misconception, Misconception::DenialKeepsTheTerm);
     assert_eq!(common.student_count, names.into_iter().filter(is_affected).count());
 
+    // The example points to an answer that shows the misconception.
     let answers = &graded[common.example_submission].practice().unwrap().answers;
     assert_eq!(answers[common.example_problem].misconception, Some(common.misconception));
 }
@@ -83,25 +92,39 @@ fn a_misconception_counts_once_for_each_student() {
 fn partial_credit_is_rounded_after_it_is_weighted() {
     let mut values = PointValues::default();
     values.set(set().id().as_str(), "60".parse().unwrap());
-    assert_eq!(grade_links(&[attempt(1, 5)]).1[0].points(&values).to_string(), "37.5");
+
+    // 5/8 of 60 is 37.5. Rounding 5/8 to 0.63 first would give 37.8.
+    assert_eq!(grade_links(&[attempt_link(1, 5)]).1[0].points(&values).to_string(), "37.5");
 }
 
 #[test]
-fn points_are_parsed_strictly() {
+fn points_are_parsed_with_a_decimal_point_or_comma() {
     for (text, expected) in [(" 40 ", "40"), ("2,5", "2.5"), (".05", "0.05"), ("0", "0")] {
         assert_eq!(text.parse::<Points>().unwrap().to_string(), expected);
     }
+}
+
+#[test]
+fn malformed_negative_or_huge_points_are_rejected() {
     for text in ["", ".", "-1", "+1", "1e3", "1,000", "1.2.3", "100001", "99999999999999999999"] {
         assert!(text.parse::<Points>().is_err(), "{text}");
     }
 }
 
 #[test]
-fn only_the_platform_can_mark_work_as_late() {
-    let link = attempt(1, 0);
+fn work_is_late_only_if_canvas_put_the_marker_in_its_file_name() {
+    let link = attempt_link(1, 0);
     let is_late = |file: &str| gradebook_of(&[(file, &link)]).records[0].is_late;
+
     assert!(is_late("okaforada_LATE_11_901_a.txt") && is_late("LATE_anon_x7Kp2_text.html"));
+
+    // Here, `LATE` is in the part of the name that the student chose.
     assert!(!is_late("okaforada_11_901_not_LATE_a.txt") && !is_late("my_LATE_work.txt"));
+}
+
+#[test]
+fn work_is_late_if_the_moodle_worksheet_says_so() {
+    let link = attempt_link(1, 0);
 
     for (status, expected) in [("2 hours late - Graded", true), ("Graded", false)] {
         let worksheet = format!(

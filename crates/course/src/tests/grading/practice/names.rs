@@ -4,8 +4,8 @@ use kvorum_determinism::rng::Rng;
 use test_support::sweep;
 use unicode_normalization::UnicodeNormalization;
 
-use super::{assignment, grade_all, gradebook_of, link_to, set, work};
-use crate::tests::grading::submissions::of_text;
+use super::{assignment, grade_all, gradebook_of, link_to, practice_submission, set};
+use crate::tests::grading::submissions::class_from_text;
 use crate::{GradeRow, Gradebook, Overview, PointValues, same_name};
 
 /// Each person's official name, followed by other ways to type it. Nobody shares a word.
@@ -31,13 +31,14 @@ const PEOPLE: &[&[&str]] = &[
 ];
 
 fn unanswered_set(name: &str) -> String {
-    link_to(&work(&set(), name, 0, 0))
+    link_to(&practice_submission(&set(), name, 0, 0))
 }
 
 fn moodle_file(name: &str, id: u32) -> String {
     format!("{name}_{id}_assignsubmission_file/work.txt")
 }
 
+/// Randomly changes a name's case, Unicode normalization, or invisible characters.
 fn reencode(name: &str, rng: &mut Rng) -> String {
     match rng.range(0..=4) {
         0 => name.to_uppercase(),
@@ -48,6 +49,7 @@ fn reencode(name: &str, rng: &mut Rng) -> String {
     }
 }
 
+/// A random way in which this person might type their name.
 fn typed_name(person: &[&str], rng: &mut Rng) -> String {
     let (given, family) = rng.pick(person).unwrap().split_once(' ').unwrap();
     let forms = [
@@ -60,6 +62,7 @@ fn typed_name(person: &[&str], rng: &mut Rng) -> String {
     reencode(rng.pick(&forms).unwrap(), rng)
 }
 
+/// The name that Moodle or Canvas, chosen at random, would give this person's file.
 fn platform_file(person: &[&str], id: u32, rng: &mut Rng) -> String {
     if rng.range(0..=1) == 0 {
         return moodle_file(&reencode(person[0], rng), id);
@@ -78,10 +81,11 @@ fn a_respelled_name_never_flags_its_owner_but_flags_everyone_else() {
         let others: Vec<_> = PEOPLE.iter().filter(|person| *person != owner).collect();
         let copier = rng.pick(&others).unwrap();
 
+        // The owner and the copier hand in the same link.
         let typed = typed_name(owner, &mut rng);
         let link = unanswered_set(&typed);
         let files = [platform_file(owner, 11, &mut rng), platform_file(copier, 12, &mut rng)];
-        let mut class = of_text(&files[0], &link);
+        let mut class = class_from_text(&files[0], &link);
         class.add(&files[1], link.as_bytes());
 
         let flags: Vec<bool> = grade_all(&class).iter().map(|work| work.is_flagged()).collect();
@@ -96,13 +100,16 @@ fn logins_and_names_that_lost_letters_are_recognized() {
         ("Jörg Müller", moodle_file("J?rg M?ller", 1)),
         ("Đức Lê", "l_c15_question_7_904_work.txt".to_string()),
     ] {
-        assert!(grade_all(&of_text(&file, &unanswered_set(typed)))[0].is_graded(), "{file}");
+        assert!(
+            grade_all(&class_from_text(&file, &unanswered_set(typed)))[0].is_graded(),
+            "{file}"
+        );
     }
 }
 
 #[test]
 fn a_name_in_another_script_counts_with_a_warning() {
-    let link = link_to(&work(&set(), "Wang Ming", 2, 0));
+    let link = link_to(&practice_submission(&set(), "Wang Ming", 2, 0));
     let gradebook = gradebook_of(&[(&moodle_file("王明", 1), &link)]);
 
     assert_eq!(gradebook.records[0].points.to_string(), "0.25");
@@ -119,6 +126,7 @@ fn spellings_are_merged_unless_their_accents_conflict() {
     ] {
         let gradebook =
             gradebook_of(&[("a.txt", &unanswered_set(name)), ("b.txt", &unanswered_set(other))]);
+
         assert_eq!(gradebook.records.len() == 1, is_same, "{name}");
         assert_eq!(same_name(name, other), is_same, "{name}");
     }
@@ -126,8 +134,9 @@ fn spellings_are_merged_unless_their_accents_conflict() {
 
 #[test]
 fn anonymous_marking_is_recognized_in_any_language() {
+    // These mean "participant" in Finnish, Russian, and Vietnamese.
     for word in ["Osallistuja", "Участник", "Người tham gia"] {
-        let mut class = of_text(&moodle_file(word, 1), &unanswered_set("Ada"));
+        let mut class = class_from_text(&moodle_file(word, 1), &unanswered_set("Ada"));
         class.add(&moodle_file(word, 2), unanswered_set("Ben").as_bytes());
         let graded = grade_all(&class);
         let gradebook = Gradebook::new(&graded, &[], Some(&assignment()), &PointValues::default());
@@ -135,6 +144,7 @@ fn anonymous_marking_is_recognized_in_any_language() {
         assert!(gradebook.warnings().is_empty(), "{gradebook:?}");
         assert_eq!(gradebook.records[1].identity.name, format!("{word} 2"));
 
+        // The overview is the same when it is built from the released row type.
         let rows: Vec<_> = graded.iter().map(GradeRow::from).collect();
         assert_eq!(Overview::of(&rows, Some(&assignment())), gradebook.overview);
     }
@@ -146,17 +156,23 @@ fn two_namesakes_arent_mistaken_for_anonymous_marking() {
         (&moodle_file("Alex Kim", 1), &unanswered_set("Alex Kim")),
         (&moodle_file("Alex Kim", 2), &unanswered_set("Ben Li")),
     ]);
+
+    // Names are still checked, so the second student is flagged for using Ben's variant.
     assert_eq!([0, 1].map(|index| gradebook.records[index].flagged.len()), [0, 1]);
 }
 
 #[test]
 fn accepting_a_flagged_set_releases_its_score() {
-    let mut renamed = work(&set(), "Bill", 6, 2);
+    let mut renamed = practice_submission(&set(), "Bill", 6, 2);
     renamed.name = "William".to_string();
 
-    for submission in [work(&set(), "Bill", 6, 2), work(&set(), "", 6, 2), renamed] {
-        let class = of_text(&moodle_file("William Hart", 1), &link_to(&submission));
+    // William Hart's set is signed with a nickname, unsigned, or renamed after it was solved.
+    for submission in
+        [practice_submission(&set(), "Bill", 6, 2), practice_submission(&set(), "", 6, 2), renamed]
+    {
+        let class = class_from_text(&moodle_file("William Hart", 1), &link_to(&submission));
         let mut graded = grade_all(&class).remove(0);
+
         let row = GradeRow::from(&graded);
         assert_eq!((row.passed, row.storms, &*row.mistake), (false, None, "flagged"));
         assert_eq!(GradeRow::from(&row.to_graded()), row);

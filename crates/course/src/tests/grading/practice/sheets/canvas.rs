@@ -1,16 +1,16 @@
 //! Canvas applies every cell of an upload, even an empty one, so the file has only the new grades.
 
-use super::{CANVAS_FILE, CANVAS_HEADER, ada, assert_fills, assert_warns, fill};
-use crate::tests::grading::submissions::link;
+use super::{CANVAS_FILE, CANVAS_HEADER, assert_fills, assert_warns, fill, quarter_point_link};
+use crate::tests::grading::submissions::solution_link;
 use crate::{CHALLENGES, GradeSheet};
 
 /// A submission that earns 1 point, whoever hands it in.
-fn solution() -> String {
-    link(CHALLENGES[0].text, "Ada")
+fn one_point_link() -> String {
+    solution_link(CHALLENGES[0].text, "Ada")
 }
 
 #[test]
-fn other_columns_and_students_are_left_out() {
+fn the_upload_has_only_the_graded_column_and_students() {
     let sheet = "Student,ID,Section,Notes,Week 2 (76),Week 3 (77),Current Score (2031)\r\n\
         ,,,,,Manual Posting,\r\n    Points Possible,,,,\"1,000.00\",2.00,(read only)\r\n\
         \"Okafor, Ada\",11,A,\"- one\r\n- two\",EX,,50.00\r\n\
@@ -21,7 +21,7 @@ fn other_columns_and_students_are_left_out() {
         ["Week 2 (76)", "Week 3 (77)"]
     );
 
-    let filled = fill(sheet, &[(CANVAS_FILE, &ada())]);
+    let filled = fill(sheet, &[(CANVAS_FILE, &quarter_point_link())]);
 
     let expected = "Student,ID,Section,Week 3 (77)\r\n    Points Possible,,,2.00\r\n\
         \"Okafor, Ada\",11,A,0.25\r\n";
@@ -35,8 +35,8 @@ fn the_separator_and_the_decimal_style_are_kept() {
     let sheet = "LastName;FirstName;ID;Section;Week 3 (77)\nPoints Possible;;;;2,00\n\
         Okafor;Ada;11;Übung;GRADE\n";
 
-    assert_fills(sheet, &[(CANVAS_FILE, &ada())], "0,25");
-    assert_fills(&sheet.replace("2,00", "2.00"), &[(CANVAS_FILE, &ada())], "0.25");
+    assert_fills(sheet, &[(CANVAS_FILE, &quarter_point_link())], "0,25");
+    assert_fills(&sheet.replace("2,00", "2.00"), &[(CANVAS_FILE, &quarter_point_link())], "0.25");
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn a_forms_students_are_found_by_email_or_id() {
     let sheet = format!("{CANVAS_HEADER}{first}\nAda Okafor,12,S2,b@x.org,A,\n");
 
     for (header, value) in [("Email", "a@x.org"), ("Student ID", "s1")] {
-        let form = format!("Name,{header},Link\nAda,{value},{}\n", ada());
+        let form = format!("Name,{header},Link\nAda,{value},{}\n", quarter_point_link());
         let filled = fill(&sheet, &[("form.csv", &form)]);
         assert_eq!(filled.text, format!("{CANVAS_HEADER}{first}0.25\n"));
     }
@@ -55,14 +55,16 @@ fn a_forms_students_are_found_by_email_or_id() {
 fn a_plain_file_is_matched_by_the_name_in_it() {
     let sheet = format!("{CANVAS_HEADER}\"OKAFOR, Ada\",11,,,A,\nBen Okafor,12,,,A,\n");
 
-    let filled = fill(&sheet, &[("a.txt", &ada())]);
+    let filled = fill(&sheet, &[("a.txt", &quarter_point_link())]);
 
     assert_eq!(filled.text, format!("{CANVAS_HEADER}\"OKAFOR, Ada\",11,,,A,0.25\n"));
 }
 
 #[test]
-fn a_doubtful_row_is_named_and_gets_no_grade() {
-    let link = ada();
+fn a_doubtful_match_gets_a_warning_instead_of_a_grade() {
+    let link = quarter_point_link();
+
+    // Canvas's file name has Ada's ID (11), but an emailed file has only the name in the link.
     let download = (CANVAS_FILE, &*link);
     let email = ("a.txt", &*link);
 
@@ -84,7 +86,10 @@ fn a_doubtful_row_is_named_and_gets_no_grade() {
 #[test]
 fn a_group_is_matched_only_by_its_members_id() {
     let sheet = format!("{CANVAS_HEADER}Ada Okafor,11,,,A,GRADE\n");
-    let files = [("redteam_11_901_a.txt", &*solution()), ("blueteam_99_902_a.txt", &*solution())];
+    let files = [
+        ("redteam_11_901_a.txt", &*one_point_link()),
+        ("blueteam_99_902_a.txt", &*one_point_link()),
+    ];
 
     let filled = assert_fills(&sheet, &files, "1");
 
@@ -96,7 +101,7 @@ fn a_group_is_matched_only_by_its_members_id() {
 fn an_anonymous_id_is_never_taken_for_a_students_id() {
     let sheet = format!("{CANVAS_HEADER}Ada Okafor,12345,,,A,\n");
 
-    let filled = fill(&sheet, &[("anon_12345_901_a.txt", &solution())]);
+    let filled = fill(&sheet, &[("anon_12345_901_a.txt", &one_point_link())]);
 
     assert_eq!(filled.text, CANVAS_HEADER);
 }
@@ -105,7 +110,7 @@ fn an_anonymous_id_is_never_taken_for_a_students_id() {
 fn replacing_a_grade_causes_a_warning() {
     let sheet = format!("{CANVAS_HEADER}Ada Okafor,11,,,A,1.00\n");
 
-    let filled = fill(&sheet, &[(CANVAS_FILE, &ada())]);
+    let filled = fill(&sheet, &[(CANVAS_FILE, &quarter_point_link())]);
 
     assert_eq!(filled.text, format!("{CANVAS_HEADER}Ada Okafor,11,,,A,0.25\n"));
     assert_warns(&filled, "in row 2 was changed from 1.00 to 0.25");
@@ -115,7 +120,7 @@ fn replacing_a_grade_causes_a_warning() {
 fn a_students_name_never_becomes_a_formula() {
     let sheet = format!("{CANVAS_HEADER}=Ada+Okafor,11,,,A,\n");
 
-    let filled = fill(&sheet, &[(CANVAS_FILE, &ada())]);
+    let filled = fill(&sheet, &[(CANVAS_FILE, &quarter_point_link())]);
 
     assert_eq!(filled.text, format!("{CANVAS_HEADER}'=Ada+Okafor,11,,,A,0.25\n"));
 }

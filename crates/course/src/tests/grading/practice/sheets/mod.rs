@@ -4,7 +4,7 @@ mod canvas;
 mod moodle;
 mod resaved;
 
-use super::{gradebook_of, link_to, set, work};
+use super::{gradebook_of, link_to, practice_submission, set};
 use crate::{FilledSheet, GradeSheet, Platform, SheetError};
 
 /// Marks the cell in a test's sheet that starts out empty and should receive the grade.
@@ -15,8 +15,8 @@ const CANVAS_FILE: &str = "okaforada_11_901_a.txt";
 const MOODLE_FILE: &str = "Ada Okafor_11_assignsubmission_file/a.txt";
 
 /// A submission that earns 0.25 points.
-fn ada() -> String {
-    link_to(&work(&set(), "Ada Okafor", 2, 0))
+fn quarter_point_link() -> String {
+    link_to(&practice_submission(&set(), "Ada Okafor", 2, 0))
 }
 
 fn fill(text: &str, files: &[(&str, &str)]) -> FilledSheet {
@@ -25,7 +25,7 @@ fn fill(text: &str, files: &[(&str, &str)]) -> FilledSheet {
     sheet.fill(&gradebook_of(files), column).unwrap()
 }
 
-/// Checks that nothing changes except the slots.
+/// Empties the `GRADE` cells, fills in the sheet, and checks that only they change, to `grade`.
 #[track_caller]
 fn assert_fills(template: &str, files: &[(&str, &str)], grade: &str) -> FilledSheet {
     let filled = fill(&template.replace(SLOT, ""), files);
@@ -40,21 +40,24 @@ fn assert_warns(filled: &FilledSheet, text: &str) {
 }
 
 #[test]
-fn an_unclear_column_is_left_to_the_teacher() {
+fn no_column_is_chosen_by_default_unless_exactly_one_matches_the_title() {
     for text in [
         "Student,ID,Section,Week 3 (77),Week 3 (78)\nAda,11,A,,\n",
         "Student,ID,Section,Week 1 (77),Week 30 (78)\nAda,11,A,,\n",
         "Student,ID,Section,Midterm (77)\nAda,11,A,93\n",
     ] {
         let sheet = GradeSheet::parse(text).unwrap();
+
         assert_eq!(sheet.default_column("Week 3"), None, "{text}");
         assert!(sheet.fill(&gradebook_of(&[]), "Week 3").is_err(), "{text}");
+
+        // The teacher can still choose a column by its full header.
         assert!(sheet.fill(&gradebook_of(&[]), sheet.grade_column_headers()[0]).is_ok(), "{text}");
     }
 }
 
 #[test]
-fn other_files_are_rejected() {
+fn a_file_that_is_not_a_usable_grade_sheet_is_rejected() {
     for (text, error) in [
         ("", SheetError::UnknownFormat),
         ("Name,Link\nAda,x\n", SheetError::UnknownFormat),

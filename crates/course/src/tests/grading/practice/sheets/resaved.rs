@@ -1,6 +1,6 @@
 //! Sheets that were saved from a spreadsheet, which the platforms themselves would misread.
 
-use super::{CANVAS_FILE, MOODLE_FILE, ada, assert_warns, fill};
+use super::{CANVAS_FILE, MOODLE_FILE, assert_warns, fill, quarter_point_link};
 use crate::GradeSheet;
 
 const CANVAS: &str = "Student,ID,SIS User ID,SIS Login ID,Section,Week 3 (77)\n\
@@ -17,12 +17,13 @@ fn with_lowercase_header(sheet: &str) -> String {
 }
 
 #[test]
-fn a_spreadsheets_additions_are_removed() {
+fn a_resaved_sheet_is_filled_exactly_like_the_original() {
     for (sheet, file) in [(CANVAS, CANVAS_FILE), (MOODLE, MOODLE_FILE)] {
-        let files = [(file, &*ada())];
+        let files = [(file, &*quarter_point_link())];
         let expected = fill(sheet, &files);
         assert_eq!(expected.changed_grades, 1);
 
+        // Spreadsheets add separator hints, titles, and empty rows or columns, or switch to tabs.
         for resaved in [
             format!("sep=,\n{sheet}"),
             format!("sep=|\n{}", sheet.replace(',', "|")),
@@ -39,15 +40,24 @@ fn a_spreadsheets_additions_are_removed() {
 }
 
 #[test]
-fn the_headings_that_an_importer_looks_for_are_restored() {
-    let canvas = fill(&CANVAS.to_lowercase(), &[(CANVAS_FILE, &ada())]).text;
+fn lowercased_canvas_headings_are_restored() {
+    let canvas = fill(&CANVAS.to_lowercase(), &[(CANVAS_FILE, &quarter_point_link())]).text;
+
     let expected = "Student,ID,SIS User ID,SIS Login ID,Section,week 3 (77)\nPoints Possible,";
     assert!(canvas.starts_with(expected), "{canvas}");
+}
 
+#[test]
+fn non_breaking_spaces_in_headings_are_normalized() {
     let with_hard_spaces = CANVAS.replace("SIS ", "SIS\u{a0}").replace("Points ", "Points\u{a0}");
-    assert_eq!(fill(&with_hard_spaces, &[]), fill(CANVAS, &[]));
 
-    let moodle = fill(&with_lowercase_header(MOODLE), &[(MOODLE_FILE, &ada())]).text;
+    assert_eq!(fill(&with_hard_spaces, &[]), fill(CANVAS, &[]));
+}
+
+#[test]
+fn lowercased_moodle_headings_are_restored() {
+    let moodle = fill(&with_lowercase_header(MOODLE), &[(MOODLE_FILE, &quarter_point_link())]).text;
+
     let expected = "Identifier,full name,status,Grade,maximum grade,Last modified (grade),Feedback";
     assert!(moodle.starts_with(expected), "{moodle}");
 }
@@ -56,25 +66,28 @@ fn the_headings_that_an_importer_looks_for_are_restored() {
 fn lowercase_headings_in_another_language_cause_a_warning() {
     let sheet = "id,name,status,bewertung,bestwertung\nTeilnehmer/in11,Ada Okafor,Abgegeben,,2\n";
 
-    assert_warns(&fill(sheet, &[(MOODLE_FILE, &ada())]), "headings are in lowercase");
+    assert_warns(
+        &fill(sheet, &[(MOODLE_FILE, &quarter_point_link())]),
+        "headings are in lowercase",
+    );
 }
 
 #[test]
-fn an_id_may_have_gained_a_fraction() {
-    let form = format!("Name,Student ID,Link\nAda,4711,{}\n", ada());
+fn an_id_that_a_spreadsheet_turned_into_a_decimal_still_matches() {
+    let form = format!("Name,Student ID,Link\nAda,4711,{}\n", quarter_point_link());
     let resaved = CANVAS.replace(",11,4711,", ",11.0,\"4711,00\",");
 
-    for file in [(CANVAS_FILE, &*ada()), ("form.csv", &form)] {
+    for file in [(CANVAS_FILE, &*quarter_point_link()), ("form.csv", &form)] {
         assert_eq!(fill(&resaved, &[file]), fill(CANVAS, &[file]));
     }
 }
 
 #[test]
-fn an_english_worksheet_gets_commas_between_cells_and_points_in_numbers() {
+fn an_english_worksheet_is_converted_to_commas_and_decimal_points() {
     let sheet = "Identifier;Full name;Status;Grade;Maximum grade\n\
         Participant 11;Ada Okafor;Submitted;;2,00\nParticipant 12;Ben Li;Graded;1,50;2,00\n";
 
-    let filled = fill(sheet, &[(MOODLE_FILE, &ada())]);
+    let filled = fill(sheet, &[(MOODLE_FILE, &quarter_point_link())]);
 
     let expected = "Identifier,Full name,Status,Grade,Maximum grade\n\
         Participant 11,Ada Okafor,Submitted,0.25,2.00\nParticipant 12,Ben Li,Graded,1.50,2.00\n";
@@ -86,11 +99,12 @@ fn rows_are_numbered_as_in_a_spreadsheet() {
     let sheet = "sep=,\r\nWeek 3\r\n\r\nStudent,ID,Section,Week 3 (77)\r\n\
         Ben Li,12,\"A\r\nB\",\r\n\r\nAda Okafor,11,A,1\r\n";
 
-    assert_warns(&fill(sheet, &[(CANVAS_FILE, &ada())]), "in row 6 was changed");
+    // Blank lines count as rows, but the `sep=` line and the line break within a cell do not.
+    assert_warns(&fill(sheet, &[(CANVAS_FILE, &quarter_point_link())]), "in row 6 was changed");
 }
 
 #[test]
-fn damage_that_cannot_be_undone_is_named() {
+fn a_sheet_with_irreversible_damage_is_rejected_with_the_cause() {
     for (sheet, cause) in [
         (CANVAS.replace(",11,", ",1.23E+11,"), "Row 3 has the ID “1.23E+11”"),
         (CANVAS.replace(",11,", ",1.000,"), "Row 3 has the ID “1.000”"),
