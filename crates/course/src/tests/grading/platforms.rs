@@ -1,16 +1,16 @@
-//! The student behind each answer, according to the downloads of learning platforms and forms.
+//! Identifying the student behind each submission in a download from a learning platform.
 
-use super::submissions::{class_from_files, class_from_text, grade, solution_link, zip_archive};
+use super::submissions::{class_from_files, grade, solution_link, zip_archive};
 use crate::{
-    Assignment, CHALLENGES, CsvStyle, Gradebook, MAX_FORM_FIELD_CHARS, Part, PointValues, Slug,
-    SubmissionGrader, Submissions, gradescope_results, submissions_as_json,
+    Assignment, CHALLENGES, CsvStyle, Gradebook, Part, PointValues, Slug, SubmissionGrader,
+    Submissions, gradescope_results, submissions_as_json,
 };
 
 const PICTURE: &str = "\u{0}PNG";
 
 /// Replaces `LINK_1` and `LINK_2` with unsigned answers to two challenges, and `ADAS_LINK`
 /// with an answer that Ada has signed.
-fn expand_links(text: &str) -> String {
+pub(super) fn expand_links(text: &str) -> String {
     let links = [("LINK_1", 0, ""), ("LINK_2", 1, ""), ("ADAS_LINK", 0, "Ada")];
     let links = links.iter().filter(|(mark, ..)| text.contains(mark));
     links.fold(text.to_string(), |text, (mark, challenge, name)| {
@@ -19,7 +19,7 @@ fn expand_links(text: &str) -> String {
 }
 
 /// Collects files, given by name and text, after expanding the link placeholders in them.
-fn class_with_links(files: &[(&str, &str)]) -> Submissions {
+pub(super) fn class_with_links(files: &[(&str, &str)]) -> Submissions {
     let files: Vec<_> =
         files.iter().map(|(name, text)| (*name, expand_links(text).into_bytes())).collect();
     let mut class = class_from_files(&files);
@@ -28,18 +28,13 @@ fn class_with_links(files: &[(&str, &str)]) -> Submissions {
 }
 
 /// Each student as `name|email|id|tasks passed`.
-fn student_summaries(class: &Submissions) -> Vec<String> {
+pub(super) fn student_summaries(class: &Submissions) -> Vec<String> {
     let rows = grade(class, &mut SubmissionGrader::default());
     let gradebook = Gradebook::new(&rows, &class.columns, None, &PointValues::default());
     let students = gradebook.students().map(|(student, record)| (student, &record.identity));
     students
         .map(|(student, it)| format!("{}|{}|{}|{}", it.name, it.email, it.id, student.passed))
         .collect()
-}
-
-/// The [`student_summaries`] of a class that consists of one CSV file.
-fn students_in_table(table: &str) -> Vec<String> {
-    student_summaries(&class_with_links(&[("t.csv", table)]))
 }
 
 /// Each student is summarized as `name|email|id|tasks passed`.
@@ -120,16 +115,6 @@ fn anonymous_participants_with_the_same_id_are_not_merged_across_assignments() {
     ]);
 
     assert_eq!(student_summaries(&class), ["Participant 101||101|1", "Participant 101||101|2"]);
-}
-
-/// Each student is summarized as `name|email|id|tasks passed`.
-#[test]
-fn japanese_name_id_and_email_headers_are_recognized() {
-    // The columns are name, student ID, email address, and answer.
-    let table =
-        "氏名,学籍番号,メールアドレス,回答\n山田太郎,1001,a@x.org,LINK_1\n山田太郎,1002,,LINK_1\n";
-
-    assert_eq!(students_in_table(table), ["山田太郎|a@x.org|1001|1", "山田太郎||1002|1"]);
 }
 
 #[test]
@@ -218,135 +203,6 @@ fn numbers_in_an_ordinary_file_name_are_not_taken_for_a_canvas_id() {
     }
 }
 
-/// Each student is summarized as `name|email|id|tasks passed`.
-#[test]
-fn score_and_feedback_columns_are_not_taken_for_name_columns() {
-    for table in [
-        "Timestamp,Total score,Name,Name [Score],Name [Feedback],Student link,Student link \
-         [Score]\n2031/03/14 9:26:53 PM GMT+1,0.00 / 0,Ada Okafor,-- / 0,Good,LINK_1,-- / 0\n",
-        "Horodateur,Prénom,Prénom [Score],Prénom [Commentaires],Nom,Nom [Commentaires],Lien\n\
-         2031/03/14 9:26,Ada,-- / 0,Bien,Okafor,Bien,LINK_1\n",
-        "ID,Start time,Completion time,Email,Name,Your name,Points - Your name,Feedback - Your \
-         name,Link\n1,3/14/31 9:00,3/14/31 9:05,anonymous,,Ada Okafor,0,Good,LINK_1\n",
-        "Name [as in Moodle],Team name,Your name,Link\nAda Okafor,Red,ada o.,LINK_1\n",
-    ] {
-        assert_eq!(students_in_table(table), ["Ada Okafor|||1"], "{table}");
-    }
-}
-
-#[test]
-fn anonymous_form_responses_are_merged_only_if_their_links_are_signed() {
-    for (head, placeholder) in [
-        ("ID;Start time;Completion time;Email;Name;Comment;Link", "anonymous"),
-        ("ID;Startzeit;Fertigstellungszeit;E-Mail;Name;Kommentar;Link", "anonym"),
-    ] {
-        let row =
-            |(id, link)| format!("{id};3/14/31 9:00;3/14/31 9:05;{placeholder};;none;{link}\n");
-        let rows =
-            (1..).zip(["LINK_1", "LINK_1", "ADAS_LINK", "ADAS_LINK"]).map(row).collect::<String>();
-
-        // Each unsigned response counts as a separate student, named after its row.
-        assert_eq!(
-            students_in_table(&format!("{head}\n{rows}")),
-            ["Ada|||1", "t.csv:2|||1", "t.csv:3|||1"]
-        );
-    }
-}
-
-/// Each student is summarized as `name|email|id|tasks passed`.
-#[test]
-fn students_are_identified_by_email_rather_than_name() {
-    for head in ["Email Address", "Username", "E-Mail-Adresse", "What is your university email?"] {
-        let table = format!(
-            "Name,{head},Link\nAlex Kim,k1@x.org,LINK_1\nAlex Kim,k2@x.org,ADAS_LINK\n\
-             Sasha,K1@x.org ,LINK_2\n"
-        );
-        assert_eq!(
-            students_in_table(&table),
-            ["Alex Kim|k1@x.org||2", "Alex Kim|k2@x.org||1"],
-            "{head}"
-        );
-    }
-}
-
-#[test]
-fn students_are_identified_by_id_rather_than_name() {
-    for head in ["Student ID", "Student number", "Matrikelnummer", "ID", "Login"] {
-        let table = format!(
-            "Name,{head},Link\nAlex Kim,s1,LINK_1\nAlex Kim,s2,ADAS_LINK\nalex,s1,LINK_2\n"
-        );
-        assert_eq!(students_in_table(&table), ["Alex Kim||s1|2", "Alex Kim||s2|1"], "{head}");
-    }
-}
-
-#[test]
-fn an_id_exported_as_a_decimal_matches_the_integer() {
-    let exported = "Name,Student ID,Link\nAda,71.0,LINK_1\nAda,71,LINK_2\n---,---,---\n";
-    assert_eq!(students_in_table(exported), ["Ada||71|2"]);
-}
-
-#[test]
-fn a_student_listed_only_by_email_gets_the_name_from_a_signed_link() {
-    assert_eq!(
-        students_in_table("Email,Link\ns1@x.org,LINK_2\ns1@x.org,ADAS_LINK\n"),
-        ["Ada|s1@x.org||2"]
-    );
-}
-
-#[test]
-fn an_email_column_with_a_short_japanese_header_is_recognized() {
-    assert_eq!(
-        students_in_table("Name,メール,Link\nAda Okafor,okafor@x.org,LINK_1\n"),
-        ["Ada Okafor|okafor@x.org||1"]
-    );
-}
-
-/// Each student is summarized as `name|email|id|tasks passed`.
-#[test]
-fn students_are_not_merged_by_a_shared_value_that_identifies_neither() {
-    for (head, value) in [
-        ("Tutor's email", "tutor@x.org"),
-        ("Which node id won?", "n3"),
-        ("Course ID", "6824"),
-        ("Student ID", "n/a"),
-        ("Student ID", "0"),
-        ("Student ID", "1.23E+11"),
-    ] {
-        let table = format!("Name,{head},Link\nAda,{value},LINK_1\nBo,{value},LINK_2\n");
-        assert_eq!(students_in_table(&table), ["Ada|||1", "Bo|||1"], "{head}: {value}");
-    }
-}
-
-#[test]
-fn students_with_different_names_are_not_merged_by_a_shared_id() {
-    assert_eq!(
-        students_in_table("Name,Student ID,Link\nAda,7,LINK_1\nBo,7,LINK_2\n"),
-        ["Ada||7|1", "Bo||7|1"]
-    );
-}
-
-#[test]
-fn a_link_repeated_within_a_row_counts_once() {
-    let shortened = format!("[{}…](LINK_1)", &expand_links("LINK_1")[..60]);
-    for cell in [
-        "LINK_1 LINK_1",
-        "<a href='LINK_1'>LINK_1</a>",
-        "\"LINK_1\nLINK_1\nThanks\"",
-        "LINK_1,LINK_1",
-        &shortened,
-    ] {
-        let class = class_with_links(&[(
-            "t.csv",
-            &format!("Name,Link,Again\nAda,{cell}\nBo,LINK_1 LINK_2\n"),
-        )]);
-
-        // Bo's two links differ, so both count.
-        let answers: Vec<_> =
-            class.answers.iter().map(|it| (&*it.beside, it.answer.is_ok())).collect();
-        assert_eq!(answers, [("Ada", true), ("Bo", true), ("Bo", true)], "{cell}");
-    }
-}
-
 #[test]
 fn a_forms_uploads_are_requested_and_then_matched_to_their_rows() {
     let table = "Name,Email,File\nAda,a@x.org,https://x.sharepoint.com/a.txt\nBo,b@x.org,\n";
@@ -376,22 +232,6 @@ fn file_urls_cause_a_warning_only_in_the_link_column() {
         class_with_links(&[("t.csv", "Name,Home page,Link\nAda,https://x.org,\n")]).doubts,
         []
     );
-}
-
-#[test]
-fn a_link_at_a_forms_length_limit_is_reported_as_possibly_truncated() {
-    // Returns the warnings for a link that is padded to `length` characters.
-    let doubts = |length: usize| {
-        class_from_text(
-            "t.csv",
-            &format!("Name,Link\nAda,{:A<length$}\n", "https://x.org/#answer=1."),
-        )
-        .doubts
-    };
-
-    let advice = "the form may have cut off this long link; ask for a file instead";
-    assert_eq!(doubts(MAX_FORM_FIELD_CHARS), [("t.csv:2".to_string(), advice.to_string())]);
-    assert_eq!(doubts(300), []);
 }
 
 /// Each student is summarized as `name|email|id|tasks passed`.
@@ -448,16 +288,6 @@ fn only_listed_students_without_a_file_are_reported_as_missing() {
 
 fn string_at<'v>(value: &'v serde_json::Value, pointer: &str) -> &'v str {
     value.pointer(pointer).and_then(|it| it.as_str()).unwrap_or_default()
-}
-
-/// Each student is summarized as `name|email|id|tasks passed`.
-#[test]
-fn the_name_in_a_form_takes_precedence_over_the_name_in_a_link() {
-    assert_eq!(
-        students_in_table("Name,Link\nBo Lind,ADAS_LINK\nBo Lind,LINK_2\n"),
-        ["Bo Lind|||2"]
-    );
-    assert_eq!(students_in_table("Name,Link\n,ADAS_LINK\n"), ["Ada|||1"]);
 }
 
 #[test]
@@ -575,14 +405,4 @@ fn a_canvas_file_name_in_ascii_matches_the_accented_name() {
     ]);
 
     assert_eq!(student_summaries(&other).len(), 2);
-}
-
-/// Each student is summarized as `name|email|id|tasks passed`.
-#[test]
-fn an_id_column_is_ignored_if_its_header_refers_to_someone_else() {
-    assert_eq!(
-        students_in_table("Name,Student ID (as on your card),Link\nAda,0042,LINK_1\n"),
-        ["Ada||0042|1"]
-    );
-    assert_eq!(students_in_table("Name,ID (of your tutor),Link\nAda,0042,LINK_1\n"), ["Ada|||1"]);
 }
