@@ -1,4 +1,4 @@
-//! Helpers with which the tests of this folder drive a playground as a user would, and observe it.
+//! Helpers that drive and observe a playground as a user would.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime, Time};
@@ -11,26 +11,26 @@ use crate::history::operation_history::Operations;
 use crate::view::Speed;
 use crate::{Archive, Input, Playground, Problem};
 
-/// A cluster that is played in real time.
+/// Creates a playground that plays in real time.
 pub(crate) fn playing(nodes: u32, seed: u64) -> Playground {
     let mut playground = Playground::new(nodes, seed);
     playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
     playground
 }
 
-/// Reports that milliseconds of real time have passed, as a frame of the page does.
+/// Advances by one frame that lasts `millis` of real time.
 pub(crate) fn advance(playground: &mut Playground, millis: u64) {
     playground.apply(Input::Advance(RealTime::from_millis(millis))).unwrap();
 }
 
-/// Lets milliseconds of cluster time pass, in real time, and pauses.
+/// Plays for `millis` of real time, and then pauses.
 pub(crate) fn pass(playground: &mut Playground, millis: u64) {
     playground.apply(Input::Play).unwrap();
     (0..millis).for_each(|_| advance(playground, 1));
     playground.apply(Input::Pause).unwrap();
 }
 
-/// Applies an input that may take a while, and waits for its end.
+/// Applies an input that may take a while, and waits for it to finish.
 pub(crate) fn go(playground: &mut Playground, input: Input) -> Result<(), Problem> {
     playground.apply(input)?;
     while playground.progress().is_some() {
@@ -56,7 +56,7 @@ pub(crate) fn types(playground: &mut Playground, text: &str) -> Result<(), Probl
     playground.apply(Input::Console(text.to_string()))
 }
 
-/// Types a line that is not refused.
+/// Types a line into the console, and panics if it's rejected.
 pub(crate) fn act(playground: &mut Playground, line: &str) {
     types(playground, line).unwrap();
 }
@@ -90,10 +90,10 @@ pub(crate) fn play_script(script: &str) -> Playground {
         match command {
             Command::At { at, action, .. } => {
                 let missing = at.since(playground.now());
-                pass_on(&mut playground, missing);
+                run_past_violations(&mut playground, missing);
                 playground.apply(Input::Act(action)).unwrap();
             }
-            Command::Wait(Wait::For(span)) => pass_on(&mut playground, span),
+            Command::Wait(Wait::For(span)) => run_past_violations(&mut playground, span),
             Command::Cluster(ClusterConfig { nodes, seed }, _) => {
                 playground.apply(Input::Restart { nodes, seed }).unwrap();
             }
@@ -109,8 +109,8 @@ pub(crate) fn play_script(script: &str) -> Playground {
     playground
 }
 
-/// Lets cluster time pass, whatever breaks.
-fn pass_on(playground: &mut Playground, span: Duration) {
+/// Plays for `span`, resuming whenever a violation pauses playback.
+fn run_past_violations(playground: &mut Playground, span: Duration) {
     playground.apply(Input::Play).unwrap();
     for _ in 0..span.as_millis() {
         advance(playground, 1);

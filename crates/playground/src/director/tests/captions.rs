@@ -1,5 +1,5 @@
-//! The caption outside of a single story: overlapping actions, terminals, fixed speeds, pauses and
-//! jumps.
+//! Captions under overlapping actions, HTTP clients, fixed speeds, pauses, and jumps, and the
+//! tallies on the nodes' cards.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
@@ -16,13 +16,16 @@ use crate::view::{MessageEnd, Speed};
 use crate::{Input, Ticket};
 
 #[test]
-fn overlapping_actions_get_true_sentences_at_every_speed() {
+fn overlapping_actions_get_true_captions_at_every_speed() {
     // In run 80, a node is killed while the caption for a retry is still queued.
     for chance in (0..sweep::size(40, 200)).chain([80]) {
         let mut rng = Rng::new(chance, 0);
         let mut viewer = Viewer::new(chance);
+        // Speed 0 is automatic, and 1,000 is real time.
         let speed = [0, 0, 50, 1_000][chance as usize % 4];
         viewer.playground.apply(Input::Speed(Speed::new(speed))).unwrap();
+
+        // Take five random actions. The viewer panics on any caption that's false.
         for value in 0..5 {
             let node = rng.range(1..=5);
             let line = match rng.range(0..=7) {
@@ -33,11 +36,13 @@ fn overlapping_actions_get_true_sentences_at_every_speed() {
                 5 => "get city".to_string(),
                 _ => format!("set city v{value}"),
             };
-            // Some are refused, such as the restart of a running node.
+
+            // Some commands are rejected, such as restarting a running node.
             let _ = types(&mut viewer.playground, &line);
-            viewer.look();
+            viewer.observe();
             viewer.watch_for(RealTime::from_millis(rng.range(0..=6_000)));
         }
+
         assert!(!viewer.beats.is_empty());
     }
 }
@@ -49,6 +54,8 @@ fn partitions_retries_and_overwritten_entries_get_true_captions() {
         let mut rng = Rng::new(seed, 0);
         // Check each caption in the very tick in which it appears.
         let mut viewer = Viewer { frame: TICK, ..Viewer::with_city(seed) };
+
+        // Cut off the leader and one follower, and send a write by a random route.
         let old_leader = viewer.leader();
         let rule = ["on", "off"][seed as usize % 2];
         let route = ["".to_string(), format!("via {old_leader}"), "once".to_string()];
@@ -59,25 +66,27 @@ fn partitions_retries_and_overwritten_entries_get_true_captions() {
         ];
         for line in lines {
             viewer.watch_for(RealTime::from_millis(rng.range(0..=2_000)));
-            viewer.act(&line);
+            viewer.run_command(&line);
         }
         viewer.watch_for(RealTime::from_millis(rng.range(0..=40_000)));
-        seen.extend(viewer.kinds());
+        seen.extend(viewer.beat_kinds());
 
+        // Heal the network. If that overwrites a write, a caption must say so.
         let entries_before = write_entries(&viewer, old_leader);
-        viewer.act("heal");
+        viewer.run_command("heal");
         viewer.watch_for(RealTime::from_secs(30));
-        seen.extend(viewer.kinds());
+        seen.extend(viewer.beat_kinds());
 
         assert_eq!(viewer.playground.view().summary.violation, None, "seed {seed}");
         let is_overwritten = !write_entries(&viewer, old_leader).starts_with(&entries_before);
         let is_narrated = viewer
-            .kinds()
+            .beat_kinds()
             .iter()
             .any(|kind| matches!(kind, BeatKind::Discarded | BeatKind::Superseded));
         assert!(is_narrated || !is_overwritten, "{}", viewer.transcript());
     }
 
+    // The sweep must have exercised each of these captions.
     for kind in [
         BeatKind::MinorityWrite,
         BeatKind::RetryAcrossSplit,
@@ -97,59 +106,71 @@ fn write_entries(viewer: &Viewer, id: NodeId) -> Vec<(u64, u64)> {
 }
 
 #[test]
-fn the_captions_do_not_depend_on_the_length_of_frames() {
-    let story = |frame| {
+fn captions_do_not_depend_on_the_frame_rate() {
+    let run_with_frame_micros = |frame| {
         let mut viewer = Viewer { frame: RealTime::from_micros(frame), ..Viewer::new(1) };
         for line in ["set city Oslo", "partition n1 n2", "heal"] {
             viewer.watch_for(RealTime::from_secs(9));
             types(&mut viewer.playground, line).unwrap();
-            viewer.look();
+            viewer.observe();
         }
+
         let texts: Vec<String> = viewer.beats.iter().map(|(_, beat)| beat.text.clone()).collect();
         (texts, viewer.playground.instant())
     };
-    assert_eq!(story(2_500), story(100_000));
+
+    assert_eq!(run_with_frame_micros(2_500), run_with_frame_micros(100_000));
 }
 
 #[test]
-fn a_terminal_is_named_and_does_not_interrupt_a_point() {
+fn an_http_write_waits_for_the_current_caption_and_names_its_client() {
     let mut viewer = Viewer::new(1);
     viewer.watch_until(BeatKind::Elected);
+
+    // An HTTP client sends a write just as the leader is announced.
     let command = Command::Set { key: Key::new("a").unwrap(), value: Value::new("b").unwrap() };
     let operation = Operation::Write(command);
     let input = Input::Outside { ticket: Ticket(1), operation, via: None, client: None };
     viewer.playground.apply(input).unwrap();
+
     viewer.watch_for(RealTime::from_secs(2));
-    assert_eq!(viewer.last.as_ref().unwrap().kind, BeatKind::Elected);
+    assert_eq!(viewer.last_beat.as_ref().unwrap().kind, BeatKind::Elected);
+
     viewer.watch_until(BeatKind::Saved);
     assert!(viewer.transcript().contains("`a = b` from c1"), "{}", viewer.transcript());
 }
 
 #[test]
-fn a_request_to_a_paused_cluster_says_so() {
+fn a_write_to_a_paused_cluster_is_captioned_as_paused_until_playback_resumes() {
     let mut viewer = Viewer::with_city(1);
     viewer.playground.apply(Input::Pause).unwrap();
-    viewer.act("set city Rome");
-    assert_eq!(viewer.kinds(), [BeatKind::Paused]);
+
+    viewer.run_command("set city Rome");
+    assert_eq!(viewer.beat_kinds(), [BeatKind::Paused]);
+
     viewer.playground.apply(Input::Play).unwrap();
     viewer.next_frame();
-    assert_eq!(viewer.kinds(), [BeatKind::Paused, BeatKind::Replicating]);
+    assert_eq!(viewer.beat_kinds(), [BeatKind::Paused, BeatKind::Replicating]);
+
     viewer.watch_until(BeatKind::Saved);
-    viewer.has_seen(&[BeatKind::Paused, BeatKind::Replicating, BeatKind::Saved]);
+    viewer.assert_seen_in_order(&[BeatKind::Paused, BeatKind::Replicating, BeatKind::Saved]);
 }
 
 #[test]
-fn after_a_jump_the_caption_is_about_that_instant() {
+fn seeking_restores_the_caption_that_was_shown_at_that_instant() {
     let mut viewer = Viewer::new(1);
+
+    // Record the time and caption at two points of an election and two points of a write.
     let mut instants = Vec::new();
     for kind in [BeatKind::Campaign, BeatKind::Elected, BeatKind::Committed, BeatKind::Saved] {
         if kind == BeatKind::Committed {
             viewer.watch_for(RealTime::from_secs(5));
-            viewer.act("set city Oslo");
+            viewer.run_command("set city Oslo");
         }
         viewer.watch_until(kind);
-        instants.push((viewer.playground.now(), viewer.last.clone()));
+        instants.push((viewer.playground.now(), viewer.last_beat.clone()));
     }
+
     for (at, beat) in instants {
         go(&mut viewer.playground, Input::Seek(at)).unwrap();
         assert_eq!(viewer.playground.director().beat(), beat.as_ref());
@@ -157,73 +178,102 @@ fn after_a_jump_the_caption_is_about_that_instant() {
 }
 
 #[test]
-fn a_broken_rule_is_told_at_its_step_and_gets_no_promise() {
+fn a_step_that_breaks_a_safety_rule_gets_a_caption_but_no_explanation() {
     let mut viewer = Viewer::new(1);
-    viewer.act("rule majority-quorum off");
+    viewer.run_command("rule majority-quorum off");
     viewer.playground.apply(Input::Play).unwrap();
-    while !viewer.kinds().contains(&BeatKind::Breach) {
+
+    while !viewer.beat_kinds().contains(&BeatKind::Breach) {
         viewer.next_frame();
         assert!(viewer.clock < RealTime::from_secs(30), "{}", viewer.transcript());
     }
-    assert!(viewer.last.as_ref().unwrap().text.contains("becomes leader"));
+
+    assert!(viewer.last_beat.as_ref().unwrap().text.contains("becomes leader"));
+    // The answers to *Why?* rely on Raft's guarantees, which no longer hold.
     assert_eq!(viewer.playground.reason(), None);
 }
 
 #[test]
-fn a_card_counts_up_to_the_majority_and_marks_it() {
+fn the_tallies_of_votes_and_copies_count_up_to_a_majority_and_then_disappear() {
     for chance in 0..20 {
         let mut viewer = Viewer { frame: RealTime::from_millis(1), ..Viewer::new(chance) };
-        let copies = TallyKind::Copies(Index::after(Some(Index::after(None))));
-        for (kind, point) in [(TallyKind::Votes, BeatKind::Elected), (copies, BeatKind::Committed)]
+        // The first write is entry 2, after the no-op entry.
+        let first_write_copies = TallyKind::Copies(Index::after(Some(Index::after(None))));
+
+        // Watch the election first, and then the write that's sent at the end of that round.
+        for (kind, result) in
+            [(TallyKind::Votes, BeatKind::Elected), (first_write_copies, BeatKind::Committed)]
         {
             let mut counts = Vec::new();
-            while !viewer.kinds().contains(&point) {
+            while !viewer.beat_kinds().contains(&result) {
                 viewer.next_frame();
                 let tallies = viewer.playground.tallies();
                 counts.extend(tallies.iter().filter(|it| it.kind == kind).map(|it| it.count));
             }
             counts.dedup();
+
             // The frame in which the majority arrives may bring one more.
-            let is_reached_last = counts.iter().position(|it| *it >= 3) == Some(counts.len() - 1);
-            assert!(counts.is_sorted() && counts.contains(&1) && is_reached_last, "{counts:?}");
+            let stops_at_majority = counts.iter().position(|it| *it >= 3) == Some(counts.len() - 1);
+            assert!(counts.is_sorted() && counts.contains(&1) && stops_at_majority, "{counts:?}");
+
             let [tally] = viewer.playground.tallies()[..] else { panic!("one tally") };
             assert!(tally.is_reached() && tally.node == viewer.leader());
+
             viewer.watch_for(RealTime::from_secs(9));
             assert_eq!(viewer.playground.tallies(), []);
-            viewer.act("set city Oslo");
+
+            viewer.run_command("set city Oslo");
         }
     }
 }
 
 #[test]
-fn why_answers_for_the_sentence_that_was_read() {
+fn why_explains_the_previous_caption_until_the_user_has_had_time_to_react() {
     let mut viewer = Viewer::new(1);
+
+    // The winner has only just been announced, so *Why?* is still about the voting.
     viewer.watch_until(BeatKind::Elected);
     assert!(viewer.playground.reason().unwrap().contains("two candidates can't both win"));
+
+    // A second later, it's about the win.
     viewer.watch_for(RealTime::from_secs(1));
     assert!(viewer.playground.reason().unwrap().contains("voted for"));
 }
 
+/// A leader can't commit an entry from an earlier term by counting its copies.
 #[test]
-fn an_entry_of_an_earlier_term_gets_no_tick() {
+fn an_entry_from_an_earlier_term_gets_no_tally() {
+    // n2 inherits n1's write and replicates it. Basic Raft has no no-op entry to commit it with.
+    let script = "cluster 3 seed 1
+        raft paper
+        timeout n1
+        wait until leader n1
+        set a 1 via n1 once &
+        wait until log 1 on n2
+        kill n1
+        timeout n2
+        wait until leader n2
+        wait 500ms
+        expect log 1 on n3";
     let mut runner = kvorum_script::Runner::default();
-    let script = "cluster 3 seed 1\nraft paper\ntimeout n1\nwait until leader n1\nset a 1 via n1 once &
-        wait until log 1 on n2\nkill n1\ntimeout n2\nwait until leader n2\nwait 500ms\nexpect log 1 on n3";
     runner.run_script(script).unwrap();
+
     assert_eq!(crate::director::queries::tally::tallies(runner.run().cluster(), None), []);
 }
 
+/// This lets a class show a student's name in place of `c2`.
 #[test]
-fn a_class_can_put_a_name_before_what_a_client_has_done() {
+fn a_result_caption_provides_its_client_separately_from_the_rest_of_its_text() {
     let mut viewer = Viewer::with_city(1);
     for (line, kind) in [
         ("as c2 set color blue", BeatKind::Saved),
         ("as c2 get color", BeatKind::Read),
         ("as c2 delete color", BeatKind::Saved),
     ] {
-        viewer.act(line);
+        viewer.run_command(line);
         viewer.watch_until(kind);
-        let beat = viewer.last.as_ref().unwrap();
+
+        let beat = viewer.last_beat.as_ref().unwrap();
         let (client, rest) = beat.of_client.as_ref().expect(&beat.text);
         assert_eq!(*client, MessageEnd::Named(2));
         assert_eq!(beat.text, format!("c2 {rest}"));
@@ -236,10 +286,14 @@ fn the_caption_about_a_dead_node_ends_when_the_client_tries_another() {
         let mut viewer = Viewer::with_city(chance);
         // At this speed, the client retries before the caption's minimum time is over.
         viewer.playground.apply(Input::Speed(Speed::new(4_000))).unwrap();
-        viewer.act(&format!("kill {}", viewer.leader()));
+        viewer.run_command(&format!("kill {}", viewer.leader()));
         viewer.watch_for(RealTime::from_secs(6));
-        viewer.act("set city Rome");
-        assert_eq!(viewer.kinds(), [BeatKind::Unanswered], "{}", viewer.transcript());
+
+        // The first attempt goes to the dead leader.
+        viewer.run_command("set city Rome");
+        assert_eq!(viewer.beat_kinds(), [BeatKind::Unanswered], "{}", viewer.transcript());
+
+        // That caption may stay only as long as the client is still trying that node.
         while viewer.playground.request_facts()[0].answer.is_none() {
             let beat = viewer.playground.director().beat().unwrap();
             let tried = viewer.playground.request_facts()[0].node;

@@ -1,4 +1,4 @@
-//! Gives each demonstration by following *Try next*, at a quick pace and at a slow one.
+//! Runs each demonstration by following *Try next*, at a quick pace and at a slow one.
 
 use kvorum_determinism::time::RealTime;
 use test_support::sweep;
@@ -12,42 +12,48 @@ use crate::director::BeatKind::{
 use crate::director::queries::quorum;
 use crate::director::{Demonstration, Guidance, Suggestion};
 use crate::tests::driver::{commands, go, opened};
-use crate::view::Speed;
-use crate::{Input, Playground, ServedStore};
+use crate::{Input, ServedStore};
 
+// How long the user waits before clicking each suggestion.
 const QUICK: RealTime = RealTime::ZERO;
 const SLOW: RealTime = RealTime::from_secs(20);
 
 impl Viewer {
+    /// Starts a demonstration, and restarts the clock and the list of beats.
     pub(super) fn start(&mut self, demonstration: Demonstration) {
         self.clock = RealTime::ZERO;
         self.beats.clear();
         demonstrations::start(&mut self.playground, demonstration).unwrap();
-        self.look();
+        self.observe();
     }
 
     /// Clicks each suggestion `delay` after it appears, and returns the first word of each label.
     pub(super) fn finish_demonstration(&mut self, delay: RealTime) -> Vec<String> {
-        let mut verbs = Vec::new();
+        let mut button_verbs = Vec::new();
         while let Some(step) = demonstrations::next_step(&self.playground) {
-            assert!(self.clock < RealTime::from_secs(300), "{verbs:?} {}", self.transcript());
+            assert!(
+                self.clock < RealTime::from_secs(300),
+                "{button_verbs:?} {}",
+                self.transcript()
+            );
             if let Guidance::Suggest(Suggestion::Act(label, actions)) = &step {
                 self.watch_for(delay);
                 let later_step = demonstrations::next_step(&self.playground);
                 assert_eq!(later_step.as_ref(), Some(&step), "{}", self.transcript());
 
                 self.playground.apply(Input::Together(actions.clone())).unwrap();
-                self.look();
-                verbs.extend(label.split(' ').next().map(String::from));
+                self.observe();
+                button_verbs.extend(label.split(' ').next().map(String::from));
             }
             self.next_frame();
         }
 
         self.watch_for(SLOW);
         assert_eq!(self.playground.view().summary.violation, None, "{}", self.transcript());
-        verbs
+        button_verbs
     }
 
+    /// Asserts that every node stores this value for `city`, and nothing else.
     #[track_caller]
     pub(super) fn assert_city(&self, city: &str) {
         for node in self.playground.view().nodes {
@@ -57,18 +63,24 @@ impl Viewer {
     }
 }
 
-fn give_on_many_seeds(demonstration: Demonstration, verbs: &[&str], check: impl Fn(&Viewer)) {
+/// Completes the demonstration on many seeds at both paces, and calls `check` after each run. The
+/// labels of its suggestions must start with `button_verbs`.
+fn complete_on_many_seeds(
+    demonstration: Demonstration,
+    button_verbs: &[&str],
+    check: impl Fn(&Viewer),
+) {
     for seed in 0..sweep::size(6, 100) {
         for delay in [QUICK, SLOW] {
             let mut viewer = Viewer::with_city(seed);
             viewer.start(demonstration);
-            assert_eq!(viewer.finish_demonstration(delay), verbs, "{}", viewer.transcript());
+            assert_eq!(viewer.finish_demonstration(delay), button_verbs, "{}", viewer.transcript());
             println!("{}", viewer.transcript());
 
             check(&viewer);
-            let has_surprise =
-                viewer.kinds().iter().any(|kind| [SteppedDown, Retry].contains(kind));
-            assert!(!has_surprise, "{}", viewer.transcript());
+            let has_off_topic_caption =
+                viewer.beat_kinds().iter().any(|kind| [SteppedDown, Retry].contains(kind));
+            assert!(!has_off_topic_caption, "{}", viewer.transcript());
             assert_eq!(demonstrations::disabled_extensions(&viewer.playground), Some(vec![]));
             assert_ne!(demonstrations::first_unseen(&viewer.playground), Some(demonstration));
         }
@@ -76,55 +88,68 @@ fn give_on_many_seeds(demonstration: Demonstration, verbs: &[&str], check: impl 
 }
 
 #[test]
-fn two_leaders_take_a_write_each_and_the_minority_loses_its_own() {
-    let verbs = ["Set", "Set", "Heal", "Get", "Turn"];
-    give_on_many_seeds(Demonstration::TwoLeaders, &verbs, |viewer| {
-        viewer.has_seen(&[Cut, MinorityWrite, GaveUp, Committed, Healed, Follows, Discarded, Read]);
+fn the_two_leaders_demonstration_discards_the_minoritys_write() {
+    let button_verbs = ["Set", "Set", "Heal", "Get", "Turn"];
+    complete_on_many_seeds(Demonstration::TwoLeaders, &button_verbs, |viewer| {
+        viewer.assert_seen_in_order(&[
+            Cut,
+            MinorityWrite,
+            GaveUp,
+            Committed,
+            Healed,
+            Follows,
+            Discarded,
+            Read,
+        ]);
         for phrase in ["doesn't know that yet", "steps down as leader", "replace `city = Rome`"] {
             assert!(viewer.transcript().contains(phrase), "{}", viewer.transcript());
         }
+
+        // Rome went to the old leader, and Lima to the new one.
         viewer.assert_city("Lima");
     });
 }
 
 #[test]
-fn a_crashed_leader_loses_the_write_that_it_did_not_replicate() {
-    give_on_many_seeds(Demonstration::LostWrite, &["Set", "Bring", "Get"], |viewer| {
-        assert_eq!(viewer.kinds()[0], UnreplicatedWrite);
-        viewer.has_seen(&[Elected, Committed, Returned, Discarded, Read]);
-        viewer.has_seen(&[GaveUp, Committed]);
-        assert!(!viewer.kinds().contains(&Healed), "{}", viewer.transcript());
+fn the_lost_write_demonstration_discards_the_unreplicated_write() {
+    complete_on_many_seeds(Demonstration::LostWrite, &["Set", "Bring", "Get"], |viewer| {
+        assert_eq!(viewer.beat_kinds()[0], UnreplicatedWrite);
+        viewer.assert_seen_in_order(&[Elected, Committed, Returned, Discarded, Read]);
+        viewer.assert_seen_in_order(&[GaveUp, Committed]);
+        assert!(!viewer.beat_kinds().contains(&Healed), "{}", viewer.transcript());
+
+        // The crashed leader had the only copy of Rome, and its successor committed Lima.
         viewer.assert_city("Lima");
     });
 }
 
 #[test]
-fn terms_rise_until_a_majority_is_back() {
-    give_on_many_seeds(Demonstration::RisingTerms, &["Bring", "Turn"], |viewer| {
-        viewer.has_seen(&[TermsRising, Returned, Elected]);
+fn the_rising_terms_demonstration_elects_a_leader_once_a_majority_is_back() {
+    complete_on_many_seeds(Demonstration::RisingTerms, &["Bring", "Turn"], |viewer| {
+        viewer.assert_seen_in_order(&[TermsRising, Returned, Elected]);
         assert!(viewer.playground.view().summary.term >= 4);
         viewer.assert_city("Oslo");
     });
 }
 
 #[test]
-fn the_demonstrations_follow_each_other_in_any_cluster() {
+fn the_classic_demonstrations_run_back_to_back_for_any_size_and_raft_variant() {
     for (nodes, is_paper) in [(3, false), (4, false), (7, false), (3, true), (5, true)] {
-        let mut viewer = Viewer { playground: Playground::new(nodes, 42), ..Viewer::new(0) };
-        viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+        let mut viewer = Viewer::with_seed(nodes, 42);
         if is_paper {
-            viewer.act("raft paper");
+            viewer.run_command("raft paper");
         }
         viewer.watch_until(Elected);
-        viewer.act("set city Oslo");
+        viewer.run_command("set city Oslo");
         viewer.watch_until(Saved);
 
+        // The beat that each demonstration builds up to.
         let conclusions = [Discarded, Discarded, Elected];
         for (classic, conclusion) in Demonstration::CLASSICS.into_iter().zip(conclusions) {
             assert_eq!(demonstrations::first_unseen(&viewer.playground), Some(classic));
             viewer.start(classic);
             viewer.finish_demonstration(QUICK);
-            viewer.has_seen(&[conclusion]);
+            viewer.assert_seen_in_order(&[conclusion]);
         }
         assert_eq!(viewer.playground.is_paper(), is_paper);
     }
@@ -139,11 +164,13 @@ fn a_demonstration_survives_a_reload_and_is_undone_in_one_step() {
         let step = demonstrations::next_step(&viewer.playground);
         assert!(matches!(step, Some(Guidance::Suggest(_))), "{demonstration:?}");
 
+        // A reload restores the same state and the same suggestion.
         let mut reloaded = opened(viewer.playground.bookmark());
         reloaded.apply(Input::Pause).unwrap();
         assert_eq!(reloaded.digest(), viewer.playground.digest());
         assert_eq!(demonstrations::next_step(&reloaded), step);
 
+        // One undo removes all of the demonstration's actions.
         go(&mut viewer.playground, Input::Undo).unwrap();
         assert_eq!(commands(&viewer.playground), ["set city Oslo"]);
         assert_eq!(viewer.playground.remark().unwrap().text, "Your last step was undone.");
@@ -173,13 +200,13 @@ fn a_demonstration_that_cannot_work_changes_nothing() {
 #[test]
 fn a_leader_is_not_announced_after_it_has_been_cut_off() {
     for seed in 0..sweep::size(6, 100) {
-        let mut viewer = Viewer { playground: Playground::new(5, seed), ..Viewer::new(0) };
-        viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+        let mut viewer = Viewer::with_seed(5, seed);
         while demonstrations::starting_leader(&viewer.playground).is_none() {
             viewer.next_frame();
         }
         let old_leader = viewer.leader();
 
+        // The demonstration cuts off the leader as soon as it has won.
         viewer.start(Demonstration::TwoLeaders);
         viewer.watch_until(Elected);
 
@@ -189,17 +216,17 @@ fn a_leader_is_not_announced_after_it_has_been_cut_off() {
 }
 
 #[test]
-fn an_earlier_restart_does_not_interrupt_the_two_leaders() {
+fn an_earlier_restart_gets_no_caption_during_the_two_leaders_demonstration() {
     let mut viewer = Viewer::with_city(1);
     let follower = viewer.follower(3);
-    viewer.act(&format!("kill {follower}"));
-    viewer.act(&format!("restart {follower}"));
+    viewer.run_command(&format!("kill {follower}"));
+    viewer.run_command(&format!("restart {follower}"));
 
     viewer.start(Demonstration::TwoLeaders);
     viewer.watch_until(Elected);
     viewer.watch_for(SLOW);
 
-    assert!(!viewer.kinds().contains(&CaughtUp), "{}", viewer.transcript());
+    assert!(!viewer.beat_kinds().contains(&CaughtUp), "{}", viewer.transcript());
 }
 
 #[test]
@@ -209,7 +236,7 @@ fn an_unsafe_rule_counts_as_a_modification_but_a_demonstration_does_not() {
         viewer.start(demonstration);
         assert!(!demonstrations::has_other_modifications(&viewer.playground));
 
-        viewer.act("rule step-down off");
+        viewer.run_command("rule step-down off");
         assert!(demonstrations::has_other_modifications(&viewer.playground));
     }
 }
@@ -221,8 +248,8 @@ fn a_failed_election_is_not_reported_once_there_is_a_leader() {
         let mut viewer = Viewer::with_city(seed);
         viewer.start(Demonstration::TwoLeaders);
 
-        while viewer.clock < SLOW && !viewer.kinds().contains(&Elected) {
-            if viewer.kinds().last() == Some(&ElectionRepeated) {
+        while viewer.clock < SLOW && !viewer.beat_kinds().contains(&Elected) {
+            if viewer.beat_kinds().last() == Some(&ElectionRepeated) {
                 let leader = quorum::working_leader(viewer.playground.cluster());
                 assert!(leader.is_none(), "{}", viewer.transcript());
                 failures_shown += 1;
@@ -230,18 +257,20 @@ fn a_failed_election_is_not_reported_once_there_is_a_leader() {
             viewer.next_frame();
         }
     }
+
+    // At least one seed must have had a failed election.
     assert!(failures_shown > 0);
 }
 
 #[test]
-fn the_suggestion_after_a_second_election_waits_to_be_clicked() {
+fn the_suggestion_after_a_second_election_stays_on_screen() {
     for seed in 0..sweep::size(6, 100) {
         // Writing this early postpones the caption about heartbeats until the next election.
         let mut viewer = Viewer::new(seed);
         viewer.watch_until(NoOp);
-        viewer.act("set city Oslo");
+        viewer.run_command("set city Oslo");
         viewer.watch_until(Saved);
-        viewer.act(&format!("kill {}", viewer.leader()));
+        viewer.run_command(&format!("kill {}", viewer.leader()));
         viewer.watch_until(Elected);
 
         let mut has_appeared = false;

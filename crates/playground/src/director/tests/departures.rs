@@ -13,10 +13,11 @@ use crate::director::BeatKind::{
 use crate::director::{Demonstration, Extension, Suggestion};
 use crate::tests::driver::{go, play_script};
 
+/// Cuts off the leader and one follower, and writes Rome, which succeeds after a retry.
 fn split_and_set_rome(seed: u64) -> Viewer {
     let mut viewer = Viewer::with_city(seed);
-    viewer.act(&format!("partition {} {}", viewer.leader(), viewer.follower(1)));
-    viewer.act("set city Rome");
+    viewer.run_command(&format!("partition {} {}", viewer.leader(), viewer.follower(1)));
+    viewer.run_command("set city Rome");
     viewer.watch_until(Saved);
     viewer
 }
@@ -26,9 +27,10 @@ fn a_retry_across_a_split_and_its_overwritten_first_attempt_are_explained() {
     for seed in 0..sweep::size(6, 100) {
         let mut viewer = split_and_set_rome(seed);
         println!("{}", viewer.transcript());
-        viewer.has_seen(&[Stuck, SteppedDown, RetryAcrossSplit, Saved]);
+        viewer.assert_seen_in_order(&[Stuck, SteppedDown, RetryAcrossSplit, Saved]);
 
-        viewer.act("heal");
+        // The first attempt is entry 3 on the old leader, after the no-op entry and Oslo.
+        viewer.run_command("heal");
         viewer.watch_until(Superseded);
         println!("{}", viewer.transcript());
         assert!(viewer.caption().contains("replace entry 3,"), "{}", viewer.transcript());
@@ -48,37 +50,39 @@ fn an_ordinary_split_can_be_replayed_with_two_leaders() {
     assert_eq!(textbook_offer(&viewer.playground), None);
 
     viewer.finish_demonstration(RealTime::ZERO);
-    viewer.has_seen(&[Cut, Elected, Discarded]);
+    viewer.assert_seen_in_order(&[Cut, Elected, Discarded]);
     viewer.assert_city("Lima");
 }
 
 #[test]
-fn a_write_that_outlives_its_leader_leads_to_the_lost_write() {
+fn killing_the_leader_during_a_write_offers_the_lost_write_demonstration() {
     let mut viewer = Viewer::with_city(1);
     let old_leader = viewer.leader();
-    viewer.act("set city Rome");
-    viewer.act(&format!("kill {old_leader}"));
+
+    viewer.run_command("set city Rome");
+    viewer.run_command(&format!("kill {old_leader}"));
     viewer.watch_until(Saved);
     viewer.watch_for(RealTime::from_secs(20));
     assert_eq!(textbook_offer(&viewer.playground), Some(Demonstration::LostWrite));
 
+    // The offer disappears once it's taken, and doesn't come back.
     viewer.start(Demonstration::LostWrite);
     assert_eq!(textbook_offer(&viewer.playground), None);
 
     viewer.finish_demonstration(RealTime::ZERO);
-    viewer.has_seen(&[Elected, Discarded]);
+    viewer.assert_seen_in_order(&[Elected, Discarded]);
     assert_eq!(textbook_offer(&viewer.playground), None);
 }
 
 #[test]
-fn a_write_that_is_redirected_to_the_killed_leader_leads_to_the_lost_write() {
+fn a_write_redirected_to_a_killed_leader_offers_the_lost_write_demonstration() {
     for seed in 0..4 {
         // A client doesn't know the leader before its first write, so it usually asks a follower.
         let mut viewer = Viewer::new(seed);
         viewer.watch_until(Elected);
         viewer.watch_for(RealTime::from_secs(10));
-        viewer.act("set city Oslo");
-        viewer.act("kill leader");
+        viewer.run_command("set city Oslo");
+        viewer.run_command("kill leader");
         viewer.watch_until(Saved);
         viewer.watch_for(RealTime::from_secs(20));
 
@@ -88,40 +92,44 @@ fn a_write_that_is_redirected_to_the_killed_leader_leads_to_the_lost_write() {
 }
 
 #[test]
-fn killing_an_idle_leader_is_no_departure_from_the_textbook() {
+fn killing_an_idle_leader_offers_no_demonstration() {
     let mut viewer = Viewer::with_city(1);
-    viewer.act("kill leader");
+
+    viewer.run_command("kill leader");
     viewer.watch_until(Elected);
     viewer.watch_for(RealTime::from_secs(20));
+
     assert_eq!(textbook_offer(&viewer.playground), None);
 }
 
 #[test]
 fn pre_vote_is_named_when_it_keeps_the_terms_from_rising() {
-    // The leader is among the victims in the first case, and survives in the second.
+    // Kill three of five nodes. Offset 0 is the leader, so it survives only in the second case.
     for offsets in [[0, 1, 2], [1, 2, 3]] {
         let mut viewer = Viewer::with_city(1);
         for node in offsets.map(|offset| viewer.follower(offset)) {
-            viewer.act(&format!("kill {node}"));
+            viewer.run_command(&format!("kill {node}"));
         }
+
         assert!(viewer.playground.reason().unwrap().contains("pre-vote"));
         viewer.watch_for(RealTime::from_secs(20));
         assert!(viewer.caption().contains("pre-vote"), "{}", viewer.transcript());
 
+        // Without pre-vote, the terms do rise.
         viewer.start(Demonstration::WithoutPreVote);
         viewer.finish_demonstration(RealTime::ZERO);
-        viewer.has_seen(&[TermsRising, Elected]);
+        viewer.assert_seen_in_order(&[TermsRising, Elected]);
     }
 }
 
 fn kill_three_followers(viewer: &mut Viewer) {
     for node in [1, 2, 3].map(|offset| viewer.follower(offset)) {
-        viewer.act(&format!("kill {node}"));
+        viewer.run_command(&format!("kill {node}"));
     }
 }
 
 #[test]
-fn a_leader_that_outlives_its_majority_would_remain_the_leader_in_the_paper() {
+fn why_says_that_the_paper_would_keep_a_leader_that_has_lost_its_majority() {
     let mut viewer = Viewer::with_city(1);
     let leader = viewer.leader();
 
@@ -138,43 +146,47 @@ fn a_leader_that_outlives_its_majority_would_remain_the_leader_in_the_paper() {
 #[test]
 fn rising_terms_are_not_promised_while_a_leader_keeps_sending_heartbeats() {
     let mut viewer = Viewer::with_city(1);
-    viewer.act("rule check-quorum off");
+    viewer.run_command("rule check-quorum off");
 
     kill_three_followers(&mut viewer);
     let reason = viewer.playground.reason().unwrap();
     assert!(!reason.contains("term"), "{reason}");
 
-    viewer.act("rule prevote off");
+    viewer.run_command("rule prevote off");
     assert_eq!(viewer.caption(), "Pre-vote is off, so every election timeout starts a new term.");
 }
 
 #[test]
 fn a_leader_that_is_elected_in_an_outdated_term_is_explained() {
     let mut viewer = Viewer::with_city(1);
-    let loner = viewer.follower(1);
-    viewer.act("rule prevote off");
-    viewer.act(&format!("partition {loner}"));
+    let isolated = viewer.follower(1);
+
+    // Without pre-vote, an isolated node keeps raising its term.
+    viewer.run_command("rule prevote off");
+    viewer.run_command(&format!("partition {isolated}"));
     viewer.watch_for(RealTime::from_secs(60));
 
-    viewer.act("kill leader");
+    viewer.run_command("kill leader");
     viewer.watch_until(Elected);
-    let reason = format!("hadn't heard that {loner} is in a later term");
+
+    let reason = format!("hadn't heard that {isolated} is in a later term");
     assert!(viewer.caption().contains(&reason), "{}", viewer.transcript());
 }
 
 #[test]
 fn returning_to_the_default_raft_is_not_reported_as_a_single_rule() {
     let mut viewer = Viewer::with_city(1);
-    viewer.act("raft paper");
-    viewer.act("rule no-op on");
+    viewer.run_command("raft paper");
+    viewer.run_command("rule no-op on");
     viewer.watch_for(RealTime::from_secs(20));
 
-    viewer.act("raft default");
+    viewer.run_command("raft default");
     assert!(viewer.caption().starts_with("The default Raft uses"), "{}", viewer.transcript());
 }
 
 #[test]
-fn only_the_two_extensions_count_as_harmless() {
+fn disabled_extensions_are_listed_only_if_raft_was_not_otherwise_modified() {
+    // `None` means that the run has changed something besides pre-vote and check-quorum.
     for (lines, expected) in [
         ("rule prevote off", Some(vec![Extension::PreVote])),
         ("rule check-quorum off\nrule check-quorum on", Some(vec![])),
@@ -188,17 +200,20 @@ fn only_the_two_extensions_count_as_harmless() {
 }
 
 #[test]
-fn basic_raft_asks_for_a_write_before_it_adds_a_node() {
+fn basic_raft_suggests_a_write_when_a_new_leader_cannot_add_a_node_yet() {
     let mut viewer = Viewer::with_city(1);
-    viewer.act("raft paper");
-    viewer.act("kill leader");
+    viewer.run_command("raft paper");
+    viewer.run_command("kill leader");
     viewer.watch_until(Elected);
-    viewer.act("add n6");
+
+    // Without a no-op entry, the new leader hasn't committed anything in its term.
+    viewer.run_command("add n6");
     viewer.watch_until(GaveUp);
     assert!(viewer.caption().contains("has yet to commit a write"), "{}", viewer.transcript());
     viewer.watch_for(RealTime::from_secs(20));
     assert!(viewer.caption().starts_with("n6 can't join until"), "{}", viewer.transcript());
 
+    // Following the two suggestions adds the node.
     for expected in ["Set city = Rome", "Add n6 again"] {
         let Some(Suggestion::Act(label, actions)) = viewer.suggestion() else {
             panic!("nothing is suggested: {}", viewer.transcript());
@@ -211,13 +226,13 @@ fn basic_raft_asks_for_a_write_before_it_adds_a_node() {
 }
 
 #[test]
-fn a_leader_that_removes_itself_needs_no_election_to_reply() {
+fn removing_the_leader_gets_the_same_captions_as_removing_a_follower() {
     for seed in 0..sweep::size(4, 40) {
         let mut viewer = Viewer::with_city(seed);
         for node in [viewer.follower(3), viewer.leader()] {
-            viewer.act(&format!("remove {node}"));
+            viewer.run_command(&format!("remove {node}"));
             viewer.watch_until(Changed);
-            assert_eq!(viewer.kinds(), [Replicating, Changed], "{}", viewer.transcript());
+            assert_eq!(viewer.beat_kinds(), [Replicating, Changed], "{}", viewer.transcript());
         }
     }
 }
@@ -227,6 +242,7 @@ fn why_explains_that_basic_raft_commits_nothing_after_a_full_restart() {
     let mut playground = play_script(
         "cluster 3 seed 42\nraft paper\nset a 1\nkill n1 n2 n3\nrestart n1 n2 n3\nwait 2s",
     );
+
     for node in 1..=3 {
         go(&mut playground, Input::Console(format!("why n{node} commit"))).unwrap();
         let answer = &playground.console(0).next_back().unwrap().text;

@@ -23,8 +23,9 @@ const GLANCES_PER_INTERRUPTION: u64 = 120;
 /// The average number of glances for which a step is on offer before it's clicked.
 const GLANCES_PER_STEP: u64 = 30;
 
-const SEEDS_THAT_FOUND_BUGS: [u64; 3] = [46, 96, 196];
+const REGRESSION_SEEDS: [u64; 3] = [46, 96, 196];
 
+/// A demonstration that a simulated lecturer keeps interrupting.
 struct Lecture {
     viewer: Viewer,
     rng: Rng,
@@ -33,7 +34,7 @@ struct Lecture {
 }
 
 impl Lecture {
-    fn give(demonstration: Demonstration, seed: u64) {
+    fn run(demonstration: Demonstration, seed: u64) {
         // With one tick per frame, each caption is checked at the very instant that it appears.
         let mut viewer = Viewer { frame: TICK, ..Viewer::with_city(seed) };
         viewer.start(demonstration);
@@ -63,23 +64,23 @@ impl Lecture {
             2..=4 => self.rng.pick(&down).map(|node| format!("restart {}", node.id)),
             5 => Some(format!("set ask {}", self.viewer.clock.as_millis())),
             _ => {
-                self.note_click("Add node");
+                self.print_click("Add node");
                 return self.viewer.add_node();
             }
         };
 
         if let Some(line) = line {
-            self.note_click(&line);
+            self.print_click(&line);
             self.viewer.playground.apply(Input::Console(line)).unwrap();
-            self.viewer.look();
+            self.viewer.observe();
         }
     }
 
     fn take_step(&mut self) {
         if let Some((label, actions)) = self.offered_step() {
-            self.note_click(&label);
+            self.print_click(&label);
             self.viewer.playground.apply(Input::Together(actions)).unwrap();
-            self.viewer.look();
+            self.viewer.observe();
         }
     }
 
@@ -95,18 +96,21 @@ impl Lecture {
     }
 
     /// Prints a click, so that the output of a failed test shows how to repeat it.
-    fn note_click(&self, label: &str) {
+    fn print_click(&self, label: &str) {
         println!("{:5.1} {label}", self.viewer.clock.as_secs_f64());
     }
 
     fn check(&mut self) {
         let view = self.viewer.playground.view();
-        self.require(view.summary.violation.is_none(), "no property is violated");
+        self.assert_that(view.summary.violation.is_none(), "no property is violated");
 
-        self.require(view.summary.term >= self.latest_led_term, "the term doesn't go back");
+        self.assert_that(view.summary.term >= self.latest_led_term, "the term doesn't go back");
         let leaders = nodes_with_role(&view, RoleView::Leader);
-        let crowned: Vec<_> = leaders.iter().map(|leader| leader.id).collect();
-        self.require(crowned == view.summary.leader.as_slice(), "the cards agree with the header");
+        let leader_ids: Vec<_> = leaders.iter().map(|leader| leader.id).collect();
+        self.assert_that(
+            leader_ids == view.summary.leader.as_slice(),
+            "the cards agree with the header",
+        );
         if view.summary.leader.is_some() {
             self.latest_led_term = view.summary.term;
         }
@@ -118,7 +122,10 @@ impl Lecture {
 
     fn check_offers(&self, old_leader: &NodeView) {
         let offer = textbook_offer(&self.viewer.playground);
-        self.require(offer != Some(Demonstration::ReplaySplit), "two leaders aren't offered twice");
+        self.assert_that(
+            offer != Some(Demonstration::ReplaySplit),
+            "two leaders aren't offered twice",
+        );
 
         let Some((_, actions)) = self.offered_step() else { return };
         let writes_to_old_leader = actions.iter().any(|action| {
@@ -129,11 +136,14 @@ impl Lecture {
             entry.safety != Safety::Committed
                 && matches!(entry.what, EntryText::Payload(Payload::Command(_)))
         });
-        self.require(!(writes_to_old_leader && has_doomed_write), "an old leader gets one write");
+        self.assert_that(
+            !(writes_to_old_leader && has_doomed_write),
+            "an old leader gets one write",
+        );
     }
 
     #[track_caller]
-    fn require(&self, is_true: bool, rule: &str) {
+    fn assert_that(&self, is_true: bool, rule: &str) {
         assert!(is_true, "expected that {rule}: {}", self.viewer.transcript());
     }
 }
@@ -142,24 +152,26 @@ fn nodes_with_role(view: &View, role: RoleView) -> Vec<&NodeView> {
     view.nodes.iter().filter(|node| node.role == Some(role)).collect()
 }
 
-fn interrupt_on_many_seeds(demonstration: Demonstration) {
-    for seed in (0..sweep::size(5, 200)).chain(SEEDS_THAT_FOUND_BUGS) {
+/// Interrupts the demonstration at random, and asserts that the captions, the header, the cards,
+/// and the suggestions always agree with the cluster.
+fn assert_screen_is_accurate_despite_interruptions(demonstration: Demonstration) {
+    for seed in (0..sweep::size(5, 200)).chain(REGRESSION_SEEDS) {
         println!("lecture {seed}");
-        Lecture::give(demonstration, seed);
+        Lecture::run(demonstration, seed);
     }
 }
 
 #[test]
-fn the_screen_stays_truthful_when_two_leaders_are_interrupted() {
-    interrupt_on_many_seeds(Demonstration::TwoLeaders);
+fn the_two_leaders_demonstration_stays_accurate_under_random_interruptions() {
+    assert_screen_is_accurate_despite_interruptions(Demonstration::TwoLeaders);
 }
 
 #[test]
-fn the_screen_stays_truthful_when_a_lost_write_is_interrupted() {
-    interrupt_on_many_seeds(Demonstration::LostWrite);
+fn the_lost_write_demonstration_stays_accurate_under_random_interruptions() {
+    assert_screen_is_accurate_despite_interruptions(Demonstration::LostWrite);
 }
 
 #[test]
-fn the_screen_stays_truthful_when_rising_terms_are_interrupted() {
-    interrupt_on_many_seeds(Demonstration::RisingTerms);
+fn the_rising_terms_demonstration_stays_accurate_under_random_interruptions() {
+    assert_screen_is_accurate_despite_interruptions(Demonstration::RisingTerms);
 }

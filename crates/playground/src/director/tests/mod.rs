@@ -1,5 +1,9 @@
-//! Plays each verb's story as a viewer sees it.
+//! Tests the captions and the pace by watching a playground frame by frame, as a user would.
+//!
+//! A *beat* is one caption. [`Viewer`] asserts that each beat is true when it appears, so every
+//! test that uses one checks that too.
 
+mod actions;
 mod captions;
 mod demonstrations;
 mod departures;
@@ -12,7 +16,6 @@ mod pace;
 mod path;
 mod requests;
 mod truth;
-mod verbs;
 
 use std::rc::Rc;
 
@@ -39,11 +42,13 @@ struct Viewer {
     clock: RealTime,
     /// The beats since the last action, and when each appeared.
     beats: Vec<(RealTime, Beat)>,
-    last: Option<Beat>,
+    /// The most recent beat, even if it appeared before the last action.
+    last_beat: Option<Beat>,
 }
 
 impl Viewer {
-    /// The first visit of a page whose random number is `chance`.
+    /// A first visit to the app: five nodes, with a seed that's derived from `chance` and gives the
+    /// first election a single candidate.
     fn new(chance: u64) -> Self {
         Self::with_seed(5, seed_with_one_candidate(5, chance * 1_000))
     }
@@ -52,17 +57,19 @@ impl Viewer {
     fn with_seed(node_count: u32, seed: u64) -> Self {
         let mut playground = Playground::new(node_count, seed);
         playground.apply(Input::Speed(Speed::Automatic)).unwrap();
-        Self { playground, frame: FRAME, clock: RealTime::ZERO, beats: Vec::new(), last: None }
+        Self { playground, frame: FRAME, clock: RealTime::ZERO, beats: Vec::new(), last_beat: None }
     }
 
-    /// A cluster that has a leader and the key `city`.
+    /// A cluster that has a leader and has committed `city = Oslo`.
     fn with_city(chance: u64) -> Self {
         // Long frames at a fixed speed take less time to compute.
         let mut viewer = Self { frame: RealTime::from_millis(100), ..Self::new(chance) };
         viewer.playground.apply(Input::Speed(Speed::new(70))).unwrap();
         viewer.watch_until(BeatKind::Heartbeats);
-        viewer.act("set city Oslo");
+        viewer.run_command("set city Oslo");
         viewer.watch_until(BeatKind::Saved);
+
+        // Vary the wait, so that the tests start at different points between two heartbeats.
         viewer.watch_for(RealTime::from_millis(2_500 + 7 * chance));
         viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
         viewer.frame = FRAME;
@@ -88,29 +95,32 @@ impl Viewer {
         &self.playground.director().beat().unwrap().text
     }
 
-    fn act(&mut self, line: &str) {
+    /// Runs a console command, and restarts the clock and the list of beats.
+    fn run_command(&mut self, line: &str) {
         self.clock = RealTime::ZERO;
         self.beats.clear();
         act(&mut self.playground, line);
-        self.look();
+        self.observe();
     }
 
     /// Clicks *Split network*.
-    fn split(&mut self) {
+    fn split_network(&mut self) {
         let view = self.playground.view();
         let nodes: Vec<_> = view.nodes.into_iter().map(Rc::new).collect();
         let sides = partition(&nodes, view.summary.leader);
-        self.act(&Action::Partition(sides).to_string());
+        self.run_command(&Action::Partition(sides).to_string());
     }
 
-    fn look(&mut self) {
+    /// Records the beat on screen if it's new, and asserts that it's true and fits its box.
+    fn observe(&mut self) {
         let beat = self.playground.director().beat();
-        if let Some(beat) = beat.filter(|beat| Some(*beat) != self.last.as_ref()) {
+        if let Some(beat) = beat.filter(|beat| Some(*beat) != self.last_beat.as_ref()) {
             match self.beats.last_mut() {
                 Some((_, last)) if last.reads_like(beat) => last.clone_from(beat),
                 _ => self.beats.push((self.clock, beat.clone())),
             }
-            self.last = Some(beat.clone());
+            self.last_beat = Some(beat.clone());
+
             assert!(truth::is_true(beat, &self.playground), "false: {}", self.transcript());
             let reason = self.playground.reason().unwrap_or_default();
             assert!(reason.len() <= MAX_REASON_CHARS, "{reason}");
@@ -124,7 +134,7 @@ impl Viewer {
     fn next_frame(&mut self) {
         self.playground.apply(Input::Advance(self.frame)).unwrap();
         self.clock += self.frame;
-        self.look();
+        self.observe();
     }
 
     fn watch_for(&mut self, span: RealTime) {
@@ -147,7 +157,7 @@ impl Viewer {
     }
 
     /// The kinds of the beats since the last action, without repetitions.
-    fn kinds(&self) -> Vec<BeatKind> {
+    fn beat_kinds(&self) -> Vec<BeatKind> {
         let mut kinds: Vec<BeatKind> = self.beats.iter().map(|(_, beat)| beat.kind).collect();
         kinds.dedup();
         kinds
@@ -155,12 +165,13 @@ impl Viewer {
 
     /// Asserts that these beats have appeared in this order, maybe with others between them.
     #[track_caller]
-    fn has_seen(&self, expected: &[BeatKind]) {
-        let mut kinds = self.kinds().into_iter();
+    fn assert_seen_in_order(&self, expected: &[BeatKind]) {
+        let mut kinds = self.beat_kinds().into_iter();
         let is_seen = expected.iter().all(|kind| kinds.any(|seen| seen == *kind));
         assert!(is_seen, "expected {expected:?}: {}", self.transcript());
     }
 
+    /// The captions since the last action, with the second at which each appeared.
     fn transcript(&self) -> String {
         let line =
             |(at, beat): &(RealTime, Beat)| format!("{:5.1} {}\n", at.as_secs_f64(), beat.text);

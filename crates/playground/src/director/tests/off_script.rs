@@ -6,14 +6,15 @@ use kvorum_sim::cluster::Action;
 use test_support::sweep;
 
 use super::Viewer;
+use crate::Input;
 use crate::demonstrations::{self, textbook_offer};
 use crate::director::BeatKind::{Discarded, Elected, GaveUp, Heartbeats, Saved, Sending};
 use crate::director::{Demonstration, Guidance, Suggestion};
 use crate::tests::driver::{commands, go, seek};
-use crate::view::{RoleView, Speed};
-use crate::{Input, Playground};
+use crate::view::RoleView;
 
-const A_WHILE: RealTime = RealTime::from_secs(30);
+/// Long enough for timeouts to expire and for queued captions to be shown.
+const SETTLING_TIME: RealTime = RealTime::from_secs(30);
 
 impl Viewer {
     /// Watches until the demonstration offers a step, and returns its label and actions.
@@ -32,7 +33,7 @@ impl Viewer {
     fn take_step(&mut self) -> String {
         let (label, actions) = self.watch_until_step();
         self.playground.apply(Input::Together(actions)).unwrap();
-        self.look();
+        self.observe();
         label
     }
 
@@ -40,7 +41,7 @@ impl Viewer {
     pub(super) fn add_node(&mut self) {
         let node = self.playground.next_node();
         self.playground.apply(Input::Act(Action::Add(node))).unwrap();
-        self.look();
+        self.observe();
     }
 
     fn role(&self, node: NodeId) -> Option<RoleView> {
@@ -51,32 +52,34 @@ impl Viewer {
 /// A split cluster in which the old leader has stored Rome and *Try next* offers to write Lima.
 struct TwoLeaders {
     viewer: Viewer,
-    old: NodeId,
-    new: NodeId,
+    old_leader: NodeId,
+    new_leader: NodeId,
 }
 
-fn two_leaders(mut viewer: Viewer) -> TwoLeaders {
+fn start_two_leaders(mut viewer: Viewer) -> TwoLeaders {
     viewer.frame = RealTime::from_millis(100);
-    let old = viewer.leader();
+    let old_leader = viewer.leader();
     viewer.start(Demonstration::TwoLeaders);
     viewer.take_step();
     viewer.watch_until_step();
 
-    let new = viewer.leader();
-    assert_ne!(old, new);
-    TwoLeaders { viewer, old, new }
+    let new_leader = viewer.leader();
+    assert_ne!(old_leader, new_leader);
+    TwoLeaders { viewer, old_leader, new_leader }
 }
 
 #[test]
-fn a_lost_write_is_not_promised_after_its_leader_restarts() {
+fn captions_do_not_promise_to_commit_a_lost_write_after_its_leader_restarts() {
     let mut explained_count = 0;
     for seed in 0..sweep::size(4, 50) {
         let mut viewer = Viewer::with_city(seed);
         let crashed = viewer.leader();
+
+        // The leader crashes with the only copy of Rome.
         viewer.start(Demonstration::LostWrite);
         viewer.watch_for(RealTime::from_secs(1));
 
-        viewer.act(&format!("restart {crashed}"));
+        viewer.run_command(&format!("restart {crashed}"));
         viewer.watch_until(GaveUp);
 
         let transcript = viewer.transcript();
@@ -90,25 +93,27 @@ fn a_lost_write_is_not_promised_after_its_leader_restarts() {
             explained_count += 1;
         }
     }
+
+    // At least one seed must have explained why the client is still waiting.
     assert!(explained_count > 0);
 }
 
 #[test]
-fn an_old_leader_stays_old_when_the_new_one_stops() {
+fn a_replaced_leader_is_still_marked_as_old_when_its_successor_stops() {
     // Basic Raft has no no-op entry, so no log shows that the later term had a leader.
     for (raft, stop) in [("default", "kill"), ("default", "pause"), ("paper", "kill")] {
         let mut viewer = Viewer::with_city(1);
-        viewer.act(&format!("raft {raft}"));
-        let TwoLeaders { mut viewer, old, new } = two_leaders(viewer);
+        viewer.run_command(&format!("raft {raft}"));
+        let TwoLeaders { mut viewer, old_leader, new_leader } = start_two_leaders(viewer);
         let new_term = viewer.playground.view().summary.term;
 
-        viewer.act(&format!("{stop} {new}"));
-        viewer.watch_for(A_WHILE);
+        viewer.run_command(&format!("{stop} {new_leader}"));
+        viewer.watch_for(SETTLING_TIME);
 
         let summary = viewer.playground.view().summary;
         assert_eq!(summary.leader, None, "{raft}, {stop}");
         assert!(summary.term >= new_term, "{raft}, {stop}");
-        assert_eq!(viewer.role(old), Some(RoleView::OldLeader), "{raft}, {stop}");
+        assert_eq!(viewer.role(old_leader), Some(RoleView::OldLeader), "{raft}, {stop}");
     }
 }
 
@@ -116,47 +121,50 @@ fn an_old_leader_stays_old_when_the_new_one_stops() {
 fn a_rewind_shows_whether_a_leader_had_been_replaced_by_then() {
     let viewer = Viewer::with_city(1);
     let before_split = viewer.playground.now().as_micros() - 1;
-    let TwoLeaders { mut viewer, old, new } = two_leaders(viewer);
-    viewer.act(&format!("kill {new}"));
-    viewer.watch_for(A_WHILE);
+    let TwoLeaders { mut viewer, old_leader, new_leader } = start_two_leaders(viewer);
+    viewer.run_command(&format!("kill {new_leader}"));
+    viewer.watch_for(SETTLING_TIME);
     let after_kill = viewer.playground.now().as_micros() - 1;
 
     seek(&mut viewer.playground, before_split);
-    assert_eq!(viewer.playground.view().summary.leader, Some(old));
-    assert_eq!(viewer.role(old), Some(RoleView::Leader));
+    assert_eq!(viewer.playground.view().summary.leader, Some(old_leader));
+    assert_eq!(viewer.role(old_leader), Some(RoleView::Leader));
 
     seek(&mut viewer.playground, after_kill);
     assert_eq!(viewer.playground.view().summary.leader, None);
-    assert_eq!(viewer.role(old), Some(RoleView::OldLeader));
+    assert_eq!(viewer.role(old_leader), Some(RoleView::OldLeader));
 }
 
 #[test]
 fn an_old_leader_is_not_called_the_leader_after_another_split() {
-    let TwoLeaders { mut viewer, old, new } = two_leaders(Viewer::with_city(1));
-    viewer.act(&format!("kill {new}"));
+    let TwoLeaders { mut viewer, old_leader, new_leader } = start_two_leaders(Viewer::with_city(1));
+    viewer.run_command(&format!("kill {new_leader}"));
 
-    viewer.act(&format!("partition {new}"));
+    viewer.run_command(&format!("partition {new_leader}"));
 
-    assert!(!viewer.caption().contains(&old.to_string()), "{}", viewer.transcript());
+    assert!(!viewer.caption().contains(&old_leader.to_string()), "{}", viewer.transcript());
 }
 
 #[test]
 fn an_old_leader_is_not_called_the_leader_when_it_is_killed() {
-    let TwoLeaders { mut viewer, old, .. } = two_leaders(Viewer::with_city(1));
+    let TwoLeaders { mut viewer, old_leader, .. } = start_two_leaders(Viewer::with_city(1));
 
-    viewer.act(&format!("kill {old}"));
+    viewer.run_command(&format!("kill {old_leader}"));
 
-    assert_eq!(viewer.caption(), format!("{old} is down, but 3 of 5 nodes are still a majority."));
+    assert_eq!(
+        viewer.caption(),
+        format!("{old_leader} is down, but 3 of 5 nodes are still a majority.")
+    );
 }
 
 #[test]
-fn a_write_that_was_dropped_on_its_way_to_the_leader_is_not_promised() {
+fn a_dropped_write_is_described_as_never_received() {
     let mut viewer = Viewer::with_city(1);
     let leader = viewer.leader();
 
-    viewer.act("network loss 100%");
-    viewer.act("set city Rome");
-    viewer.act("network loss 0%");
+    viewer.run_command("network loss 100%");
+    viewer.run_command("set city Rome");
+    viewer.run_command("network loss 0%");
     viewer.watch_until(Saved);
 
     let explanation = format!("to {leader}, which never received it");
@@ -166,13 +174,14 @@ fn a_write_that_was_dropped_on_its_way_to_the_leader_is_not_promised() {
 #[test]
 fn nodes_join_through_the_majoritys_leader() {
     for seed in 0..sweep::size(3, 50) {
-        let TwoLeaders { mut viewer, new, .. } = two_leaders(Viewer::with_city(seed));
+        let TwoLeaders { mut viewer, new_leader, .. } = start_two_leaders(Viewer::with_city(seed));
 
         viewer.add_node();
         viewer.watch_for(RealTime::from_millis(500));
         viewer.add_node();
 
-        assert_eq!(viewer.take_step(), format!("Set city = Lima on {new}"));
+        // Both nodes join the original five, and the demonstration carries on.
+        assert_eq!(viewer.take_step(), format!("Set city = Lima on {new_leader}"));
         assert_eq!(viewer.playground.view().summary.members, 7, "{}", viewer.transcript());
 
         // Time the rest on its own, because the client's visits to the old leader took a while.
@@ -185,7 +194,7 @@ fn nodes_join_through_the_majoritys_leader() {
 
 #[test]
 fn adding_a_node_beside_two_leaders_is_undone_in_one_step() {
-    let TwoLeaders { mut viewer, .. } = two_leaders(Viewer::with_city(1));
+    let TwoLeaders { mut viewer, .. } = start_two_leaders(Viewer::with_city(1));
     let commands_before = commands(&viewer.playground);
 
     viewer.add_node();
@@ -195,14 +204,14 @@ fn adding_a_node_beside_two_leaders_is_undone_in_one_step() {
 }
 
 #[test]
-fn a_membership_change_does_not_hide_the_writes_before_it() {
-    let TwoLeaders { mut viewer, old, new } = two_leaders(Viewer::with_city(1));
+fn a_discarded_write_is_named_even_if_a_membership_change_followed_it() {
+    let TwoLeaders { mut viewer, old_leader, new_leader } = start_two_leaders(Viewer::with_city(1));
 
     // The change first goes to the old leader, which appends it after Rome.
-    viewer.act("add n6");
-    assert_eq!(viewer.take_step(), format!("Set city = Lima on {new}"));
+    viewer.run_command("add n6");
+    assert_eq!(viewer.take_step(), format!("Set city = Lima on {new_leader}"));
     viewer.watch_until(Saved);
-    viewer.act(&format!("demote {old} via {new}"));
+    viewer.run_command(&format!("demote {old_leader} via {new_leader}"));
     assert_eq!(viewer.take_step(), "Heal the network");
 
     viewer.watch_until(Discarded);
@@ -211,30 +220,30 @@ fn a_membership_change_does_not_hide_the_writes_before_it() {
 
 #[test]
 fn an_ordinary_write_beside_two_leaders_reaches_the_new_one() {
-    let mut seed_12 = Viewer { playground: Playground::new(5, 12), ..Viewer::new(0) };
-    seed_12.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
-    seed_12.watch_until(Heartbeats);
-    seed_12.act("set city Oslo");
-    seed_12.watch_until(Saved);
+    // `with_city` picks its own seeds, so set up the same state by hand for seed 12.
+    let mut regression_case = Viewer::with_seed(5, 12);
+    regression_case.watch_until(Heartbeats);
+    regression_case.run_command("set city Oslo");
+    regression_case.watch_until(Saved);
 
-    for viewer in (0..sweep::size(3, 50)).map(Viewer::with_city).chain([seed_12]) {
-        let TwoLeaders { mut viewer, new, .. } = two_leaders(viewer);
+    for viewer in (0..sweep::size(3, 50)).map(Viewer::with_city).chain([regression_case]) {
+        let TwoLeaders { mut viewer, new_leader, .. } = start_two_leaders(viewer);
 
-        viewer.act("set city Paris");
+        viewer.run_command("set city Paris");
         viewer.watch_until(Saved);
 
-        assert!(!viewer.kinds().contains(&GaveUp), "{}", viewer.transcript());
-        viewer.act(&format!("expect value city Paris on {new}"));
+        assert!(!viewer.beat_kinds().contains(&GaveUp), "{}", viewer.transcript());
+        viewer.run_command(&format!("expect value city Paris on {new_leader}"));
     }
 }
 
 #[test]
-fn two_leaders_are_not_offered_while_they_are_on_screen() {
-    let TwoLeaders { mut viewer, .. } = two_leaders(Viewer::with_city(1));
+fn the_two_leaders_demonstration_is_not_offered_while_there_are_two_leaders() {
+    let TwoLeaders { mut viewer, .. } = start_two_leaders(Viewer::with_city(1));
 
-    viewer.act("set city Paris");
+    viewer.run_command("set city Paris");
 
-    while viewer.clock < A_WHILE {
+    while viewer.clock < SETTLING_TIME {
         viewer.next_frame();
         assert_eq!(textbook_offer(&viewer.playground), None, "{}", viewer.transcript());
     }
@@ -243,18 +252,18 @@ fn two_leaders_are_not_offered_while_they_are_on_screen() {
 #[test]
 fn a_win_is_announced_before_a_request_that_follows_it_at_once() {
     for seed in 0..sweep::size(6, 100) {
-        let mut viewer = Viewer { playground: Playground::new(5, seed), ..Viewer::new(0) };
-        viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+        let mut viewer = Viewer::with_seed(5, seed);
         while viewer.playground.view().summary.leader.is_none() {
             viewer.next_frame();
         }
 
-        viewer.act("set city Oslo");
+        viewer.run_command("set city Oslo");
 
+        // The announcement stays for over a second, and isn't repeated later.
         let shown = viewer.playground.director().beat().unwrap();
         assert_eq!(shown.kind, Elected, "{}", viewer.transcript());
         assert!(viewer.watch_until(Sending) > 1_000, "{}", viewer.transcript());
         viewer.watch_until(Saved);
-        assert!(!viewer.kinds()[1..].contains(&Elected), "{}", viewer.transcript());
+        assert!(!viewer.beat_kinds()[1..].contains(&Elected), "{}", viewer.transcript());
     }
 }

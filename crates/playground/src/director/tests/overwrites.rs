@@ -25,11 +25,11 @@ fn caption_after_losing(cities: &[&str]) -> String {
     let (mut viewer, old_leader) = two_leaders(1);
     viewer.frame = RealTime::from_millis(100);
     for city in cities {
-        viewer.act(&format!("set city {city} via {old_leader} once"));
+        viewer.run_command(&format!("set city {city} via {old_leader} once"));
         viewer.watch_for(RealTime::from_secs(30));
     }
 
-    viewer.act("heal");
+    viewer.run_command("heal");
     viewer.watch_until(Discarded);
     viewer.caption().split_once(" replace ").unwrap().1.to_string()
 }
@@ -43,7 +43,7 @@ fn two_lost_writes_are_both_named() {
 }
 
 #[test]
-fn more_lost_writes_are_counted() {
+fn three_lost_writes_are_summarized_with_a_count() {
     assert_eq!(
         caption_after_losing(&["Rome", "Lima", "Oslo"]),
         "`city = Rome` in entry 3 and 2 later requests. None was committed."
@@ -51,7 +51,8 @@ fn more_lost_writes_are_counted() {
 }
 
 #[test]
-fn a_lost_write_is_told_apart_from_an_identical_one_that_survives() {
+fn a_lost_write_is_distinguished_from_an_identical_committed_one() {
+    // The cluster committed `city = Oslo` before it was split.
     assert_eq!(
         caption_after_losing(&["Oslo"]),
         "entry 3, which was never committed. The committed `city = Oslo` is a separate write."
@@ -76,13 +77,13 @@ fn any_two_writes_to_the_minority_get_a_true_caption() {
             lines.reverse();
         }
         for line in lines {
-            viewer.act(&line);
+            viewer.run_command(&line);
             viewer.watch_for(RealTime::from_millis(rng.range(4_000..=20_000)));
         }
 
-        viewer.act("heal");
+        viewer.run_command("heal");
         viewer.watch_until(Discarded);
         assert!(viewer.caption().contains("`city = Rome`"), "{}", viewer.transcript());
-        assert!(!viewer.kinds().contains(&Superseded), "{}", viewer.transcript());
+        assert!(!viewer.beat_kinds().contains(&Superseded), "{}", viewer.transcript());
     }
 }

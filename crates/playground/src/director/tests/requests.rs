@@ -7,13 +7,14 @@ use crate::director::BeatKind::{NoLeader, Saved, Stuck};
 use crate::director::Demonstration;
 
 #[test]
-fn a_node_that_turned_the_client_away_is_not_said_to_lack_a_leader_once_it_wins() {
+fn a_node_that_rejected_a_write_is_not_said_to_lack_a_leader_once_it_wins() {
     let mut explained_count = 0;
     for seed in 0..sweep::size(8, 200) {
         let mut viewer = Viewer::new(seed);
         viewer.watch_until(NoLeader);
 
-        viewer.act("set city Oslo");
+        // The write arrives before the first election is over.
+        viewer.run_command("set city Oslo");
         viewer.watch_until(Saved);
 
         let transcript = viewer.transcript();
@@ -23,6 +24,8 @@ fn a_node_that_turned_the_client_away_is_not_said_to_lack_a_leader_once_it_wins(
             explained_count += 1;
         }
     }
+
+    // On at least one seed, the node that rejected the write must have gone on to win.
     assert!(explained_count > 0);
 }
 
@@ -30,10 +33,12 @@ fn a_node_that_turned_the_client_away_is_not_said_to_lack_a_leader_once_it_wins(
 fn a_write_from_before_a_split_is_not_said_to_have_gone_to_one_side() {
     let mut viewer = Viewer::with_city(1);
     let crashed = viewer.leader();
-    viewer.start(Demonstration::LostWrite);
-    viewer.split();
 
-    viewer.act(&format!("restart {crashed}"));
+    // The leader crashes with the only copy of Rome, and only then is the network split.
+    viewer.start(Demonstration::LostWrite);
+    viewer.split_network();
+
+    viewer.run_command(&format!("restart {crashed}"));
     viewer.watch_until(Stuck);
 
     assert_eq!(

@@ -1,4 +1,6 @@
-//! Checks a sentence against the view that the page draws, without the director's own functions.
+//! Checks a caption against the view that the app draws, without the director's own functions.
+//!
+//! Each `check_*` function returns whether the caption is true, or `None` if it can't decide.
 
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{Config, NodeId, Payload, Rule, Rules};
@@ -33,7 +35,7 @@ fn voters(view: &View, node: NodeId) -> &[NodeId] {
 }
 
 /// The running voters on a node's side of the network.
-fn reach(view: &View, node: NodeId) -> usize {
+fn reachable_voters(view: &View, node: NodeId) -> usize {
     let is_near = |other: &&NodeView| !view.cuts.contains(&(node, other.id));
     running(view).filter(is_near).filter(|it| voters(view, node).contains(&it.id)).count()
 }
@@ -64,11 +66,11 @@ pub(super) fn is_true(beat: &Beat, playground: &Playground) -> bool {
     if has_false_promise(beat, playground.cluster(), &view) || contradicts_leader(beat, &view) {
         return false;
     }
-    of_cluster(beat, &view)
-        .or_else(|| of_link(beat, &view))
-        .or_else(|| of_stuck_request(beat, &view, playground.cluster()))
-        .or_else(|| of_overwrite(beat, &view))
-        .or_else(|| of_request(beat, &view, &playground.request_facts()))
+    check_cluster_state(beat, &view)
+        .or_else(|| check_link(beat, &view))
+        .or_else(|| check_stuck_request(beat, &view, playground.cluster()))
+        .or_else(|| check_overwrite(beat, &view))
+        .or_else(|| check_request(beat, &view, &playground.request_facts()))
         .unwrap_or_else(|| {
             beat.kind == BeatKind::Remark || playground.sentences(0).any(|it| it.plain == beat.text)
         })
@@ -80,18 +82,24 @@ fn has_false_promise(beat: &Beat, cluster: &Cluster, view: &View) -> bool {
     let Some(request) = requests.find(|request| Some(request.id.0) == beat.subject.request) else {
         return false;
     };
-    let says = |phrases: &[&str]| phrases.iter().any(|phrase| beat.text.contains(phrase));
+    let mentions = |phrases: &[&str]| phrases.iter().any(|phrase| beat.text.contains(phrase));
 
     let was_appended = request.hops.iter().any(|(_, hop)| matches!(hop, Hop::Appended { .. }));
     let is_last_attempt = request.client == ClientId::ONCE && was_appended;
-    let promises_attempt =
-        says(&["try again", "have to retry", " tries ", "redirected", "can handle", "has to wait"]);
+    let promises_attempt = mentions(&[
+        "try again",
+        "have to retry",
+        " tries ",
+        "redirected",
+        "can handle",
+        "has to wait",
+    ]);
     if is_last_attempt && promises_attempt {
         return true;
     }
 
-    if !says(&["will commit", "to its followers and waits", "to the leader, "])
-        || says(&["redirected"])
+    if !mentions(&["will commit", "to its followers and waits", "to the leader, "])
+        || mentions(&["redirected"])
     {
         return false;
     }
@@ -129,7 +137,7 @@ fn contradicts_leader(beat: &Beat, view: &View) -> bool {
 }
 
 /// Checks a caption that describes both directions of a link, or just one.
-fn of_link(beat: &Beat, view: &View) -> Option<bool> {
+fn check_link(beat: &Beat, view: &View) -> Option<bool> {
     let [a, b] = beat.subject.nodes[..] else { return None };
     let cut_count = [(a, b), (b, a)].iter().filter(|link| view.cuts.contains(link)).count();
 
@@ -161,40 +169,46 @@ fn supporters(view: &View, candidate: &NodeView) -> usize {
     view.nodes.iter().filter(supports).count()
 }
 
-fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
+fn check_cluster_state(beat: &Beat, view: &View) -> Option<bool> {
     let (part, whole) = fraction(&beat.text).unwrap_or_default();
     let quorum = quorum(view, whole);
     let node = view.nodes.iter().find(|node| Some(node.id) == beat.node);
     let leader = view.nodes.iter().find(|node| Some(node.id) == view.summary.leader);
-    let leads = node.is_some() && node == leader;
+    let is_leader = node.is_some() && node == leader;
     // While a new voter is being added, a caption can count the same voters as the header does.
     let counts_same_voters =
         |node: &&NodeView| whole != view.summary.members || voters(view, node.id).len() <= whole;
-    let sides = running(view).filter(counts_same_voters).map(|node| reach(view, node.id));
+    let sides =
+        running(view).filter(counts_same_voters).map(|node| reachable_voters(view, node.id));
     let largest_side = sides.max().unwrap_or(0);
-    let is_led = leader.is_some_and(|leader| {
+    let has_working_leader = leader.is_some_and(|leader| {
         let in_later_term = view.nodes.iter().filter(|node| node.term > leader.term).count();
-        reach(view, leader.id) >= quorum && in_later_term < quorum
+        reachable_voters(view, leader.id) >= quorum && in_later_term < quorum
     });
-    let runs = node.is_some_and(|node| node.status == Status::Running);
+    let is_running = node.is_some_and(|node| node.status == Status::Running);
     let term = named_term(&beat.text);
     Some(match beat.kind {
-        BeatKind::NoLeader => largest_side >= quorum && !is_led,
-        BeatKind::PreVote => !is_led && node?.role == Some(RoleView::PreCandidate),
+        BeatKind::NoLeader => largest_side >= quorum && !has_working_leader,
+        BeatKind::PreVote => !has_working_leader && node?.role == Some(RoleView::PreCandidate),
         BeatKind::Campaign => {
             let is_candidate = |node: &NodeView| node.role == Some(RoleView::Candidate);
-            !is_led && node.is_none_or(|node| is_candidate(node) && Some(node.term) == term)
+            !has_working_leader
+                && node.is_none_or(|node| is_candidate(node) && Some(node.term) == term)
         }
         BeatKind::Voting => node?.role == Some(RoleView::Candidate) && supporters(view, node?) > 1,
         BeatKind::Contested => {
             let ran = |node: &&NodeView| Some(node.term) == term && node.voted_for == Some(node.id);
-            !is_led && view.nodes.iter().filter(ran).count() > 1
+            !has_working_leader && view.nodes.iter().filter(ran).count() > 1
         }
-        BeatKind::ElectionRepeated => !is_led,
-        BeatKind::Elected => leads && Some(node?.term) == term && supporters(view, node?) >= quorum,
-        BeatKind::NoOp => leads && node?.log.last()?.what == EntryText::Payload(Payload::Noop),
-        BeatKind::Heartbeats | BeatKind::Workload => leads && is_led,
-        BeatKind::Minority => leads && running(view).any(|node| reach(view, node.id) < quorum),
+        BeatKind::ElectionRepeated => !has_working_leader,
+        BeatKind::Elected => {
+            is_leader && Some(node?.term) == term && supporters(view, node?) >= quorum
+        }
+        BeatKind::NoOp => is_leader && node?.log.last()?.what == EntryText::Payload(Payload::Noop),
+        BeatKind::Heartbeats | BeatKind::Workload => is_leader && has_working_leader,
+        BeatKind::Minority => {
+            is_leader && running(view).any(|node| reachable_voters(view, node.id) < quorum)
+        }
         BeatKind::NoMajority => largest_side < quorum && part == largest_side,
         BeatKind::TermsRising => {
             let has_candidate = running(view).any(|node| node.role == Some(RoleView::Candidate));
@@ -204,23 +218,25 @@ fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
             let is_named_old_leader = |old: &NodeView| {
                 beat.text.starts_with(&format!("{} is the leader of term {} ", old.id, old.term))
                     && matches!(old.role, Some(RoleView::Leader | RoleView::OldLeader))
-                    && reach(view, old.id) < quorum
+                    && reachable_voters(view, old.id) < quorum
             };
-            leads && is_led && running(view).any(is_named_old_leader)
+            is_leader && has_working_leader && running(view).any(is_named_old_leader)
         }
         BeatKind::AwaitsWrite => {
             let leader = leader?;
-            leads && leader.log.iter().all(|entry| entry.term < leader.term)
+            is_leader && leader.log.iter().all(|entry| entry.term < leader.term)
         }
-        BeatKind::Follows | BeatKind::SteppedDown => !leads,
+        BeatKind::Follows | BeatKind::SteppedDown => !is_leader,
         BeatKind::CaughtUp => node?.store == leader?.store,
         BeatKind::Started => node?.log_len == 0,
         BeatKind::Joining => node?.role != Some(RoleView::Leader),
         BeatKind::Changed => part == quorum && whole == view.summary.members,
-        BeatKind::Stopped => !runs && (whole == 0 || part == largest_side),
-        BeatKind::Returned => runs,
+        BeatKind::Stopped => !is_running && (whole == 0 || part == largest_side),
+        BeatKind::Returned => is_running,
         BeatKind::Cut if largest_side < quorum => part == largest_side,
-        BeatKind::Cut => !view.cuts.is_empty() && node.is_none_or(|it| reach(view, it.id) == part),
+        BeatKind::Cut => {
+            !view.cuts.is_empty() && node.is_none_or(|it| reachable_voters(view, it.id) == part)
+        }
         BeatKind::Healed => view.cuts.is_empty(),
         _ => return None,
     })
@@ -241,7 +257,7 @@ fn is_entry_for(entry: &EntryView, command: &str, beat: &Beat) -> bool {
 }
 
 /// Whether the caption gives the real reason why a node hasn't responded to the command.
-fn has_true_excuse(beat: &Beat, view: &View, command: &str) -> Option<bool> {
+fn gives_true_reason_for_delay(beat: &Beat, view: &View, command: &str) -> Option<bool> {
     if beat.text.contains("is no longer the leader") {
         return Some(beat.node != view.summary.leader);
     }
@@ -254,7 +270,7 @@ fn has_true_excuse(beat: &Beat, view: &View, command: &str) -> Option<bool> {
     Some(node.status != Status::Running)
 }
 
-fn of_request(beat: &Beat, view: &View, requests_in_box: &[RequestFacts]) -> Option<bool> {
+fn check_request(beat: &Beat, view: &View, requests_in_box: &[RequestFacts]) -> Option<bool> {
     let text = &beat.text;
     let request = view.request_traces.iter().find(|it| Some(it.id) == beat.subject.request);
     let command = match request {
@@ -285,7 +301,7 @@ fn of_request(beat: &Beat, view: &View, requests_in_box: &[RequestFacts]) -> Opt
                 requests_in_box.iter().find(|it| Some(it.id) == beat.subject.request)?.node?;
             is_pending && beat.node == Some(tried) && text.contains(&tried.to_string())
         }
-        BeatKind::Unanswered => is_pending && has_true_excuse(beat, view, &command)?,
+        BeatKind::Unanswered => is_pending && gives_true_reason_for_delay(beat, view, &command)?,
         BeatKind::Paused => is_pending && !view.clock.playing,
         BeatKind::Committed => copies >= quorum && safeties().any(|it| it == Safety::Committed),
         BeatKind::Saved if text.contains(" deleted `") => {
@@ -296,19 +312,22 @@ fn of_request(beat: &Beat, view: &View, requests_in_box: &[RequestFacts]) -> Opt
             .any(|it| text.contains(&format!("= {}`", it.text)) || it.kind == AnswerKind::Negative),
         BeatKind::GaveUp => has_ended(AnswerKind::Unknown),
         BeatKind::MinorityWrite => {
-            named_nodes().all(|node| safety(node).is_some()) && reach(view, node?.id) < quorum
+            named_nodes().all(|node| safety(node).is_some())
+                && reachable_voters(view, node?.id) < quorum
         }
         BeatKind::UnreplicatedWrite => {
             node?.status == Status::Down && safety(node?).is_some() && copies == 1
         }
-        BeatKind::RetryAcrossSplit => !view.cuts.is_empty() && reach(view, node?.id) >= quorum,
+        BeatKind::RetryAcrossSplit => {
+            !view.cuts.is_empty() && reachable_voters(view, node?.id) >= quorum
+        }
         _ => return None,
     })
 }
 
 /// Checks a caption about a request that can't reach a majority. Another request may have committed
 /// the same command, so this one's entries are recognized by their positions.
-fn of_stuck_request(beat: &Beat, view: &View, cluster: &Cluster) -> Option<bool> {
+fn check_stuck_request(beat: &Beat, view: &View, cluster: &Cluster) -> Option<bool> {
     if beat.kind != BeatKind::Stuck {
         return None;
     }
@@ -324,7 +343,7 @@ fn of_stuck_request(beat: &Beat, view: &View, cluster: &Cluster) -> Option<bool>
             Hop::Sent { to, .. } => Some(*to),
             _ => None,
         })?;
-        if part > reach(view, target) {
+        if part > reachable_voters(view, target) {
             return Some(false);
         }
     }
@@ -354,7 +373,7 @@ fn named_index(text: &str) -> Option<u64> {
 
 /// Checks a caption about entries that were replaced. If it gives no index, a reader will take it
 /// to be about every entry with that command, so no such entry may be committed.
-fn of_overwrite(beat: &Beat, view: &View) -> Option<bool> {
+fn check_overwrite(beat: &Beat, view: &View) -> Option<bool> {
     if !matches!(beat.kind, BeatKind::Discarded | BeatKind::Superseded) {
         return None;
     }
