@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::real::{SYSTEMS, each_line, logs};
-use super::{excerpt, read};
+use super::real::{SYSTEMS, map_lines, real_logs};
+use super::{excerpt, import_logs};
 use crate::Observation;
 use crate::import::is_log;
 
@@ -12,7 +12,7 @@ fn wrapped(line: &str, width: usize) -> String {
     rows.join("\n")
 }
 
-/// Three elections with terms whose first digits are the same.
+/// A log of elections in terms 120, 121, and 122, which differ only in their last digit.
 fn elections() -> String {
     let lines = [("a1", 120), ("b2", 121), ("c3", 122)].map(|(node, term)| {
         format!(
@@ -25,7 +25,8 @@ fn elections() -> String {
 }
 
 #[test]
-fn lines_in_the_json_of_a_collector_are_unpacked() {
+fn lines_wrapped_in_a_log_collectors_json_are_unpacked() {
+    // Docker's format, journald's with a string, and journald's with an array of bytes.
     let envelopes: [fn(&str) -> String; 3] = [
         |line| json!({"log": format!("{line}\n"), "stream": "stderr"}).to_string(),
         |line| {
@@ -34,14 +35,19 @@ fn lines_in_the_json_of_a_collector_are_unpacked() {
         |line| json!({"MESSAGE": line.as_bytes()}).to_string(),
     ];
     for (system, envelope) in SYSTEMS.into_iter().flat_map(|it| envelopes.map(|pack| (it, pack))) {
-        let packed = logs(system).map(|log| each_line(&log, envelope));
+        let packed = real_logs(system).map(|log| map_lines(&log, envelope));
+
         assert!(is_log(&packed[0]), "{system}");
-        assert_eq!(read(&packed).told, read(&logs(system)).told, "{system}");
+        assert_eq!(
+            import_logs(&packed).event_log,
+            import_logs(&real_logs(system)).event_log,
+            "{system}"
+        );
     }
 }
 
 #[test]
-fn the_journal_gives_a_line_its_time_and_its_host() {
+fn journald_fields_supply_a_lines_time_and_host() {
     let lines = [
         (0, "one", "a1a1a1a1a1a1a1a1 became leader at term 7"),
         (1, "two", "b2b2b2b2b2b2b2b2 became follower at term 7"),
@@ -51,39 +57,54 @@ fn the_journal_gives_a_line_its_time_and_its_host() {
         let micros = format!("174082320{second}250000");
         json!({"MESSAGE": line, "_HOSTNAME": host, "__REALTIME_TIMESTAMP": micros}).to_string()
     });
-    let read = read(&[lines.join("\n")]);
-    assert_eq!(read.cluster.now().as_millis(), 4_000);
-    read.place("n1: its disk is slow");
+
+    let imported = import_logs(&[lines.join("\n")]);
+
+    assert_eq!(imported.cluster.now().as_millis(), 4_000);
+
+    // The warning has no node ID, but it comes from the leader's host.
+    imported.assert_logged("n1: its disk is slow");
 }
 
 #[test]
-fn wrapped_lines_are_joined() {
+fn real_logs_wrapped_by_a_terminal_are_rejoined() {
     for system in SYSTEMS {
-        let copied = read(&logs(system).map(|log| each_line(&log, |line| wrapped(line, 120))));
-        let plain = read(&logs(system));
+        let copied =
+            import_logs(&real_logs(system).map(|log| map_lines(&log, |line| wrapped(line, 120))));
+        let plain = import_logs(&real_logs(system));
+
         assert_eq!(copied.elections(), plain.elections(), "{system}");
         assert_eq!(copied.import.understood, plain.import.understood, "{system}");
         copied.assert_note("lines were wrapped after 120 characters");
     }
+}
+
+#[test]
+fn a_term_is_read_whole_wherever_its_line_is_wrapped() {
     let log = elections();
+
     for width in 60..log.find('\n').unwrap() {
-        let copied = read(&[each_line(&log, |line| wrapped(line, width))]);
+        let copied = import_logs(&[map_lines(&log, |line| wrapped(line, width))]);
+
         assert_eq!(copied.states(), "n1 leader 120, n2 leader 121, n3 leader 122", "{width}");
     }
 }
 
 #[test]
 fn a_term_that_a_pager_has_cut_is_not_used() {
-    let log = each_line(&elections(), |line| format!("{}>", &line[..line.len() - 1]));
-    let read = read(&[log + "2025-03-01 10:00:04.500000 I | raft: d4 became leader at term 123\n"]);
-    assert_eq!(read.states(), "n4 leader 123");
-    read.assert_note("In 1.log, a pager cut off the end of 3 lines");
+    // The pager replaces each line's last digit with `>`, so all three terms look like 12.
+    let log = map_lines(&elections(), |line| format!("{}>", &line[..line.len() - 1]));
+    let imported =
+        import_logs(&[log + "2025-03-01 10:00:04.500000 I | raft: d4 became leader at term 123\n"]);
+    assert_eq!(imported.states(), "n4 leader 123");
+    imported.assert_note("In 1.log, a pager cut off the end of 3 lines");
 }
 
 #[test]
-fn a_log_that_is_opened_alone_keeps_its_notes() {
+fn an_opened_log_has_import_notes_but_its_exported_trace_does_not() {
     let opened = Observation::of_file(&excerpt("consul-and-nomad.log")).expect("a log");
     let run = "There are 2 runs. This is run 2, from the file, line 7: the cluster of Nomad";
+
     assert_eq!(opened.notes()[0], run);
     assert!(Observation::of_file(&opened.text()).expect("a trace").notes().is_empty());
 }

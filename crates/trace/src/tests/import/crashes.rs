@@ -1,8 +1,6 @@
 //! The lines with which a server's process dies.
 
-use super::hashicorp::log as hashicorp;
-use super::leader_changes::etcd;
-use super::{PlayedImport, read};
+use super::{ReplayedImport, etcd_log, hashicorp_log, import_logs};
 use crate::TraceEventKind;
 
 const FOLLOWS: &str = "a1 became follower at term 4";
@@ -19,9 +17,9 @@ fn journal(second: u32, process: &str, line: &str) -> String {
     format!("Mar 01 10:00:{second:02} birch {process}: {line}\n")
 }
 
-impl PlayedImport {
+impl ReplayedImport {
     fn crashes(&self) -> Vec<&String> {
-        self.told.iter().filter(|sentence| sentence.contains("it crashes")).collect()
+        self.event_log.iter().filter(|sentence| sentence.contains("it crashes")).collect()
     }
 
     /// When the first process ended, in seconds since the first line.
@@ -40,12 +38,12 @@ fn a_panic_about_lost_entries_is_explained_and_quoted_once() {
         journal(2, "etcd[7]", &format!("panic: {LOST_ENTRIES}")),
     ];
 
-    let read = read(&[log.concat()]);
+    let imported = import_logs(&[log.concat()]);
 
     let explanation = "it crashes because it has lost entries that the leader believes it has";
-    assert_eq!(read.crashes(), [&format!("n1: {explanation}: {LOST_ENTRIES} (1.log, line 2)")]);
-    assert_eq!(read.phases(), ["n1 was a follower in term 4. lost-entries stop"]);
-    assert_eq!(read.import.understood, [3]);
+    assert_eq!(imported.crashes(), [&format!("n1: {explanation}: {LOST_ENTRIES} (1.log, line 2)")]);
+    assert_eq!(imported.phases(), ["n1 was a follower in term 4. lost-entries stop"]);
+    assert_eq!(imported.import.understood, [3]);
 }
 
 #[test]
@@ -53,7 +51,7 @@ fn each_form_of_a_fatal_line_ends_the_process() {
     let follows = json(0, "info", FOLLOWS);
     let fatal = json(1, "fatal", r#"failed to open WAL","error":"file is locked"#);
     let enters = "Node at 192.0.2.1:8300 [Follower] entering Follower state";
-    let in_text = etcd(&[&format!("00:00.1 {FOLLOWS}")]);
+    let in_text = etcd_log(&[&format!("00:00.1 {FOLLOWS}")]);
 
     for (log, quote) in [
         (format!("{follows}\n{fatal}"), "failed to open WAL, error file is locked"),
@@ -61,12 +59,13 @@ fn each_form_of_a_fatal_line_ends_the_process() {
         (format!("{follows}\nfatal error: out of memory"), "fatal error: out of memory"),
         (format!("db-1 | {follows}\ndb-1 | panic: bad page"), "panic: bad page"),
         (format!("{in_text}2025-03-01 10:00:01.0 C | wal: bad checksum"), "wal: bad checksum"),
-        (hashicorp("", &[enters]) + "panic: log not found", "panic: log not found"),
+        (hashicorp_log("", &[enters]) + "panic: log not found", "panic: log not found"),
     ] {
-        let read = read(&[&log]);
+        let imported = import_logs(&[&log]);
 
         assert!(
-            read.place(&format!("n1: it crashes: {quote} (")) < read.place("has exited"),
+            imported.position_of(&format!("n1: it crashes: {quote} ("))
+                < imported.position_of("has exited"),
             "{log}"
         );
     }
@@ -76,14 +75,16 @@ fn each_form_of_a_fatal_line_ends_the_process() {
 fn a_panic_without_a_logger_takes_its_time_from_the_journal() {
     let log = journal(0, "etcd[7]", &json(0, "info", FOLLOWS)) + &journal(9, "etcd[7]", "panic: x");
 
-    assert_eq!(read(&[log]).seconds_until_exit(), 9);
+    assert_eq!(import_logs(&[log]).seconds_until_exit(), 9);
 }
 
 #[test]
 fn systemd_reports_a_kill_but_not_an_ordinary_exit() {
     let exit = |status: &str| {
         let line = format!("etcd.service: Main process exited, {status}");
-        read(&[journal(0, "etcd[7]", &json(0, "info", FOLLOWS)) + &journal(5, "systemd[1]", &line)])
+        import_logs(&[
+            journal(0, "etcd[7]", &json(0, "info", FOLLOWS)) + &journal(5, "systemd[1]", &line)
+        ])
     };
 
     assert_eq!(exit("code=killed, status=9/KILL").seconds_until_exit(), 5);
@@ -93,12 +94,12 @@ fn systemd_reports_a_kill_but_not_an_ordinary_exit() {
 
 #[test]
 fn a_crash_in_concatenated_logs_belongs_to_the_log_that_it_ends() {
-    let first = etcd(&["00:09.0 a1 became follower at term 4"]);
-    let second = etcd(&["00:01.0 b2 became follower at term 4"]);
+    let first = etcd_log(&["00:09.0 a1 became follower at term 4"]);
+    let second = etcd_log(&["00:01.0 b2 became follower at term 4"]);
 
-    let read = read(&[format!("{first}{second}panic: bad page")]);
+    let imported = import_logs(&[format!("{first}{second}panic: bad page")]);
 
-    assert_eq!(read.crashes(), ["n2: it crashes: panic: bad page (1.log, line 3)"]);
+    assert_eq!(imported.crashes(), ["n2: it crashes: panic: bad page (1.log, line 3)"]);
 }
 
 #[test]
@@ -112,19 +113,19 @@ fn a_line_that_is_not_the_nodes_own_death_is_no_crash() {
         journal(1, "etcd[7]", "2025-03-01 10:00:01.0 E | panic: bad request"),
         journal(1, "etcd[7]", "[ERROR] panic: bad request"),
     ] {
-        assert_eq!(read(&[format!("{follows}{line}")]).crashes(), [""; 0], "{line}");
+        assert_eq!(import_logs(&[format!("{follows}{line}")]).crashes(), [""; 0], "{line}");
     }
 }
 
 #[test]
 fn a_crash_among_the_interleaved_lines_of_several_nodes_is_not_attributed() {
-    let lines = etcd(&[
+    let lines = etcd_log(&[
         "00:01.0 a1 became follower at term 4",
         "00:02.0 b2 became follower at term 4",
         "00:03.0 a1 became follower at term 5",
     ]);
 
-    assert_eq!(read(&[lines + "panic: bad page"]).crashes(), [""; 0]);
+    assert_eq!(import_logs(&[lines + "panic: bad page"]).crashes(), [""; 0]);
 }
 
 #[test]
@@ -132,25 +133,25 @@ fn each_crash_of_a_restarting_node_is_reported() {
     let life =
         |second| json(second, "info", FOLLOWS) + "\n" + &json(second + 1, "fatal", "no") + "\n";
 
-    assert_eq!(read(&[life(0) + &life(10)]).crashes().len(), 2);
+    assert_eq!(import_logs(&[life(0) + &life(10)]).crashes().len(), 2);
 }
 
 #[test]
 fn a_leaders_crash_explains_the_next_election() {
-    let leader = etcd(&["00:00.0 a became leader at term 7"]);
-    let successor = etcd(&[
+    let leader = etcd_log(&["00:00.0 a became leader at term 7"]);
+    let successor = etcd_log(&[
         "00:00.1 raft.node: b elected leader a at term 7",
         "00:11.0 b became candidate at term 8",
         "00:11.5 b became leader at term 8",
     ]);
 
     let timed = format!("{leader}2025-03-01 10:00:10.0 C | wal: bad checksum");
-    let change = &read(&[&timed, &successor]).changes()[1];
+    let change = &import_logs(&[&timed, &successor]).changes()[1];
     assert!(change.contains("1.500 s") && change.contains("n1 crash"), "{change}");
 
     // The leader may have run for long after its last line, so that line doesn't begin an outage.
     let untimed = format!("{leader}panic: bad page");
-    let change = &read(&[&untimed, &successor]).changes()[1];
+    let change = &import_logs(&[&untimed, &successor]).changes()[1];
     assert!(change.contains("0.500 s") && change.contains("n1 crash"), "{change}");
 }
 
@@ -158,8 +159,8 @@ fn a_leaders_crash_explains_the_next_election() {
 fn a_member_is_added_by_a_line_of_json() {
     let added = r#"added member","local-member-id":"a1","added-peer-id":"b2"#;
 
-    let read = read(&[json(0, "info", FOLLOWS) + "\n" + &json(1, "info", added)]);
+    let imported = import_logs(&[json(0, "info", FOLLOWS) + "\n" + &json(1, "info", added)]);
 
-    assert_eq!(read.names(), ["a1", "b2"]);
-    assert_eq!(read.import.understood, [2]);
+    assert_eq!(imported.names(), ["a1", "b2"]);
+    assert_eq!(imported.import.understood, [2]);
 }

@@ -1,20 +1,22 @@
 //! A leader that steps down for a higher term, although its followers hear it.
 
-use super::leader_changes::etcd;
-use super::{excerpt, read};
+use super::{etcd_log, excerpt, import_logs};
 
 const DEPOSED: &str = "n1 had just added n2, whose higher term forced n1 to step down.";
 
 fn last_change(log: &str) -> String {
-    read(&[log]).changes().pop().expect("a change")
+    import_logs(&[log]).changes().pop().expect("a change")
 }
 
 #[test]
-fn a_new_member_with_a_higher_term_is_the_cause() {
+fn a_new_member_with_a_higher_term_explains_why_the_leader_stepped_down() {
     let log = excerpt("added-peer-deposes.log");
     let fields = ": command=AddNonvoter server-id=c server-addr=192.0.2.3:8300 servers=";
     let wins = "a-1  | 2025-03-01T10:00:06.000Z [INFO]  raft: entering leader state: \
         leader=\"Node at 192.0.2.1:8300 [Leader]\"\n";
+
+    // In the variants, the new member is a voter, the wording is older, the member campaigns
+    // before it's added, or the leader is reelected.
     for log in [
         log.replace("Nonvoter", "Voter"),
         log.replace(fields, " with AddStaging (c, 192.0.2.3:8300) to "),
@@ -23,34 +25,45 @@ fn a_new_member_with_a_higher_term_is_the_cause() {
         log,
     ] {
         let change = last_change(&log);
+
         assert!(change.contains(DEPOSED) && !change.contains('?'), "{change}\n{log}");
         assert!(change.contains("n1 added-peer, n1 higher-term"), "{change}");
     }
 }
 
 #[test]
-fn another_change_of_members_is_no_cause() {
+fn an_unrelated_membership_change_does_not_explain_a_step_down() {
     let log = excerpt("added-peer-deposes.log");
+
     for log in [
+        // The member was added 20 s earlier.
         log.replace("10:00:00.100", "09:59:40.100"),
+        // The higher term comes from another member.
         log.replace("{Nonvoter c 192.0.2.3", "{Voter b 192.0.2.2"),
+        // The member was demoted rather than added.
         log.replace("AddNonvoter", "DemoteVoter"),
     ] {
         let change = last_change(&log);
+
         assert!(!change.contains("added") && change.ends_with("had a higher term"), "{change}");
     }
 }
 
 #[test]
-fn only_a_timeout_under_the_leader_shows_that_it_was_not_heard() {
-    let leader = etcd(&[
+fn a_leader_seems_unresponsive_only_if_a_peer_timed_out_before_it_stepped_down() {
+    let leader = etcd_log(&[
         "00:01.1 ab became leader at term 4",
         "00:07.1 ab [term: 4] received a MsgAppResp message with higher term from cd [term: 9]",
         "00:07.1 ab became follower at term 9",
     ]);
-    for (time, unknown) in [("06.5", "n1 seemed unresponsive"), ("08.5", "n2 had a higher term")] {
-        let rival = etcd(&[&format!("00:{time} cd is starting a new election at term 9")]);
-        let changes = read(&[&leader, &rival]).changes();
-        assert!(changes[1].ends_with(unknown), "{changes:?}");
+
+    // The rival times out either before or after the leader steps down at 7.1 s.
+    for (time, open_question) in
+        [("06.5", "n1 seemed unresponsive"), ("08.5", "n2 had a higher term")]
+    {
+        let rival = etcd_log(&[&format!("00:{time} cd is starting a new election at term 9")]);
+        let changes = import_logs(&[&leader, &rival]).changes();
+
+        assert!(changes[1].ends_with(open_question), "{changes:?}");
     }
 }

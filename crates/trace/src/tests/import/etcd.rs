@@ -1,10 +1,10 @@
 //! Lines of etcd that the samples lack.
 
-use super::read;
+use super::import_logs;
 use crate::TraceEventKind;
 
 /// Lines of etcd 3.5 and 3.6; each begins with its milliseconds.
-fn log(lines: &[&str]) -> String {
+fn json_log(lines: &[&str]) -> String {
     let line = |line: &&str| {
         let (millis, text) = line.split_once(' ').expect("a time");
         let time = format!("2025-03-01T10:00:00.{millis:0>3}000Z");
@@ -18,7 +18,7 @@ fn log(lines: &[&str]) -> String {
 const RESTART: &str =
     "newRaft c [peers: [a,b,c], term: 4, commit: 7, applied: 0, lastindex: 8, lastterm: 4]";
 
-fn cast(millis: u32, candidate: &str) -> String {
+fn vote_line(millis: u32, candidate: &str) -> String {
     let last = "[logterm: 4, index: 8]";
     format!(
         "{millis} c [logterm: 4, index: 8, vote: 0] cast MsgVote for {candidate} {last} at term 5"
@@ -26,64 +26,87 @@ fn cast(millis: u32, candidate: &str) -> String {
 }
 
 #[test]
-fn a_vote_that_a_crash_kept_from_being_sent_may_be_given_again() {
-    let voter = log(&[
-        &cast(1, "a"),
+fn a_second_vote_is_allowed_only_if_a_crash_kept_the_first_from_being_sent() {
+    // c votes for a in term 5, restarts in term 4, and votes for b.
+    let voter = json_log(&[
+        &vote_line(1, "a"),
         "5 c became follower at term 4",
         &format!("5 {RESTART}"),
-        &cast(9, "b"),
+        &vote_line(9, "b"),
     ]);
-    read(&[&voter]).assert_sound();
+    import_logs(&[&voter]).assert_no_violations();
+
+    // It's a violation if a received the first vote...
     let counted =
-        log(&["0 a became candidate at term 5", "2 a received MsgVoteResp from c at term 5"]);
-    assert_eq!(read(&[&voter, &counted]).cluster.broken(), ["one-vote"]);
-    assert_eq!(read(&[log(&[&cast(1, "a"), &cast(9, "b")])]).cluster.broken(), ["one-vote"]);
+        json_log(&["0 a became candidate at term 5", "2 a received MsgVoteResp from c at term 5"]);
+    assert_eq!(import_logs(&[&voter, &counted]).cluster.broken(), ["one-vote"]);
+
+    // ...or if c never restarted.
+    assert_eq!(
+        import_logs(&[json_log(&[&vote_line(1, "a"), &vote_line(9, "b")])]).cluster.broken(),
+        ["one-vote"]
+    );
 }
 
 #[test]
-fn a_pre_vote_is_no_vote() {
-    read(&[log(&[&cast(1, "a"), &cast(2, "b").replace("MsgVote", "MsgPreVote")])]).assert_sound();
+fn a_pre_vote_does_not_count_as_a_second_vote() {
+    let vote = vote_line(1, "a");
+    let pre_vote = vote_line(2, "b").replace("MsgVote", "MsgPreVote");
+
+    import_logs(&[json_log(&[&vote, &pre_vote])]).assert_no_violations();
 }
 
 #[test]
-fn a_term_goes_back_only_with_a_start() {
+fn a_term_may_decrease_only_after_a_restart() {
     let lines = ["1 c became candidate at term 5", "5 c became follower at term 4"];
-    assert_eq!(read(&[log(&lines)]).cluster.broken(), ["monotonic"]);
-    let read = read(&[log(&[lines[0], lines[1], &format!("5 {RESTART}")])]);
-    read.assert_sound();
-    assert_eq!(read.states(), "n1 follower 4, n2 running 0, n3 running 0");
+
+    assert_eq!(import_logs(&[json_log(&lines)]).cluster.broken(), ["monotonic"]);
+
+    let imported = import_logs(&[json_log(&[lines[0], lines[1], &format!("5 {RESTART}")])]);
+
+    imported.assert_no_violations();
+    assert_eq!(imported.states(), "n1 follower 4, n2 running 0, n3 running 0");
 }
 
 #[test]
-fn a_line_waits_for_its_cause_if_its_clock_is_a_little_behind() {
-    let voter = log(&[&cast(1, "a"), "9 raft.node: c elected leader a at term 5"]);
-    let leader = log(&[
+fn events_are_ordered_causally_despite_a_small_clock_skew() {
+    // The voter's clock is 300 ms behind, so it seems to vote before it's asked.
+    let voter = json_log(&[&vote_line(1, "a"), "9 raft.node: c elected leader a at term 5"]);
+    let leader = json_log(&[
         "300 a became candidate at term 5",
         "301 a [logterm: 4, index: 8] sent MsgVote request to c at term 5",
         "305 a received MsgVoteResp from c at term 5",
         "306 a became leader at term 5",
     ]);
-    let read = read(&[leader, voter]);
+    let imported = import_logs(&[leader, voter]);
     let order =
         ["n1 starts", "cast MsgVote", "n2 votes", "n1 counts", "n1 becomes leader", "elected"];
-    assert!(order.map(|words| read.place(words)).is_sorted(), "{:#?}", read.told);
+    assert!(
+        order.map(|words| imported.position_of(words)).is_sorted(),
+        "{:#?}",
+        imported.event_log
+    );
 }
 
 #[test]
-fn one_log_shows_the_leaders_that_it_names() {
-    let read = read(&[log(&[
+fn a_single_followers_log_reveals_each_election() {
+    let imported = import_logs(&[json_log(&[
         "1 raft.node: c elected leader a at term 5",
         "2 raft.node: c changed leader from a to b at term 6",
     ])]);
-    assert_eq!(read.elections(), [(5, "a"), (6, "b")]);
-    assert_eq!(read.states(), "n1 follower 6, n2 running 0, n3 leader 6");
+
+    assert_eq!(imported.elections(), [(5, "a"), (6, "b")]);
+    assert_eq!(imported.states(), "n1 follower 6, n2 running 0, n3 leader 6");
 }
 
 #[test]
-fn members_come_and_go_and_a_start_does_not_repeat_it() {
+fn membership_changes_are_reported_except_those_replayed_at_startup() {
+    // The quotes end the `msg` field and add two more JSON fields.
     let removed =
         |id| format!(r#"4 removed member","local-member-id":"a","removed-remote-peer-id":"{id}"#);
-    let read = read(&[log(&[
+
+    // Configurations list IDs in decimal, so 10 is a, 11 is b, 12 is c, and 14 is e.
+    let imported = import_logs(&[json_log(&[
         "0 a switched to configuration voters=(10 11 14)",
         &removed("e"),
         "4 raft.node: b elected leader a at term 2",
@@ -93,11 +116,13 @@ fn members_come_and_go_and_a_start_does_not_repeat_it() {
         &removed("b"),
         "5 a switched to configuration voters=(10 11) learners=(12)",
     ])]);
-    assert_eq!(read.names(), ["a", "b", "c"]);
-    let members = read.import.events.iter().filter_map(|event| match &event.what {
+    assert_eq!(imported.names(), ["a", "b", "c"]);
+
+    let members = imported.import.events.iter().filter_map(|event| match &event.what {
         TraceEventKind::Members { voters, learners } => Some(format!("{voters:?} {learners:?}")),
         _ => None,
     });
+
     assert_eq!(
         members.collect::<Vec<_>>(),
         ["[1, 2] []", "[1, 2] [3]", "[1, 2, 3] []", "[1, 3] []"]
@@ -114,8 +139,9 @@ fn older_lines_and_lines_without_a_time_are_read() {
              [logterm: 2, index: 9] at term 3",
             "7538e80b548e9d14 became leader at term 3",
         ];
-        let read = read(&[lines.map(|line| format!("{prefix}{line}\n")).concat()]);
-        assert_eq!(read.states(), "n1 follower 3, n2 leader 3", "{prefix}");
-        read.place("n1 votes for n2 in term 3");
+        let imported = import_logs(&[lines.map(|line| format!("{prefix}{line}\n")).concat()]);
+
+        assert_eq!(imported.states(), "n1 follower 3, n2 leader 3", "{prefix}");
+        imported.assert_logged("n1 votes for n2 in term 3");
     }
 }

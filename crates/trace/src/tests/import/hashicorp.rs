@@ -5,19 +5,13 @@ use std::collections::BTreeMap;
 use kvorum_raft::NodeId;
 use serde_json::Value;
 
-use super::real::each_line;
-use super::{excerpt, read};
+use super::real::map_lines;
+use super::{excerpt, hashicorp_log, import_logs};
 use crate::import::is_log;
 
-pub(super) fn log(prefix: &str, lines: &[&str]) -> String {
-    let line =
-        |(second, line)| format!("2025/03/01 10:00:{second:02} [INFO] {prefix}raft: {line}\n");
-    (0..).zip(lines).map(line).collect()
-}
-
 #[test]
-fn the_older_lines_are_read_even_if_nodes_share_a_file() {
-    let read = read(&[log(
+fn the_old_log_format_is_read_even_if_nodes_share_a_file() {
+    let imported = import_logs(&[hashicorp_log(
         "",
         &[
             "Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 8",
@@ -27,33 +21,43 @@ fn the_older_lines_are_read_even_if_nodes_share_a_file() {
             "Node at 10.0.0.2:8300 [Follower] entering Follower state (Leader: \"10.0.0.1:8300\")",
         ],
     )]);
-    assert_eq!(read.states(), "n1 leader 8, n2 follower 7");
+
+    assert_eq!(imported.states(), "n1 leader 8, n2 follower 7");
 }
 
 #[test]
-fn leaders_of_unknown_terms_are_not_judged() {
-    let leads =
-        |node| log("", &[&format!("Node at 10.0.0.{node}:8300 [Leader] entering Leader state")]);
-    let read = read(&[leads(1), leads(2)]);
-    read.assert_sound();
-    assert_eq!(read.states(), "n1 leader 0, n2 leader 0");
+fn two_leaders_with_unknown_terms_are_not_a_violation() {
+    let leads = |node| {
+        hashicorp_log("", &[&format!("Node at 10.0.0.{node}:8300 [Leader] entering Leader state")])
+    };
+
+    let imported = import_logs(&[leads(1), leads(2)]);
+
+    imported.assert_no_violations();
+    assert_eq!(imported.states(), "n1 leader 0, n2 leader 0");
 }
 
 #[test]
-fn a_leader_has_not_the_term_of_an_election_of_long_ago() {
-    let stands = log("", &["Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 8"]);
-    let leads = log("", &["Node at 10.0.0.1:8300 [Leader] entering Leader state"]);
-    assert_eq!(read(&[stands + &leads.replace("10:00", "10:05")]).states(), "n1 leader 0");
+fn a_leader_does_not_inherit_the_term_of_a_much_earlier_candidacy() {
+    let stands = hashicorp_log(
+        "",
+        &["Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 8"],
+    );
+    let leads = hashicorp_log("", &["Node at 10.0.0.1:8300 [Leader] entering Leader state"]);
+
+    // The node becomes the leader five minutes later. Term 0 means that the term is unknown.
+    assert_eq!(import_logs(&[stands + &leads.replace("10:00", "10:05")]).states(), "n1 leader 0");
 }
 
 #[test]
-fn a_vote_for_two_candidates_is_found_in_their_logs() {
-    let counts = |node| {
+fn a_double_vote_is_detected_from_the_candidates_logs() {
+    let candidate_log = |node| {
         let stands =
             format!("Node at 10.0.0.{node}:8300 [Candidate] entering Candidate state in term 8");
-        log("", &[&stands, "Vote granted from 10.0.0.3:8300 in term 8. Tally: 2"])
+        hashicorp_log("", &[&stands, "Vote granted from 10.0.0.3:8300 in term 8. Tally: 2"])
     };
-    assert_eq!(read(&[counts(1), counts(2)]).cluster.broken(), ["one-vote"]);
+
+    assert_eq!(import_logs(&[candidate_log(1), candidate_log(2)]).cluster.broken(), ["one-vote"]);
 }
 
 #[test]
@@ -62,35 +66,44 @@ fn a_candidate_that_asks_for_pre_votes_stays_in_its_term() {
         "entering candidate state: node=\"Node at 10.0.0.1:8300 [Candidate]\" term=8",
         "pre-vote campaign failed, waiting for election timeout: term=7 tally=1",
     ];
-    assert_eq!(read(&[log("nomad.", &lines)]).states(), "n1 precandidate 7");
+
+    assert_eq!(import_logs(&[hashicorp_log("nomad.", &lines)]).states(), "n1 precandidate 7");
 }
 
 #[test]
-fn nodes_of_vault_that_all_listen_on_any_address_stay_apart() {
+fn vault_nodes_with_the_same_wildcard_address_are_named_after_their_files() {
     let follows =
         "entering follower state: follower=\"Node at [::]:8201 [Follower]\" leader-address=";
     let stands = "entering candidate state: node=\"Node at [::]:8201 [Candidate]\" term=6";
     let leads = "entering leader state: leader=\"Node at [::]:8201 [Leader]\"";
-    let read = read(&[log("storage.", &[follows]), log("storage.", &[stands, leads])]);
-    assert_eq!(read.names(), ["1.log", "2.log"]);
-    assert_eq!(read.states(), "n1 follower 0, n2 leader 6");
-    assert!(read.import.notes[0].starts_with("Kvorum couldn't determine the address of 1.log"));
+
+    let imported = import_logs(&[
+        hashicorp_log("storage.", &[follows]),
+        hashicorp_log("storage.", &[stands, leads]),
+    ]);
+
+    assert_eq!(imported.names(), ["1.log", "2.log"]);
+    assert_eq!(imported.states(), "n1 follower 0, n2 leader 6");
+    assert!(imported.import.notes[0].starts_with("Kvorum couldn't determine the address of 1.log"));
 }
 
 #[test]
-fn older_lines_of_failed_requests_name_their_peer() {
+fn a_failed_request_in_the_old_format_identifies_the_unreachable_peer() {
     let leads = "Node at 10.0.0.1:8300 [Leader] entering Leader state";
+
     for request in ["heartbeat", "AppendEntries", "make RequestVote RPC"] {
         let fails = format!("Failed to {request} to 10.0.0.2:8300: i/o timeout");
-        read(&[log("", &[leads, &fails])]).place("n1: it can't reach n2");
+
+        import_logs(&[hashicorp_log("", &[leads, &fails])]).assert_logged("n1: it can't reach n2");
     }
 }
 
 #[test]
-fn the_leader_changes_the_members() {
+fn membership_changes_and_snapshots_are_read_from_a_leaders_log() {
     let server = |kind, node| format!("{{Suffrage:{kind} ID:id{node} Address:10.0.0.{node}:8300}}");
     let (one, two, three) = (server("Voter", 1), server("Voter", 2), server("Nonvoter", 3));
-    let read = read(&[log(
+
+    let imported = import_logs(&[hashicorp_log(
         "agent.server.",
         &[
             &format!("initial configuration: index=1 servers=\"[{one} {two}]\""),
@@ -103,44 +116,58 @@ fn the_leader_changes_the_members() {
             "snapshot complete up to: index=16385",
         ],
     )]);
-    assert!(read.cluster.is_removed(NodeId(2)) && read.cluster.is_learner(NodeId(3)));
-    read.place("n1 considers entry 16385 committed");
+
+    assert!(imported.cluster.is_removed(NodeId(2)) && imported.cluster.is_learner(NodeId(3)));
+    imported.assert_logged("n1 considers entry 16385 committed");
 }
 
 #[test]
 fn a_node_that_is_listed_by_another_address_is_one_node() {
     let log = excerpt("unlisted-address.log");
     let at_info: Vec<_> = log.lines().filter(|line| !line.contains("DEBUG")).collect();
+
+    // Try the log without debug lines, with an IP address for the host name, and unchanged.
     for log in [at_info.join("\n"), log.replace("alder.example", "192.0.2.99"), log] {
-        let read = read(&[log]);
-        assert_eq!(read.states(), "n1 follower 5");
+        let imported = import_logs(&[log]);
+
+        assert_eq!(imported.states(), "n1 follower 5");
+
         let end = "n1 is no longer the leader, and Kvorum found no new leader. n1 disk-error";
-        assert_eq!(read.changes()[1], end);
+
+        assert_eq!(imported.changes()[1], end);
     }
 }
 
 #[test]
-fn among_three_members_such_a_node_is_found_or_no_quorum_is_claimed() {
+fn a_node_with_an_unlisted_address_is_matched_to_a_member_only_with_evidence() {
+    // The members are listed by host name, but the candidate logs its IP address.
     let server = |name| format!("{{Suffrage:Voter ID:{name} Address:{name}.example:7000}}");
     let servers = ["alder", "birch", "cedar"].map(server).join(" ");
     let start = format!("initial configuration: index=1 servers=\"[{servers}]\"");
     let stands = "entering candidate state: node=\"Node at 192.0.2.12:7000 [Candidate]\" term=5";
-    let with = |lines: &[&str]| log("", &[&[&start, stands], lines].concat());
+    let with = |lines: &[&str]| hashicorp_log("", &[&[&start, stands], lines].concat());
     let lost = ["alder", "cedar"].map(|name| format!("failed to contact: server-id={name}"));
+
+    // It must be birch if it votes for itself as birch, loses both others, or has that prefix.
     for log in [
         with(&["voting for self: term=5 id=birch"]),
         with(&[&lost[0], &lost[1]]),
-        each_line(&with(&[]), |line| format!("birch | {line}")),
+        map_lines(&with(&[]), |line| format!("birch | {line}")),
     ] {
         let names = ["birch.example:7000", "alder.example:7000", "cedar.example:7000"];
-        assert_eq!(read(&[&log]).names(), names, "{log}");
+
+        assert_eq!(import_logs(&[&log]).names(), names, "{log}");
     }
-    let unknown = read(&[with(&[&lost[0]])]);
+
+    // If it loses only alder, it could be birch or cedar.
+    let unknown = import_logs(&[with(&[&lost[0]])]);
     assert_eq!(unknown.names(), ["192.0.2.12:7000", "alder.example:7000"]);
     unknown.assert_note("192.0.2.12:7000 isn't in the member list");
     unknown.assert_note("The quorum is unknown");
+
+    // If it says that it isn't a member, it's a fourth node.
     let outsider = with(&["not part of stable configuration, aborting election"]);
-    assert_eq!(read(&[outsider]).names().len(), 4);
+    assert_eq!(import_logs(&[outsider]).names().len(), 4);
 }
 
 #[test]
@@ -150,32 +177,39 @@ fn a_leader_that_removes_itself_is_not_the_remaining_member() {
         "updating configuration: command=RemoveServer servers=\"[{Suffrage:Voter ID:b \
          Address:192.0.2.2:7000}]\"",
     ];
-    assert_eq!(read(&[log("", &lines)]).names(), ["192.0.2.1:7000", "192.0.2.2:7000"]);
+
+    assert_eq!(
+        import_logs(&[hashicorp_log("", &lines)]).names(),
+        ["192.0.2.1:7000", "192.0.2.2:7000"]
+    );
 }
 
 #[test]
-fn the_lines_are_read_from_other_loggers() {
+fn lines_are_read_in_the_formats_of_other_loggers() {
     let json = excerpt("own-json.log");
     let as_pairs = |line: &str| {
         let fields: BTreeMap<String, Value> = serde_json::from_str(line).expect("JSON");
         fields.iter().map(|(key, value)| format!("{key}={value} ")).collect()
     };
-    let far_time = format!("\"build_info\":\"{}\",\"level\"", "x".repeat(200));
+    let long_field = format!("\"build_info\":\"{}\",\"level\"", "x".repeat(200));
+
+    // Key-value pairs, other field names, a prefix in the message, a long field, and the original.
     for log in [
-        each_line(&json, as_pairs),
+        map_lines(&json, as_pairs),
         json.replace("\"action\"", "\"component\"").replace("\"msg\"", "\"message\""),
         json.replace("\"action\":\"raft\",", "").replace("\"msg\":\"", "\"msg\":\"raft: "),
-        json.replace("\"level\"", &far_time),
+        json.replace("\"level\"", &long_field),
         json.clone(),
     ] {
         let change = "n1 takes over from n2 in term 6, after n1 had no known leader for about 1 s.";
         let expected = format!("{change} n1 timeout, ? why n2 seemed unresponsive");
-        assert_eq!(read(&[&log]).changes(), [expected], "{log}");
+
+        assert_eq!(import_logs(&[&log]).changes(), [expected], "{log}");
     }
 }
 
 #[test]
-fn a_sentence_about_a_log_is_no_log() {
+fn prose_that_quotes_a_log_line_is_not_detected_as_a_log() {
     assert!(!is_log("It says raft: entering leader state, and then nothing."));
     assert!(is_log("[INFO] raft: entering leader state"));
 }

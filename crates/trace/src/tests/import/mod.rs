@@ -21,49 +21,62 @@ mod writers;
 use crate::import::{Import, ImportError, LogFile, Options, import};
 use crate::{Cluster, Observation};
 
-const DOCUMENT: &str = include_str!("../../../../../docs/test-your-system/logs.md");
+const MANUAL_PAGE: &str = include_str!("../../../../../docs/test-your-system/logs.md");
 
-/// The code blocks of the document in a language.
-fn blocks(language: &str) -> Vec<&'static str> {
-    let all = DOCUMENT.split("```").skip(1).step_by(2);
+/// Returns the code blocks in `language` from the manual's page about logs.
+fn manual_code_blocks(language: &str) -> Vec<&'static str> {
+    let all = MANUAL_PAGE.split("```").skip(1).step_by(2);
     all.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
 }
 
-/// A short log with invented names.
+/// Loads a short sample log with invented names.
 fn excerpt(name: &str) -> String {
     let folder =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/library/readers/samples/excerpts");
     std::fs::read_to_string(format!("{folder}/{name}")).expect("an excerpt")
 }
 
-/// Reads texts as the files `1.log`, `2.log` and so on.
-fn try_with(texts: &[impl AsRef<str>], options: &Options) -> Result<PlayedImport, ImportError> {
+/// Imports `texts` as the files `1.log`, `2.log`, and so on, and replays the events.
+fn try_import(texts: &[impl AsRef<str>], options: &Options) -> Result<ReplayedImport, ImportError> {
     let names: Vec<_> = (1..=texts.len()).map(|number| format!("{number}.log")).collect();
     let files = names.iter().zip(texts).map(|(name, text)| LogFile { name, text: text.as_ref() });
     let import = import(&files.collect::<Vec<_>>(), options)?;
-    let (mut cluster, mut told) = (Cluster::default(), Vec::new());
+    let (mut cluster, mut event_log) = (Cluster::default(), Vec::new());
     for event in &import.events {
         assert!(event.at >= cluster.now(), "time goes back: {event:?}");
         cluster.apply(event);
-        told.extend(cluster.facts().iter().map(|fact| fact.what.to_string()));
+        event_log.extend(cluster.facts().iter().map(|fact| fact.what.to_string()));
     }
-    Ok(PlayedImport { import, cluster, told })
+    Ok(ReplayedImport { import, cluster, event_log })
 }
 
-fn read(texts: &[impl AsRef<str>]) -> PlayedImport {
-    try_with(texts, &Options::default()).expect("the files are read")
+fn import_logs(texts: &[impl AsRef<str>]) -> ReplayedImport {
+    try_import(texts, &Options::default()).expect("the files are read")
 }
 
-/// An import, played to its end.
-struct PlayedImport {
+/// Builds an etcd 3.3 log. Each line starts with its minutes and seconds, such as `05:01.2`.
+fn etcd_log(lines: &[&str]) -> String {
+    let line = |line: &&str| format!("2025-03-01 10:{}\n", line.replacen(' ', " I | ", 1));
+    lines.iter().map(line).collect()
+}
+
+/// Builds a hashicorp/raft log with one line per second, from the logger `{prefix}raft`.
+fn hashicorp_log(prefix: &str, lines: &[&str]) -> String {
+    let line =
+        |(second, line)| format!("2025/03/01 10:00:{second:02} [INFO] {prefix}raft: {line}\n");
+    (0..).zip(lines).map(line).collect()
+}
+
+/// An import whose events have all been applied to a cluster.
+struct ReplayedImport {
     import: Import,
     cluster: Cluster,
     /// The sentences of the event log.
-    told: Vec<String>,
+    event_log: Vec<String>,
 }
 
-impl PlayedImport {
-    /// `n1 leader 3, n2 follower 3`.
+impl ReplayedImport {
+    /// Returns each node's final role and term, as in `n1 leader 3, n2 follower 3`.
     fn states(&self) -> String {
         let states =
             self.cluster.states().map(|(node, role, term)| format!("{node} {role} {term}"));
@@ -82,18 +95,23 @@ impl PlayedImport {
             let (_, name) = self.import.nodes.iter().find(|it| format!("n{}", it.0) == node)?;
             Some((term, name.as_str()))
         };
-        self.told.iter().filter_map(election).collect()
+        self.event_log.iter().filter_map(election).collect()
     }
 
-    /// The index of the first sentence with these words.
+    /// Returns the index of the first sentence in the event log that contains `words`.
     #[track_caller]
-    fn place(&self, words: &str) -> usize {
-        let place = self.told.iter().position(|sentence| sentence.contains(words));
-        place.unwrap_or_else(|| panic!("`{words}` is not in {:#?}", self.told))
+    fn position_of(&self, words: &str) -> usize {
+        let place = self.event_log.iter().position(|sentence| sentence.contains(words));
+        place.unwrap_or_else(|| panic!("`{words}` is not in {:#?}", self.event_log))
     }
 
-    /// The trace as the page has it at its end.
-    fn opened(&self) -> Observation {
+    #[track_caller]
+    fn assert_logged(&self, words: &str) {
+        self.position_of(words);
+    }
+
+    /// Opens the trace as the app would, and seeks to its end.
+    fn observation(&self) -> Observation {
         Observation::of_events(self.import.events.clone()).expect("events").at_end()
     }
 
@@ -104,7 +122,7 @@ impl PlayedImport {
     }
 
     #[track_caller]
-    fn assert_sound(&self) {
-        assert_eq!(self.cluster.broken(), [""; 0], "{:#?}", self.told);
+    fn assert_no_violations(&self) {
+        assert_eq!(self.cluster.broken(), [""; 0], "{:#?}", self.event_log);
     }
 }

@@ -6,55 +6,67 @@ use std::fs;
 use kvorum_playground::{Input, ViewSource};
 use kvorum_script::text::decode;
 
-use super::read;
+use super::import_logs;
 use crate::import::is_trace;
 use crate::{Observation, TraceEventKind, format};
 
 pub(super) const SYSTEMS: [&str; 4] = ["etcd-json", "etcd-text", "consul", "nomad-json"];
 
-pub(super) fn logs(system: &str) -> [String; 3] {
+pub(super) fn real_logs(system: &str) -> [String; 3] {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/library/readers/samples");
     [1, 2, 3]
         .map(|node| fs::read_to_string(format!("{folder}/{system}-{node}.log")).expect("a log"))
 }
 
-pub(super) fn each_line(log: &str, change: impl Fn(&str) -> String) -> String {
+pub(super) fn map_lines(log: &str, change: impl Fn(&str) -> String) -> String {
     log.lines().map(|line| change(line) + "\n").collect()
 }
 
 #[test]
-fn every_election_is_found_and_nothing_is_violated() {
+fn real_logs_yield_every_election_and_exit_without_a_violation() {
     for system in SYSTEMS {
-        let logs = logs(system);
-        let read = read(&logs);
-        read.assert_sound();
-        assert_eq!((read.names().len(), &read.import.notes[..]), (3, &[][..]), "{system}");
-        let elections = read.elections();
+        let logs = real_logs(system);
+        let imported = import_logs(&logs);
+
+        imported.assert_no_violations();
+        assert_eq!((imported.names().len(), &imported.import.notes[..]), (3, &[][..]), "{system}");
+
+        let elections = imported.elections();
+
         assert!(elections.len() >= 5 && elections.is_sorted(), "{system}: {elections:?}");
-        for (log, name) in logs.iter().zip(read.names()) {
+
+        // Each node wins as many elections as its own log claims.
+        for (log, name) in logs.iter().zip(imported.names()) {
             let won = log.matches("became leader").count() + log.matches("election won").count();
+
             assert_eq!(elections.iter().filter(|it| it.1 == name).count(), won, "{system}");
         }
-        let ends =
-            read.import.events.iter().filter(|it| matches!(it.what, TraceEventKind::Ended { .. }));
+
+        let ends = imported
+            .import
+            .events
+            .iter()
+            .filter(|it| matches!(it.what, TraceEventKind::Ended { .. }));
+
         assert_eq!(ends.count(), 5, "{system}: three kills and two stops");
     }
 }
 
 #[test]
-fn the_last_states_are_those_of_the_last_lines() {
-    let states = SYSTEMS.map(|system| read(&logs(system)).states());
+fn each_node_ends_in_the_state_that_it_last_logged() {
+    let states = SYSTEMS.map(|system| import_logs(&real_logs(system)).states());
     let expected = [
         "n1 follower 8, n2 follower 8, n3 leader 8",
         "n1 follower 9, n2 follower 9, n3 leader 9",
         "n1 leader 10, n2 follower 8, n3 follower 10",
         "n1 leader 8, n2 follower 7, n3 follower 8",
     ];
+
     assert_eq!(states, expected);
 }
 
 #[test]
-fn prefixes_joined_files_and_other_encodings_change_nothing() {
+fn prefixes_concatenation_encoding_and_rotation_do_not_affect_the_elections() {
     let prefixes = [
         "Dec 25 19:24:41 host-N server[812]: ",
         "2026-12-25T19:24:41+0100 host-N server[812]: ",
@@ -62,29 +74,38 @@ fn prefixes_joined_files_and_other_encodings_change_nothing() {
         "Dec 25 19:24:41 host-N server: ",
         "[pod/server-N/main] ",
     ];
+
     for system in SYSTEMS {
-        let logs = logs(system);
-        let plain = read(&logs);
+        let logs = real_logs(system);
+        let plain = import_logs(&logs);
+
+        // All logs in one file, and every file twice.
         let mut shapes = vec![vec![logs.concat()], [logs.clone(), logs.clone()].concat()];
+
+        // One file with a collector's prefix on each line, where `N` is the node's number.
         for prefix in prefixes {
             let with = |(log, node): (&String, u32)| {
-                each_line(log, |line| prefix.replace('N', &node.to_string()) + line)
+                map_lines(log, |line| prefix.replace('N', &node.to_string()) + line)
             };
             shapes.push(vec![logs.iter().zip(1..).map(with).collect()]);
         }
+
+        // UTF-16 with a byte order mark and CRLF.
         let as_windows = |log: &String| {
             let text = format!("\u{feff}{}", log.replace('\n', "\r\n"));
             let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
             decode(&bytes).0.into_owned()
         };
         shapes.push(logs.iter().map(as_windows).collect());
+
         // Rotated files, the newer ones first.
         let halves = logs.iter().map(|log| log.split_at(log[..log.len() / 2].rfind('\n').unwrap()));
         shapes.push(halves.flat_map(|(old, new)| [new.to_string(), old.to_string()]).collect());
         for (number, shape) in shapes.iter().enumerate() {
-            let read = read(shape);
-            read.assert_sound();
-            assert_eq!(read.elections(), plain.elections(), "{system}, shape {number}");
+            let imported = import_logs(shape);
+
+            imported.assert_no_violations();
+            assert_eq!(imported.elections(), plain.elections(), "{system}, shape {number}");
         }
     }
 }
@@ -92,88 +113,111 @@ fn prefixes_joined_files_and_other_encodings_change_nothing() {
 #[test]
 fn logs_that_begin_anywhere_or_lack_a_node_violate_nothing() {
     for system in SYSTEMS {
-        let logs = logs(system);
+        let logs = real_logs(system);
+
         for seed in 1..=12 {
+            // Skip an arbitrary number of lines, up to half, that differs by seed and node.
             let rest = |(log, node): (&String, usize)| {
                 let skipped = seed * (7 + 11 * node) % (log.lines().count() / 2);
                 log.lines().skip(skipped).collect::<Vec<_>>().join("\n")
             };
             let mut cut: Vec<_> = logs.iter().zip(0..).map(rest).collect();
-            read(&cut).assert_sound();
+            import_logs(&cut).assert_no_violations();
+
+            // Then drop one node's log as well.
             cut.remove(seed % 3);
-            read(&cut).assert_sound();
+
+            import_logs(&cut).assert_no_violations();
         }
     }
 }
 
 #[test]
 fn a_clock_in_another_zone_is_corrected() {
-    let mut logs = logs("etcd-json");
-    let plain = read(&logs);
+    let mut logs = real_logs("etcd-json");
+    let plain = import_logs(&logs);
+
+    // Set n2's clock back by two hours.
     logs[1] = logs[1].replace("T18:", "T16:");
-    let read = read(&logs);
-    read.assert_sound();
-    assert_eq!(read.elections(), plain.elections());
-    assert!(read.cluster.now().as_millis().abs_diff(plain.cluster.now().as_millis()) < 1_000);
-    let [note] = &read.import.notes[..] else { panic!("{:?}", read.import.notes) };
+
+    let imported = import_logs(&logs);
+    imported.assert_no_violations();
+    assert_eq!(imported.elections(), plain.elections());
+    assert!(imported.cluster.now().as_millis().abs_diff(plain.cluster.now().as_millis()) < 1_000);
+
+    let [note] = &imported.import.notes[..] else { panic!("{:?}", imported.import.notes) };
+
     assert!(note.starts_with("n2's clock is behind"), "{note}");
 }
 
 #[test]
-fn two_leaders_of_a_term_are_found() {
+fn two_leaders_of_one_term_are_detected_in_edited_real_logs() {
     for system in SYSTEMS {
-        let logs = logs(system);
-        let plain = read(&logs);
+        let logs = real_logs(system);
+        let plain = import_logs(&logs);
         let elections = plain.elections();
+
+        // Find two consecutive elections with different winners.
         let pair = elections.windows(2).find(|it| it[0].1 != it[1].1).expect("another leader");
         let (first, (second, name)) = (pair[0].0, pair[1]);
+
+        // Edit the second winner's log so that it claims the first winner's term.
         let mut logs = logs.clone();
         let log = &mut logs[plain.names().iter().position(|it| *it == name).unwrap()];
         for key in ["leader at term ", "term=", "\"term\":"] {
             *log = log.replace(&format!("{key}{second}"), &format!("{key}{first}"));
         }
-        assert!(read(&logs).cluster.broken().contains(&"election-safety"), "{system}");
+
+        assert!(import_logs(&logs).cluster.broken().contains(&"election-safety"), "{system}");
     }
 }
 
 #[test]
-fn a_cluster_that_begins_again_in_the_same_files_is_another_run() {
+fn a_cluster_that_starts_over_in_the_same_files_is_a_second_run() {
     for system in SYSTEMS {
+        // Append a copy of the log that is one hour later.
         let again =
             |log: String| log.clone() + &log.replace("T18:", "T19:").replace(" 18:", " 19:");
-        let (once, twice) = (read(&logs(system)), read(&logs(system).map(again)));
-        twice.assert_sound();
+        let (once, twice) =
+            (import_logs(&real_logs(system)), import_logs(&real_logs(system).map(again)));
+        twice.assert_no_violations();
         assert_eq!(twice.elections(), once.elections(), "{system}");
         assert!(twice.import.notes[0].starts_with("There are 2 runs. This is run 2"), "{system}");
     }
 }
 
 #[test]
-fn a_log_opens_as_a_file_and_its_trace_gives_the_same_view() {
+fn a_log_after_unrelated_lines_opens_and_exports_the_same_events() {
     for system in SYSTEMS {
-        let log = "other lines\n".repeat(200) + &logs(system).concat();
+        let log = "other lines\n".repeat(200) + &real_logs(system).concat();
+
         assert!(is_trace(&log), "{system}");
+
         let opened = Observation::of_file(&log).unwrap().at_end();
+
         assert!(opened.view().summary.leader.is_some(), "{system}");
         assert_eq!(format::read(&opened.text()), crate::import::read(&log));
     }
 }
 
 #[test]
-fn why_a_node_leads_goes_back_to_the_votes_in_the_logs() {
-    let mut opened =
-        Observation::of_events(read(&logs("etcd-json")).import.events).unwrap().at_end();
+fn why_traces_a_nodes_leadership_back_to_the_logged_votes() {
+    let mut opened = Observation::of_events(import_logs(&real_logs("etcd-json")).import.events)
+        .unwrap()
+        .at_end();
     opened.apply(Input::Console("why n3 role".to_string())).unwrap();
     let answer = opened.console(1).map(|line| line.text.as_str()).collect::<Vec<_>>().join("\n");
+
     for cause in ["n3 starts an election for term 8", "votes for n3 in term 8", "leader of term 8"]
     {
         assert!(answer.contains(cause), "{answer}");
     }
+
     assert!(!answer.contains("a majority of votes for n3"), "{answer}");
 }
 
 #[test]
-fn scripts_that_quote_logs_stay_scripts() {
+fn a_script_that_quotes_a_log_line_is_not_detected_as_a_trace() {
     for text in [
         "# 2024-04-05 15:08:49.602 I | raft: 8e9e05c52164694d became leader at term 2\ncluster 3",
         "set note \"8e9e05c52164694d became leader at term 2\"",

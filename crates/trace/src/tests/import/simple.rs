@@ -1,67 +1,96 @@
-//! The trace that any program can write, with the examples and the writers of the document.
+//! The JSON trace format that any program can write, including the manual's examples.
 
 use std::process::Command;
 
-use super::{blocks, read, try_with};
+use expect_test::expect;
+
+use super::{import_logs, manual_code_blocks, try_import};
 use crate::Dialect;
 use crate::import::Options;
 
 const LEADER_LINE: &str = "{\"node\": \"a\", \"state\": \"leader\", \"term\": 1}\n";
 
 #[test]
-fn the_documents_traces_open() {
-    let [smallest, larger] = blocks("json")[..] else { panic!("two examples") };
+fn the_example_traces_in_the_manual_can_be_imported() {
+    let [smallest, larger] = manual_code_blocks("json")[..] else { panic!("two examples") };
+
     for text in [smallest, larger] {
-        let read = read(&[text]);
-        read.assert_sound();
-        assert_eq!(read.states(), "n1 leader 1, n2 follower 1");
-        assert_eq!(read.import.understood, [text.lines().count()]);
+        let imported = import_logs(&[text]);
+
+        imported.assert_no_violations();
+        assert_eq!(imported.states(), "n1 leader 1, n2 follower 1");
+        assert_eq!(imported.import.understood, [text.lines().count()]);
     }
-    assert_eq!(read(&[smallest]).cluster.now().as_millis(), 300);
-    assert_eq!(read(&[larger]).cluster.now().as_millis(), 400);
+
+    assert_eq!(import_logs(&[smallest]).cluster.now().as_millis(), 300);
+    assert_eq!(import_logs(&[larger]).cluster.now().as_millis(), 400);
+}
+
+/// Imports `lines` as one trace and returns the properties that it violates.
+fn violations(lines: &[&str]) -> Vec<&'static str> {
+    import_logs(&[lines.join("\n")]).cluster.broken()
 }
 
 const WRITERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../content/programs/traces");
 
-fn assert_opens(output: &str) {
-    let read = read(&[output]);
-    assert!(read.states().starts_with("n1 leader 1, n2 follower 1"), "{}", read.states());
-    assert!(read.place("n2 votes for n1") < read.place("n1 counts n2's vote"));
-    assert!(read.cluster.now().as_millis() < 600_000);
+fn assert_shows_an_election(output: &str) {
+    let imported = import_logs(&[output]);
+    assert!(imported.states().starts_with("n1 leader 1, n2 follower 1"), "{}", imported.states());
+    assert!(imported.position_of("n2 votes for n1") < imported.position_of("n1 counts n2's vote"));
+    assert!(imported.cluster.now().as_millis() < 600_000);
 }
 
 #[test]
-fn the_writers_are_short_and_what_they_write_opens() {
+fn the_manual_shows_the_example_writers_in_at_most_20_lines() {
     for (language, file) in [("python", "write.py"), ("go", "write.go")] {
         let text = std::fs::read_to_string(format!("{WRITERS}/{file}")).unwrap();
-        assert_eq!(blocks(language), [&text]);
+
+        assert_eq!(manual_code_blocks(language), [&text]);
         assert!(text.lines().count() <= 20, "{file}");
     }
-    assert_opens(include_str!("../../../../../tests/library/readers/samples/go.jsonl"));
+}
+
+#[test]
+fn the_recorded_output_of_the_go_writer_can_be_imported() {
+    assert_shows_an_election(include_str!("../../../../../tests/library/readers/samples/go.jsonl"));
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn the_output_of_the_writer_in_python_opens() {
+fn the_output_of_the_python_writer_can_be_imported() {
     let python = Command::new("python3").arg(format!("{WRITERS}/write.py")).output();
-    assert_opens(&String::from_utf8(python.expect("python3 runs").stdout).unwrap());
+
+    assert_shows_an_election(&String::from_utf8(python.expect("python3 runs").stdout).unwrap());
 }
 
 #[test]
-fn states_are_judged() {
-    let broken = |lines: &[&str]| read(&[lines.join("\n")]).cluster.broken();
-    assert_eq!(broken(&[LEADER_LINE, &LEADER_LINE.replace("\"a\"", "\"b\"")]), ["election-safety"]);
+fn two_state_lines_with_leaders_of_one_term_violate_election_safety() {
+    let second_leader = LEADER_LINE.replace("\"a\"", "\"b\"");
+
+    assert_eq!(violations(&[LEADER_LINE, &second_leader]), ["election-safety"]);
+}
+
+#[test]
+fn a_node_may_repeat_its_vote_but_not_change_it_within_a_term() {
     let votes = |vote| format!(r#"{{"node": 1, "currentTerm": "2", "votedFor": {vote}}}"#);
-    assert_eq!(broken(&[&votes(2), &votes(-1), &votes(2)]), [""; 0]);
-    assert_eq!(broken(&[&votes(2), &votes(3)]), ["one-vote"]);
-    let (before, after) = (r#"{"node": 1, "term": 1, "commit": 4}"#, r#"{"node": 1, "commit": 0}"#);
-    assert_eq!(broken(&[before, after]), ["monotonic"]);
-    assert_eq!(broken(&[before, r#"{"node": 1, "state": "started"}"#, after]), [""; 0]);
+
+    // A `votedFor` of -1 means that the node hasn't voted.
+    assert_eq!(violations(&[&votes(2), &votes(-1), &votes(2)]), [""; 0]);
+    assert_eq!(violations(&[&votes(2), &votes(3)]), ["one-vote"]);
 }
 
 #[test]
-fn clients_are_judged() {
-    let history = |value: &str| {
+fn a_commit_index_may_decrease_only_after_a_restart() {
+    let before = r#"{"node": 1, "term": 1, "commit": 4}"#;
+    let after = r#"{"node": 1, "commit": 0}"#;
+
+    assert_eq!(violations(&[before, after]), ["monotonic"]);
+    assert_eq!(violations(&[before, r#"{"node": 1, "state": "started"}"#, after]), [""; 0]);
+}
+
+#[test]
+fn client_histories_are_checked_for_linearizability() {
+    let violations_if_get_returns = |value: &str| {
         let lines = [
             r#"{"client": 1, "node": "a", "request": "set x 1"}"#,
             r#"{"client": 1, "answer": true}"#,
@@ -71,48 +100,57 @@ fn clients_are_judged() {
             r#"{"client": 2, "node": "b", "request": "get x"}"#,
             &format!(r#"{{"client": 2, "answer": {value}}}"#),
         ];
-        read(&[lines.join("\n")]).cluster.broken()
+
+        import_logs(&[lines.join("\n")]).cluster.broken()
     };
-    assert_eq!([history("1"), history("\"2\"")], [[""; 0]; 2]);
-    assert_eq!([history("null"), history("3")], [["linearizability"]; 2]);
+
+    // `set x 2` is still pending, so the read may return 1 or 2, but nothing else.
+    assert_eq!([violations_if_get_returns("1"), violations_if_get_returns("\"2\"")], [[""; 0]; 2]);
+    assert_eq!(
+        [violations_if_get_returns("null"), violations_if_get_returns("3")],
+        [["linearizability"]; 2]
+    );
 }
 
 #[test]
-fn messages_have_the_programs_own_names_and_may_be_lost() {
+fn a_lost_message_in_a_custom_dialect_is_interpreted_and_shown_as_dropped() {
+    // The first line isn't JSON and the last is cut off, but neither stops the import.
     let trace = r#"starting
 {"src": "c1", "dest": "n2", "body": {"type": "read", "key": 1}}
 {"src": "n2", "dest": "n5", "lost": true, "body": {"type": "elect", "epoch": 4}}
 {"src": "n2", "dest": "n5", "bo"#;
     let dialect =
         Dialect::read(r#"{"types": {"RequestVote": "elect"}, "fields": {"term": "epoch"}}"#);
-    let read = try_with(&[trace], &Options { dialect: dialect.unwrap(), ..Options::default() });
-    let read = read.unwrap();
-    assert_eq!(read.states(), "n2 candidate 4, n5 running 0");
-    read.place("dropped");
+    let imported =
+        try_import(&[trace], &Options { dialect: dialect.unwrap(), ..Options::default() });
+    let imported = imported.unwrap();
+
+    assert_eq!(imported.states(), "n2 candidate 4, n5 running 0");
+    imported.assert_logged("dropped");
 }
 
 #[test]
-fn a_mistake_names_its_line() {
-    for (line, why) in [
-        (r#"{"node": "a", "state": "boss"}"#, "`state` must be follower,"),
-        (r#"{"node": "a", "state": "leader"}"#, "a `leader` line must include `term`"),
-        (r#"{"node": "a", "term": "two"}"#, "`term` must be a whole number"),
-        (r#"{"node": "a", "term": 2, "time": "noon"}"#, "`time` must be"),
-        (r#"{"node": "a", "term": 2,}"#, "invalid JSON"),
-        (r#"{"from": "a", "body": {}}"#, "a message needs `from` and `to`"),
-        (
-            r#"{"client": 1, "answer": true}"#,
-            "this line has an `answer`, but the client has no pending request",
-        ),
-        (r#"{"client": 1, "node": "a", "request": "kill n1"}"#, "`request` must look like"),
-    ] {
-        let refused =
-            try_with(&[format!("{LEADER_LINE}{line}\n{LEADER_LINE}")], &Options::default());
-        let refused = refused.err().expect(line).to_string();
-        assert!(refused.starts_with(&format!("1.log, line 2: {why}")), "{refused}");
-        assert!(
-            try_with(&[format!("{LEADER_LINE}{line}")], &Options::default()).is_err(),
-            "{line}"
-        );
+fn an_invalid_trace_line_is_rejected_with_its_line_number() {
+    let invalid_lines = [
+        r#"{"node": "a", "state": "boss"}"#,
+        r#"{"node": "a", "state": "leader"}"#,
+        r#"{"node": "a", "term": "two"}"#,
+        r#"{"node": "a", "term": 2, "time": "noon"}"#,
+        r#"{"node": "a", "term": 2,}"#,
+        r#"{"from": "a", "body": {}}"#,
+        r#"{"client": 1, "answer": true}"#,
+        r#"{"client": 1, "node": "a", "request": "kill n1"}"#,
+    ];
+
+    let errors = invalid_lines.map(|line| {
+        let trace = format!("{LEADER_LINE}{line}\n{LEADER_LINE}");
+        try_import(&[trace], &Options::default()).err().expect(line).to_string()
+    });
+    expect![""].assert_eq(&errors.join("\n"));
+
+    // As the last line, each is still an error rather than a line that was cut off.
+    for line in invalid_lines {
+        let trace = format!("{LEADER_LINE}{line}");
+        assert!(try_import(&[trace], &Options::default()).is_err(), "{line}");
     }
 }

@@ -1,87 +1,121 @@
-//! If it is unclear which node wrote a line, nothing that depends on that holds or breaks.
+//! Deciding which node wrote a line. If that's unclear, the checks that depend on it are skipped.
 
 use kvorum_playground::ViewSource;
 
-use super::hashicorp::log as hashicorp;
-use super::leader_changes::etcd;
-use super::{excerpt, read};
+use super::{etcd_log, excerpt, hashicorp_log, import_logs};
 
-const RUNS: &str = "entering candidate state: node=\"Node at [::]:8201 [Candidate]\" term=2";
-const LEADS: &str = "entering leader state: leader=\"Node at [::]:8201 [Leader]\"";
+const BECOMES_CANDIDATE: &str =
+    "entering candidate state: node=\"Node at [::]:8201 [Candidate]\" term=2";
+const BECOMES_LEADER: &str = "entering leader state: leader=\"Node at [::]:8201 [Leader]\"";
 
 #[test]
-fn addresses_without_a_port_tell_nodes_apart() {
-    assert_eq!(read(&[excerpt("portless.log")]).cluster.broken(), ["election-safety"]);
+fn addresses_without_a_port_identify_nodes() {
+    // Two hosts win the same term, which is a violation only if they count as two nodes.
+    assert_eq!(import_logs(&[excerpt("portless.log")]).cluster.broken(), ["election-safety"]);
+
+    // Removing the ports from a log doesn't affect its leader changes.
     let log = excerpt("heartbeat-timeout.log");
-    assert_eq!(read(&[log.replace(":8201", "")]).changes(), read(&[log]).changes());
+    assert_eq!(import_logs(&[log.replace(":8201", "")]).changes(), import_logs(&[log]).changes());
 }
 
 #[test]
-fn nameless_writers_that_may_be_mixed_or_the_same_are_not_judged() {
-    let (one, mixed) = (hashicorp("", &[RUNS, LEADS]), hashicorp("", &[RUNS, RUNS, LEADS, LEADS]));
-    assert_eq!(read(&[&one]).opened().verdicts().len(), 1);
+fn unnamed_nodes_are_not_checked_if_their_logs_may_be_mixed_or_duplicated() {
+    // Every node logs the address `[::]:8201`. A single election can still be checked.
+    let one = hashicorp_log("", &[BECOMES_CANDIDATE, BECOMES_LEADER]);
+    assert_eq!(import_logs(&[&one]).observation().verdicts().len(), 1);
+
+    // Two elections could come from two nodes, or from two copies of one node's log.
+    let mixed =
+        hashicorp_log("", &[BECOMES_CANDIDATE, BECOMES_CANDIDATE, BECOMES_LEADER, BECOMES_LEADER]);
     for files in [vec![mixed], vec![one.clone(), one]] {
-        let read = read(&files);
-        assert_eq!(read.opened().verdicts().len(), 0, "{files:?}");
-        read.place("it may be several nodes, or another one");
+        let imported = import_logs(&files);
+
+        assert_eq!(imported.observation().verdicts().len(), 0, "{files:?}");
+        imported.assert_logged("it may be several nodes, or another one");
     }
 }
 
 #[test]
-fn a_pasted_section_of_hashicorp_that_names_no_node_is_left_out() {
-    let leads = hashicorp("", &[&LEADS.replace("[::]", "192.0.2.1")]);
-    let other = hashicorp("", &["failed to contact quorum of nodes, stepping down"]);
-    let read = read(&[format!("{leads}The second node:\n{other}")]);
-    assert_eq!(read.phases(), ["n1 acted as the leader."]);
-    read.assert_note("Skipped 1 line from an unknown node");
+fn a_pasted_hashicorp_section_that_names_no_node_is_skipped() {
+    let leads = hashicorp_log("", &[&BECOMES_LEADER.replace("[::]", "192.0.2.1")]);
+    let other = hashicorp_log("", &["failed to contact quorum of nodes, stepping down"]);
+
+    let imported = import_logs(&[format!("{leads}The second node:\n{other}")]);
+
+    assert_eq!(imported.phases(), ["n1 acted as the leader."]);
+    imported.assert_note("Skipped 1 line from an unknown node");
 }
 
 #[test]
-fn processes_that_share_an_id_are_judged_apart() {
-    let file = |line| etcd(&[line]);
-    let (old, new) =
-        (file("00:00.0 1 became leader at term 5"), file("00:02.0 1 became leader at term 3"));
+fn processes_that_share_an_id_are_checked_separately() {
+    let file = |line| etcd_log(&[line]);
+    let old = file("00:00.0 1 became leader at term 5");
+    let new = file("00:02.0 1 became leader at term 3");
+
+    // The term of ID 1 decreases, but in another process.
     for files in [vec![excerpt("shared-id.log")], vec![old.clone(), new.clone()]] {
-        let read = read(&files);
-        read.assert_sound();
-        read.assert_note("alone, because several processes share an ID");
+        let imported = import_logs(&files);
+
+        imported.assert_no_violations();
+        imported.assert_note("alone, because several processes share an ID");
     }
-    assert_eq!(read(&[old, new.replace("term 3", "term 6")]).elections().len(), 2);
+
+    // If the term increases instead, both elections count.
+    assert_eq!(import_logs(&[old, new.replace("term 3", "term 6")]).elections().len(), 2);
+
+    // Within one process, a decreasing term is a violation.
     let one_process = excerpt("shared-id.log").replace("alpha1", "zero1");
-    assert_eq!(read(&[one_process]).cluster.broken(), ["monotonic"]);
+    assert_eq!(import_logs(&[one_process]).cluster.broken(), ["monotonic"]);
 }
 
 #[test]
-fn lines_of_etcd_that_name_no_node_are_still_told() {
-    let late = read(&[excerpt("late-heartbeat.log")]);
+fn a_late_heartbeat_warning_without_a_node_id_shows_a_leader() {
+    let late = import_logs(&[excerpt("late-heartbeat.log")]);
+
     assert_eq!((late.import.format, late.changes().len()), ("etcd logs", 0));
     assert_eq!(late.phases(), ["n1 acted as the leader. late-heartbeat"]);
+}
+
+#[test]
+fn etcd_lines_without_a_node_id_are_attributed_to_their_hosts() {
     let hosts =
         ["alder", "birch"].map(|host| format!("May  6 09:00:00 {host} etcd: slow fdatasync\n"));
-    assert_eq!(read(&[hosts.concat()]).names(), ["alder", "birch"]);
-    let lost = read(&[etcd(&["00:00.0 rafthttp: peer b became inactive"])]);
+
+    assert_eq!(import_logs(&[hosts.concat()]).names(), ["alder", "birch"]);
+}
+
+#[test]
+fn a_lost_peer_is_reported_even_if_the_line_has_no_node_id() {
+    let lost = import_logs(&[etcd_log(&["00:00.0 rafthttp: peer b became inactive"])]);
+
     assert_eq!(lost.phases(), ["n1 had an unknown role; it failed to reach n2. lost-peer"]);
 }
 
 #[test]
-fn a_writer_is_not_guessed_from_the_peers_that_happen_to_be_named() {
+fn a_node_is_not_identified_by_the_peers_that_other_logs_mention() {
     let fails =
         |node| format!("failed to make requestVote RPC: target=\"{{Voter {node} {node}:1}}\"");
-    let read = read(&["alder", "birch"].map(|node| hashicorp("", &[&fails(node)])));
-    assert_eq!(read.names(), ["1.log", "2.log"]);
+
+    let imported = import_logs(&["alder", "birch"].map(|node| hashicorp_log("", &[&fails(node)])));
+
+    // The first log mentions only alder, but that doesn't prove that birch wrote it.
+    assert_eq!(imported.names(), ["1.log", "2.log"]);
 }
 
 #[test]
-fn a_followers_line_among_a_leaders_shows_two_writers() {
+fn a_follower_line_right_after_a_leader_line_makes_the_writer_unclear() {
     let leads = "pipelining replication: peer=\"{Voter b 192.0.2.2:7000}\"";
+
     for follows in ["failed to get previous log: last-index=1", "heartbeat timeout reached"] {
-        let phases = read(&[hashicorp("", &[leads, follows])]).phases();
+        let phases = import_logs(&[hashicorp_log("", &[leads, follows])]).phases();
+
         assert_eq!(phases, ["n1 had an unknown role. unclear-writer"]);
     }
 }
 
 #[test]
-fn two_objects_in_one_line_lend_each_other_nothing() {
-    read(&[excerpt("lost-leader.log").replacen('\n', "", 1)])
-        .assert_note("Skipped 1 line that had been cut off");
+fn two_json_objects_on_one_line_are_skipped_as_a_cut_line() {
+    let first_lines_joined = excerpt("lost-leader.log").replacen('\n', "", 1);
+
+    import_logs(&[first_lines_joined]).assert_note("Skipped 1 line that had been cut off");
 }
