@@ -397,22 +397,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_caption_has_no_json_of_a_program() {
-        let (node, json) = (NodeId(1), r#"{"type":"gossip","news":[1,2]}"#);
+    fn a_programs_json_is_summarized_in_the_caption_but_kept_in_the_log() {
+        let node = NodeId(1);
+        let json = r#"{"type":"gossip","news":[1,2]}"#;
         let mut log = EventLog { has_programs: true, ..EventLog::default() };
+
+        // The JSON appears in a line that the program logs...
         log.note(Fact {
             at: Time::ZERO,
             what: FactKind::Said { node, line: 7, words: json.into() },
         });
         assert_eq!(log.caption(), "n1 logs `gossip` on line 7.");
+
+        // ...in a problem report...
         let words = format!("it answers `read` with `{json}`.").into();
         log.note(Fact {
             at: Time::ZERO,
             what: FactKind::Printed { node, words, is_problem: true },
         });
         assert_eq!(log.caption(), "n1: it answers `read` with `gossip`.");
+
+        // ...and in a violation.
         log.violated_as(Time::ZERO, "echo", &format!("n1 answers with {json}"));
         assert_eq!(log.caption(), "A property was violated. n1 answers with `gossip`.");
+
+        // All of the log's lines still contain it in full.
         assert!(log.lines(0, 0).all(|line| line.sentence().text.contains(json)));
     }
 }

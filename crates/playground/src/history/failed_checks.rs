@@ -111,14 +111,24 @@ mod tests {
     #[test]
     fn a_rejection_lasts_until_the_next_append_and_returns_after_rewinding() {
         let mut playground = play_script(DIVERGED);
-        let mut seen = Vec::new();
-        let expected = [vec![(1, 3, 2, None)], vec![(1, 2, 2, Some(1))], vec![]];
-        for (millis, expected) in [15, 20, 20].into_iter().zip(expected) {
+        let steps = [
+            // n1 has no entry 3.
+            (15, vec![(1, 3, 2, None)]),
+            // The leader backs up, but n1's entry 2 is from term 1.
+            (20, vec![(1, 2, 2, Some(1))]),
+            // The leader backs up again, and n1 accepts its entries.
+            (20, vec![]),
+        ];
+
+        // No check has failed at the start of the run.
+        let mut seen = vec![(1_000, Vec::new())];
+        for (millis, expected) in steps {
             pass(&mut playground, millis);
             assert_eq!(checks(&playground), expected);
             seen.push((playground.now().as_micros(), expected));
         }
-        seen.insert(0, (1_000, Vec::new()));
+
+        // Rewinding to each of those moments restores its checks.
         for (at, expected) in seen.into_iter().rev() {
             seek(&mut playground, at);
             assert_eq!(checks(&playground), expected, "at {at}");
@@ -127,27 +137,32 @@ mod tests {
 
     #[test]
     fn a_rejection_ends_when_the_leader_or_the_follower_dies() {
+        // n3 is the leader, and n1 is the follower that rejected its entries.
         for line in ["kill n3", "kill n1"] {
             let mut playground = play_script(DIVERGED);
             assert_eq!(checks(&playground).len(), 1);
+
             act(&mut playground, line);
             assert_eq!(checks(&playground), []);
         }
     }
 
     #[test]
-    fn messages_that_overtake_each_other_leave_no_mark() {
+    fn a_rejection_caused_by_reordered_messages_is_not_shown() {
+        // Under this much load, AppendEntries messages often overtake each other.
         let mut playground = play_script(
             "cluster 5 seed 1\ntimeout n1\nwait leader\nclients 8 keys 5 writes 100% every 1ms\n",
         );
+
         let mut has_rejected = false;
         for _ in 0..300 {
             pass(&mut playground, 1);
             assert_eq!(checks(&playground), []);
+
             has_rejected |= playground.lines(0).filter_map(crate::LogLine::fact).any(|fact| {
                 matches!(fact, super::FactKind::Server(_, super::Note::Conflicted { .. }))
             });
         }
-        assert!(has_rejected);
+        assert!(has_rejected, "the test needs at least one rejection");
     }
 }

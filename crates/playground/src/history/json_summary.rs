@@ -125,7 +125,7 @@ mod tests {
     use super::summarize;
 
     #[test]
-    fn an_object_is_named_by_its_outermost_type() {
+    fn json_is_summarized_by_its_outermost_type_or_as_some_data() {
         for (sentence, summary) in [
             (
                 r#"n1 answers {"type":"read"} with {"messages":[1,2],"type":"read_ok"}."#,
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn other_brackets_stay() {
+    fn brackets_that_are_not_json_objects_are_left_unchanged() {
         for sentence in ["[INFO] {n1, n2} has [1, 2] and {}", r#"{"open": 1"#, "ä {", "["] {
             assert_eq!(summarize(sentence), sentence);
         }

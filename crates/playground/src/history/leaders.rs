@@ -102,14 +102,18 @@ impl Leaders {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
+
     use crate::tests::driver::play_script;
 
     const ELECTED: &str = "cluster 5 seed 1\ntimeout n1\nwait leader\n";
 
     #[test]
     fn only_the_death_of_a_leader_is_a_headline() {
+        // n2 is a follower. n1 is the leader when it first dies, but not after its restart.
         let script = format!("{ELECTED}kill n2\nkill n1\nrestart n1\nkill n1\n");
         let playground = play_script(&script);
+
         let deaths = playground.sentences(0).filter(|sentence| sentence.text.contains("is killed"));
         assert_eq!(
             deaths.map(|sentence| sentence.headline).collect::<Vec<_>>(),
@@ -118,17 +122,11 @@ mod tests {
     }
 
     #[test]
-    fn a_committed_no_op_is_not_mistaken_for_data() {
+    fn a_committed_no_op_is_described_differently_from_a_write() {
         let playground = play_script(&format!("{ELECTED}wait 200ms\nset a one\n"));
+
         let plain = playground.sentences(0).map(|sentence| sentence.plain);
-        assert_eq!(
-            plain.filter(|sentence| sentence.starts_with("Entry")).collect::<Vec<_>>(),
-            [
-                "Entry 1, the leader's no-op, is on 3 of 5 disks, so it's committed. It doesn't \
-                 change any keys.",
-                "Entry 2 is committed now that 3 of 5 nodes have it on disk, so it can no longer \
-                 be lost."
-            ]
-        );
+        let commits: Vec<_> = plain.filter(|sentence| sentence.starts_with("Entry")).collect();
+        expect![""].assert_debug_eq(&commits);
     }
 }

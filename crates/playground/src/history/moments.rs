@@ -58,6 +58,8 @@ mod tests {
         let script = "cluster 5 seed 1\ntimeout n1\nwait leader\nset city Thiruvananthapuram\n\
             get city\nkill n2\npartition n2\nheal\n";
         let playground = play_script(script);
+
+        // The read gets no label, and the long value is truncated.
         let names: Vec<String> =
             playground.lines(0).filter_map(LogLine::moment).map(|(_, name)| name).collect();
         assert_eq!(names, ["n1 elected", "city = Thiruvanan…", "n2 dies", "split", "healed"]);

@@ -300,6 +300,7 @@ fn run_trial_slice(
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
     use kvorum_script::Question;
 
     use super::*;
@@ -307,15 +308,19 @@ mod tests {
     use crate::{Input, Playground};
 
     /// A cluster in which a node that lacks a committed entry is elected leader.
-    fn broken() -> Playground {
+    fn run_that_violates_leader_completeness() -> Playground {
         let mut playground = playing(3, 5);
         pass(&mut playground, 600);
         act(&mut playground, "rule election-restriction off");
+
+        // A follower misses a write.
         let leader = playground.view().summary.leader.unwrap();
         let behind = leader.0 % 3 + 1;
         act(&mut playground, &format!("kill n{behind}"));
         act(&mut playground, "set color blue");
         pass(&mut playground, 400);
+
+        // It returns after the leader has died, and wins an election.
         act(&mut playground, &format!("kill {leader}"));
         act(&mut playground, &format!("restart n{behind}"));
         pass(&mut playground, 300);
@@ -324,69 +329,86 @@ mod tests {
         playground
     }
 
-    fn played_from(playground: &Playground, events: u64) -> bool {
+    /// Whether leader completeness is still violated if the rules are restored after `events`
+    /// events.
+    fn is_violated_after_restoring_rules(playground: &Playground, events: u64) -> bool {
         let history = &playground.context.run.branches[0].history;
         let mut history = history.clone();
         let mut playback = history.start_seek(Destination::Events(events), None);
         while !history.approach(&mut playback, Destination::Events(events), WORK_PER_PIECE) {}
+
         let later = &history.recording.actions[playback.done..];
-        let mut left = later.iter().filter(|timed| !is_rule_switch(timed)).cloned().collect();
+        let mut pending = later.iter().filter(|timed| !is_rule_switch(timed)).cloned().collect();
         let property = Property::LeaderCompleteness;
         let until = playground.run().violation_of(property).unwrap().0 + TRIAL_MARGIN;
+
         let mut run = with_rules_restored(playback.run);
         loop {
-            if let Some(is_broken) = run_trial_slice(&mut run, &mut left, property, until) {
+            if let Some(is_broken) = run_trial_slice(&mut run, &mut pending, property, until) {
                 return is_broken;
             }
         }
     }
 
     #[test]
-    fn it_finds_the_event_after_which_the_rules_come_too_late() {
-        let mut playground = broken();
+    fn bisecting_finds_the_last_event_at_which_restoring_the_rules_helps() {
+        let property = "leader-completeness";
+        let mut playground = run_that_violates_leader_completeness();
         let end = playground.instant();
-        let avoided = |events| !played_from(&playground, events);
-        let first = (0..end.events).find(|events| !avoided(*events)).unwrap();
-        assert!((first..end.events).all(|events| !avoided(events)), "it turns once");
-        go(&mut playground, Input::Bisect("leader-completeness")).unwrap();
+
+        // Find the answer by brute force, and check that there's only one.
+        let is_too_late = |events| is_violated_after_restoring_rules(&playground, events);
+        let first_too_late = (0..end.events).find(|events| is_too_late(*events)).unwrap();
+        assert!((first_too_late..end.events).all(is_too_late), "there are several turning points");
+        let last_chance = first_too_late - 1;
+
+        // The bisection finds the same event, and pauses there.
+        go(&mut playground, Input::Bisect(property)).unwrap();
         let found = playground.turning_point().unwrap();
-        assert_eq!(found.spot.map(|spot| spot.position.instant.events), Some(first - 1));
+        assert_eq!(found.spot.map(|spot| spot.position.instant.events), Some(last_chance));
         assert!(found.text.contains("One event later, it's too late."));
-        assert_eq!(playground.instant().events, first - 1, "it is shown");
+        assert_eq!(playground.instant().events, last_chance);
         assert!(playground.run().violation().is_none() && !playground.is_playing());
-        // It is also found from before the break, once an explanation was asked for.
-        let text = found_again(&mut playground, end);
-        assert!(text.contains("One event later, it's too late."));
+
+        // Once the violation has been explained, the explanation is available at the start too...
+        go(&mut playground, Input::Seek(end.at)).unwrap();
+        go(&mut playground, Input::Why(Question::Broken(property))).unwrap();
+        let at_the_end = playground.explanation().unwrap();
+        seek(&mut playground, 0);
+        go(&mut playground, Input::Why(Question::Broken(property))).unwrap();
+        assert_eq!(playground.explanation().unwrap().answer, at_the_end.answer);
+        assert_eq!(playground.instant().events, 0, "asking doesn't seek");
+
+        // ...and so is the turning point.
+        go(&mut playground, Input::Bisect(property)).unwrap();
+        let found = playground.turning_point().unwrap();
+        assert!(found.text.contains("One event later, it's too late."));
     }
 
-    /// Asks for the explanation at the end and again at the beginning, then for the turning point.
-    fn found_again(playground: &mut Playground, end: kvorum_script::recording::Instant) -> String {
-        let property = "leader-completeness";
-        go(playground, Input::Seek(end.at)).unwrap();
-        go(playground, Input::Why(Question::Broken(property))).unwrap();
-        let at_the_end = playground.explanation().unwrap();
-        seek(playground, 0);
-        go(playground, Input::Why(Question::Broken(property))).unwrap();
-        assert_eq!(playground.explanation().unwrap().answer, at_the_end.answer);
-        assert_eq!(playground.instant().events, 0, "asking does not seek");
+    /// Bisects `property`, asserts that the playground stays where it was, and returns the message.
+    fn bisect_without_seeking(playground: &mut Playground, property: &'static str) -> String {
+        let before = playground.instant();
         go(playground, Input::Bisect(property)).unwrap();
+        assert_eq!(playground.instant(), before);
         playground.turning_point().unwrap().text.clone()
     }
 
     #[test]
-    fn without_a_rule_off_or_a_break_it_says_so() {
+    fn a_property_that_holds_has_no_turning_point() {
         let mut playground = playing(3, 5);
         pass(&mut playground, 600);
-        let said = |playground: &mut Playground, property| {
-            let before = playground.instant();
-            go(playground, Input::Bisect(property)).unwrap();
-            assert_eq!(playground.instant(), before);
-            playground.turning_point().unwrap().text.clone()
-        };
-        assert_eq!(said(&mut playground, "one-vote"), "one-vote holds at this point.");
-        // A fast clock breaks a lease with all rules on.
+
+        let message = bisect_without_seeking(&mut playground, "one-vote");
+        assert_eq!(message, "one-vote holds at this point.");
+    }
+
+    #[test]
+    fn a_violation_with_all_rules_on_has_no_turning_point() {
+        // A fast clock breaks a lease even though no rule is off.
         let script = include_str!("../../../../tests/data/scripts/lease-fast-clock.kvorum");
         let mut playground = play_script(script);
-        assert!(said(&mut playground, "lease-safety").starts_with("No rule was changed"));
+
+        let message = bisect_without_seeking(&mut playground, "lease-safety");
+        expect![""].assert_eq(&message);
     }
 }

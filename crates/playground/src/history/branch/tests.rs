@@ -1,4 +1,5 @@
-//! The recent past that a keyframe dropped is rebuilt wherever a seek ends.
+//! Tests for keyframes and reruns. A keyframe drops its *recent past* (the event log and message
+//! traces) to save memory, so a seek has to rebuild it.
 
 use kvorum_determinism::time::Duration;
 use test_support::sweep;
@@ -8,15 +9,17 @@ use crate::tests::driver::{act, advance, go, pass, playing, shown};
 use crate::view::Speed;
 use crate::{Input, Playground};
 
-fn busy() -> Playground {
+/// A five-node cluster under constant load from five clients.
+fn busy_cluster() -> Playground {
     let mut playground = playing(5, 7);
     act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
     playground
 }
 
 #[test]
-fn the_recent_past_is_complete_however_near_a_keyframe_is() {
-    let mut playground = busy();
+fn seeking_to_just_after_a_keyframe_restores_the_event_log_and_traces() {
+    // Play past several keyframes, and record what's shown along the way.
+    let mut playground = busy_cluster();
     go(&mut playground, Input::Play).unwrap();
     let mut stops = Vec::new();
     while playground.instant().events < 3 * INITIAL_KEYFRAME_INTERVAL {
@@ -24,6 +27,9 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
         stops.push(shown(&playground));
     }
     let stops: Vec<_> = sweep::sample(5, stops).collect();
+
+    // The hard case is a stop so soon after a keyframe that a replay from there would be
+    // incomplete.
     let is_near = |kept: &Keyframe| {
         let from = kept.playback.instant();
         stops.iter().any(|stop| (from..kept.complete_from).contains(&stop.0))
@@ -32,6 +38,8 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
         playground.history().keyframes[1..3].iter().all(is_near),
         "the test needs stops near a keyframe"
     );
+
+    // Seeking back to each stop shows exactly the same as before.
     for stop in stops.iter().rev() {
         go(&mut playground, Input::Seek(stop.0.at)).unwrap();
         assert!(shown(&playground) == *stop, "at {:?}", stop.0);
@@ -40,19 +48,23 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
 
 /// On a quieter branch, a replay from the nearest keyframe may never rebuild the whole recent past.
 #[test]
-fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
-    let mut playground = busy();
+fn a_fork_just_after_a_keyframe_keeps_its_event_log_and_traces() {
+    let mut playground = busy_cluster();
     go(&mut playground, Input::Speed(Speed::UNBOUNDED)).unwrap();
     go(&mut playground, Input::Play).unwrap();
     while playground.instant().events < 2 * INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 1);
     }
+
+    // Fork a quiet branch, and step past the point where the busy one had rebuilt everything.
     let Keyframe { playback, complete_from, .. } = playground.history().keyframes[1].clone();
     go(&mut playground, Input::Seek(playback.instant().at + Duration::from_millis(1))).unwrap();
     act(&mut playground, "clients off");
     while playground.instant() <= complete_from {
         go(&mut playground, Input::Step).unwrap();
     }
+
+    // Stepping back replays from a keyframe, which must not lose anything.
     let before = shown(&playground);
     go(&mut playground, Input::Step).unwrap();
     go(&mut playground, Input::StepBack).unwrap();
@@ -60,46 +72,59 @@ fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
 }
 
 #[test]
-fn equal_logs_of_a_keyframe_are_kept_once() {
-    let mut playground = busy();
+fn a_keyframe_stores_identical_logs_only_once() {
+    let mut playground = busy_cluster();
     while playground.instant().events < INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 90);
     }
+
+    // Logs that share their storage have the same address.
     let kept = &playground.history().keyframes[1].playback;
     let logs = kept.run.cluster().servers().map(|server| server.disk().durable().log.entries());
     let mut logs: Vec<_> = logs.map(|entries| (entries.len(), entries.as_ptr())).collect();
     logs.sort_unstable();
     logs.dedup();
-    assert!(logs[0].0 > 0 && logs.len() < 5, "{logs:?}");
+
+    let (shortest_len, _) = logs[0];
+    assert!(shortest_len > 0, "{logs:?}");
+    assert!(logs.len() < 5, "each of the five nodes has its own copy: {logs:?}");
 }
 
 #[test]
-fn fewer_keyframes_are_kept_of_a_large_cluster() {
-    let kept = |nodes: u32| {
+fn a_large_cluster_keeps_fewer_keyframes() {
+    let peak_keyframe_count = |nodes: u32| {
         let mut playground = playing(nodes, 7);
         playground.context.run.branches[0].history.keyframe_interval = 16;
-        let (mut max, mut distance) = (0, 16);
-        while distance < 64 {
+
+        // The interval doubles each time that the keyframes reach their limit. Wait for it twice.
+        let mut peak = 0;
+        while playground.history().keyframe_interval < 64 {
             advance(&mut playground, 5);
-            max = max.max(playground.history().keyframes.len());
-            distance = playground.history().keyframe_interval;
+            peak = peak.max(playground.history().keyframes.len());
         }
-        max
+        peak
     };
-    assert!(kept(5) > 200);
-    assert!(kept(51) <= 80);
+
+    // The limit is 256 keyframes or 4,096 nodes in all, which is 80 keyframes of 51 nodes.
+    assert!(peak_keyframe_count(5) > 200);
+    assert!(peak_keyframe_count(51) <= 80);
 }
 
-/// Without them, the original program would not give the original run again.
+/// Without these counts, switching back to the original program wouldn't reproduce the original
+/// run.
 #[test]
 fn a_folded_rerun_keeps_the_original_event_counts_of_its_actions() {
     let mut playground = playing(3, 7);
     pass(&mut playground, 500);
     act(&mut playground, "kill n1");
+
+    // In the rerun, the action happens five events later.
     let (mut rerun, _, original) = playground.history().for_rerun();
     let mut moved = original.clone();
     moved[0].when.events += 5;
     rerun.add(moved);
     rerun.fold();
-    assert_eq!(rerun.for_rerun().2, original);
+
+    let (_, _, actions) = rerun.for_rerun();
+    assert_eq!(actions, original);
 }

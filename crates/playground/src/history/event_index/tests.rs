@@ -1,5 +1,6 @@
-//! Marks that were dropped.
+//! Tests for how the event index limits the memory that the timeline's marks use.
 
+use expect_test::expect;
 use kvorum_determinism::time::Time;
 
 use super::*;
@@ -7,17 +8,19 @@ use crate::tests::driver::{pass, playing, seek};
 use crate::view::Landmark;
 use crate::{Input, Problem};
 
-/// There are so many marks that the first are dropped, among them that of the election.
 #[test]
 fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     let mut playground = playing(3, 7);
     pass(&mut playground, 1_000);
     assert!(playground.view().summary.leader.is_some());
+
+    // While every mark is kept, the index knows that there was no violation.
     assert_eq!(
         playground.apply(Input::Previous(Landmark::Violation)),
         Err(Problem::NoneBefore(Landmark::Violation)),
-        "all is kept, and there was none"
     );
+
+    // Add so many marks that the oldest ones are dropped, including the election's.
     let position = RunPosition { instant: playground.instant(), done: 0 };
     let event_index = &mut playground.context.run.branches[0].history.event_index;
     for _ in 0..MAX_MARKS {
@@ -26,18 +29,18 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     pass(&mut playground, 100);
     let refused = Err(Problem::NotKept(Landmark::Election));
     assert_eq!(playground.apply(Input::Previous(Landmark::Election)), refused);
-    // Only later marks are kept: which one came first is unknown.
+
+    // Searching forward from the start runs into the same gap.
     seek(&mut playground, 0);
     assert_eq!(playground.apply(Input::Next(Landmark::Election)), refused);
-    let told = Problem::NotKept(Landmark::Election).to_string();
-    assert!(
-        told.starts_with("no election was found because a long branch keeps only its most recent"),
-        "{told}"
-    );
 }
 
-/// Each branch allocates only for its own marks. Reserving the capacity of the longest would
-/// exhaust a page's memory.
+#[test]
+fn the_error_for_a_dropped_mark_explains_why_it_is_missing() {
+    expect![""].assert_eq(&Problem::NotKept(Landmark::Election).to_string());
+}
+
+/// If every fork reserved as much as the longest branch, the app would run out of memory.
 #[test]
 fn an_early_fork_reserves_no_capacity_for_later_marks() {
     let position = |at: u64| RunPosition {
@@ -48,9 +51,12 @@ fn an_early_fork_reserves_no_capacity_for_later_marks() {
     for at in 0..10_000 {
         event_index.push_mark(position(at), MarkKind::Commit);
     }
-    let left = event_index.until(position(9));
-    let (marks, kept) = (left.timeline.marks(), &left.mark_positions);
-    assert_eq!((marks.len(), kept.len()), (10, 10));
-    assert!(marks.capacity() < 100 && kept.capacity() < 100, "{}", kept.capacity());
-    assert_eq!(left.timeline.count(MarkKind::Commit), 10);
+
+    // Fork after the first ten marks.
+    let fork = event_index.until(position(9));
+
+    let (marks, positions) = (fork.timeline.marks(), &fork.mark_positions);
+    assert_eq!((marks.len(), positions.len()), (10, 10));
+    assert!(marks.capacity() < 100 && positions.capacity() < 100, "{}", positions.capacity());
+    assert_eq!(fork.timeline.count(MarkKind::Commit), 10);
 }

@@ -1,5 +1,5 @@
-//! Slices of well-known runs must consist of exactly these events, in this order, each with the
-//! indexes of its causes.
+//! Tests for the answers to *Why?* questions. A snapshot lists one event per line, and the numbers
+//! after `<-` refer to the lines that caused it.
 
 use std::fmt::Write as _;
 
@@ -11,6 +11,7 @@ use crate::tests::driver::{go, play_script};
 use crate::view::{CauseKind, CauseView};
 use crate::{Input, Playground};
 
+/// Asks a *Why?* question and waits for the explanation.
 fn ask(playground: &mut Playground, question: Question) -> Rc<Explanation> {
     go(playground, Input::Why(question)).unwrap();
     playground.explanation().unwrap()
@@ -32,18 +33,18 @@ fn listing(explanation: &Explanation) -> String {
     text
 }
 
-/// Asks a question at the instant that is shown, checks that the answer is closed, and lists it.
-fn why(playground: &mut Playground, question: Question) -> String {
+/// Asks a question, asserts that the answer is causally closed, and lists its events.
+fn explain(playground: &mut Playground, question: Question) -> String {
     let explanation = ask(playground, question);
     if let Ok(steps) = &explanation.answer {
-        check_closed(steps);
+        assert_causally_closed(steps);
     }
     listing(&explanation)
 }
 
 /// Asserts that every cause comes before its effect, that every event but the last causes another,
 /// and that only roots have no causes.
-fn check_closed(steps: &[CauseView]) {
+fn assert_causally_closed(steps: &[CauseView]) {
     for (place, step) in steps.iter().enumerate() {
         assert!(step.causes.iter().all(|cause| *cause < place), "{step:?}");
         let is_cause = steps.iter().any(|later| later.causes.contains(&place));
@@ -54,13 +55,14 @@ fn check_closed(steps: &[CauseView]) {
     }
 }
 
-/// The cause is the configuration entry, not the start of the cluster, when the node was a voter.
+/// n3 started as a voter, so the start of the cluster can't explain why it's a learner.
 #[test]
-fn a_learner_is_one_by_the_entry_that_says_so() {
+fn a_demoted_nodes_role_is_traced_to_the_configuration_entry() {
     let script = "cluster 3 seed 42\ntimeout n1\nwait leader\ndemote n3\nwait agree\n";
     let explanation = ask(&mut play_script(script), Question::Role(3));
+
     let steps = explanation.answer.as_ref().unwrap();
-    check_closed(steps);
+    assert_causally_closed(steps);
     assert!(
         steps.iter().any(|step| step.text.contains("learning n3")),
         "{}",
@@ -85,9 +87,10 @@ mod recorded;
 mod windows;
 
 #[test]
-fn without_the_commit_rule_of_figure_8_this_led_to_a_leader_without_a_committed_entry() {
+fn the_figure_8_violation_is_traced_to_the_disabled_rule_and_both_elections() {
     let mut playground = play_script(script!("figure-8-rule-off"));
-    let causes = why(&mut playground, Question::Broken("leader-completeness"));
+
+    let causes = explain(&mut playground, Question::Broken("leader-completeness"));
     expect![[r#"
         0 [action] The current-term-commit rule is off. Normally, a leader commits an entry by counting copies only if it's from the current term.
         1 [request] You sent `set b one` to n1.
@@ -129,26 +132,45 @@ fn without_the_commit_rule_of_figure_8_this_led_to_a_leader_without_a_committed_
 }
 
 #[test]
-fn without_the_commit_rule_of_figure_8_all_else_that_is_so_has_its_reasons_too() {
+fn a_nodes_term_is_traced_to_the_election_that_started_it() {
     let mut playground = play_script(script!("figure-8-rule-off"));
-    let causes = why(&mut playground, Question::Term(2));
+
+    let causes = explain(&mut playground, Question::Term(2));
     expect![[r#"
         0 [action] The action `timeout n5` takes effect.
         1 [node] n5's election timer expires after 50 ms, so it starts an election for term 4 (§5.2). <- 0
         2 [node] n2 learns about term 4 from n5 and moves to that term (§5.1). <- 1
     "#]].assert_eq(&causes);
-    let causes = why(&mut playground, Question::Vote(3));
+}
+
+#[test]
+fn a_vote_is_traced_to_the_candidates_timeout() {
+    let mut playground = play_script(script!("figure-8-rule-off"));
+
+    let causes = explain(&mut playground, Question::Vote(3));
     expect![[r#"
         0 [action] The action `timeout n5` takes effect.
         1 [node] n5's election timer expires after 50 ms, so it starts an election for term 4 (§5.2). <- 0
         2 [disk] n5 has saved term 4 and its vote for itself to disk. <- 1
         3 [node] n3 votes for n5 in term 4 because n5's log (term 2, index 2) is at least as up to date as its own (§5.4.1). <- 2
     "#]].assert_eq(&causes);
+}
+
+#[test]
+fn a_dead_nodes_role_is_traced_to_the_kill() {
+    let mut playground = play_script(script!("figure-8-rule-off"));
+
     assert_eq!(
-        why(&mut playground, Question::Role(1)),
+        explain(&mut playground, Question::Role(1)),
         "0 [action] n1 is killed and loses everything that wasn't saved to disk.\n"
     );
-    let causes = why(&mut playground, Question::Entry(3, 2));
+}
+
+#[test]
+fn a_followers_entry_is_traced_to_the_request_and_the_senders_election() {
+    let mut playground = play_script(script!("figure-8-rule-off"));
+
+    let causes = explain(&mut playground, Question::Entry(3, 2));
     expect![[r#"
         0 [request] You sent `set b one` to n1.
         1 [node] n1 appends entry 2 and sends it to its followers (§5.3). <- 0
@@ -169,25 +191,30 @@ fn without_the_commit_rule_of_figure_8_all_else_that_is_so_has_its_reasons_too()
 }
 
 #[test]
-fn what_is_not_so_has_no_reason() {
+fn a_question_with_a_false_premise_gets_a_message_instead_of_causes() {
     let mut playground = play_script(script!("figure-8-rule-off"));
+
     assert_eq!(
-        why(&mut playground, Question::Key(5, "b".to_string())),
+        explain(&mut playground, Question::Key(5, "b".to_string())),
         "n5 hasn't applied any changes to b since it started.\n"
     );
-    assert_eq!(why(&mut playground, Question::Entry(2, 7)), "n2's log doesn't contain entry 7.\n");
-    assert_eq!(why(&mut playground, Question::Role(9)), "n9 doesn't exist at this point.\n");
     assert_eq!(
-        why(&mut playground, Question::Broken("one-vote")),
+        explain(&mut playground, Question::Entry(2, 7)),
+        "n2's log doesn't contain entry 7.\n"
+    );
+    assert_eq!(explain(&mut playground, Question::Role(9)), "n9 doesn't exist at this point.\n");
+    assert_eq!(
+        explain(&mut playground, Question::Broken("one-vote")),
         "one-vote holds at this point.\n"
     );
 }
 
 #[test]
-fn a_leadership_is_caused_by_a_timer_and_by_the_votes_counted() {
+fn leadership_is_traced_to_a_timeout_and_the_votes_that_were_counted() {
     let mut playground = play_script(script!("first-election"));
     let leader = playground.view().summary.leader.unwrap().0;
-    let causes = why(&mut playground, Question::Role(leader));
+
+    let causes = explain(&mut playground, Question::Role(leader));
     expect![[r#"
         0 [timer] n4's election timer expires after 206 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         1 [node] n3 would vote for n4 in term 1 (thesis §9.6). <- 0
@@ -203,7 +230,15 @@ fn a_leadership_is_caused_by_a_timer_and_by_the_votes_counted() {
         11 [node] n4 counts n2's vote and now has 3 of the 3 votes it needs (§5.2). <- 9
         12 [node] n4 becomes leader of term 1 with 3 of 5 votes (§5.2). <- 5 10 11
     "#]].assert_eq(&causes);
-    let causes = why(&mut playground, Question::Vote(leader % 3 + 1));
+}
+
+#[test]
+fn a_vote_is_traced_back_through_the_pre_vote() {
+    let mut playground = play_script(script!("first-election"));
+    let leader = playground.view().summary.leader.unwrap().0;
+    let follower = leader % 3 + 1;
+
+    let causes = explain(&mut playground, Question::Vote(follower));
     expect![[r#"
         0 [timer] n4's election timer expires after 206 ms, so it starts a pre-vote for term 1 (thesis §9.6).
         1 [node] n3 would vote for n4 in term 1 (thesis §9.6). <- 0
@@ -215,9 +250,10 @@ fn a_leadership_is_caused_by_a_timer_and_by_the_votes_counted() {
 }
 
 #[test]
-fn a_key_is_caused_by_the_commit_and_by_the_request() {
+fn a_keys_value_is_traced_to_the_request_and_its_commit() {
     let mut playground = play_script("cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n");
-    let causes = why(&mut playground, Question::Key(2, "color".to_string()));
+
+    let causes = explain(&mut playground, Question::Key(2, "color".to_string()));
     expect![[r#"
         0 [request] You sent `set color blue` to n1.
         1 [request] You sent `set color blue` to n2 (attempt 2). <- 0
@@ -230,7 +266,13 @@ fn a_key_is_caused_by_the_commit_and_by_the_request() {
         8 [node] n2 applies entry 2, `set color blue`. <- 2 7
     "#]]
     .assert_eq(&causes);
-    let causes = why(&mut playground, Question::Commit(2));
+}
+
+#[test]
+fn the_commit_index_is_traced_to_the_disks_of_a_majority() {
+    let mut playground = play_script("cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n");
+
+    let causes = explain(&mut playground, Question::Commit(2));
     expect![[r#"
         0 [request] You sent `set color blue` to n1.
         1 [request] You sent `set color blue` to n2 (attempt 2). <- 0
@@ -245,33 +287,39 @@ fn a_key_is_caused_by_the_commit_and_by_the_request() {
 }
 
 #[test]
-fn what_a_disk_kept_has_causes_from_before_the_crash() {
+fn after_a_restart_only_durable_state_is_traced_to_before_the_crash() {
     let script = "cluster 3 seed 5\nwait leader\nset color blue\nwait agree\n\
                   kill n2\nrestart n2\nwait 1ms\n";
     let mut playground = play_script(script);
-    let causes = why(&mut playground, Question::Entry(2, 2));
+
+    // The entry was on disk, so it keeps its original causes.
+    let causes = explain(&mut playground, Question::Entry(2, 2));
     expect![[r#"
         0 [request] You sent `set color blue` to n1.
         1 [request] You sent `set color blue` to n2 (attempt 2). <- 0
         2 [node] n2 appends entry 2 and sends it to its followers (§5.3). <- 1
     "#]]
     .assert_eq(&causes);
+
+    // The role and the commit index were lost in the crash.
     assert_eq!(
-        why(&mut playground, Question::Role(2)),
+        explain(&mut playground, Question::Role(2)),
         "0 [action] n2 restarts and loads 2 entries from disk.\n"
     );
     assert_eq!(
-        why(&mut playground, Question::Commit(2)),
+        explain(&mut playground, Question::Commit(2)),
         "n2 doesn't know of any committed entries.\n"
     );
 }
 
 #[test]
-fn a_key_from_a_snapshot_has_causes_at_its_sender() {
+fn a_key_from_a_snapshot_is_traced_to_the_node_that_sent_the_snapshot() {
+    // n3 misses four writes, so it has to catch up from a snapshot.
     let script = "cluster 3 seed 5\nsnapshot every 2\nwait leader\nkill n3\nset a one\nset b two\n\
                   set c three\nset d four\nrestart n3\nwait agree\n";
     let mut playground = play_script(script);
-    let causes = why(&mut playground, Question::Key(3, "a".to_string()));
+
+    let causes = explain(&mut playground, Question::Key(3, "a".to_string()));
     expect![[r#"
         0 [request] You sent `set a one` to n1.
         1 [request] You sent `set a one` to n2 (attempt 2). <- 0
@@ -289,12 +337,14 @@ fn a_key_from_a_snapshot_has_causes_at_its_sender() {
 }
 
 #[test]
-fn the_console_explains_too() {
+fn the_why_command_prints_its_answer_in_the_console() {
     let mut playground = play_script("cluster 3 seed 5\nwait leader\n");
     let from = playground.console(0).count() as u64;
+
     for line in ["why n2 term", "why n2 key color"] {
         go(&mut playground, Input::Console(line.to_string())).unwrap();
     }
+
     let lines = playground.console(from).map(|line| line.text.clone() + "\n");
     expect![[r#"
         why n2 term
@@ -304,6 +354,12 @@ fn the_console_explains_too() {
         why n2 key color
         n2 hasn't applied any changes to color since it started.
     "#]].assert_eq(&lines.collect::<String>());
+}
+
+#[test]
+fn the_why_command_rejects_an_unknown_subject() {
+    let mut playground = play_script("cluster 3 seed 5\nwait leader\n");
+
     let refused = playground.apply(Input::Console("why n2 mood".to_string())).unwrap_err();
     assert!(refused.to_string().contains("expected one of term, vote, role, commit, entry, key"));
 }
@@ -314,15 +370,18 @@ fn every_answer_is_causally_closed() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/scripts");
     for script in sweep::sample(2, test_support::folder::list_entries(folder)) {
         let mut playground = play_script(&std::fs::read_to_string(&script).unwrap());
+
         for node in playground.view().nodes {
             let (id, last) = (node.id.0, node.log_len);
             let keys = node.store.iter().map(|(key, _)| Question::Key(id, key.clone()));
             let entries = node.log.iter().map(|entry| Question::Entry(id, entry.index));
             let others = [Question::Term(id), Question::Vote(id), Question::Role(id)];
+
             for question in keys.chain(entries).chain(others).chain([Question::Commit(id)]) {
                 let explanation = ask(&mut playground, question.clone());
                 match &explanation.answer {
-                    Ok(steps) => check_closed(steps),
+                    Ok(steps) => assert_causally_closed(steps),
+                    // Only a node that has no vote or no commit may lack an explanation.
                     Err(_) => assert!(
                         matches!(question, Question::Vote(_)) && node.voted_for.is_none()
                             || matches!(question, Question::Commit(_)) && node.commit_index == 0,

@@ -6,13 +6,15 @@ use super::*;
 use crate::tests::driver::{act, advance, go, pass, playing, seek};
 use crate::{Input, Playground, Problem};
 
-/// Branch A kills the leader at 600 ms; branch B does not, and writes a little later.
+/// Branch 0 kills the leader at 600 ms. Branch 1, which is shown, writes `color` at 700 ms instead.
+/// Also returns that leader.
 fn two_branches() -> (Playground, NodeId) {
     let mut playground = playing(3, 7);
     pass(&mut playground, 600);
     let leader = playground.view().summary.leader.unwrap();
     act(&mut playground, &format!("kill {leader}"));
     pass(&mut playground, 900);
+
     go(&mut playground, Input::Undo).unwrap();
     pass(&mut playground, 100);
     act(&mut playground, "set color blue");
@@ -20,7 +22,8 @@ fn two_branches() -> (Playground, NodeId) {
     (playground, leader)
 }
 
-fn compared(playground: &mut Playground) -> ComparisonView {
+/// Advances frames until the comparison has finished, and returns it.
+fn wait_for_comparison(playground: &mut Playground) -> ComparisonView {
     for _ in 0..50 {
         advance(playground, 16);
         let view = playground.view().comparison.unwrap();
@@ -28,46 +31,62 @@ fn compared(playground: &mut Playground) -> ComparisonView {
             return view;
         }
     }
-    panic!("the comparison does not end");
+    panic!("the comparison never finished");
 }
 
 #[test]
-fn two_branches_diverge_where_one_has_another_action() {
+fn branches_diverge_at_the_first_action_that_only_one_has() {
     let (mut playground, leader) = two_branches();
     playground.apply(Input::Compare(Some(0))).unwrap();
-    let view = compared(&mut playground);
+
+    let view = wait_for_comparison(&mut playground);
     let Some(BranchDivergence::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
         panic!("{view:?}")
     };
     assert_eq!(theirs.text, Some(format!("you ran `kill {leader}`")));
     assert_eq!(theirs.at, Time::from_micros(600_000));
-    assert!(ours.at >= theirs.at, "the event that happens without it");
+    assert!(ours.at >= theirs.at, "our first different event can't come before the kill");
+}
 
-    let nodes = view.nodes.unwrap();
-    let old = nodes.iter().find(|node| node.id == leader).unwrap();
-    assert!(old.rows.contains(&("state", "running".to_string(), "down".to_string())), "{old:?}");
+#[test]
+fn a_comparison_lists_how_each_node_differs_between_the_branches() {
+    let (mut playground, leader) = two_branches();
+    playground.apply(Input::Compare(Some(0))).unwrap();
+
+    let nodes = wait_for_comparison(&mut playground).nodes.unwrap();
+
+    // Each row has a name, our value, and the other branch's value.
+    let leader_diff = nodes.iter().find(|node| node.id == leader).unwrap();
+    assert!(
+        leader_diff.rows.contains(&("state", "running".to_string(), "down".to_string())),
+        "{leader_diff:?}"
+    );
+
     let others = nodes.iter().filter(|node| node.id != leader);
     let stores = others.filter(|node| {
         node.rows.contains(&("store", "color = blue".to_string(), "empty".to_string()))
     });
-    assert_eq!(stores.count(), 2, "the followers have it: {nodes:?}");
+    assert_eq!(stores.count(), 2, "both followers have the write: {nodes:?}");
 }
 
 #[test]
-fn a_comparison_follows_the_instant_that_is_shown() {
+fn a_comparison_follows_the_time_and_branch_that_are_shown() {
     let (mut playground, _) = two_branches();
     playground.apply(Input::Compare(Some(0))).unwrap();
-    assert!(!compared(&mut playground).nodes.unwrap().is_empty());
+    assert!(!wait_for_comparison(&mut playground).nodes.unwrap().is_empty());
+
     seek(&mut playground, 500_000);
-    let view = compared(&mut playground);
+    let view = wait_for_comparison(&mut playground);
     assert_eq!(
         (view.at, view.nodes),
         (Time::from_micros(500_000), Some(Vec::new())),
         "they are equal before they diverge"
     );
+
+    // Switching to the other branch ends the comparison.
     go(&mut playground, Input::Branch(0)).unwrap();
     advance(&mut playground, 16);
-    assert_eq!(playground.view().comparison, None, "nothing is compared with itself");
+    assert_eq!(playground.view().comparison, None, "a branch isn't compared with itself");
 }
 
 #[test]
@@ -76,24 +95,33 @@ fn branches_with_the_same_actions_do_not_diverge() {
     pass(&mut playground, 300);
     act(&mut playground, "heal");
     pass(&mut playground, 300);
+
+    // Undo the action, and repeat it on the new branch.
     go(&mut playground, Input::Undo).unwrap();
     act(&mut playground, "heal");
     pass(&mut playground, 200);
+
     playground.apply(Input::Compare(Some(0))).unwrap();
-    assert_eq!(compared(&mut playground).parting, Some(BranchDivergence::Nowhere));
+    assert_eq!(wait_for_comparison(&mut playground).parting, Some(BranchDivergence::Nowhere));
+
+    // The current branch can't be compared with itself.
     assert_eq!(playground.apply(Input::Compare(Some(1))), Err(Problem::NoBranch));
+
+    // Comparing with nothing ends the comparison.
     playground.apply(Input::Compare(None)).unwrap();
     assert_eq!(playground.view().comparison, None);
 }
 
-/// On branch A a rule is switched a moment before the leader dies, on branch B it is not.
-fn parted_by_a_rule() -> Playground {
+/// Both branches kill the leader at about 600 ms, but only branch 0 turns off pre-vote first.
+/// Branch 1 is shown and compared with it.
+fn branches_that_differ_in_prevote() -> Playground {
     let mut playground = playing(3, 7);
     pass(&mut playground, 600);
     act(&mut playground, "rule prevote off");
     let leader = playground.view().summary.leader.unwrap();
     act(&mut playground, &format!("kill {leader}"));
     pass(&mut playground, 900);
+
     seek(&mut playground, 599_999);
     act(&mut playground, &format!("kill {leader}"));
     pass(&mut playground, 900);
@@ -103,13 +131,16 @@ fn parted_by_a_rule() -> Playground {
 
 #[test]
 fn a_rule_makes_branches_diverge_only_where_it_has_an_effect() {
-    let mut playground = parted_by_a_rule();
-    let view = compared(&mut playground);
+    let mut playground = branches_that_differ_in_prevote();
+
+    let view = wait_for_comparison(&mut playground);
     let Some(BranchDivergence::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
         panic!("{view:?}")
     };
-    assert!(ours.text.unwrap().contains("it starts a pre-vote"), "as with pre-vote");
-    assert!(theirs.text.unwrap().contains("it starts an election for term 2"), "as without");
+
+    // The branches first differ when an election timer expires.
+    assert!(ours.text.unwrap().contains("it starts a pre-vote"));
+    assert!(theirs.text.unwrap().contains("it starts an election for term 2"));
     assert!(
         ours.at == theirs.at && ours.at > Time::from_micros(650_000),
         "long after the rule was switched"
@@ -121,65 +152,82 @@ fn a_rule_makes_branches_diverge_only_where_it_has_an_effect() {
 fn the_other_branch_is_shown_at_the_same_instant() {
     let (mut playground, leader) = two_branches();
     assert_eq!((playground.other_view(), playground.other_motion()), (None, None));
+
     playground.apply(Input::Compare(Some(0))).unwrap();
-    compared(&mut playground);
-    let status = |playground: &Playground| {
+    wait_for_comparison(&mut playground);
+
+    let other_leader_status = |playground: &Playground| {
         let view = playground.other_view().unwrap();
         assert_eq!(view.clock.now, playground.now());
         let node = view.nodes.iter().find(|node| node.id == leader).unwrap();
         node.status
     };
-    assert_eq!(status(&playground), kvorum_sim::cluster::Status::Down, "there it was killed");
+
+    // On the other branch, the leader is dead by now and has no timer.
+    assert_eq!(other_leader_status(&playground), kvorum_sim::cluster::Status::Down);
     let timers = playground.other_motion().unwrap().timers;
     assert!(timers.iter().all(|(node, _)| *node != leader), "{timers:?}");
+
+    // Before the kill, both branches look the same.
     seek(&mut playground, 500_000);
-    compared(&mut playground);
-    assert_eq!(status(&playground), kvorum_sim::cluster::Status::Running, "there it was not yet");
+    wait_for_comparison(&mut playground);
+    assert_eq!(other_leader_status(&playground), kvorum_sim::cluster::Status::Running);
     let (view, other) = (playground.view(), playground.other_view().unwrap());
     assert_eq!((view.nodes, view.committed), (other.nodes, other.committed));
 }
 
-/// A page is redrawn whenever the revision grows, so that must not happen in every frame only
-/// because time passes.
+/// The app redraws whenever the revision changes, so the passing of time alone must not change it.
 #[test]
-fn while_nothing_happens_the_other_branch_does_not_raise_the_revision() {
+fn a_comparison_does_not_raise_the_revision_while_no_events_happen() {
     let (mut playground, _) = two_branches();
     seek(&mut playground, 100_000);
     playground.apply(Input::Compare(Some(0))).unwrap();
-    compared(&mut playground);
+    wait_for_comparison(&mut playground);
+
+    // Play ten frames so slowly that no event happens.
     playground.apply(Input::Speed(crate::view::Speed::new(1))).unwrap();
     playground.apply(Input::Play).unwrap();
     let (revision, events) = (playground.revision(), playground.view().clock.events);
     for _ in 0..10 {
         advance(&mut playground, 16);
     }
+
     assert_eq!(playground.view().clock.events, events, "nothing happened");
     assert!(playground.now() > Time::from_micros(100_000) && playground.revision() == revision);
-    assert_eq!(playground.other_view().unwrap().clock.now, playground.now(), "it followed");
+    assert_eq!(
+        playground.other_view().unwrap().clock.now,
+        playground.now(),
+        "the other branch keeps up"
+    );
 }
 
-/// An action on one branch can cause an event before the other has any action: an election that
-/// begins at once, before a request a little later.
+/// The election on branch 1 causes events before branch 0 has had any action, but the divergence is
+/// still attributed to the action that started it.
 #[test]
-fn an_action_may_cause_an_event_before_the_other_branch_has_an_action() {
+fn branches_diverge_at_the_earlier_action_whichever_branch_is_shown() {
+    // Branch 0 writes at 20 ms, and branch 1 starts an election at 0 ms.
     let mut playground = playing(5, 42);
     pass(&mut playground, 20);
     act(&mut playground, "set a b");
     pass(&mut playground, 30);
     seek(&mut playground, 0);
     act(&mut playground, "timeout n1");
+
     playground.apply(Input::Compare(Some(0))).unwrap();
-    let Some(BranchDivergence::At { ours: Some(ours), .. }) = compared(&mut playground).parting
+    let Some(BranchDivergence::At { ours: Some(ours), .. }) =
+        wait_for_comparison(&mut playground).parting
     else {
-        panic!("they diverge")
+        panic!("expected a divergence")
     };
     assert_eq!((ours.at, ours.text), (Time::ZERO, Some("you ran `timeout n1`".to_string())));
-    // The comparison from the other branch gives the same.
+
+    // Comparing in the other direction finds the same action.
     go(&mut playground, Input::Branch(0)).unwrap();
     playground.apply(Input::Compare(Some(1))).unwrap();
-    let Some(BranchDivergence::At { theirs: Some(theirs), .. }) = compared(&mut playground).parting
+    let Some(BranchDivergence::At { theirs: Some(theirs), .. }) =
+        wait_for_comparison(&mut playground).parting
     else {
-        panic!("they part")
+        panic!("expected a divergence")
     };
     assert_eq!((theirs.at, theirs.text), (Time::ZERO, Some("you ran `timeout n1`".to_string())));
 }

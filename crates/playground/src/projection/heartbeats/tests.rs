@@ -34,7 +34,7 @@ fn pulse_starts(playground: &mut Playground) -> Vec<bool> {
     (0..10 * FRAMES_PER_SECOND).map(play_frame).collect()
 }
 
-fn count(starts: &[bool]) -> usize {
+fn count_pulses(starts: &[bool]) -> usize {
     starts.iter().filter(|has_started| **has_started).count()
 }
 
@@ -43,21 +43,25 @@ fn the_leader_pulses_once_for_each_round_of_heartbeats() {
     // At a twentieth of real time, the default interval of 50 ms takes one second.
     let mut playground = calm_cluster(Speed::new(50));
 
-    assert_eq!(count(&pulse_starts(&mut playground)), 10);
+    assert_eq!(count_pulses(&pulse_starts(&mut playground)), 10);
     assert_eq!(playground.traffic().pulses[0].node, LEADER);
 }
 
 #[test]
-fn a_leader_that_sends_nothing_has_no_pulse() {
+fn a_killed_or_paused_leader_has_no_pulse() {
     for fault in ["kill n1", "pause n1"] {
         let mut playground = calm_cluster(Speed::new(50));
         act(&mut playground, fault);
         assert_eq!(playground.traffic().pulses, [], "{fault}");
     }
+}
 
+#[test]
+fn a_leader_without_followers_has_no_pulse() {
     let mut single_node = Playground::new(1, 1);
     single_node.apply(Input::Speed(Speed::new(100))).unwrap();
-    assert_eq!(count(&pulse_starts(&mut single_node)), 0);
+
+    assert_eq!(count_pulses(&pulse_starts(&mut single_node)), 0);
     assert_eq!(single_node.view().summary.leader, Some(LEADER));
 }
 
@@ -72,7 +76,7 @@ fn the_leader_never_flashes_more_than_three_times_a_second() {
             }
 
             let starts = pulse_starts(&mut playground);
-            let most = starts.windows(FRAMES_PER_SECOND).map(count).max().unwrap();
+            let most = starts.windows(FRAMES_PER_SECOND).map(count_pulses).max().unwrap();
             assert!(most <= 3, "{most} flashes at speed {speed}, with reads: {has_reads}");
         }
     }
@@ -80,6 +84,7 @@ fn the_leader_never_flashes_more_than_three_times_a_second() {
 
 #[test]
 fn rewinding_brings_back_the_same_pulse() {
+    // Pause just after a heartbeat has reset a timer.
     let mut playground = calm_cluster(Speed::new(50));
     while playground.traffic().timer_resets.is_empty() {
         playground.apply(Input::Advance(FRAME)).unwrap();
@@ -88,6 +93,7 @@ fn rewinding_brings_back_the_same_pulse() {
     let paused_at = playground.now();
     let paused = playground.traffic();
 
+    // Play on for ten seconds, and then rewind.
     playground.apply(Input::Play).unwrap();
     pulse_starts(&mut playground);
     go(&mut playground, Input::Seek(paused_at)).unwrap();
@@ -107,6 +113,7 @@ fn a_timer_is_highlighted_when_a_heartbeat_reaches_it() {
         })
     };
 
+    // Step until the next heartbeat has just reached n2.
     while !is_on_its_way(&playground) {
         playground.apply(Input::Step).unwrap();
     }
@@ -114,6 +121,7 @@ fn a_timer_is_highlighted_when_a_heartbeat_reaches_it() {
         playground.apply(Input::Step).unwrap();
     }
 
+    // n2's highlight has only just begun. n5 is cut off, so it has none.
     let resets = playground.traffic().timer_resets;
     assert!(resets.iter().any(|reset| reset.node == NodeId(2) && reset.progress < 0.01));
     assert!(resets.iter().all(|reset| reset.node != NodeId(5)), "{resets:?}");

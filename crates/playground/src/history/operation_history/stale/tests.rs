@@ -13,11 +13,13 @@ const N1_LEADS: &str = "cluster 3 seed 7\nhold elections\ntimeout n1\nwait leade
 const READ_AFTER_FAILED_CAS: &str =
     "set x a\ncas x z a\nwait agree\npartition n3\nset x b\nget x from n3 stale\n";
 
-fn run(script: &str) -> Playground {
+/// Plays `script` on a three-node cluster in which n1 is the leader.
+fn play_with_leader(script: &str) -> Playground {
     play_script(&format!("{N1_LEADS}{script}"))
 }
 
-fn latest_mark(playground: &Playground) -> Option<String> {
+/// The note that marks the latest request as a stale read, if it has one.
+fn latest_stale_mark(playground: &Playground) -> Option<String> {
     playground.request_facts().remove(0).missed
 }
 
@@ -32,11 +34,13 @@ fn inferred_reads(playground: &Playground) -> StaleReads {
     history.stale_reads
 }
 
+/// The failed CAS tried to write `a`, but that can't explain why the read returned `a` after `b`
+/// was acknowledged.
 #[test]
 fn a_failed_cas_does_not_excuse_a_stale_read() {
-    let playground = run(READ_AFTER_FAILED_CAS);
+    let playground = play_with_leader(READ_AFTER_FAILED_CAS);
 
-    assert_eq!(latest_mark(&playground).as_deref(), Some("b was saved"));
+    assert_eq!(latest_stale_mark(&playground).as_deref(), Some("b was saved"));
     assert!(inferred_reads(&playground).contains(playground.request_facts()[0].id));
 }
 
@@ -44,7 +48,7 @@ fn a_failed_cas_does_not_excuse_a_stale_read() {
 fn the_caption_says_that_a_read_was_stale() {
     // A modified cluster gets its captions from the event log instead of the story.
     for setup in ["", "rule read-confirmation off\n"] {
-        let mut playground = run(&format!("{setup}{READ_AFTER_FAILED_CAS}"));
+        let mut playground = play_with_leader(&format!("{setup}{READ_AFTER_FAILED_CAS}"));
         go(&mut playground, Input::StepBack).unwrap();
         go(&mut playground, Input::SeekEnd).unwrap();
 
@@ -58,17 +62,19 @@ fn the_caption_says_that_a_read_was_stale() {
 
 #[test]
 fn a_stale_read_stays_marked_after_it_has_left_the_history() {
-    let mut playground = run(READ_AFTER_FAILED_CAS);
+    let mut playground = play_with_leader(READ_AFTER_FAILED_CAS);
     let read_at = playground.now();
 
+    // Push the read out of the history with other operations.
     act(&mut playground, "clients 8 keys 8 writes 50% every 5ms");
     pass(&mut playground, 2_000);
     assert!(playground.operations().since > read_at);
-    assert_eq!(latest_mark(&playground).as_deref(), Some("b was saved"));
+    assert_eq!(latest_stale_mark(&playground).as_deref(), Some("b was saved"));
 
+    // A new stale read is marked too, but the write that it missed is no longer known.
     act(&mut playground, "get x from n3 stale &");
     pass(&mut playground, 50);
-    assert_eq!(latest_mark(&playground).as_deref(), Some("it had changed"));
+    assert_eq!(latest_stale_mark(&playground).as_deref(), Some("it had changed"));
 }
 
 /// With only three values, a failed or unanswered write often has the value that a read returns.
@@ -100,14 +106,18 @@ fn a_response_is_marked_stale_exactly_when_the_counter_rises() {
         let mut playground = play_script(&format!("cluster 3 seed {seed}\nwait leader\n"));
 
         for step in 0..40 {
+            // Perform a random write or fault.
             act(&mut playground, &random_line(&mut rng));
             pass(&mut playground, rng.range(1..=80));
 
+            // Read from a random node, and see whether the checker counts the read as stale.
             let count_before = playground.run().count(Metric::StaleReads);
             act(&mut playground, &format!("get x from n{} stale &", rng.range(1..=3)));
             pass(&mut playground, 40);
             let is_counted = playground.run().count(Metric::StaleReads) > count_before;
 
+            // The mark must agree. Inferring from responses alone may miss a stale read, but must
+            // never invent one.
             let read = playground.request_facts().into_iter().find(|it| it.is_read).unwrap();
             let is_inferred = inferred_reads(&playground).contains(read.id);
             assert_eq!(read.missed.is_some(), is_counted, "seed {seed}, step {step}");

@@ -7,9 +7,12 @@ use kvorum_sim::cluster::Server;
 use super::*;
 use crate::jobs::causality::replay::CausalReplay;
 
-fn contradiction(playground: &mut Playground, property: &'static str) -> String {
+/// Lists the facts that contradict each other in a violation of `property`, each followed by the
+/// event that established it.
+fn list_contradicting_facts(playground: &mut Playground, property: &'static str) -> String {
     let explanation = ask(playground, Question::Broken(property));
-    check_closed(explanation.answer.as_ref().unwrap());
+    assert_causally_closed(explanation.answer.as_ref().unwrap());
+
     let found = playground.contradictions();
     let found = found.iter().find(|found| found.property == property).unwrap();
     found.facts.iter().fold(String::new(), |text, fact| {
@@ -18,7 +21,7 @@ fn contradiction(playground: &mut Playground, property: &'static str) -> String 
 }
 
 #[test]
-fn the_facts_of_a_contradiction_are_listed() {
+fn each_kind_of_violation_lists_the_facts_that_contradict_each_other() {
     let scripts = [
         (script!("figure-8-rule-off"), "leader-completeness"),
         (script!("stale-leader-rule-off"), "linearizability"),
@@ -29,9 +32,10 @@ fn the_facts_of_a_contradiction_are_listed() {
         (script!("sessions-in-snapshots-rule-off"), "state-machine-safety"),
         (script!("log-gap"), "log-matching"),
     ];
+
     let listing = scripts.iter().fold(String::new(), |text, (script, property)| {
         let mut playground = play_script(script);
-        text + property + "\n" + &contradiction(&mut playground, property) + "\n"
+        text + property + "\n" + &list_contradicting_facts(&mut playground, property) + "\n"
     });
     expect![[r#"
         leader-completeness
@@ -71,7 +75,11 @@ fn the_facts_of_a_contradiction_are_listed() {
 
 /// Lists the facts that would contradict each other if a checker found this evidence at the end of
 /// a script. The evidence is made up, because the property holds as long as all rules are on.
-fn facts(script: &str, property: Property, evidence: impl Fn(&CausalReplay) -> Evidence) -> String {
+fn list_facts_for_evidence(
+    script: &str,
+    property: Property,
+    evidence: impl Fn(&CausalReplay) -> Evidence,
+) -> String {
     let playground = play_script(script);
     let recording = &playground.history().recording;
     let mut replay = CausalReplay::new(recording, Behavior::NEWEST);
@@ -84,21 +92,25 @@ fn facts(script: &str, property: Property, evidence: impl Fn(&CausalReplay) -> E
 }
 
 /// n3 votes for n1 before its slow disk has the vote, crashes, and votes for n2 in the same term.
-const FORGOTTEN: &str = "cluster 3 seed 1\nrule vote-on-disk off\ndisk n3 fsync 50ms\n\
+const VOTE_LOST_IN_CRASH: &str = "cluster 3 seed 1\nrule vote-on-disk off\ndisk n3 fsync 50ms\n\
     partition n2\nwait 100ms\ntimeout n1\nwait 70ms\nkill n3\nrestart n3\npartition n1\nwait 1s\n";
 
 /// n3 votes for n1, its disk is wiped, and it votes for n2 in the same term.
-const WIPED: &str = "cluster 3 seed 31\ncut n1 -> n2\ncut n2 -> n1\ntimeout n1\nwait leader\n\
-    wipe n3\npartition n1 | n2 n3\nrestart n3\nwait 1s\n";
+const VOTE_LOST_IN_WIPE: &str = "cluster 3 seed 31\ncut n1 -> n2\ncut n2 -> n1\ntimeout n1\n\
+    wait leader\nwipe n3\npartition n1 | n2 n3\nrestart n3\nwait 1s\n";
 
-/// Two leaders of one term: both elections, and the nodes that voted for both.
+/// If a node voted for both leaders, its two votes are listed as well.
 #[test]
-fn two_leaders_are_told_with_both_their_elections() {
-    let halved = "cluster 3 seed 7\nrule majority-quorum off\nwait 1s\n";
-    let listing = [halved, FORGOTTEN, WIPED].into_iter().fold(String::new(), |text, script| {
-        let mut playground = play_script(script);
-        text + &contradiction(&mut playground, "election-safety") + "\n"
-    });
+fn two_leaders_in_a_term_are_listed_with_their_votes() {
+    let without_majority = "cluster 3 seed 7\nrule majority-quorum off\nwait 1s\n";
+
+    let listing = [without_majority, VOTE_LOST_IN_CRASH, VOTE_LOST_IN_WIPE].into_iter().fold(
+        String::new(),
+        |text, script| {
+            let mut playground = play_script(script);
+            text + &list_contradicting_facts(&mut playground, "election-safety") + "\n"
+        },
+    );
     expect![[r#"
         n3 is the leader of term 1, with votes from n3: n3 becomes leader of term 1 with 1 of 3 votes (§5.2).
         n2 is the leader of term 1, with votes from n2: n2 becomes leader of term 1 with 1 of 3 votes (§5.2).
@@ -118,9 +130,11 @@ fn two_leaders_are_told_with_both_their_elections() {
 
 #[test]
 fn the_causes_of_two_leaders_lead_to_both_elections() {
-    let mut playground = play_script(WIPED);
-    contradiction(&mut playground, "election-safety");
-    let listing = explained(&mut playground, "election-safety");
+    let mut playground = play_script(VOTE_LOST_IN_WIPE);
+    // This also asserts that the explanation is causally closed.
+    list_contradicting_facts(&mut playground, "election-safety");
+
+    let listing = list_causes(&mut playground, "election-safety");
     expect![[r#"
         The action `timeout n1` takes effect.
         n1's election timer expires after 0 ms, so it starts a pre-vote for term 1 (thesis §9.6).
@@ -147,13 +161,13 @@ fn the_causes_of_two_leaders_lead_to_both_elections() {
     "#]].assert_eq(&listing);
 }
 
-/// A node that votes twice in a term has forgotten its vote, because of a switched-off rule or its
-/// disk.
+/// The snapshot shows the two votes, followed by the events that led to them.
 #[test]
-fn a_second_vote_is_told_with_what_let_it_be_given() {
-    let mut playground = play_script(FORGOTTEN);
-    let listing =
-        contradiction(&mut playground, "one-vote") + &explained(&mut playground, "one-vote");
+fn a_double_vote_is_traced_to_the_disabled_rule_and_the_crash() {
+    let mut playground = play_script(VOTE_LOST_IN_CRASH);
+
+    let listing = list_contradicting_facts(&mut playground, "one-vote")
+        + &list_causes(&mut playground, "one-vote");
     expect![[r#"
         n3 votes for n1 in term 1: n3 votes for n1 in term 1 because n1's log (empty) is at least as up to date as its own (§5.4.1).
         n3 votes for n2 in term 1: n3 votes for n2 in term 1 because n2's log (empty) is at least as up to date as its own (§5.4.1).
@@ -175,8 +189,8 @@ fn a_second_vote_is_told_with_what_let_it_be_given() {
     "#]].assert_eq(&listing);
 }
 
-/// The causes of a broken property, one a line.
-fn explained(playground: &mut Playground, property: &'static str) -> String {
+/// Lists the events that led to a violation of `property`, one per line.
+fn list_causes(playground: &mut Playground, property: &'static str) -> String {
     let explanation = ask(playground, Question::Broken(property));
     let causes = explanation.answer.as_ref().unwrap();
     causes.iter().fold(String::new(), |text, cause| text + &cause.text + "\n")
@@ -185,28 +199,32 @@ fn explained(playground: &mut Playground, property: &'static str) -> String {
 const N1: NodeId = NodeId(1);
 
 /// n1 transfers leadership to n3, which it can't reach, and refuses to add n4 meanwhile.
-const REFUSED: &str = "cluster 3 seed 118\ntimeout n1\nwait leader\nset a one\nwait agree\n\
-                       cut n1 -> n3\nset a two\ntransfer n3\nadd n4 &\nwait 50ms\n";
+const ADD_DURING_STUCK_TRANSFER: &str = "cluster 3 seed 118\ntimeout n1\nwait leader\n\
+    set a one\nwait agree\ncut n1 -> n3\nset a two\ntransfer n3\nadd n4 &\nwait 50ms\n";
 
 fn term_of_n1(replay: &CausalReplay) -> Term {
     replay.run.cluster().server(N1).and_then(Server::node).unwrap().current_term()
 }
 
 #[test]
-fn a_refusal_is_listed_with_what_was_done_all_the_same() {
-    let in_part = |replay: &CausalReplay| {
+fn a_rejected_membership_change_is_listed_with_the_changes_made_anyway() {
+    // Make up evidence that n1 acted on the request to add n4 despite rejecting it.
+    let partly_applied = |replay: &CausalReplay| {
         let request = replay.requests.rejected.front().unwrap().id;
         Evidence::RefusedInPart { leader: N1, term: term_of_n1(replay), request }
     };
-    let unasked = |replay: &CausalReplay| Evidence::Unasked {
+    let unrequested = |replay: &CausalReplay| Evidence::Unasked {
         leader: N1,
         term: term_of_n1(replay),
         node: NodeId(4),
     };
-    // The client retries when the transfer is given up, and n1 accepts.
-    let later = format!("{REFUSED}wait 600ms\n");
+
+    // Once the transfer times out, the client retries and n1 really does add n4.
+    let later = format!("{ADD_DURING_STUCK_TRANSFER}wait 600ms\n");
+
     let property = Property::RefusedStaysRefused;
-    let listing = facts(&later, property, in_part) + &facts(&later, property, unasked);
+    let listing = list_facts_for_evidence(&later, property, partly_applied)
+        + &list_facts_for_evidence(&later, property, unrequested);
     expect![[r#"
         n1, the leader of term 1, rejected request 3 but still modified its log or its pending membership changes
         n1 rejects `add n4` in term 1: n1 rejects `add n4`.
@@ -219,35 +237,45 @@ fn a_refusal_is_listed_with_what_was_done_all_the_same() {
 }
 
 #[test]
-fn an_answer_is_listed_with_the_committed_configuration() {
-    let never_so = "cluster 5 seed 42\ntiming election 150ms..2s\nrule read-confirmation off\n\
-        timeout n1\nwait leader\nset color blue\nwait 200ms\npartition n1 n2 | n3 n4 n5\n\
-        wait until leader n4\nmembers n2 n3 n4 n5 via n4\nmembers n1 n2 n3 n4 n5 via n1\n";
-    let listing = contradiction(&mut play_script(never_so), "answered-changes");
-    let made = "cluster 3 seed 118\ntimeout n1\nwait leader\nadd n4 learner\nwait agree\n";
-    let not_told = facts(made, Property::AnsweredChanges, |replay| {
-        let request = replay.requests.answered.front().unwrap().id;
-        Evidence::NotTold { request, leader: N1, since: replay.run.cluster().now() }
-    });
+fn a_wrong_or_missing_membership_response_is_listed_with_the_committed_configuration() {
+    // The deposed n1 confirms a membership that the new leader has already changed.
+    let wrong_response = "cluster 5 seed 42\ntiming election 150ms..2s\n\
+        rule read-confirmation off\ntimeout n1\nwait leader\nset color blue\nwait 200ms\n\
+        partition n1 n2 | n3 n4 n5\nwait until leader n4\nmembers n2 n3 n4 n5 via n4\n\
+        members n1 n2 n3 n4 n5 via n1\n";
+    let listing = list_contradicting_facts(&mut play_script(wrong_response), "answered-changes");
+
+    // This change succeeds, so make up evidence that the client never got a response.
+    let add_learner = "cluster 3 seed 118\ntimeout n1\nwait leader\nadd n4 learner\nwait agree\n";
+    let missing_response =
+        list_facts_for_evidence(add_learner, Property::AnsweredChanges, |replay| {
+            let request = replay.requests.answered.front().unwrap().id;
+            Evidence::NotTold { request, leader: N1, since: replay.run.cluster().now() }
+        });
+
     expect![[r#"
         the last committed membership is n2 n3 n4 n5: Entry 4 is committed because it's on 3 of 4 disks and is from n4's own term (§5.4.2).
         `members n1 n2 n3 n4 n5` got the response: done: Result of `members n1 n2 n3 n4 n5`: done.
         the membership change in request 1 completed at 0.222s and n1 is still the leader, but the client never received a response
         n1 considers entry 2 committed: `members n1 n2 n3, learning n4` from term 1: Entry 2 is committed because it's on 2 of 3 disks and is from n1's own term (§5.4.2).
         `add n4 learner` got the response: done: Result of `add n4 learner`: done.
-    "#]].assert_eq(&(listing + &not_told));
+    "#]].assert_eq(&(listing + &missing_response));
 }
 
 #[test]
-fn a_transfer_that_goes_on_is_listed_with_its_beginning() {
-    let goes_on = |replay: &CausalReplay| {
+fn an_overdue_transfer_is_listed_with_its_start_and_what_it_is_waiting_for() {
+    let overdue = |replay: &CausalReplay| {
         let (term, to) = (term_of_n1(replay), NodeId(3));
         Evidence::TransferGoesOn { leader: N1, term, to }
     };
-    let asked = "cluster 3 seed 118\ntimeout n1\nwait leader\nset a one\nwait agree\n\
+
+    // In this script, n3's log is up to date, so n1 is waiting for its election instead.
+    let caught_up = "cluster 3 seed 118\ntimeout n1\nwait leader\nset a one\nwait agree\n\
                  cut n1 -> n3\ntransfer n3\nwait 50ms\n";
+
     let property = Property::TransferEnds;
-    let listing = facts(REFUSED, property, goes_on) + &facts(asked, property, goes_on);
+    let listing = list_facts_for_evidence(ADD_DURING_STUCK_TRANSFER, property, overdue)
+        + &list_facts_for_evidence(caught_up, property, overdue);
     expect![[r#"
         n1, the leader of term 1, is still transferring leadership to n3 after the deadline
         n1 is still waiting for n3's log to catch up: n1 appends entry 3 and sends it to its followers (§5.3).
@@ -259,14 +287,18 @@ fn a_transfer_that_goes_on_is_listed_with_its_beginning() {
 }
 
 #[test]
-fn a_log_that_is_behind_is_listed_with_its_leaders() {
+fn a_lagging_followers_log_is_listed_with_the_leaders_log() {
     let behind = |replay: &CausalReplay| {
         let since = replay.run.cluster().now();
         Evidence::LeftBehind { node: NodeId(3), leader: N1, since }
     };
-    let nothing = "cluster 3 seed 118\ntimeout n1\nwait leader\ncut n1 -> n3\nset a one\n";
+
+    // n3 lacks only the last entry in the shared script, but has no entries at all in this one.
+    let empty_log = "cluster 3 seed 118\ntimeout n1\nwait leader\ncut n1 -> n3\nset a one\n";
+
     let property = Property::CatchUp;
-    let listing = facts(REFUSED, property, behind) + &facts(nothing, property, behind);
+    let listing = list_facts_for_evidence(ADD_DURING_STUCK_TRANSFER, property, behind)
+        + &list_facts_for_evidence(empty_log, property, behind);
     expect![[r#"
         n3 has been connected to the leader, n1, since 0.272s but isn't catching up
         n1 knows that n3's log matches its own up to entry 2: n1 becomes leader of term 1 with 2 of 3 votes (§5.2).

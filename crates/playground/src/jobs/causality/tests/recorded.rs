@@ -103,8 +103,8 @@ const RUNS: [Run; 5] = [
     ),
 ];
 
-/// Lets a second pass, whatever breaks.
-fn second(playground: &mut Playground) {
+/// Plays one second of cluster time, resuming whenever a violation pauses the run.
+fn play_one_second(playground: &mut Playground) {
     let end = playground.now() + Duration::from_secs(1);
     while playground.now() < end {
         playground.apply(Input::Play).unwrap();
@@ -113,7 +113,8 @@ fn second(playground: &mut Playground) {
     playground.apply(Input::Pause).unwrap();
 }
 
-fn played(run: Run) -> Playground {
+/// Plays a run to its end, and enters each command at its second.
+fn play_run(run: Run) -> Playground {
     let (_, nodes, seed, actions) = run;
     let mut playground = Playground::new(nodes, seed);
     playground.apply(Input::Speed(Speed::new(200_000))).unwrap();
@@ -122,13 +123,14 @@ fn played(run: Run) -> Playground {
             // Some commands are refused at their instant, deterministically.
             let _ = playground.apply(Input::Console((*line).to_string()));
         }
-        second(&mut playground);
+        play_one_second(&mut playground);
     }
     playground
 }
 
-/// Asks about the visible state of a sweep of nodes, and returns a line for each node.
-fn answers(playground: &mut Playground) -> String {
+/// Asks about the state of a sample of the nodes. Returns a line for each node, with the length and
+/// digest of each answer.
+fn digest_answers(playground: &mut Playground) -> String {
     let mut text = String::new();
     for node in sweep::sample(3, playground.view().nodes) {
         let id = node.id.0;
@@ -139,6 +141,7 @@ fn answers(playground: &mut Playground) -> String {
         let keys = keys.map(|key| Question::Key(id, key));
         let others =
             [Question::Commit(id), Question::Term(id), Question::Vote(id), Question::Role(id)];
+
         write!(text, "  n{id}").unwrap();
         for question in others.into_iter().chain(entries).chain(keys) {
             let explanation = ask(playground, question);
@@ -154,15 +157,17 @@ fn answers(playground: &mut Playground) -> String {
 }
 
 /// A run's section of `why.txt`.
-fn section(run: Run) -> String {
+fn golden_section(run: Run) -> String {
     let mut text = String::new();
-    let mut playground = played(run);
+    let mut playground = play_run(run);
     writeln!(text, "{} {}", run.0, playground.instant().events).unwrap();
+
     // Go backward first, so that hardly any question can reuse the previous replay.
     for at in ASKED_AT.into_iter().rev() {
         go(&mut playground, Input::Seek(Time::ZERO + Duration::from_secs(at))).unwrap();
         writeln!(text, " {at} s").unwrap();
-        text += &answers(&mut playground);
+        text += &digest_answers(&mut playground);
+
         let broken = playground.run().violations().iter();
         let broken: Vec<_> = broken.map(|(_, broken)| broken.property.name()).collect();
         for property in broken {
@@ -170,6 +175,7 @@ fn section(run: Run) -> String {
             let answer = Digest::of(listing(&explanation).as_bytes());
             writeln!(text, "  {property} {:08x}", answer.0 as u32).unwrap();
         }
+
         let contradictions = format!("{:?}", playground.contradictions());
         writeln!(text, "  {:08x}", Digest::of(contradictions.as_bytes()).0 as u32).unwrap();
     }
@@ -178,13 +184,16 @@ fn section(run: Run) -> String {
 
 /// Only the full sweep can update the file.
 #[test]
-fn they_are_answered_as_they_always_were() {
+fn answers_in_long_runs_match_the_golden_file() {
     let recorded = expect_file!["../../../../../../tests/recorded/why.txt"];
+
     if sweep::is_full() {
-        recorded.assert_eq(&RUNS.map(section).concat());
+        recorded.assert_eq(&RUNS.map(golden_section).concat());
     } else {
+        // The quick sweep covers two runs and only some nodes, so its lines must appear in the file
+        // in order, but with gaps.
         let [_, with_faults, .., with_violations] = RUNS;
-        for text in [with_faults, with_violations].map(section) {
+        for text in [with_faults, with_violations].map(golden_section) {
             let all = recorded.data();
             let mut lines = all.lines();
             let is_recorded = text.lines().all(|line| lines.any(|recorded| recorded == line));
@@ -193,13 +202,14 @@ fn they_are_answered_as_they_always_were() {
     }
 }
 
-/// Only a full replay needs a number of pieces proportional to the run's length.
+/// Work is counted in pieces, one of which runs in each frame.
 #[test]
-fn a_window_of_a_long_run_is_enough_for_an_answer() {
-    let mut playground = played(RUNS[0]);
+fn answering_in_a_long_run_takes_less_than_half_the_work_of_a_full_replay() {
+    let mut playground = play_run(RUNS[0]);
     // Make the run long compared with the distance between keyframes.
-    (0..SECONDS).for_each(|_| second(&mut playground));
-    let all = playground.instant().events / REPLAY_WORK_PER_PIECE;
+    (0..SECONDS).for_each(|_| play_one_second(&mut playground));
+    let full_replay_pieces = playground.instant().events / REPLAY_WORK_PER_PIECE;
+
     let leader = playground.view().summary.leader.unwrap().0;
     let follower = leader % 5 + 1;
     let questions = [
@@ -211,6 +221,7 @@ fn a_window_of_a_long_run_is_enough_for_an_answer() {
         Question::Key(follower, "color".to_string()),
         Question::Key(follower, "k1".to_string()),
     ];
+
     for question in questions {
         playground.apply(Input::Why(question.clone())).unwrap();
         let mut pieces = 1;
@@ -218,7 +229,8 @@ fn a_window_of_a_long_run_is_enough_for_an_answer() {
             playground.apply(Input::Advance(RealTime::ZERO)).unwrap();
             pieces += 1;
         }
+
         assert!(playground.explanation().unwrap().answer.is_ok(), "{question}");
-        assert!(pieces * 2 < all, "{question}: {pieces} pieces, and {all} for the whole run");
+        assert!(pieces * 2 < full_replay_pieces, "{question}: {pieces} of {full_replay_pieces}");
     }
 }

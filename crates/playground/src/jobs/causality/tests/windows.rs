@@ -26,11 +26,13 @@ fn questions(playground: &Playground) -> Vec<Question> {
     questions
 }
 
-fn check(playground: &mut Playground, seed: u64) {
+/// Asserts that every question gets the same answer as it does from a replay of the whole branch.
+fn assert_answers_match_full_replay(playground: &mut Playground, seed: u64) {
     let run = &playground.context.run;
     let (id, branch, until) = (run.id, run.current, run.playback.position());
     let mut whole = ReplayWindow::full(run.history(), until);
     while !whole.replay.advance_to(&run.history().recording, until, REPLAY_WORK_PER_PIECE) {}
+
     let spot = |position: RunPosition| Spot { run: id, branch, position };
     for question in questions(playground) {
         let expected = whole.find_cause(&question).map(|cause| causal_slice(&cause, spot));
@@ -42,17 +44,21 @@ fn check(playground: &mut Playground, seed: u64) {
 #[test]
 fn a_window_gives_the_same_answers_as_a_full_replay() {
     for seed in 0..sweep::size(2, 12) {
+        // Frequent keyframes let a window start well after the beginning of the run.
         let mut playground = Playground::new(3 + (seed % 3) as u32, seed);
         playground.context.run.branches[0].history.set_keyframe_interval(3_000);
         playground.apply(Input::Speed(Speed::new(50_000))).unwrap();
         act(&mut playground, "clients 4 keys 3 writes 60% every 40ms");
         act(&mut playground, "snapshot every 60");
         act(&mut playground, if seed % 2 == 0 { "chaos 30%" } else { "chaos 5%" });
+
+        // Play for 24 seconds, with a few commands along the way.
         for second in 1..=24 {
             while playground.now() < Time::ZERO + Duration::from_secs(second) {
                 playground.apply(Input::Play).unwrap();
                 advance(&mut playground, 1);
             }
+
             let line = match second {
                 3 => "set other one",
                 9 => "cas other one two",
@@ -61,10 +67,11 @@ fn a_window_gives_the_same_answers_as_a_full_replay() {
                 20 => "add n9",
                 _ => continue,
             };
-            // Some commands are refused at their instant.
+            // The faults may cause a command to be rejected, which is fine.
             let _ = playground.apply(Input::Console(line.to_string()));
         }
         playground.apply(Input::Pause).unwrap();
-        check(&mut playground, seed);
+
+        assert_answers_match_full_replay(&mut playground, seed);
     }
 }
