@@ -1,4 +1,4 @@
-//! Plays the verbs in random orders, and holds each caption against what the stage draws.
+//! Runs random commands and checks, in every frame, that the cluster view agrees with the caption.
 
 mod subjects;
 
@@ -20,14 +20,16 @@ use crate::geometry::clients::{ClientNeeds, MIN_WIDTH_FOR_TEXT, with_large_clien
 use crate::geometry::layout::Layout;
 use crate::geometry::signs;
 
-/// The stages of a laptop, a phone, a projector and a large monitor.
-const STAGES: [(f64, f64); 4] = [(1366.0, 444.0), (390.0, 443.0), (1113.0, 404.0), (1920.0, 874.0)];
+/// The size of the cluster view on a laptop, a phone, a projector, and a large monitor.
+const VIEW_SIZES: [(f64, f64); 4] =
+    [(1366.0, 444.0), (390.0, 443.0), (1113.0, 404.0), (1920.0, 874.0)];
 
 const FRAME: RealTime = RealTime::from_millis(100);
 
+/// Drives a playground as a user would, and checks each frame that the user would see.
 struct Viewer {
     playground: Playground,
-    stage: (f64, f64),
+    view_size: (f64, f64),
     layout: Layout,
     /// The seed and the lines that were typed, for a failure's message.
     script: String,
@@ -37,7 +39,7 @@ struct Viewer {
     is_healthy: bool,
 }
 
-/// One frame of the stage.
+/// One frame of the cluster view.
 struct Frame {
     view: View,
     cards: Vec<StoreRows>,
@@ -49,7 +51,7 @@ impl Viewer {
     fn new(nodes: u32, seed: u64) -> Self {
         let mut viewer = Self {
             playground: Playground::new(nodes, seed),
-            stage: STAGES[seed as usize % STAGES.len()],
+            view_size: VIEW_SIZES[seed as usize % VIEW_SIZES.len()],
             layout: Layout::default(),
             script: format!("cluster {nodes} seed {seed}"),
             last_key: None,
@@ -58,40 +60,45 @@ impl Viewer {
         };
         viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
         while viewer.playground.view().nodes.iter().any(|node| node.last_applied == 0) {
-            viewer.watch(1);
+            viewer.check_next_frames(1);
         }
         Self { is_healthy: true, ..viewer }
     }
 
-    /// Types a line. Some are refused, such as the restart of a running node.
+    /// Enters a command and checks the next frame. A rejected command, such as restarting a running
+    /// node, is ignored.
     fn enter(&mut self, line: &str) {
         let before = self.frame().cards;
         if self.playground.apply(Input::Console(line.to_string())).is_err() {
             return;
         }
         self.script += &format!("; at {} {line}", self.playground.now());
+
+        // Only reads and writes have a key, such as k1, as their second word.
         let key = line.split(' ').nth(1).filter(|word| word.starts_with('k'));
-        self.is_healthy &= key.is_some();
         if let Some(key) = key {
             self.last_key = Some(key.to_string());
             for (old, new) in before.iter().zip(self.frame().cards) {
                 let mut rows = old.rows.iter().zip(&new.rows);
-                let stay = rows.all(|(old, new)| new.key == key || old.key == new.key);
-                assert!(stay, "other rows have changed: {}", self.script);
+                let other_rows_stay = rows.all(|(old, new)| new.key == key || old.key == new.key);
+                assert!(other_rows_stay, "other rows have changed: {}", self.script);
             }
+        } else {
+            self.is_healthy = false;
         }
-        self.check();
+
+        self.check_frame();
     }
 
-    fn watch(&mut self, frames: u64) {
+    fn check_next_frames(&mut self, frames: u64) {
         for _ in 0..frames {
             self.playground.apply(Input::Advance(FRAME)).unwrap();
-            self.check();
+            self.check_frame();
         }
     }
 
-    /// Lets every client get its answer or give up.
-    fn settle(&mut self) {
+    /// Runs for four simulated seconds, so that every client gets a response or gives up.
+    fn wait_for_clients(&mut self) {
         self.playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
         let end = self.playground.now().as_millis() + 4_000;
         while self.playground.now().as_millis() < end {
@@ -104,7 +111,7 @@ impl Viewer {
         let (view, mut motion) = (self.playground.view(), self.playground.still_facts().traffic);
         let (ids, nodes): (Vec<_>, Vec<_>) = view.nodes.iter().map(|it| (it.id, it)).unzip();
         if !self.layout.nodes.keys().eq(&ids) {
-            let whole = Layout::new(self.stage.0, self.stage.1, &ids);
+            let whole = Layout::new(self.view_size.0, self.view_size.1, &ids);
             self.layout = with_large_clients(&whole, ClientNeeds::default());
         }
         let keys = card_keys(&self.playground).unwrap_or_default();
@@ -113,25 +120,31 @@ impl Viewer {
         Frame { view, cards, motion, requests: self.playground.request_facts() }
     }
 
-    fn check(&mut self) {
+    fn check_frame(&mut self) {
         let frame = self.frame();
         let has_request = frame.view.request_traces.iter().any(|it| it.answer.is_none());
-        let viewing = MessageDisplayOptions { has_request, ..MessageDisplayOptions::default() };
-        let drawn = messages(&frame.motion.messages, &self.layout, viewing);
+        let options = MessageDisplayOptions { has_request, ..MessageDisplayOptions::default() };
+        let drawn = messages(&frame.motion.messages, &self.layout, options);
+
+        // A caption is only checked in the frame in which it first appears.
         let beat = self.playground.director().beat().cloned();
-        let new = beat.as_ref().filter(|_| beat != self.last_beat);
+        let new_beat = if beat == self.last_beat { None } else { beat.as_ref() };
         let result = self
             .check_cards(&frame)
             .and(self.check_messages(&drawn, has_request))
-            .and(new.map_or(Ok(()), |beat| frame.check_caption(beat)));
-        if let Err(flaw) = result {
+            .and(new_beat.map_or(Ok(()), |beat| frame.check_caption(beat)));
+        if let Err(problem) = result {
             let (now, messages) = (self.playground.now(), &frame.motion.messages);
-            panic!("{flaw} at {now}: {beat:?}\n{}\n{messages:?}\n{:?}", self.script, frame.cards);
+            panic!(
+                "{problem} at {now}: {beat:?}\n{}\n{messages:?}\n{:?}",
+                self.script, frame.cards
+            );
         }
         self.last_beat = beat;
     }
 
     fn check_cards(&self, Frame { view, cards, .. }: &Frame) -> Result<(), &'static str> {
+        // Every running node shows the most recently used key, in the same row.
         let up = view.nodes.iter().zip(cards).filter(|(node, _)| node.status != Status::Down);
         if let Some(key) = &self.last_key {
             let row =
@@ -139,8 +152,11 @@ impl Viewer {
             let rows: Vec<_> = up.map(|(_, card)| row(card)).collect();
             ensure(rows.iter().all(|row| row.is_some() && *row == rows[0]), "the key is hidden")?;
         }
+
         let has_room = self.layout.you.width >= MIN_WIDTH_FOR_TEXT;
         ensure(has_room || view.nodes.len() > 9, "the client has no room")?;
+
+        // In a healthy cluster, a tally matches the votes or copies that the nodes show.
         for tally in self.playground.tallies() {
             let own = view.nodes.iter().find(|node| node.id == tally.node).unwrap();
             let shows_it = |node: &&NodeView| match tally.kind {
@@ -166,12 +182,15 @@ impl Viewer {
             let is_red = is_cross
                 || flying.message.shape == Shape::AppendRefused && !flying.label.is_empty();
             ensure(!(is_red && self.is_healthy), "a healthy cluster has a red refusal")?;
+
             let is_heartbeat =
                 flying.message.shape == Shape::Heartbeat && flying.facts().is_routine;
             ensure(
                 !(is_heartbeat && has_request) || flying.opacity < 0.3,
                 "a heartbeat stands out",
             )?;
+
+            // Labels must be fully visible in clusters of up to nine nodes.
             if flying.label.is_empty() || layout.nodes.len() > 9 {
                 continue;
             }
@@ -186,21 +205,23 @@ impl Viewer {
     }
 
     /// Repairs everything, and accepts each card's offer to try again.
-    fn finish(&mut self) {
+    fn repair_and_assert_recovery(&mut self) {
         for repair in self.playground.repairs() {
             // The repair of the network may have switched a removed node off.
             self.enter(&repair.to_string());
         }
-        self.settle();
+        self.wait_for_clients();
+
         let view = self.playground.view();
         let nodes: Vec<&NodeView> = view.nodes.iter().collect();
         for node in &nodes {
             let membership = Membership::of(node, &nodes, &view.request_traces);
             if matches!(membership, Membership::NotJoined | Membership::Learner) {
                 self.enter(&format!("add {}", node.id));
-                self.settle();
+                self.wait_for_clients();
             }
         }
+
         let View { nodes, summary, .. } = self.playground.view();
         for node in &nodes {
             let votes = matches!(node.role, Some(RoleView::Follower | RoleView::Leader));
@@ -215,8 +236,8 @@ impl Frame {
         self.view.nodes.iter().find(|node| Some(node.id) == id)
     }
 
-    /// Whether a request flies to this node, or its reply from there.
-    fn is_asked(&self, node: NodeId) -> bool {
+    /// Whether the user's request to this node, or the node's reply, is in flight.
+    fn has_user_message_with(&self, node: NodeId) -> bool {
         let ends = [MessageEnd::You, MessageEnd::Node(node)];
         self.motion
             .messages
@@ -230,10 +251,12 @@ impl Frame {
         let has_sender_left =
             facts.is_some_and(|it| it.node.is_some() && self.node(it.node).is_none());
         subjects::check(beat, &self.view, subjects::ReplyState { is_in_flight, has_sender_left })?;
+
         let Beat { kind, text, node, .. } = beat;
         let (named, card) = (nodes_in(text), self.node(*node));
         let role = card.and_then(|card| card.role);
         let quoted = text.split('`').nth(1).unwrap_or_default();
+
         // The client's box shows the request that the caption is about.
         let request = subjects::request(beat, &self.view);
         let [client, ..] = last_requests(&self.requests, beat.subject.request);
@@ -241,14 +264,16 @@ impl Frame {
         if client.as_ref().is_some_and(|client| Some(client.id) != beat.subject.request) {
             return Err("the client's box shows another request");
         }
+
         // The messages and the cards may already be showing another request.
         let requests = &self.view.request_traces;
         let is_alone =
             request == requests.first() && requests.iter().skip(1).all(|it| it.answer.is_some());
         let rows = || self.cards.iter().flat_map(|card| &card.rows).filter(|row| row.is_latest);
         let value = quoted.split_once(" = ").map(|(_, value)| value);
-        let flies =
+        let is_request_in_flight =
             is_alone && self.motion.messages.iter().any(|it| it.view.shape == Shape::Request);
+
         // A leader may have died before any other node has learned of its commit.
         let leader = self.node(self.view.summary.leader);
         // A request can overtake an earlier one for the same key, which then replaces its value.
@@ -260,7 +285,8 @@ impl Frame {
         let is_applied = is_alone
             && !is_replaced
             && leader.is_some_and(|leader| leader.last_applied == leader.log_len);
-        let is_true = match (kind, client) {
+
+        let agrees = match (kind, client) {
             (BeatKind::Elected | BeatKind::NoOp | BeatKind::Heartbeats, _) => {
                 role == Some(RoleView::Leader)
             }
@@ -273,7 +299,9 @@ impl Frame {
             (BeatKind::Started, _) => role == Some(RoleView::Joining),
             (BeatKind::Healed, _) => self.view.cuts.is_empty(),
             (BeatKind::Sending | BeatKind::Replicating | BeatKind::Confirming, Some(client)) => {
-                client.kind.is_none() && (!flies || named.iter().any(|node| self.is_asked(*node)))
+                client.kind.is_none()
+                    && (!is_request_in_flight
+                        || named.iter().any(|node| self.has_user_message_with(*node)))
             }
             (BeatKind::Stuck, Some(client)) => client.kind.is_none(),
             (BeatKind::Retry | BeatKind::Unanswered, Some(client)) => {
@@ -297,26 +325,32 @@ impl Frame {
             }
             _ => true,
         };
-        ensure(is_true, "the picture contradicts the caption")
+        ensure(agrees, "the picture contradicts the caption")
     }
 }
 
-fn ensure(holds: bool, flaw: &'static str) -> Result<(), &'static str> {
-    if holds { Ok(()) } else { Err(flaw) }
+fn ensure(holds: bool, problem: &'static str) -> Result<(), &'static str> {
+    if holds { Ok(()) } else { Err(problem) }
 }
 
 #[test]
 fn the_picture_shows_what_the_caption_says() {
-    (0..sweep::size(18, 900)).chain([232, 344, 421, 669]).for_each(play_random_verbs);
+    // These seeds are checked even when the sweep is short.
+    let extra_seeds = [232, 344, 421, 669];
+
+    for seed in (0..sweep::size(18, 900)).chain(extra_seeds) {
+        check_random_commands(seed);
+    }
 }
 
-fn play_random_verbs(seed: u64) {
+/// Enters 14 random commands in a cluster of one to nine nodes, and checks every frame.
+fn check_random_commands(seed: u64) {
     let mut rng = Rng::new(seed, 0);
     let mut viewer = Viewer::new(1 + (seed % 9) as u32, seed);
     for step in 0..14 {
         let nodes = viewer.playground.view().nodes;
         let (node, key) = (rng.pick(&nodes).unwrap().id, rng.range(1..=6));
-        // It begins as a newcomer does.
+        // Like a new user, start with a few reads and writes before causing any faults.
         viewer.enter(&match rng.range(0..=if step < 4 { 3 } else { 10 }) {
             0 | 1 => format!("set k{key} v{step}"),
             2 => format!("get k{key}"),
@@ -328,18 +362,25 @@ fn play_random_verbs(seed: u64) {
             9 => format!("partition {node}"),
             _ => "heal".to_string(),
         });
-        viewer.watch(rng.range(0..=70));
+        viewer.check_next_frames(rng.range(0..=70));
     }
-    viewer.finish();
+    viewer.repair_and_assert_recovery();
 }
 
 #[test]
-fn a_node_that_was_added_without_a_majority_can_try_again() {
+fn adding_a_node_can_be_retried_after_it_failed_without_a_majority() {
     let mut viewer = Viewer::new(5, 1);
-    ["kill n1", "kill n2", "kill n3"].into_iter().for_each(|line| viewer.enter(line));
-    viewer.settle();
+    for line in ["kill n1", "kill n2", "kill n3"] {
+        viewer.enter(line);
+    }
+    viewer.wait_for_clients();
+
+    // Two of five nodes can't commit the membership change.
     viewer.enter("add n6");
-    viewer.settle();
-    viewer.finish();
+    viewer.wait_for_clients();
+
+    // This restarts the three nodes, and adds n6 again if it hasn't joined.
+    viewer.repair_and_assert_recovery();
+
     assert_eq!(viewer.playground.view().summary.members, 6);
 }

@@ -77,32 +77,38 @@ mod tests {
 
     const TEXT: &str = "set city \"São Paulo\"\r\nset price “5 €”\n";
 
-    fn units(order: fn(u16) -> [u8; 2]) -> Vec<u8> {
+    fn utf16_bytes(order: fn(u16) -> [u8; 2]) -> Vec<u8> {
         TEXT.encode_utf16().flat_map(order).collect()
     }
 
     #[test]
     fn every_encoding_decodes_to_the_same_text() {
-        let marked = |mark: &[u8], rest: Vec<u8>| [mark, &rest].concat();
-        let (little, big) = (units(u16::to_le_bytes), units(u16::to_be_bytes));
-        let windows = TEXT.chars().map(|c| match c {
+        let with_bom = |mark: &[u8], rest: Vec<u8>| [mark, &rest].concat();
+        let little_endian = utf16_bytes(u16::to_le_bytes);
+        let big_endian = utf16_bytes(u16::to_be_bytes);
+        let windows_1252 = TEXT.chars().map(|c| match c {
             '“' => 0x93,
             '”' => 0x94,
             '€' => 0x80,
-            c => u8::try_from(u32::from(c)).expect("a letter of Western Europe"),
+            c => u8::try_from(u32::from(c)).expect("a Latin-1 character"),
         });
+
         let forms = [
             (TEXT.as_bytes().to_vec(), Encoding::Utf8),
-            (marked(b"\xef\xbb\xbf", TEXT.as_bytes().to_vec()), Encoding::Utf8),
-            (marked(b"\xff\xfe", little.clone()), Encoding::Utf16),
-            (marked(b"\xfe\xff", big.clone()), Encoding::Utf16),
-            (little, Encoding::Utf16),
-            (big, Encoding::Utf16),
-            (windows.collect(), Encoding::Windows),
+            (with_bom(b"\xef\xbb\xbf", TEXT.as_bytes().to_vec()), Encoding::Utf8),
+            (with_bom(b"\xff\xfe", little_endian.clone()), Encoding::Utf16),
+            (with_bom(b"\xfe\xff", big_endian.clone()), Encoding::Utf16),
+            (little_endian, Encoding::Utf16),
+            (big_endian, Encoding::Utf16),
+            (windows_1252.collect(), Encoding::Windows),
         ];
         for (bytes, encoding) in forms {
             assert_eq!(decode(&bytes), (Cow::Borrowed(TEXT), encoding));
         }
+    }
+
+    #[test]
+    fn a_lone_carriage_return_becomes_a_newline() {
         assert_eq!(decode(b"a\rb\r").0, "a\nb\n");
     }
 

@@ -151,6 +151,7 @@ mod tests {
 
     use super::*;
 
+    /// A running node in `term`. `log` lists the term of each entry.
     fn node(id: u32, term: u64, log: &[u64]) -> NodeView {
         let what = EntryText::Payload(Payload::Noop);
         let entry =
@@ -160,7 +161,9 @@ mod tests {
         NodeView { term, log, log_len, ..NodeView::blank(NodeId(id), Status::Running) }
     }
 
-    fn keys(node: &NodeView, failed_checks: &[FailedCheck]) -> Vec<&'static str> {
+    /// The mark at each of the indexes 1 to 5, when the leader is in term 3 and its entries have
+    /// the terms 1, 2, 2, and 3.
+    fn mismatches(node: &NodeView, failed_checks: &[FailedCheck]) -> Vec<&'static str> {
         let (leader, subject) = (self::node(3, 3, &[1, 2, 2, 3]), Subject::default());
         let leader = Some(&leader);
         let sources = MarkSources { leader, reference: leader, subject: &subject, failed_checks };
@@ -170,9 +173,12 @@ mod tests {
 
     #[test]
     fn an_entry_conflicts_if_the_leader_has_another_term_at_its_index() {
-        assert_eq!(keys(&node(1, 1, &[1, 1, 1]), &[]), ["", "conflict", "conflict", "", ""]);
-        assert_eq!(keys(&node(1, 3, &[1, 2]), &[]), [""; 5]);
-        assert_eq!(keys(&node(1, 4, &[1, 2, 4]), &[]), [""; 5]);
+        // The leader's entries have the terms 1, 2, 2, and 3.
+        assert_eq!(mismatches(&node(1, 1, &[1, 1, 1]), &[]), ["", "conflict", "conflict", "", ""]);
+
+        // A shorter log doesn't conflict. Nor does a later term, while nothing is committed.
+        assert_eq!(mismatches(&node(1, 3, &[1, 2]), &[]), [""; 5]);
+        assert_eq!(mismatches(&node(1, 4, &[1, 2, 4]), &[]), [""; 5]);
     }
 
     fn committed_up_to(commit_index: usize, mut node: NodeView) -> NodeView {
@@ -200,6 +206,7 @@ mod tests {
         let old_leader = committed_up_to(2, old_leader);
         let killed_leader = NodeView { status: Status::Down, ..node(2, 3, &[2, 2, 3, 3]) };
 
+        // The logs differ at indexes 3 and 4, but that matters only once entry 3 is committed.
         assert_eq!(conflicts(&[old_leader.clone(), killed_leader.clone()]), [0; 0]);
         assert_eq!(conflicts(&[old_leader, committed_up_to(3, killed_leader)]), [3]);
     }
@@ -216,8 +223,20 @@ mod tests {
     fn a_rejection_marks_only_that_follower_at_prev_log_index() {
         let prev = LogPosition { index: 3, term: 2 };
         let check = FailedCheck { follower: NodeId(1), prev, found_term: None };
-        assert_eq!(keys(&node(1, 3, &[1, 1]), &[check]), ["", "conflict", "rejected", "", ""]);
-        assert_eq!(keys(&node(2, 3, &[1, 2]), &[check]), [""; 5]);
+
+        // n1's entry 2 also conflicts, because the leader's is from term 2.
+        assert_eq!(
+            mismatches(&node(1, 3, &[1, 1]), &[check]),
+            ["", "conflict", "rejected", "", ""]
+        );
+        assert_eq!(mismatches(&node(2, 3, &[1, 2]), &[check]), [""; 5]);
+    }
+
+    #[test]
+    fn a_rejection_note_says_whether_the_entry_is_missing_or_from_another_term() {
+        let prev = LogPosition { index: 3, term: 2 };
+        let check = FailedCheck { follower: NodeId(1), prev, found_term: None };
+
         assert_eq!(rejection_note(check), "n1 rejected: prevLogIndex is 3, but it has no entry 3");
         assert_eq!(
             rejection_note(FailedCheck { found_term: Some(1), ..check }),

@@ -239,8 +239,9 @@ mod tests {
 
     use super::*;
 
-    /// The old leader n1 is cut off with two open writes, and n5 is down.
-    fn partitioned() -> Playground {
+    /// Writes the keys `a000` to `a119`, which is more than a view holds. Then n5 goes down, and n1
+    /// is isolated with two pending writes while the majority changes `city` and `color`.
+    fn partitioned_cluster() -> Playground {
         let keys: String = (0..120).map(|number| format!("set a{number:03} 1\n")).collect();
         let script = format!(
             "timeout n1\nwait until leader n1\n{keys}set city Oslo\nwait agree\nkill n5\npartition n1
@@ -256,7 +257,9 @@ mod tests {
         playground
     }
 
-    fn line(row: &Row) -> String {
+    /// Formats a row with one word per node. `-` means no value, `!` marks a stale value, and
+    /// parentheses enclose a pending write.
+    fn format_row(row: &Row) -> String {
         let word = |cell: &Cell| match cell {
             Cell::Known { value, staleness, waiting } => {
                 let mark = if *staleness == Staleness::Current { "" } else { "!" };
@@ -269,25 +272,35 @@ mod tests {
     }
 
     #[test]
-    fn a_partition_can_be_read_beyond_the_keys_of_a_view() {
-        let playground = partitioned();
+    fn the_table_shows_keys_beyond_those_in_a_view() {
+        let playground = partitioned_cluster();
         let view = playground.view();
         let nodes: Vec<_> = view.nodes.iter().collect();
-        let page = |query, cluster| {
+        let page_of_three = |query, cluster| {
             let Table { rows, next } = table(&nodes, cluster, &query, 3);
-            (rows.iter().map(line).collect::<Vec<_>>(), next)
+            (rows.iter().map(format_row).collect::<Vec<_>>(), next)
         };
-        let whole = Some(playground.cluster());
-        let differing = Query { only_differences: true, ..Query::default() };
+        let cluster = Some(playground.cluster());
+
+        // The keys on which the nodes differ come after the 120 on which they agree.
+        let differences = Query { only_differences: true, ..Query::default() };
+        let (rows, next) = page_of_three(differences.clone(), cluster);
         let expected = [
             "city: Oslo!(Lima) Cairo Cairo Cairo Down",
             "color: -! blue blue blue Down",
             "new: -(1) - - - Down",
         ];
-        assert_eq!(page(differing.clone(), whole), (expected.map(String::from).into(), None));
-        assert_eq!(page(differing, None).0[0], "city: Unknown Unknown Unknown Unknown Down");
-        let (rows, next) =
-            page(Query { filter: "A11".into(), first: "a112".into(), ..Query::default() }, whole);
-        assert_eq!((&*rows[0], next.as_deref()), ("a112: 1 1 1 1 Down", Some("a115")));
+        assert_eq!(rows, expected);
+        assert_eq!(next, None);
+
+        // Without the cluster's stores, their values are unknown.
+        let (rows, _) = page_of_three(differences, None);
+        assert_eq!(rows[0], "city: Unknown Unknown Unknown Unknown Down");
+
+        // A filter ignores case, and a page can start at any key.
+        let filtered = Query { filter: "A11".into(), first: "a112".into(), ..Query::default() };
+        let (rows, next) = page_of_three(filtered, cluster);
+        assert_eq!(rows[0], "a112: 1 1 1 1 Down");
+        assert_eq!(next.as_deref(), Some("a115"));
     }
 }

@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     /// Draws a tally in which two voters are counted and a third hasn't been heard from.
-    fn drawn(kind: TallyKind, voters: usize, density: Density, card_width: f64) -> String {
+    fn draw_tally(kind: TallyKind, voters: usize, density: Density, card_width: f64) -> String {
         let needed = voters / 2 + 1;
         let tally = Tally { node: NodeId(1), kind, count: 2, unheard: 1, needed, of: voters };
         let CardTally { dots, label } = CardTally::new(tally, density, card_width);
@@ -143,22 +143,22 @@ mod tests {
 
     #[test]
     fn a_narrower_card_shortens_the_count_before_it_drops_the_dots() {
-        assert_eq!(drawn(TallyKind::Votes, 5, Density::Full, 200.0), "●●◐○○ 2 of 5");
-        assert_eq!(drawn(TallyKind::Votes, 5, Density::Narrow, 152.0), "●●◐○○ 2/5");
-        assert_eq!(drawn(TallyKind::Votes, 5, Density::Narrow, 128.0), "●●◐○○");
-        assert_eq!(drawn(TallyKind::Votes, 5, Density::Compact, 45.0), "2/5");
+        assert_eq!(draw_tally(TallyKind::Votes, 5, Density::Full, 200.0), "●●◐○○ 2 of 5");
+        assert_eq!(draw_tally(TallyKind::Votes, 5, Density::Narrow, 152.0), "●●◐○○ 2/5");
+        assert_eq!(draw_tally(TallyKind::Votes, 5, Density::Narrow, 128.0), "●●◐○○");
+        assert_eq!(draw_tally(TallyKind::Votes, 5, Density::Compact, 45.0), "2/5");
     }
 
     #[test]
     fn a_large_cluster_gets_a_count_without_dots() {
-        assert_eq!(drawn(TallyKind::Votes, 15, Density::Full, 280.0), "2 of 15");
+        assert_eq!(draw_tally(TallyKind::Votes, 15, Density::Full, 280.0), "2 of 15");
     }
 
     #[test]
     fn a_wide_card_says_that_it_counts_copies() {
         let copies = TallyKind::Copies(Index::after(None));
 
-        assert_eq!(drawn(copies, 5, Density::Full, 256.0), "●●◐○○ 2 copies");
-        assert_eq!(drawn(copies, 15, Density::Full, 256.0), "2 of 15 copies");
+        assert_eq!(draw_tally(copies, 5, Density::Full, 256.0), "●●◐○○ 2 copies");
+        assert_eq!(draw_tally(copies, 15, Density::Full, 256.0), "2 of 15 copies");
     }
 }

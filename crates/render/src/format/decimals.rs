@@ -56,8 +56,10 @@ mod tests {
         for thousandths in (-3_000..3_000).step_by(7).chain([0, 1_366_000]) {
             let number = f64::from(thousandths) / 1_000.0;
             assert_eq!(Fixed(number).to_string(), number.to_string());
-            let off = number.abs() + 0.0001;
-            assert_eq!(format!("{:.1}", Fixed(off)), format!("{off:.1}"));
+
+            // The offset avoids ties, which the two types may round differently.
+            let unrounded = number.abs() + 0.0001;
+            assert_eq!(format!("{:.1}", Fixed(unrounded)), format!("{unrounded:.1}"));
         }
     }
 }

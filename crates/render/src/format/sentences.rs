@@ -113,12 +113,17 @@ mod tests {
     use super::{abridged, brief};
 
     #[test]
-    fn long_values_are_cut_and_the_words_around_them_stay() {
+    fn abridging_a_long_sentence_keeps_its_beginning_and_end() {
         for value in ["ä".repeat(30_000), "a b ".repeat(15_000)] {
-            let told = abridged(&format!("n1 has `set k {value}`, and answers {value} at once."));
-            assert!(told.len() < 120 && told.matches('`').count() == 2, "{told}");
-            assert!(told.starts_with("n1 has `set k ") && told.ends_with(" at once."), "{told}");
+            let text = abridged(&format!("n1 has `set k {value}`, and answers {value} at once."));
+
+            assert!(text.len() < 120 && text.matches('`').count() == 2, "{text}");
+            assert!(text.starts_with("n1 has `set k ") && text.ends_with(" at once."), "{text}");
         }
+    }
+
+    #[test]
+    fn a_short_sentence_is_not_abridged() {
         assert_eq!(abridged("`set a b` is done."), "`set a b` is done.");
     }
 
@@ -136,11 +141,16 @@ mod tests {
     }
 
     #[test]
-    fn only_long_commands_are_shortened() {
+    fn brief_shortens_only_long_text_in_backticks() {
         let long = "ä".repeat(800);
-        let told = brief(&format!("Saved: `a = {long}`. {long}"));
-        assert!(told.starts_with("Saved: `a = ää") && told.ends_with(&long), "{told}");
-        assert!(told.contains("ä…`. ää") && told.chars().count() < 920, "{told}");
+
+        let text = brief(&format!("Saved: `a = {long}`. {long}"));
+
+        // The command is cut to about 60 characters, but the 800 after it are kept.
+        assert!(text.starts_with("Saved: `a = ää") && text.ends_with(&long), "{text}");
+        assert!(text.contains("ä…`. ää") && text.chars().count() < 920, "{text}");
+
+        // A short command is left alone.
         assert_eq!(brief("`set a b` is done."), "`set a b` is done.");
     }
 }

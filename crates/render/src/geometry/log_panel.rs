@@ -86,22 +86,47 @@ pub fn is_too_small_for_frame(height: usize, nodes: usize) -> bool {
 mod tests {
     use super::*;
 
+    /// Where the table goes outside a lesson, in an area of this width and height, if it fits.
+    fn table_side(area: (usize, usize), nodes: usize) -> Option<PanelSide> {
+        LogPanel::new(area, nodes, false).map(|panel| panel.side)
+    }
+
     #[test]
-    fn laptops_and_projectors_have_the_table_but_phones_and_large_clusters_do_not() {
-        let side = |area, nodes| LogPanel::new(area, nodes, false).map(|panel| panel.side);
+    fn laptops_and_projectors_have_the_table_on_the_right() {
         for nodes in [1, 3, 5, 9] {
             for area in [(1_366, 490), (1_440, 740), (1_113, 440)] {
-                assert_eq!(side(area, nodes), Some(PanelSide::Right), "{nodes} in {area:?}");
+                assert_eq!(table_side(area, nodes), Some(PanelSide::Right), "{nodes} in {area:?}");
             }
-            assert_eq!(side((390, 443), nodes), None);
         }
-        // On a tablet, a lesson's text is below the cluster view.
-        assert_eq!([3, 5].map(|nodes| side((773, 524), nodes)), [Some(PanelSide::Below), None]);
-        assert!(LogPanel::new((773, 524), 5, true).is_some());
-        // A lesson that adds a sixth node keeps its table if the window is high enough.
-        let has_six_rows = |height| LogPanel::new((940, height), 6, true).is_some();
-        assert_eq!([524, 600].map(has_six_rows), [false, true]);
-        assert_eq!(side((1_440, 740), 51), None);
+    }
+
+    #[test]
+    fn a_phone_has_no_table() {
+        for nodes in [1, 3, 5, 9] {
+            assert_eq!(table_side((390, 443), nodes), None, "{nodes} nodes");
+        }
+    }
+
+    #[test]
+    fn a_large_cluster_has_no_table() {
+        assert_eq!(table_side((1_440, 740), 51), None);
+    }
+
+    #[test]
+    fn a_tablet_has_the_table_for_three_nodes_but_for_five_only_in_a_lesson() {
+        let tablet = (773, 524);
+
+        assert_eq!(table_side(tablet, 3), Some(PanelSide::Below));
+        assert_eq!(table_side(tablet, 5), None);
+        assert!(LogPanel::new(tablet, 5, true).is_some());
+    }
+
+    #[test]
+    fn a_lesson_with_six_nodes_keeps_its_table_if_the_window_is_tall_enough() {
+        let has_table = |height| LogPanel::new((940, height), 6, true).is_some();
+
+        assert!(!has_table(524));
+        assert!(has_table(600));
     }
 
     #[test]
@@ -111,6 +136,7 @@ mod tests {
         assert!(!is_too_small_for_frame(400, 5));
         assert_eq!(row_height(400), Some(MAX_ROW_HEIGHT));
 
+        // 174 pixels is the least height that fits five rows.
         assert!(is_too_small_for_frame(174, 5));
         assert_eq!(row_height(174), Some(MIN_ROW_HEIGHT));
 

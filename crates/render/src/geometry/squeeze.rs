@@ -69,17 +69,40 @@ fn scale_if_idle(gap: Duration, scale: fn(f64) -> f64) -> Duration {
 mod tests {
     use super::{Squeeze, Time};
 
+    fn at(millis: u64) -> Time {
+        Time::from_micros(millis * 1_000)
+    }
+
+    /// A timeline that's idle from 250 ms to 77,050 ms.
+    fn timeline_with_idle_gap() -> Squeeze {
+        Squeeze::new([200, 250, 250, 77_050, 77_100].map(at).into_iter())
+    }
+
     #[test]
-    fn idle_time_shrinks_and_every_instant_is_found_again() {
-        let at = |millis: u64| Time::from_micros(millis * 1_000);
-        let squeeze = Squeeze::new([200, 250, 250, 77_050, 77_100].map(at).into_iter());
+    fn an_idle_gap_shrinks_but_short_gaps_keep_their_length() {
+        let squeeze = timeline_with_idle_gap();
+
         let places = [100, 250, 77_050, 77_100].map(|millis| squeeze.apply(at(millis)));
+
+        // The gap is 256 times the idle threshold of 300 ms. The fourth root makes that 1,200 ms.
         assert_eq!(places, [100, 250, 1_450, 1_500].map(at));
-        for millis in (0..200_000).step_by(97) {
+    }
+
+    #[test]
+    fn squeezing_preserves_order_and_can_be_inverted_to_within_a_millisecond() {
+        const STEP_MS: u64 = 97;
+        let squeeze = timeline_with_idle_gap();
+
+        for millis in (0..200_000).step_by(STEP_MS as usize) {
             let place = squeeze.apply(at(millis));
-            assert!(place < squeeze.apply(at(millis + 97)), "{millis}");
+
+            assert!(place < squeeze.apply(at(millis + STEP_MS)), "{millis}");
             assert!(at(millis).since(squeeze.invert(place)).as_micros() < 1_000, "{millis}");
         }
+    }
+
+    #[test]
+    fn the_default_squeeze_changes_nothing() {
         assert_eq!(Squeeze::default().apply(at(9_000)), at(9_000));
     }
 }

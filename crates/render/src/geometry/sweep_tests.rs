@@ -31,7 +31,7 @@ fn usual_layouts() -> impl Iterator<Item = Layout> {
     plain.chain(BESIDE_LOGS.map(|size| sweep(size, 9, readable_layout))).flatten()
 }
 
-/// Two sides, the first with one node and with the largest minority.
+/// Two ways to partition the nodes: isolating n1, and splitting them in half.
 fn partitions(layout: &Layout) -> Vec<[Vec<NodeId>; 2]> {
     let all: Vec<NodeId> = layout.nodes.keys().copied().collect();
     let split = |at: usize| [all[..at].to_vec(), all[at..].to_vec()];
@@ -79,7 +79,7 @@ fn assert_lined_up(layout: &Layout) {
     }
 }
 
-fn assert_tidy(layout: &Layout) {
+fn assert_aligned_and_spaced(layout: &Layout) {
     let cards: Vec<Rect> = layout.nodes.values().copied().collect();
     for rect in cards.iter().map(with_badges).chain(controls(layout)) {
         assert_keeps_margin(layout, &rect);
@@ -99,12 +99,12 @@ fn assert_tidy(layout: &Layout) {
 #[test]
 fn cards_and_controls_keep_their_margins_line_up_and_never_touch() {
     for whole in usual_layouts() {
-        assert_tidy(&whole);
+        assert_aligned_and_spaced(&whole);
 
         for partition in partitions(&whole) {
             if let Some(layout) = sides::apart_and_readable(&whole, &partition) {
-                assert_tidy(&layout);
-                assert_grounds_fill_the_view(&layout, &partition);
+                assert_aligned_and_spaced(&layout);
+                assert_side_backgrounds_fill_the_view(&layout, &partition);
             } else {
                 assert!(whole.nodes.len() > 25, "{}: the sides stay together", describe(&whole));
             }
@@ -112,7 +112,7 @@ fn cards_and_controls_keep_their_margins_line_up_and_never_touch() {
     }
 }
 
-fn assert_grounds_fill_the_view(layout: &Layout, partition: &[Vec<NodeId>; 2]) {
+fn assert_side_backgrounds_fill_the_view(layout: &Layout, partition: &[Vec<NodeId>; 2]) {
     let case = describe(layout);
     let grounds = sides::grounds(layout, partition).expect(&case);
     assert_apart(layout, &[grounds.places.clone(), controls(layout)].concat(), 4.0);
@@ -138,17 +138,22 @@ fn the_cards_of_a_partition_spread_over_the_height() {
 
     let top = layout.nodes.values().map(Rect::top).fold(f64::MAX, f64::min);
     let bottom = layout.nodes.values().map(Rect::bottom).fold(0.0, f64::max);
+    // The cards span more than two thirds of the view's 740 pixels.
     assert!(bottom - top > 500.0, "{layout:?}");
 }
 
 #[test]
 fn enlarged_clients_keep_their_margins_and_touch_nothing() {
-    for whole in usual_layouts().take(10).chain(PHONES.map(|(w, h)| Layout::new(w, h, &nodes(5)))) {
+    // One to ten nodes on the largest desktop, and five nodes on each phone.
+    let desktops = usual_layouts().take(10);
+    let phones = PHONES.map(|(width, height)| Layout::new(width, height, &nodes(5)));
+
+    for whole in desktops.chain(phones) {
         for has_user_request in [false, true] {
             for has_stale_read in [false, true] {
                 let needs =
                     ClientNeeds { has_user_request, has_other_clients: true, has_stale_read };
-                assert_tidy(&with_large_clients(&whole, needs));
+                assert_aligned_and_spaced(&with_large_clients(&whole, needs));
             }
         }
     }

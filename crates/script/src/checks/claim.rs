@@ -96,11 +96,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_claim_names_whoever_leads_when_it_is_asked() {
+    fn the_leader_alias_is_resolved_each_time_a_claim_is_checked() {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 1 });
         let claim = Claim::parse("term 1 on leader").unwrap();
+
         let error = claim.check(&mut run, None).unwrap_err();
         assert!(error.to_string().contains("there is no leader"), "{error}");
+
+        // The same claim holds once n2 has been elected.
         run.apply(&Action::Timeout(NodeId(2))).unwrap();
         while run.cluster().leader().is_none() {
             run.step();
@@ -109,9 +112,15 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_counted_from_the_claims_first_word() {
+    fn a_parse_error_counts_columns_from_the_start_of_the_claim() {
         let mistake = Claim::parse("leader 2").unwrap_err();
-        assert_eq!((mistake.column, mistake.meant.as_deref()), (8, Some("leader n2")));
+
+        assert_eq!(mistake.column, 8);
+        assert_eq!(mistake.meant.as_deref(), Some("leader n2"));
+    }
+
+    #[test]
+    fn an_empty_claim_is_rejected() {
         assert!(Claim::parse("").is_err());
     }
 }

@@ -102,7 +102,12 @@ mod tests {
     #[test]
     fn every_name_has_a_distinct_program() {
         let programs: BTreeSet<String> = Example::names().filter_map(Example::program).collect();
+
         assert_eq!(programs.len(), Example::names().count());
+    }
+
+    #[test]
+    fn a_file_name_is_not_an_example_name() {
         assert_eq!(Example::program("paxos.js"), None);
     }
 }

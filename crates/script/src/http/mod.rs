@@ -160,17 +160,29 @@ mod tests {
     }
 
     #[test]
-    fn the_originals_urls_are_understood() {
+    fn a_set_url_becomes_a_write_with_its_parameters_decoded() {
         let curl = parse("http://localhost:8080/set?key=my+Key&value=a%26b").unwrap();
+
         assert_eq!(curl.call.unwrap().to_string(), "set \"my Key\" a&b");
-        let get = parse("http://n3:8080/get?key=k").unwrap();
-        assert_eq!((get.call.unwrap().to_string().as_str(), get.via), ("get k", Some(NodeId(3))));
+    }
+
+    #[test]
+    fn a_node_name_as_the_host_selects_that_node() {
+        let curl = parse("http://n3:8080/get?key=k").unwrap();
+
+        assert_eq!(curl.call.unwrap().to_string(), "get k");
+        assert_eq!(curl.via, Some(NodeId(3)));
+    }
+
+    #[test]
+    fn a_url_with_an_unrelated_host_does_not_parse() {
         assert_eq!(parse("http://example.org/get?key=k"), None);
     }
 
     #[test]
-    fn bad_requests_are_answered_at_once() {
+    fn a_bad_request_gets_an_error_status_without_reaching_the_cluster() {
         let status = |url| parse(url).unwrap().call.unwrap_err().status;
+
         assert_eq!(status("http://localhost:8080/set?key=k"), 400);
         assert_eq!(status("http://localhost:8080/set?key=k&value=Köln-50%de"), 400);
         assert_eq!(status("http://localhost:8080/get"), 400);
@@ -179,39 +191,51 @@ mod tests {
     }
 
     #[test]
-    fn a_read_says_how_it_reads_and_a_request_whom_it_asks() {
-        let url = "http://localhost:8080/get?key=k&reads=stale&from=n3";
-        let curl = parse(url).unwrap();
-        let is_stale =
-            |call| matches!(call, Operation::Read { consistency: Consistency::Stale, .. });
-        assert!(is_stale(curl.call.unwrap()) && curl.via == Some(NodeId(3)));
+    fn a_read_can_choose_its_consistency_and_its_node() {
+        let curl = parse("http://localhost:8080/get?key=k&reads=stale&from=n3").unwrap();
+
+        assert!(matches!(curl.call, Ok(Operation::Read { consistency: Consistency::Stale, .. })));
+        assert_eq!(curl.via, Some(NodeId(3)));
+    }
+
+    #[test]
+    fn the_via_parameter_overrides_the_host() {
         let curl = parse("http://n1:8080/set?key=k&value=v&via=n2").unwrap();
+
         assert_eq!(curl.via, Some(NodeId(2)));
     }
 
     #[test]
-    fn what_is_not_understood_is_named() {
-        let body = |path| {
-            let url = format!("http://localhost:8080/{path}");
-            parse(&url).unwrap().call.unwrap_err().body
-        };
-        assert_eq!(body("set?key=k"), "the parameter `value` is missing");
-        let vlaue = "unknown parameter `vlaue`; did you mean `value`?";
-        assert_eq!(body("set?key=k&vlaue=v"), vlaue);
-        let ttl = "unknown parameter `ttl`; the valid ones are key, value, expected, via";
-        assert_eq!(body("set?key=k&value=v&ttl=3"), ttl);
-        assert_eq!(body("get?key=k&key=l"), "the parameter `key` was given more than once");
-        let reads = "`reads` must be one of linearizable, lease, leader, stale, not `fast`";
-        assert_eq!(body("get?key=k&reads=fast"), reads);
-        assert_eq!(body("get?key=k&from=3"), "`from` must be a node such as n1, not `3`");
+    fn an_error_response_names_the_offending_parameter() {
+        for (path, expected) in [
+            ("set?key=k", "the parameter `value` is missing"),
+            ("set?key=k&vlaue=v", "unknown parameter `vlaue`; did you mean `value`?"),
+            (
+                "set?key=k&value=v&ttl=3",
+                "unknown parameter `ttl`; the valid ones are key, value, expected, via",
+            ),
+            ("get?key=k&key=l", "the parameter `key` was given more than once"),
+            (
+                "get?key=k&reads=fast",
+                "`reads` must be one of linearizable, lease, leader, stale, not `fast`",
+            ),
+            ("get?key=k&from=3", "`from` must be a node such as n1, not `3`"),
+        ] {
+            let curl = parse(&format!("http://localhost:8080/{path}")).unwrap();
+
+            assert_eq!(curl.call.unwrap_err().body, expected, "{path}");
+        }
     }
 
     #[test]
-    fn answers_are_the_originals() {
+    fn a_response_is_json_unless_the_key_is_missing() {
         let body = |answer| CurlAnswer::from_answer(&answer).lines();
+
         assert_eq!(body(Answer::Outcome(Outcome::Written)), [r#"{"status":"success"}"#]);
+
         let value = Answer::Value(Some(Value::new("a\"b").unwrap()));
         assert_eq!(body(value), [r#"{"value":"a\"b"}"#]);
+
         assert_eq!(body(Answer::Value(None)), ["HTTP status 404", "Key not found"]);
     }
 }

@@ -127,7 +127,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_keeps_different_bytes_apart() {
+    fn a_form_is_decoded_without_losing_any_bytes() {
+        // %FC and %F6 aren't valid UTF-8, so they're decoded as Windows-1252.
         let form = b"key=m%FCller&key=m%F6ller&&key=m%C3%BCller&a+b=1%2B1=2&flag&cr=%0D%\
             &%EF%BB%BF=a%00b%00";
         let expected = [
@@ -139,17 +140,24 @@ mod tests {
             ("cr", "\r%"),
             ("\u{feff}", "a\0b\0"),
         ];
+
         let expected = expected.map(|(name, value)| (name.into(), value.into()));
         assert_eq!(parse_form(form).unwrap(), expected);
     }
 
     #[test]
-    fn a_percent_sign_that_would_garble_a_text_is_named() {
+    fn an_escape_that_would_mix_encodings_is_rejected_with_a_hint() {
+        // `%de` and `%ab` look like escapes, but their bytes don't fit the text around them.
         let forms: [&[u8]; 4] =
             ["v=Köln-50%de".as_bytes(), b"v=K\xf6ln-50%de", b"v=K%C3%B6ln%de", "ā%ab=1".as_bytes()];
+
         for form in forms {
             assert!(parse_form(form).unwrap_err().body.contains("`%25`"), "{form:?}");
         }
+    }
+
+    #[test]
+    fn escaped_and_trailing_percent_signs_are_kept() {
         assert_eq!(parse_form("v=ö%C3%BC%25de 5%".as_bytes()).unwrap()[0].1, "öü%de 5%");
     }
 }

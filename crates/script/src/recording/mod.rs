@@ -305,57 +305,76 @@ impl fmt::Display for TimedAction {
 mod tests {
     use super::*;
 
+    /// The text of a recording of three nodes with these action lines. In a line such as
+    /// `at 1s 100 kill n1`, 100 is the number of events before the action.
+    fn recording_text(lines: &str) -> String {
+        format!("{VERSION}\ncluster 3 seed 9\n{lines}\n")
+    }
+
     #[test]
-    fn a_text_is_never_longer_than_its_parts_say() {
-        let head =
-            format!("{VERSION}\ncluster 3 seed 9\n# Modified, so not standard Raft: .\n").len();
+    fn the_size_estimates_of_the_actions_bound_the_length_of_the_text() {
+        // An action's estimate includes whatever it adds to this comment.
+        let header_len = recording_text("# Modified, so not standard Raft: .").len();
+
         for line in ["rule no-op off", "wipe n2", "disk n3 lies", "disk n3 full", "kill n1"] {
-            let text = format!("{VERSION}\ncluster 3 seed 9\nat 1s 100 {line}\n");
+            let text = recording_text(&format!("at 1s 100 {line}"));
             let recording = Recording::parse(&text).unwrap();
-            let parts: usize = recording.actions.iter().map(TimedAction::bytes).sum();
-            assert!(recording.to_string().len() <= head + parts, "{line}");
+
+            let estimate: usize = recording.actions.iter().map(TimedAction::bytes).sum();
+            assert!(recording.to_string().len() <= header_len + estimate, "{line}");
         }
     }
 
     #[test]
-    fn a_recording_holds_single_actions_and_no_names() {
-        let recording = |line: &str| {
-            Recording::parse(&format!("{VERSION}\ncluster 3 seed 9\nat 1s 100 {line}\n"))
-        };
-        assert!(recording("kill n1").is_ok());
+    fn a_recording_accepts_only_single_actions_without_aliases() {
+        let parse = |line: &str| Recording::parse(&recording_text(&format!("at 1s 100 {line}")));
+
+        assert!(parse("kill n1").is_ok());
         for line in ["kill n1 n2", "cut n1 <-> n2", "kill leader", "restart all", "wait leader"] {
-            assert!(recording(line).is_err(), "{line}");
+            assert!(parse(line).is_err(), "{line}");
         }
     }
 
     #[test]
-    fn more_lines_go_on_where_it_ended() {
-        let text = format!("{VERSION}\ncluster 3 seed 9\nat 1s 100 kill n1\n");
+    fn a_recording_can_be_continued_only_with_actions_from_its_end_onward() {
+        let text = recording_text("at 1s 100 kill n1");
         let mut recording = Recording::parse(&text).unwrap();
+
         let more = recording.parse_more("at 1s 100 kill n2\nat 2s 200 heal").unwrap();
         recording.actions.extend(more);
-        let whole = format!("{text}at 1s 100 kill n2\nat 2s 200 heal\n");
-        assert_eq!(recording.to_string(), whole);
-        assert_eq!(
-            recording.parse_more("at 1s 100 heal"),
-            Err(RecordingError::Line(1)),
-            "in its past"
-        );
+        assert_eq!(recording.to_string(), format!("{text}at 1s 100 kill n2\nat 2s 200 heal\n"));
+
+        // The recording now ends at 2 s, so an earlier action is rejected. So is a second header.
+        assert_eq!(recording.parse_more("at 1s 100 heal"), Err(RecordingError::Line(1)));
         assert_eq!(recording.parse_more("cluster 3 seed 9"), Err(RecordingError::Line(1)));
     }
 
     #[test]
-    fn a_recording_names_its_deviations_from_raft_and_can_be_read_again() {
-        let lines = "at 1s 100 rule no-op off\nat 2s 200 rule no-op on\nat 3s 300 rule no-op off\n\
-                     at 4s 400 wipe n2\nat 5s 500 disk n3 full\nat 6s 600 disk n3 lies\n";
-        let text = format!("{VERSION}\ncluster 3 seed 9\n{lines}");
+    fn a_recording_lists_its_deviations_from_raft_in_a_comment() {
+        let text = recording_text(
+            "at 1s 100 rule no-op off\n\
+             at 2s 200 rule no-op on\n\
+             at 3s 300 rule no-op off\n\
+             at 4s 400 wipe n2\n\
+             at 5s 500 disk n3 full\n\
+             at 6s 600 disk n3 lies",
+        );
         let recording = Recording::parse(&text).unwrap();
-        assert_eq!(recording.modified(), "no-op off, disk of n2 wiped, disk of n3 lies");
-        let written = recording.to_string();
-        let modified = "no-op off, disk of n2 wiped, disk of n3 lies";
-        assert!(written.contains(&format!("# Modified, so not standard Raft: {modified}.\n")));
-        assert_eq!(Recording::parse(&written).as_ref(), Ok(&recording));
-        let plain = format!("{VERSION}\ncluster 3 seed 9\nat 1s 100 kill n1\n");
-        assert_eq!(Recording::parse(&plain).unwrap().to_string(), plain);
+
+        // The rule is listed only once, and a full disk isn't a deviation.
+        let deviations = "no-op off, disk of n2 wiped, disk of n3 lies";
+        assert_eq!(recording.modified(), deviations);
+
+        // The comment doesn't affect parsing.
+        let printed = recording.to_string();
+        assert!(printed.contains(&format!("# Modified, so not standard Raft: {deviations}.\n")));
+        assert_eq!(Recording::parse(&printed).as_ref(), Ok(&recording));
+    }
+
+    #[test]
+    fn a_recording_of_standard_raft_is_printed_unchanged() {
+        let text = recording_text("at 1s 100 kill n1");
+
+        assert_eq!(Recording::parse(&text).unwrap().to_string(), text);
     }
 }

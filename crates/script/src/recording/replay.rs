@@ -99,14 +99,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn at_the_time_of_an_event_the_count_decides_whether_an_action_is_first() {
+    fn the_event_count_orders_an_action_and_an_event_at_the_same_time() {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 1 });
-        let at = run.cluster_mut().next_time().unwrap();
-        let after = |events| Some(Instant { events, at });
-        assert_eq!(next_move(&mut run, after(0), Time::ZERO), None);
-        assert_eq!(next_move(&mut run, after(1), at), Some(Move::Event));
+        let event_time = run.cluster_mut().next_time().unwrap();
+        let action_after_events = |events| Some(Instant { events, at: event_time });
+
+        // Neither is due at time zero.
+        assert_eq!(next_move(&mut run, action_after_events(0), Time::ZERO), None);
+
+        // An action that was recorded after one event waits for that event.
+        assert_eq!(next_move(&mut run, action_after_events(1), event_time), Some(Move::Event));
         assert_eq!(run.cluster().now(), Time::ZERO);
-        assert_eq!(next_move(&mut run, after(0), at), Some(Move::Action));
-        assert_eq!((run.cluster().events(), run.cluster().now()), (0, at));
+
+        // An action that was recorded before any event goes first, and the clock advances to it.
+        assert_eq!(next_move(&mut run, action_after_events(0), event_time), Some(Move::Action));
+        assert_eq!(run.cluster().events(), 0);
+        assert_eq!(run.cluster().now(), event_time);
     }
 }

@@ -205,12 +205,16 @@ mod tests {
     fn a_repeated_alias_is_resolved_anew_each_time() {
         let text = "# A comment.\n repeat 2 { kill leader; heal }";
         let mut script = Interpreter::parse(text).unwrap();
+
+        // The leader is n1 the first time that the alias is resolved, and n2 the second time.
         let leader = Cell::new(0);
         let resolve = |command: &UnresolvedCommand| {
             leader.set(leader.get() + 1);
             command.resolve_for(Some(NodeId(leader.get())), Vec::new())
         };
+
         let steps: Vec<Step> = std::iter::from_fn(|| script.next_step(resolve).unwrap()).collect();
+
         let act = |action| Step::Act { action, background: false };
         let line = Step::Line("repeat 2 { kill leader; heal }".to_string());
         let kill = |node| act(Action::Kill(NodeId(node)));

@@ -96,48 +96,56 @@ fn words_in_syntax(syntax: &str, nodes: &[String], keys: &[String]) -> Vec<Strin
 mod tests {
     use super::*;
 
-    fn words(line: &str) -> Vec<String> {
+    /// Completes `line` in a cluster with the nodes n1 and n2 and the key `color`.
+    fn completions(line: &str) -> Vec<String> {
         complete(line, &["n1".into(), "n2".into()], &["color".into()])
     }
 
     #[test]
     fn completes_commands_nodes_keys_and_keywords() {
-        assert_eq!(words("par"), ["partition"]);
-        assert_eq!(words("kill "), ["all", "leader", "n1", "n2"]);
-        assert_eq!(words("kill n1 "), ["leader", "n1", "n2", "torn"]);
-        assert_eq!(words("get c"), ["color"]);
-        assert_eq!(words("get color st"), ["stale"]);
-        assert_eq!(words("drop RequestVoteR"), ["RequestVoteResponse"]);
-        assert_eq!(words("as "), ["c1", "c2", "c3"]);
-        assert_eq!(words("as c2 "), ["cas", "delete", "get", "set"]);
-        assert_eq!(words("as c2 get c"), ["color"]);
-        assert_eq!(words("program example pa"), ["paxos", "paxos-without-leader"]);
-        assert_eq!(words("nonsense "), [""; 0]);
+        assert_eq!(completions("par"), ["partition"]);
+        assert_eq!(completions("kill "), ["all", "leader", "n1", "n2"]);
+        assert_eq!(completions("kill n1 "), ["leader", "n1", "n2", "torn"]);
+        assert_eq!(completions("get c"), ["color"]);
+        assert_eq!(completions("get color st"), ["stale"]);
+        assert_eq!(completions("drop RequestVoteR"), ["RequestVoteResponse"]);
+        assert_eq!(completions("as "), ["c1", "c2", "c3"]);
+        assert_eq!(completions("as c2 "), ["cas", "delete", "get", "set"]);
+        assert_eq!(completions("as c2 get c"), ["color"]);
+        assert_eq!(completions("program example pa"), ["paxos", "paxos-without-leader"]);
+        assert_eq!(completions("nonsense "), [""; 0]);
     }
 
     #[test]
     fn completes_expectations_and_repeated_commands() {
-        assert_eq!(words("expect n1 "), ["follows", "is", "leads"]);
-        assert_eq!(words("wait until n1 is "), ["candidate", "down", "paused", "removed"]);
-        assert_eq!(words("expect count terms"), ["terms-with-leader", "terms-without-leader"]);
-        assert_eq!(words("expect count leaders at "), ["least", "most"]);
-        assert_eq!(words("wait leader f"), ["for"]);
-        assert_eq!(words("cut n1 "), ["->", "<->"]);
-        assert_eq!(words("repeat 5 { ki"), ["kill"]);
-        assert_eq!(words("repeat 5 { kill n1; wait l"), ["leader"]);
+        assert_eq!(completions("expect n1 "), ["follows", "is", "leads"]);
+        assert_eq!(completions("wait until n1 is "), ["candidate", "down", "paused", "removed"]);
+        assert_eq!(
+            completions("expect count terms"),
+            ["terms-with-leader", "terms-without-leader"]
+        );
+        assert_eq!(completions("expect count leaders at "), ["least", "most"]);
+        assert_eq!(completions("wait leader f"), ["for"]);
+        assert_eq!(completions("cut n1 "), ["->", "<->"]);
+        assert_eq!(completions("repeat 5 { ki"), ["kill"]);
+        assert_eq!(completions("repeat 5 { kill n1; wait l"), ["leader"]);
     }
 
     #[test]
     fn every_completion_is_valid_at_its_position() {
-        let mut lines: Vec<String> = vec![String::new()];
-        for depth in 0..3 {
-            let longer = |line: &String| {
-                let offered = words(line);
-                offered.into_iter().map(move |word| format!("{line}{word} ")).collect::<Vec<_>>()
-            };
-            lines = lines.iter().flat_map(longer).take(2_000).collect();
-            assert!(lines.len() > 30, "depth {depth}");
-            assert!(lines.iter().all(|line| is_valid_prefix(line.trim_end())));
+        let extend_line = |line: &String| {
+            completions(line).into_iter().map(|word| format!("{line}{word} ")).collect::<Vec<_>>()
+        };
+
+        // Starting from an empty line, accept every completion, up to three words deep.
+        let mut lines = vec![String::new()];
+        for word_count in 1..=3 {
+            lines = lines.iter().flat_map(extend_line).take(2_000).collect();
+
+            assert!(lines.len() > 30, "too few lines with {word_count} words");
+            for line in &lines {
+                assert!(is_valid_prefix(line.trim_end()), "{line}");
+            }
         }
     }
 }

@@ -40,11 +40,13 @@ mod tests {
     #[test]
     fn the_commit_index_is_0_until_the_first_entry_is_committed() {
         let run = &mut Run::new(ClusterConfig { nodes: 3, seed: 7 });
+
         assert_eq!(check(run, "commit 0 on n2"), Ok(()));
         assert_eq!(check(run, "commit at most 0 on all"), Ok(()));
         assert_eq!(check(run, "snapshot 0 on n2"), Ok(()));
         assert!(check(run, &format!("commit {} on n2", u64::MAX)).is_err());
 
+        // Within a second, a leader is elected and commits its no-op.
         while run.cluster().now() < Time::from_micros(1_000_000) {
             run.step();
         }

@@ -356,6 +356,7 @@ mod tests {
     fn the_syntax_of_expect_lists_every_metric() {
         let expect = GRAMMAR.iter().find(|form| form.name() == "expect").unwrap();
         let (_, counted) = expect.syntax.split_once("| count ").unwrap();
+
         let names: Vec<&str> = Metric::TABLE.iter().map(|(name, _)| *name).collect();
         assert_eq!(counted, format!("{} [at least|at most] NUMBER", names.join("|")));
     }
@@ -370,7 +371,8 @@ mod tests {
 
     #[test]
     fn every_example_action_survives_printing_and_parsing() {
-        let read = |line: &str| crate::parse_command(line).ok().flatten();
+        let parse = |line: &str| crate::parse_command(line).ok().flatten();
+
         let mut without_action = Vec::new();
         for form in GRAMMAR {
             let statement = crate::parse_statement(form.example).unwrap().expect(form.example);
@@ -379,10 +381,13 @@ mod tests {
                 without_action.push(form.name());
                 continue;
             };
-            let again = read(&action.to_string());
+
+            let reparsed = parse(&action.to_string());
             let expected = Command::Act { action: action.clone(), background: false };
-            assert_eq!(again, Some(expected), "`{action}`, from `{}`", form.example);
+            assert_eq!(reparsed, Some(expected), "`{action}`, from `{}`", form.example);
         }
+
+        // Only these commands were skipped, because their examples aren't a single action.
         assert_eq!(
             without_action,
             ["cluster", "logs", "curl", "raft", "wait", "expect", "repeat", "why", "help"],

@@ -23,6 +23,7 @@ fn voters(count: u32) -> Config {
     Config::new((1..=count).map(NodeId))
 }
 
+/// n1, whose visible entries start at `first_index`.
 fn node_with(first_index: u64, entries: impl IntoIterator<Item = EntryText>) -> NodeView {
     let entry = |(index, what)| EntryView { index, term: 1, safety: Safety::OnDisk, what };
     let log: Vec<EntryView> = (first_index..).zip(entries).map(entry).collect();
@@ -30,6 +31,7 @@ fn node_with(first_index: u64, entries: impl IntoIterator<Item = EntryText>) -> 
     NodeView { log, log_len, ..NodeView::blank(NodeId(1), Status::Running) }
 }
 
+/// A node whose visible entries are writes at the indexes in `tail`.
 fn node(id: u32, tail: RangeInclusive<u64>) -> NodeView {
     NodeView { id: NodeId(id), ..node_with(*tail.start(), tail.map(|_| write("set city Oslo"))) }
 }
@@ -39,7 +41,7 @@ fn layout<'a>(nodes: &'a [&'a NodeView], subject: &'a Subject) -> TableLayout<'a
     TableLayout { nodes, marks, initial_size: Some(5), space: SPACE }
 }
 
-fn kinds(nodes: &[&NodeView], is_scrolled: bool) -> Vec<ColumnKind> {
+fn column_kinds(nodes: &[&NodeView], is_scrolled: bool) -> Vec<ColumnKind> {
     let columns = layout(nodes, &Subject::default()).columns(is_scrolled);
     columns.iter().map(|column| column.kind).collect()
 }
@@ -52,16 +54,19 @@ fn total_width(columns: &[Column]) -> usize {
     columns.iter().map(|column| column.width).sum()
 }
 
-fn about(index: u64, node: Option<NodeId>) -> Subject {
+fn subject_about_entry(index: u64, node: Option<NodeId>) -> Subject {
     let entries = vec![EntryRange { first: index, last: index, node, term: None }];
     Subject { entries, ..Subject::default() }
 }
 
 #[test]
 fn a_short_log_is_padded_with_empty_columns() {
-    assert_eq!(kinds(&[&node_with(1, [])], false), [Wide(1), Wide(2), Wide(3), Wide(4)]);
+    assert_eq!(column_kinds(&[&node_with(1, [])], false), [Wide(1), Wide(2), Wide(3), Wide(4)]);
     for last in 1..=4 {
-        assert_eq!(kinds(&[&node(1, 1..=last)], false), [Wide(1), Wide(2), Wide(3), Wide(4)]);
+        assert_eq!(
+            column_kinds(&[&node(1, 1..=last)], false),
+            [Wide(1), Wide(2), Wide(3), Wide(4)]
+        );
     }
 }
 
@@ -81,7 +86,10 @@ fn the_columns_of_a_short_log_are_equal_and_fill_the_table() {
 
 #[test]
 fn older_entries_shrink_to_their_terms() {
-    assert_eq!(kinds(&[&node(1, 1..=5)], false), [Narrow(1), Narrow(2), Wide(3), Wide(4), Wide(5)]);
+    assert_eq!(
+        column_kinds(&[&node(1, 1..=5)], false),
+        [Narrow(1), Narrow(2), Wide(3), Wide(4), Wide(5)]
+    );
 }
 
 #[test]
@@ -89,7 +97,7 @@ fn no_ops_shrink_before_writes() {
     let oslo = || write("set city Oslo");
     let node = node_with(1, [oslo(), oslo(), NO_OP, oslo(), NO_OP, NO_OP]);
     assert_eq!(
-        kinds(&[&node], false),
+        column_kinds(&[&node], false),
         [Wide(1), Wide(2), Narrow(3), Wide(4), Narrow(5), Narrow(6)]
     );
 }
@@ -121,7 +129,7 @@ fn the_left_edge_never_cuts_through_a_column() {
 #[test]
 fn an_entry_under_discussion_is_wide_and_visible_without_scrolling() {
     for index in 1..=60 {
-        let columns = layout(&[&node(1, 1..=60)], &about(index, None)).columns(false);
+        let columns = layout(&[&node(1, 1..=60)], &subject_about_entry(index, None)).columns(false);
 
         let position = columns.iter().position(|it| it.kind == Wide(index)).expect("a wide column");
         assert!(total_width(&columns[position..]) <= SPACE.width, "{columns:?}");
@@ -147,11 +155,14 @@ fn a_few_entries_under_discussion_are_all_visible() {
 #[test]
 fn a_node_that_is_far_behind_adds_only_its_own_columns() {
     let nodes = [&node(1, 9_937..=10_000), &node(2, 1..=2)];
-    let scrolled = kinds(&nodes, true);
+    let scrolled = column_kinds(&nodes, true);
 
+    // n2's two entries, a gap, and n1's 64 visible entries make 67 columns.
     assert_eq!(scrolled[..4], [Narrow(1), Narrow(2), Gap(9_937), Narrow(9_937)]);
     assert_eq!(scrolled.len(), 67);
-    assert_eq!(kinds(&nodes, false), scrolled[58..]);
+
+    // Until the user scrolls, only the last nine are laid out.
+    assert_eq!(column_kinds(&nodes, false), scrolled[58..]);
 }
 
 #[test]
@@ -166,13 +177,22 @@ fn the_index_of_a_failed_check_is_wide() {
 }
 
 #[test]
-fn scrolling_back_ends_at_a_column_for_the_earlier_entries_unless_a_snapshot_has_them() {
-    let first = |node: &NodeView| kinds(&[node], true)[0];
-    assert_eq!(first(&node(1, 37..=100)), Earlier(36));
-    assert_eq!(first(&node(1, 1..=64)), Narrow(1));
+fn scrolling_back_ends_at_one_column_for_all_earlier_entries() {
+    let first = |node: &NodeView| column_kinds(&[node], true)[0];
 
+    assert_eq!(first(&node(1, 37..=100)), Earlier(36));
+
+    // This log is visible from its start, so it doesn't need such a column.
+    assert_eq!(first(&node(1, 1..=64)), Narrow(1));
+}
+
+#[test]
+fn scrolling_back_through_a_compacted_log_ends_at_the_snapshot() {
     let compacted = NodeView { snapshot: 36, ..node(1, 37..=100) };
-    assert_eq!(first(&compacted), Narrow(36));
+
+    assert_eq!(column_kinds(&[&compacted], true)[0], Narrow(36));
+
+    // The snapshot covers its last index and a gap before entry 37, but not that entry.
     let is_covered = |kind| Column { kind, width: 30 }.is_in_snapshot(&compacted);
     assert_eq!([Narrow(36), Gap(37), Narrow(37)].map(is_covered), [true, true, false]);
 }
@@ -180,7 +200,7 @@ fn scrolling_back_ends_at_a_column_for_the_earlier_entries_unless_a_snapshot_has
 #[test]
 fn a_snapshot_has_a_column_at_its_last_index() {
     let compacted = NodeView { snapshot: 20, ..node(1, 21..=22) };
-    assert_eq!(kinds(&[&compacted], false), [Wide(20), Wide(21), Wide(22), Wide(23)]);
+    assert_eq!(column_kinds(&[&compacted], false), [Wide(20), Wide(21), Wide(22), Wide(23)]);
 }
 
 #[test]
@@ -196,6 +216,8 @@ fn membership_entries_say_what_they_change() {
     let node = node_with(1, configs.map(membership));
     assert_eq!(labels(&node), ["+n6", "n6 votes", "n6 learns", "−n6", "old+new", "new only"]);
 
+    // The first entry is compared with the initial five voters. If earlier entries are hidden, the
+    // change is unknown, so the label counts the voters.
     assert_eq!(labels(&node_with(1, [membership(voters(4))])), ["−n5"]);
     assert_eq!(labels(&node_with(70, [membership(voters(4))])), ["4 voters"]);
 }
@@ -207,13 +229,19 @@ fn a_write_shows_its_condition_and_the_beginning_of_its_value() {
     let labels = labels(&node_with(1, lines.map(write)));
 
     assert_eq!(labels[..2], ["cas x z→a", "a-rather-…=Oslo"]);
+
+    // A right-to-left mark keeps the ellipsis at the end of the Arabic text.
     assert!(labels[2].starts_with("x=مرحبا") && labels[2].ends_with("…\u{200f}"), "{labels:?}");
 }
 
 #[test]
 fn a_missing_entry_is_highlighted_only_on_the_node_that_the_sentence_names() {
     let lagging = node(2, 1..=2);
-    assert!(is_discussed(&lagging, 3, &about(3, Some(NodeId(2)))));
-    assert!(!is_discussed(&lagging, 3, &about(3, None)));
-    assert!(is_discussed(&lagging, 2, &about(2, None)));
+
+    // n2 doesn't have entry 3.
+    assert!(is_discussed(&lagging, 3, &subject_about_entry(3, Some(NodeId(2)))));
+    assert!(!is_discussed(&lagging, 3, &subject_about_entry(3, None)));
+
+    // It does have entry 2, which is highlighted even if the sentence names no node.
+    assert!(is_discussed(&lagging, 2, &subject_about_entry(2, None)));
 }

@@ -62,14 +62,15 @@ fn check_run(seed: u64) -> usize {
                 let width = screen.layout.width;
                 let case =
                     format!("seed {seed}, {} after `{command}`, {width} px", playground.now());
-                label_count += screen.check_frame(&playground, random_viewing(&mut rng), &case);
+                label_count +=
+                    screen.check_frame(&playground, random_display_options(&mut rng), &case);
             }
         }
     }
     label_count
 }
 
-fn random_viewing(rng: &mut Rng) -> MessageDisplayOptions<'static> {
+fn random_display_options(rng: &mut Rng) -> MessageDisplayOptions<'static> {
     let kinds = [None, None, Some(MessageKind::AppendEntries), Some(MessageKind::RequestVote)];
     let spelled_out_kind = *rng.pick(&kinds).unwrap();
     MessageDisplayOptions {
@@ -102,7 +103,7 @@ impl Screen {
     fn check_frame(
         &self,
         playground: &Playground,
-        viewing: MessageDisplayOptions,
+        options: MessageDisplayOptions,
         case: &str,
     ) -> usize {
         let Self { layout, grounds } = self;
@@ -117,7 +118,7 @@ impl Screen {
         let drawn = messages(
             &traffic.messages,
             layout,
-            MessageDisplayOptions { reserved: &reserved, ..viewing },
+            MessageDisplayOptions { reserved: &reserved, ..options },
         );
 
         for flying in &drawn {

@@ -34,11 +34,14 @@ fn a_calm_cluster_shows_a_pulse_or_a_message_85_percent_of_the_time() {
         let layout = Layout::new(LAPTOP.0, LAPTOP.1, &nodes);
         let mut playground = Playground::new(node_count, 1);
         playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+
+        // Give the cluster half a minute to elect a leader.
         for _ in 0..FRAMES_PER_MINUTE / 2 {
             playground.apply(Input::Advance(FRAME)).unwrap();
         }
         assert!(playground.view().summary.leader.is_some());
 
+        // Then watch it for a minute.
         let is_active = |_: &usize| {
             playground.apply(Input::Advance(FRAME)).unwrap();
             shows_pulse_or_message(&playground, &layout)
@@ -52,10 +55,13 @@ fn a_calm_cluster_shows_a_pulse_or_a_message_85_percent_of_the_time() {
 #[test]
 fn the_reply_to_a_heartbeat_is_a_dot_without_a_tail() {
     let mut run = Run::elected(3);
-    run.until(|run| run.0.now().as_millis() > 1_000);
-    run.until(|run| run.0.traffic().messages.iter().any(|it| it.view.shape == Shape::AppendOk));
+    // After a second, the only replies are those to heartbeats.
+    run.step_until(|run| run.0.now().as_millis() > 1_000);
+    run.step_until(|run| {
+        run.0.traffic().messages.iter().any(|it| it.view.shape == Shape::AppendOk)
+    });
 
-    let (all, layout) = run.labeled(LAPTOP);
+    let (all, layout) = run.messages_and_layout(LAPTOP);
     let drawn = messages(&all, &layout, MessageDisplayOptions::default());
     let reply = drawn.iter().find(|flying| flying.message.shape == Shape::AppendOk).unwrap();
 

@@ -13,7 +13,7 @@ fn network_of(run: &Run) -> Network {
 
 /// The term whose color each line has, or `None` for a line in another color.
 fn line_terms(run: &Run) -> Vec<Option<u64>> {
-    let (_, layout) = run.labeled(LAPTOP);
+    let (_, layout) = run.messages_and_layout(LAPTOP);
     let term_of_line = |item| match item {
         Item::Line { stroke, .. } => match stroke.paint {
             Paint::Term(term) => Some(Some(term)),
@@ -28,6 +28,7 @@ fn line_terms(run: &Run) -> Vec<Option<u64>> {
 fn only_the_leaders_links_have_its_terms_color() {
     let run = Run::elected(4);
 
+    // Four nodes have six links, and the first three are n1's.
     assert_eq!(line_terms(&run), [Some(1), Some(1), Some(1), None, None, None]);
 }
 
@@ -37,8 +38,9 @@ fn a_candidates_links_have_the_new_terms_color() {
     for command in ["raft paper", "kill n1", "timeout n3"] {
         run.enter(command);
     }
-    run.until(|run| run.0.view().summary.term == 2);
+    run.step_until(|run| run.0.view().summary.term == 2);
 
+    // The links are n1–n2, n1–n3, and n2–n3.
     assert_eq!(line_terms(&run), [None, Some(2), Some(2)]);
 }
 
@@ -49,7 +51,8 @@ fn from_seven_nodes_up_only_active_and_faulty_links_are_drawn() {
 
     run.enter("cut n3 <-> n5");
 
-    let (_, layout) = run.labeled(LAPTOP);
+    // The cut link is drawn in addition to the leader's six.
+    let (_, layout) = run.messages_and_layout(LAPTOP);
     let lines = network_of(&run).lines(&layout);
     assert_eq!(lines.len(), 7);
     assert!(lines.contains(&(NodeId(3), NodeId(5))));

@@ -87,8 +87,10 @@ mod tests {
     use super::wrapped;
 
     #[test]
-    fn lines_break_at_spaces_and_between_wide_letters() {
+    fn lines_break_at_spaces_or_between_wide_characters() {
         assert_eq!(wrapped("one two three", 7), ["one two", "three"]);
+
+        // Each of these characters takes two columns.
         assert_eq!(wrapped("五个节点没有", 8), ["五个节点", "没有"]);
     }
 }

@@ -6,10 +6,6 @@ use super::values::read_duration;
 use super::*;
 use crate::{AliasError, Wait};
 
-fn mistake(line: &str) -> String {
-    parse_command(line).unwrap_err().to_string()
-}
-
 #[test]
 fn blank_lines_and_comments_are_ignored() {
     for line in ["", "   ", "# a comment", "  # another"] {
@@ -18,8 +14,8 @@ fn blank_lines_and_comments_are_ignored() {
     assert!(matches!(parse_command("heal # now"), Ok(Some(_))));
 }
 
-/// Lines as word processors, chats and people write them, and the plain ones.
-const FORMS: &[(&str, &str)] = &[
+/// Lines as they arrive from word processors, chats, and people, each with its plain equivalent.
+const LENIENT_FORMS: &[(&str, &str)] = &[
     ("set color “blue”", "set color blue"),
     ("set color „dark blue“", "set color \"dark blue\""),
     ("set color «dark blue» via n2", "set color \"dark blue\" via n2"),
@@ -50,14 +46,23 @@ const FORMS: &[(&str, &str)] = &[
 
 #[test]
 fn pasted_and_typographic_forms_parse_like_plain_ones() {
-    for (line, plain) in FORMS {
-        let read = |line| parse_command(line).unwrap_or_else(|why| panic!("{line}: {why}"));
-        assert_eq!(read(line), read(plain), "{line}");
-        assert!(read(line).is_some());
+    for (line, plain) in LENIENT_FORMS {
+        let parse = |line| parse_command(line).unwrap_or_else(|why| panic!("{line}: {why}"));
+
+        assert_eq!(parse(line), parse(plain), "{line}");
+        assert!(parse(line).is_some(), "{line}");
     }
-    assert_eq!(parse_command("```kvorum"), Ok(None), "a fence around a script in a chat");
+}
+
+#[test]
+fn markdown_code_fences_are_ignored() {
+    assert_eq!(parse_command("```kvorum"), Ok(None));
     assert_eq!(parse_command("```"), Ok(None));
-    // Ambiguous: a thousand seconds, or one.
+}
+
+#[test]
+fn a_time_with_an_ambiguous_comma_is_rejected() {
+    // This could mean a thousand seconds or, with a decimal comma, one second.
     assert!(parse_command("wait 1,000s").is_err());
 }
 
@@ -71,6 +76,7 @@ fn printed_values_parse_back_unchanged() {
         let (key, value) = (Key::new("k").unwrap(), Value::new(text).unwrap());
         let operation = Operation::Write(store::Command::Set { key, value });
         let action = Action::Request { client: YOU, operation, via: None };
+
         let line = action.to_string();
         assert_eq!(
             parse_command(&line),
@@ -81,20 +87,24 @@ fn printed_values_parse_back_unchanged() {
 }
 
 #[test]
-fn a_recorded_path_keeps_its_escapes() {
-    const LINE: &str = "set p \"C:\\temp\"";
-    let value = |command: Option<Command>| match command {
-        Some(Command::Act { action: Action::Request { operation, .. }, .. }) => {
-            format!("{operation:?}")
-        }
-        other => panic!("{other:?}"),
+fn backslash_t_in_a_windows_path_is_a_tab_only_in_a_recording() {
+    const LINE: &str = r#"set p "C:\temp""#;
+    let operation = |command: Option<Command>| match command {
+        Some(Command::Act { action: Action::Request { operation, .. }, .. }) => operation,
+        other => panic!("expected a request, got {other:?}"),
     };
-    assert!(value(parse_recorded(LINE)).contains("\"C:\\temp\""), "a tab");
-    assert!(value(parse_command(LINE).unwrap()).contains("\"C:\\\\temp\""), "a backslash");
+    let set_p = |text: &str| {
+        let key = Key::new("p").unwrap();
+        let value = Value::new(text).unwrap();
+        Operation::Write(store::Command::Set { key, value })
+    };
+
+    assert_eq!(operation(parse_recorded(LINE)), set_p("C:\temp"), "a tab");
+    assert_eq!(operation(parse_command(LINE).unwrap()), set_p(r"C:\temp"), "a backslash");
 }
 
 /// Invalid lines and their error messages.
-const MISTAKES: &[(&str, &str)] = &[
+const INVALID_LINES: &[(&str, &str)] = &[
     (
         "klil n1",
         "line 1, column 1: expected a command (see `help` for a list), found `klil`; did you mean \
@@ -193,15 +203,14 @@ const MISTAKES: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn mistakes_name_the_column_and_what_was_expected() {
-    for (line, expected) in MISTAKES {
-        assert_eq!(mistake(line), *expected, "{line}");
+fn a_parse_error_names_the_column_and_what_was_expected() {
+    for (line, expected) in INVALID_LINES {
+        assert_eq!(parse_command(line).unwrap_err().to_string(), *expected, "{line}");
     }
 }
 
 #[test]
-fn mistakes_suggest_a_correction() {
-    let meant = |line: &str| parse_command(line).unwrap_err().meant;
+fn a_typo_gets_a_suggested_correction() {
     let cases = [
         ("kil n2", "kill n2"),
         ("KILL n2", "kill n2"),
@@ -219,35 +228,42 @@ fn mistakes_suggest_a_correction() {
         ("expect n1 leds", "expect n1 leads"),
         ("at 5ms kil n2", "at 5ms kill n2"),
         ("repeat 2 { kil n1; restart n1 }", "repeat 2 { kill n1; restart n1 }"),
-        // The rest of the line is wrong too: only the word is named.
+        // Only the word is suggested, because the rest of the line is wrong too.
         ("kil n2 n3 what", "kill"),
     ];
+
     for (line, expected) in cases {
-        assert_eq!(meant(line).as_deref(), Some(expected), "{line}");
+        assert_eq!(parse_command(line).unwrap_err().meant.as_deref(), Some(expected), "{line}");
     }
+}
+
+#[test]
+fn an_error_without_an_obvious_fix_gets_no_suggestion() {
     for line in ["explode n1", "x", "set k", "expect color", "kill n0", "set \"a=b\""] {
-        assert_eq!(meant(line), None, "{line}");
+        assert_eq!(parse_command(line).unwrap_err().meant, None, "{line}");
     }
 }
 
 #[test]
 fn several_nodes_or_links_expand_to_one_action_each() {
-    let together = |line: &str| match parse_command(line) {
+    let expand = |line: &str| match parse_command(line) {
         Ok(Some(Command::Together(actions))) => actions.iter().map(ToString::to_string).collect(),
         other => vec![format!("{other:?}")],
     };
-    assert_eq!(together("kill n1 n2"), ["kill n1", "kill n2"]);
-    assert_eq!(together("kill n1 n2 torn"), ["kill n1 torn", "kill n2 torn"]);
-    assert_eq!(together("restart n1 n2 n3"), ["restart n1", "restart n2", "restart n3"]);
-    assert_eq!(together("cut n1 <-> n3"), ["cut n1 -> n3", "cut n3 -> n1"]);
-    assert_eq!(together("mend n1 <-> n3"), ["mend n1 -> n3", "mend n3 -> n1"]);
+
+    assert_eq!(expand("kill n1 n2"), ["kill n1", "kill n2"]);
+    assert_eq!(expand("kill n1 n2 torn"), ["kill n1 torn", "kill n2 torn"]);
+    assert_eq!(expand("restart n1 n2 n3"), ["restart n1", "restart n2", "restart n3"]);
+    assert_eq!(expand("cut n1 <-> n3"), ["cut n1 -> n3", "cut n3 -> n1"]);
+    assert_eq!(expand("mend n1 <-> n3"), ["mend n1 -> n3", "mend n3 -> n1"]);
+
     let link = ["link n1 -> n3 loss 5%", "link n3 -> n1 loss 5%"];
-    assert_eq!(together("link n1 <-> n3 loss 5%"), link);
+    assert_eq!(expand("link n1 <-> n3 loss 5%"), link);
 }
 
 #[test]
-fn aliases_are_recognized_only_in_place_of_a_node() {
-    let named = [
+fn an_alias_can_stand_in_for_a_node() {
+    let lines = [
         "kill leader",
         "kill leader n2",
         "restart all",
@@ -266,40 +282,52 @@ fn aliases_are_recognized_only_in_place_of_a_node() {
         "wait until commit 3 on leader for at most 1s",
         "why leader term",
     ];
-    for line in named {
-        let read = parse_command(line);
-        assert!(matches!(read, Ok(Some(Command::Unresolved(_)))), "{line}: {read:?}");
+
+    for line in lines {
+        let parsed = parse_command(line);
+        assert!(matches!(parsed, Ok(Some(Command::Unresolved(_)))), "{line}: {parsed:?}");
     }
+}
+
+#[test]
+fn the_leader_alias_is_rejected_in_role_checks_and_timed_actions() {
     for line in ["expect leader leads", "wait until leader follows", "at 1s kill leader"] {
         assert!(parse_command(line).is_err(), "{line}");
     }
+}
+
+#[test]
+fn leader_and_all_are_not_aliases_where_no_node_is_expected() {
     for line in ["wait leader", "expect leader n1", "get color leader", "set leader all"] {
-        let read = parse_command(line);
-        assert!(matches!(read, Ok(Some(ref read)) if !matches!(read, Command::Unresolved(_))));
+        let command = parse_command(line).expect(line).expect(line);
+        assert!(!matches!(command, Command::Unresolved(_)), "{line}");
     }
 }
 
 #[test]
 fn aliases_resolve_to_the_current_nodes() {
+    // n2 is the leader, and n3 is down.
     let mut runner = crate::Runner::default();
     runner.run_script("cluster 3 seed 1\ntimeout n2\nwait leader\nkill n3").unwrap();
     let resolve = |line: &str| match parse_command(line) {
         Ok(Some(Command::Unresolved(unresolved))) => unresolved.resolve(runner.run().cluster()),
         other => panic!("{other:?}"),
     };
-    assert_eq!(Ok(resolve("kill leader").unwrap()), parse_command("kill n2").map(Option::unwrap));
-    assert_eq!(
-        Ok(resolve("restart all").unwrap()),
-        parse_command("restart n3").map(Option::unwrap)
-    );
-    assert_eq!(Ok(resolve("pause all").unwrap()), parse_command("pause n1 n2").map(Option::unwrap));
-    assert_eq!(
-        Ok(resolve("wipe all").unwrap()),
-        parse_command("wipe n1 n2 n3").map(Option::unwrap)
-    );
+
+    // `all` means every node that the command applies to.
+    for (line, resolved_line) in [
+        ("kill leader", "kill n2"),
+        ("set color red via leader &", "set color red via n2 &"),
+        ("restart all", "restart n3"),
+        ("pause all", "pause n1 n2"),
+        ("wipe all", "wipe n1 n2 n3"),
+    ] {
+        let expected = parse_command(resolved_line).unwrap().unwrap();
+        assert_eq!(resolve(line), Ok(expected), "{line}");
+    }
+
+    // No node is paused, so there's nothing to resume.
     assert_eq!(resolve("resume all"), Err(AliasError::Is("resume")));
-    let expected = parse_command("set color red via n2 &").map(Option::unwrap);
-    assert_eq!(Ok(resolve("set color red via leader &").unwrap()), expected);
 }
 
 #[test]
@@ -308,21 +336,29 @@ fn a_program_for_the_leader_needs_a_leader() {
     else {
         panic!("`leader` is an alias")
     };
+
     assert_eq!(command.resolve_for(None, Vec::new()), Err(AliasError::Leads));
 }
 
-#[test]
-fn a_repetition_is_bounded_and_not_nested() {
-    let read = |line: &str| match parse_command(line) {
+/// Parses a `repeat`, and returns the number of commands that it runs or the error message.
+fn count_repeated(line: &str) -> Result<usize, String> {
+    match parse_command(line) {
         Ok(Some(Command::Repeat(repeat))) => Ok(repeat.all().count()),
         Err(mistake) => Err(mistake.to_string()),
         other => panic!("{other:?}"),
-    };
-    assert_eq!(read("repeat 5 { kill n1; wait 200ms; restart n1; wait leader }"), Ok(20));
-    assert_eq!(read("repeat 2 {kill n1;restart n1}  # twice"), Ok(4));
-    assert_eq!(read("repeat 2 { set a \"x;y}\" & ; kill leader }"), Ok(4));
-    assert_eq!(read("repeat 1000 { step }").unwrap_err().split(',').next(), Some("line 1"));
-    assert_eq!(read("repeat 500 { kill n1; restart n1 }"), Ok(1_000));
+    }
+}
+
+#[test]
+fn a_repeat_runs_each_of_its_commands_the_given_number_of_times() {
+    assert_eq!(count_repeated("repeat 5 { kill n1; wait 200ms; restart n1; wait leader }"), Ok(20));
+    assert_eq!(count_repeated("repeat 2 {kill n1;restart n1}  # twice"), Ok(4));
+    assert_eq!(count_repeated("repeat 2 { set a \"x;y}\" & ; kill leader }"), Ok(4));
+    assert_eq!(count_repeated("repeat 500 { kill n1; restart n1 }"), Ok(1_000), "the limit");
+}
+
+#[test]
+fn an_oversized_nested_or_malformed_repeat_is_rejected() {
     let cases = [
         (
             "repeat 501 { kill n1; restart n1 }",
@@ -342,32 +378,49 @@ fn a_repetition_is_bounded_and_not_nested() {
         ("repeat 2 { heal } heal", "column 19: expected the end of the line, found `heal`"),
         ("repeat 2 { }", "column 12: expected a command (see `help` for a list), found `}`"),
     ];
+
     for (line, expected) in cases {
-        assert_eq!(read(line), Err(format!("line 1, {expected}")), "{line}");
+        assert_eq!(count_repeated(line), Err(format!("line 1, {expected}")), "{line}");
     }
-    // Elsewhere a semicolon and braces are letters.
+}
+
+#[test]
+fn a_repeat_of_an_unknown_command_is_rejected() {
+    assert_eq!(parse_command("repeat 1000 { step }").unwrap_err().line, 1);
+}
+
+#[test]
+fn semicolons_and_braces_are_ordinary_characters_outside_a_repeat() {
     assert!(matches!(parse_command("set a x;y}"), Ok(Some(Command::Act { .. }))));
 }
 
 #[test]
-fn a_wait_can_have_a_limit_of_its_own() {
-    let at_most = |line: &str| match parse_command(line) {
+fn a_wait_for_a_condition_can_have_a_timeout() {
+    let timeout = |line: &str| match parse_command(line) {
         Ok(Some(Command::Wait(Wait::Until { at_most, .. }))) => at_most,
         other => panic!("{other:?}"),
     };
-    let five = Some(Duration::from_secs(5));
+    let five_seconds = Some(Duration::from_secs(5));
+
     for wait in ["leader", "idle", "agree", "commit 3", "commit 3 on all", "until no leader"] {
-        assert_eq!(at_most(&format!("wait {wait}")), None);
-        assert_eq!(at_most(&format!("wait {wait} for at most 5s")), five, "{wait}");
+        assert_eq!(timeout(&format!("wait {wait}")), None);
+        assert_eq!(timeout(&format!("wait {wait} for at most 5s")), five_seconds, "{wait}");
     }
-    assert_eq!(at_most("wait until members n1 n2 for at most 5s"), five);
-    assert_eq!(at_most("wait until agree on n1 n2 for at most 5s"), five);
-    assert!(parse_command("wait 2s for at most 5s").is_err(), "a span has its end");
+
+    // A list of nodes ends at `for`.
+    assert_eq!(timeout("wait until members n1 n2 for at most 5s"), five_seconds);
+    assert_eq!(timeout("wait until agree on n1 n2 for at most 5s"), five_seconds);
 }
 
 #[test]
-fn a_mistake_in_a_script_has_its_line_number() {
+fn a_wait_for_a_fixed_time_cannot_have_a_timeout() {
+    assert!(parse_command("wait 2s for at most 5s").is_err());
+}
+
+#[test]
+fn an_error_in_a_script_has_its_line_and_column() {
     let error = parse_script("cluster 3\n\n# fine\nkill\n").unwrap_err();
+
     assert_eq!((error.line, error.column), (4, 5));
 }
 
@@ -435,15 +488,20 @@ fn actions_print_the_way_they_were_written() {
 }
 
 #[test]
-fn inexact_or_malformed_times_are_rejected() {
+fn a_time_can_have_a_fraction_or_be_in_minutes() {
     assert_eq!(read_duration("1.5s"), Some(Duration::from_millis(1_500)));
-    assert_eq!(read_duration("0.5us"), None);
-    assert_eq!(read_duration("5"), None);
-    assert_eq!(read_duration("-5ms"), None);
-    assert_eq!(read_duration("99999999999999999999s"), None);
     assert_eq!(read_duration("2m"), Some(Duration::from_secs(120)));
 }
 
+#[test]
+fn inexact_or_malformed_times_are_rejected() {
+    assert_eq!(read_duration("0.5us"), None, "less than a microsecond");
+    assert_eq!(read_duration("5"), None, "no unit");
+    assert_eq!(read_duration("-5ms"), None, "negative");
+    assert_eq!(read_duration("99999999999999999999s"), None, "too large");
+}
+
+/// Parsing 100,000 levels recursively would overflow the stack.
 #[test]
 fn a_deeply_nested_at_is_rejected_whatever_space_follows_it() {
     for space in [' ', '\t', '\u{a0}'] {
