@@ -111,7 +111,7 @@ mod tests {
     use crate::LESSONS;
 
     #[test]
-    fn a_plan_follows_the_order_of_the_course() {
+    fn a_plan_lists_existing_lessons_in_course_order() {
         for plan in LECTURE_PLANS {
             let position =
                 |part: &LecturePart| LESSONS.iter().position(|it| Some(it.id) == part.id);
@@ -126,6 +126,7 @@ mod tests {
             assert!(
                 plan.homework.iter().all(|id| Entry::named(id).is_some_and(Entry::is_challenge))
             );
+
             let link = plan.assignment().to_fragment();
             assert!(link.len() < 160, "{link}");
             assert_eq!(Assignment::parse(&link).unwrap().parts.len(), plan.homework.len());

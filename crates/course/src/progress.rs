@@ -167,31 +167,60 @@ mod tests {
         BestResult { actions, time: Duration::from_secs(secs), without_hints }
     }
 
-    #[test]
-    fn progress_is_read_as_it_was_written_and_damage_is_noticed() {
-        let (lesson, challenge) = (Slug::new("a-b").unwrap(), Slug::new("c").unwrap());
+    /// Progress at step 3 of the lesson `a-b`, with a result for the challenge `c`.
+    fn sample_progress() -> Progress {
         let mut progress = Progress::default();
-        assert!(progress.at_step(&lesson, 3, false) && !progress.at_step(&lesson, 3, false));
-        progress.challenges.insert(challenge.clone(), best(3, 9, true));
-        let before = progress.to_text();
-        progress.watch(&challenge);
-        assert!(!before.contains("watched") && Progress::parse(&before).is_some());
-        let text = progress.to_text();
-        assert_eq!(Progress::parse(&text).as_ref(), Some(&progress));
-        for length in 0..text.len() {
-            assert_eq!(Progress::parse(&text[..length]), None);
-        }
-        assert_eq!(Progress::parse(&text.replace(":1,", ":2,")), None);
-        assert_eq!(Progress::parse(&text.replace("a-b", "A b")), None);
-        assert_eq!(Progress::parse(&" ".repeat(300_000)), None);
+        progress.at_step(&Slug::new("a-b").unwrap(), 3, false);
+        progress.challenges.insert(Slug::new("c").unwrap(), best(3, 9, true));
+        progress
     }
 
     #[test]
-    fn a_long_text_is_refused_even_if_the_limit_falls_inside_a_character() {
-        let parse = |field: &str, letters: usize| {
-            let start = format!(r#"{{"{field}":"{}","#, "é".repeat(letters));
+    fn recording_the_same_step_twice_reports_a_change_only_once() {
+        let lesson = Slug::new("a-b").unwrap();
+        let mut progress = Progress::default();
+
+        assert!(progress.at_step(&lesson, 3, false));
+        assert!(!progress.at_step(&lesson, 3, false));
+    }
+
+    #[test]
+    fn the_watched_field_is_omitted_until_a_solution_is_watched() {
+        let text = sample_progress().to_text();
+
+        assert!(!text.contains("watched"));
+        assert!(Progress::parse(&text).is_some());
+    }
+
+    #[test]
+    fn progress_round_trips_through_its_text() {
+        let mut progress = sample_progress();
+        progress.watch(&Slug::new("c").unwrap());
+
+        assert_eq!(Progress::parse(&progress.to_text()), Some(progress));
+    }
+
+    #[test]
+    fn truncated_or_corrupt_progress_is_rejected() {
+        let mut progress = sample_progress();
+        progress.watch(&Slug::new("c").unwrap());
+        let text = progress.to_text();
+
+        for length in 0..text.len() {
+            assert_eq!(Progress::parse(&text[..length]), None);
+        }
+        assert_eq!(Progress::parse(&text.replace(":1,", ":2,")), None, "an unknown version");
+        assert_eq!(Progress::parse(&text.replace("a-b", "A b")), None, "an invalid lesson ID");
+        assert_eq!(Progress::parse(&" ".repeat(300_000)), None, "an oversized text");
+    }
+
+    #[test]
+    fn a_long_text_is_rejected_even_if_the_limit_falls_inside_a_character() {
+        let parse = |field: &str, characters: usize| {
+            let start = format!(r#"{{"{field}":"{}","#, "é".repeat(characters));
             Progress::parse(&Progress::default().to_text().replacen('{', &start, 1))
         };
+
         // An unknown field is ignored. The length of its name shifts the two-byte letters by one
         // byte.
         for field in ["a", "ab"] {
@@ -201,17 +230,23 @@ mod tests {
     }
 
     #[test]
-    fn the_best_of_two_is_kept_however_they_are_merged() {
+    fn merging_keeps_the_best_result_in_either_order() {
         let challenge = Slug::new("c").unwrap();
-        let with = |best| Progress {
+        let progress_with = |best| Progress {
             challenges: [(challenge.clone(), best)].into(),
             ..Progress::default()
         };
-        let (few, quick) = (with(best(2, 9, false)), with(best(3, 1, true)));
-        for (first, second) in [(&few, &quick), (&quick, &few)] {
+        let fewer_actions = progress_with(best(2, 9, false));
+        let faster_without_hints = progress_with(best(3, 1, true));
+
+        for (first, second) in
+            [(&fewer_actions, &faster_without_hints), (&faster_without_hints, &fewer_actions)]
+        {
             let mut merged = first.clone();
             merged.merge(second);
-            assert_eq!(merged, with(best(2, 9, true)));
+
+            // Fewer actions beat a shorter time, and solving it without hints is remembered.
+            assert_eq!(merged, progress_with(best(2, 9, true)));
         }
     }
 }

@@ -196,8 +196,8 @@ mod tests {
     use super::{ACTS, Tour};
     use crate::tests::{in_real_time, type_line};
 
-    /// Plays 20 seconds of cluster time, and updates the tour as it goes.
-    fn plays(playground: &mut Playground, tour: &mut Tour) -> bool {
+    /// Plays 20 seconds of cluster time, and returns whether the current act is then done.
+    fn is_done_after_playing(playground: &mut Playground, tour: &mut Tour) -> bool {
         playground.apply(Input::Play).unwrap();
         for _ in 0..2_000 {
             playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
@@ -207,46 +207,59 @@ mod tests {
     }
 
     #[test]
-    fn each_act_is_done_by_what_it_asks_for_and_by_nothing_else() {
+    fn each_act_is_completed_by_its_action_but_not_by_waiting() {
         let mut playground = in_real_time(5, 42);
         let mut tour = Tour::begin(&playground.view());
         assert!(!tour.is_done(), "nobody leads at the beginning");
-        // The third act kills the leader, which is not known in advance.
-        let doings: [&[&str]; 4] =
+
+        // Act 1 only watches an election. Act 3 kills the leader, which isn't known in advance.
+        let commands_by_act: [&[&str]; 4] =
             [&[], &["set color green"], &[], &["partition n1 n2 | n3 n4 n5", "heal"]];
-        for (number, lines) in (1..).zip(doings) {
+        for (number, lines) in (1..).zip(commands_by_act) {
             assert_eq!(tour.act().1, number);
             if number > 1 {
-                assert!(!plays(&mut playground, &mut tour), "act {number} is done by nothing");
+                assert!(
+                    !is_done_after_playing(&mut playground, &mut tour),
+                    "act {number} needs an action"
+                );
             }
+
             if number == 3 {
                 let leader = playground.view().summary.leader.unwrap();
                 type_line(&mut playground, &format!("kill {leader}"));
             } else {
                 for line in lines {
                     type_line(&mut playground, line);
-                    plays(&mut playground, &mut tour);
+                    is_done_after_playing(&mut playground, &mut tour);
                 }
             }
-            assert!(plays(&mut playground, &mut tour), "act {number}");
+            assert!(is_done_after_playing(&mut playground, &mut tour), "act {number}");
+
             assert_eq!(tour.next(&playground.view()).is_none(), number == ACTS.len());
             tour = tour.next(&playground.view()).unwrap_or(tour);
         }
     }
 
     #[test]
-    fn a_write_before_the_act_and_a_failed_one_are_not_taken_for_it() {
+    fn only_a_new_write_completes_the_write_act() {
         let mut playground = in_real_time(3, 1);
         let mut tour = Tour::begin(&playground.view());
         type_line(&mut playground, "set color green");
-        assert!(plays(&mut playground, &mut tour));
+        assert!(is_done_after_playing(&mut playground, &mut tour));
+
+        // Act 2 asks for a write.
         let mut tour = tour.next(&playground.view()).unwrap();
-        assert!(!plays(&mut playground, &mut tour), "that was before");
+        assert!(
+            !is_done_after_playing(&mut playground, &mut tour),
+            "the write came before this act"
+        );
+
         type_line(&mut playground, "get nothing");
-        assert!(!plays(&mut playground, &mut tour), "there is no such key");
+        assert!(!is_done_after_playing(&mut playground, &mut tour), "there is no such key");
         type_line(&mut playground, "get color");
-        assert!(!plays(&mut playground, &mut tour), "a read writes nothing");
+        assert!(!is_done_after_playing(&mut playground, &mut tour), "a read writes nothing");
+
         type_line(&mut playground, "set color blue");
-        assert!(plays(&mut playground, &mut tour));
+        assert!(is_done_after_playing(&mut playground, &mut tour));
     }
 }

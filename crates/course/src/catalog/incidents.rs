@@ -100,9 +100,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_file_is_listed_and_has_a_remedy() {
+    fn there_is_one_incident_for_each_file() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../content/incidents");
         assert_eq!(test_support::folder::list_entries(folder).len(), INCIDENTS.len());
+    }
+
+    #[test]
+    fn every_incident_is_prevented_either_by_rules_or_by_a_practice() {
         for incident in INCIDENTS {
             assert_eq!(incident.rules().is_empty(), incident.field("Practice").is_some());
         }

@@ -149,35 +149,44 @@ mod tests {
     }
 
     #[test]
-    fn a_question_of_a_lesson_is_put_revealed_decided_and_withdrawn() {
+    fn a_lesson_question_is_asked_revealed_decided_and_withdrawn_in_class() {
         let (mut player, mut playground) = at_question();
         let mut questions = LessonQuestions::default();
+
+        // Reaching the question sends it to the class, but only once.
         let commands = questions.commands(Some(&player.caption(&playground)), None);
         assert!(matches!(&commands[..], [Command::Put { .. }]), "{commands:?}");
         assert_eq!(questions.commands(Some(&player.caption(&playground)), None), []);
 
+        // Answering reveals the results. The right choice follows once the run has decided it.
         player.answer(Some(0), &mut playground);
-        let mut told = questions.commands(Some(&player.caption(&playground)), None);
-        assert_eq!(told.first(), Some(&Command::Reveal));
-        while !told.iter().any(|command| matches!(command, Command::Right { .. })) {
+        let mut commands = questions.commands(Some(&player.caption(&playground)), None);
+        assert_eq!(commands.first(), Some(&Command::Reveal));
+        while !commands.iter().any(|command| matches!(command, Command::Right { .. })) {
             player.next(&mut playground);
             player.advance(&mut playground, RealTime::from_millis(16));
-            told = questions.commands(Some(&player.caption(&playground)), None);
+            commands = questions.commands(Some(&player.caption(&playground)), None);
         }
+
+        // Leaving the lesson withdraws the question, also only once.
         assert_eq!(questions.commands(None, None), [Command::Withdraw]);
         assert_eq!(questions.commands(None, None), []);
     }
 
     #[test]
-    fn a_question_that_nobody_asks_any_more_is_withdrawn() {
+    fn a_leftover_question_is_withdrawn_after_a_reload() {
         let (player, playground) = at_question();
         let of_lesson = question_of(&player.caption(&playground)).unwrap();
         let typed = ClassQuestion { is_of_lesson: false, ..of_lesson.clone() };
         let mut after_reload = LessonQuestions::default();
+
+        // With no lesson open, a lesson's question is withdrawn, but one that the host typed stays.
         assert_eq!(after_reload.commands(None, Some(&of_lesson)), [Command::Withdraw]);
         assert_eq!(after_reload.commands(None, Some(&typed)), []);
-        let begun = after_reload.commands(Some(&player.caption(&playground)), Some(&typed));
-        assert!(matches!(&begun[..], [Command::Withdraw, Command::Put { .. }]), "{begun:?}");
+
+        // A lesson's question replaces the typed one.
+        let commands = after_reload.commands(Some(&player.caption(&playground)), Some(&typed));
+        assert!(matches!(&commands[..], [Command::Withdraw, Command::Put { .. }]), "{commands:?}");
     }
 
     #[test]
@@ -185,17 +194,21 @@ mod tests {
         let (mut player, mut playground) = at_question();
         let caption = player.caption(&playground);
         let known = question_of(&caption).unwrap();
+
+        // Sending the question again would discard the students' answers.
         let mut after_reload = LessonQuestions::default();
         assert_eq!(after_reload.commands(Some(&caption), Some(&known)), []);
+
         player.answer(Some(0), &mut playground);
-        let told = after_reload.commands(Some(&player.caption(&playground)), Some(&known));
-        assert_eq!(told.first(), Some(&Command::Reveal));
+        let commands = after_reload.commands(Some(&player.caption(&playground)), Some(&known));
+        assert_eq!(commands.first(), Some(&Command::Reveal));
     }
 
     #[test]
-    fn a_question_that_was_answered_before_is_not_put() {
+    fn an_already_answered_question_is_not_sent_to_the_class() {
         let (mut player, mut playground) = at_question();
         player.answer(None, &mut playground);
+
         let mut questions = LessonQuestions::default();
         assert_eq!(questions.commands(Some(&player.caption(&playground)), None), []);
         assert_eq!(questions.commands(None, None), []);

@@ -302,23 +302,24 @@ fn parse_within(text: &str) -> Result<Directive, Mistake> {
 mod tests {
     use super::parse_directive;
 
-    fn mistake(line: &str) -> String {
+    fn parse_error(line: &str) -> String {
         parse_directive(line).unwrap_err().to_string()
     }
 
     #[test]
-    fn comments_and_commands_are_no_directives() {
+    fn comments_and_commands_are_not_directives() {
         let comments = ["", "# a comment", "#", "kill n1", "## title", "#!x", "#1"];
         // Ordinary comments that begin like a directive.
         let sentences =
             ["# note that n1 leads", "# because of that", "# Challenge", "# limits are good"];
+
         for line in comments.iter().chain(&sentences) {
             assert_eq!(parse_directive(line), Ok(None), "{line}");
         }
     }
 
     #[test]
-    fn a_space_before_or_behind_the_sign_changes_nothing() {
+    fn whitespace_around_the_hash_sign_is_ignored() {
         for line in ["limit 1 action", "id own-down", "within 10s", "solution"] {
             let plain = parse_directive(&format!("#{line}"));
             assert!(matches!(plain, Ok(Some(_))), "{line}");
@@ -331,10 +332,19 @@ mod tests {
                 assert_eq!(parse_directive(&form), plain, "{form}");
             }
         }
+
         assert!(matches!(parse_directive("  #: Kill n3."), Ok(Some(_))));
         assert!(matches!(parse_directive("# : Kill n3."), Ok(Some(_))));
-        assert_eq!(parse_directive("# Limit: 1 action"), parse_directive("#limit 1 action"));
         assert_eq!(parse_directive("#\u{a0}within 10s"), parse_directive("#within 10s"));
+    }
+
+    #[test]
+    fn a_directive_can_be_capitalized_and_followed_by_a_colon() {
+        assert_eq!(parse_directive("# Limit: 1 action"), parse_directive("#limit 1 action"));
+    }
+
+    #[test]
+    fn a_malformed_directive_with_extra_spaces_is_not_mistaken_for_a_comment() {
         for line in [
             "  #limt 1",
             "# limit three",
@@ -347,8 +357,8 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_names_its_column_in_the_line() {
-        for (line, told) in [
+    fn a_parse_error_reports_its_column_and_what_was_expected() {
+        for (line, expected) in [
             (
                 "#choise x",
                 "column 1: expected a lesson directive (a comment needs a space after `#`), found \
@@ -393,7 +403,7 @@ mod tests {
             ("#within long", "column 9: expected a time such as 10s, found `long`"),
             ("#solution now", "column 11: expected the end of the line, found `now`"),
         ] {
-            assert_eq!(mistake(line), format!("line 1, {told}"), "{line}");
+            assert_eq!(parse_error(line), format!("line 1, {expected}"), "{line}");
         }
     }
 }

@@ -180,22 +180,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_comments_and_layout_leave_the_shape_as_it_is() {
-        let shape = CodeFingerprint::of("if (a.x > 1) { b.y(\"//\", a.x); } // why");
+    fn a_fingerprint_ignores_names_comments_and_layout() {
+        let fingerprint = CodeFingerprint::of("if (a.x > 1) { b.y(\"//\", a.x); } // why");
         assert_eq!(
             CodeFingerprint::of("/* mine */ if(one.left>1)\n  über.right('//', c.left)"),
-            shape
+            fingerprint
         );
+
+        // It does depend on operators, on which properties are the same, and on strings.
         for other in ["a.x >= 1) b.y('//', a.x", "a.x > 1) b.y('//', a.y", "a.x > 1) b.y('', a.x"] {
-            assert_ne!(CodeFingerprint::of(&format!("if ({other})")), shape, "{other}");
+            assert_ne!(CodeFingerprint::of(&format!("if ({other})")), fingerprint, "{other}");
         }
     }
 
     #[test]
-    fn only_lines_with_other_code_count_as_changed() {
+    fn only_lines_with_different_code_count_as_changed() {
         let before = "a();\n// TODO\nb('\\'');\nc();\n";
+
+        // Only whitespace and comments differ.
         assert_eq!(lines_changed(before, "  a( ); // done\r\n\r\nb('\\'');\n/* \n */c();"), 0);
+
+        // Two lines are added, and one is replaced.
         assert_eq!(lines_changed(before, "a();\nx();\ny();\nb('\\'');\nz();"), 3);
+
+        // An unterminated string or comment replaces all three lines of code.
         assert_eq!(lines_changed(before, "'é"), 3);
         assert_eq!(lines_changed(before, "/*/"), 3);
     }

@@ -62,21 +62,25 @@ mod tests {
     use crate::EXERCISES;
 
     #[test]
-    fn a_line_is_in_the_versions_that_the_mark_above_it_names() {
+    fn a_marker_selects_the_versions_that_include_the_lines_below_it() {
         let source = "a\n  //# ..2\nb\n//# 2+..3\nc\n//# never\nd\n//#\ne\n";
+
+        // The starter code and the solution of exercise 2, and then those of exercise 3.
         let all =
             [(2, false), (2, true), (3, false), (3, true)].map(|variant| version(source, variant));
         assert_eq!(all, ["a\nb\ne\n", "a\nc\ne\n", "a\nc\ne\n", "a\ne\n"]);
     }
 
     #[test]
-    fn a_mark_can_differ_for_the_first_edition() {
+    fn the_range_after_a_bar_applies_to_the_first_edition() {
         let source = "//# 3.. | 2..\na\n//# 2..2 | never\nb\n//# 2..\nc\n";
-        assert_eq!([version(source, (2, false)), first_edition(source, 2)], ["b\nc\n", "a\nc\n"]);
+
+        assert_eq!(version(source, (2, false)), "b\nc\n");
+        assert_eq!(first_edition(source, 2), "a\nc\n");
     }
 
     #[test]
-    fn the_stages_lead_to_the_whole_raft() {
+    fn the_version_after_the_last_exercise_is_the_complete_raft_program() {
         let whole = version(EXERCISES[7].source, (9, false));
         assert_eq!(whole, include_str!("../../../../content/programs/raft.js"));
     }

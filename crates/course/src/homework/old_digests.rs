@@ -55,15 +55,17 @@ mod tests {
     use crate::Entry;
 
     #[test]
-    fn only_a_challenge_of_the_course_has_earlier_words() {
+    fn an_old_digest_is_accepted_only_for_the_unedited_built_in_challenge() {
         for (id, digest) in OLD_DIGESTS {
             let text = Entry::named(id).expect("it is still in the course").text;
             let challenge = Challenge::parse(text).expect("a challenge");
+
             assert!(had_digest(&challenge, Digest(digest)), "{id}");
             assert!(!had_digest(&challenge, challenge.digest()), "{id}: the words have changed");
-            let own = Challenge::parse(&text.replacen("#hint ", "#hint My own: ", 1))
+
+            let edited = Challenge::parse(&text.replacen("#hint ", "#hint My own: ", 1))
                 .expect("a challenge");
-            assert!(!had_digest(&own, Digest(digest)), "{id} with a teacher's hint");
+            assert!(!had_digest(&edited, Digest(digest)), "{id} with a teacher's hint");
         }
     }
 }

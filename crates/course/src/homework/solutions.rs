@@ -264,6 +264,8 @@ mod tests {
     fn unnamed_work_goes_to_the_first_name_and_moves_only_on_request() {
         let mut solutions = Solutions::default();
         solve(&mut solutions, 1);
+
+        // The student mistypes her name and then corrects it.
         for name in ["Adda", "Ada"] {
             solutions.set_student(name);
             solutions.claim_unnamed();

@@ -64,7 +64,7 @@ mod tests {
     use crate::{LESSONS, Lesson};
 
     #[test]
-    fn a_class_is_told_what_is_done_for_all() {
+    fn second_person_pronouns_become_first_person_plural() {
         for (sentence, rewritten) in [
             ("You write city = Rome.", "We write city = Rome."),
             ("n1 answers you. Your write is safe.", "n1 answers us. Our write is safe."),
@@ -80,6 +80,10 @@ mod tests {
         ] {
             assert_eq!(for_all(sentence), rewritten);
         }
+    }
+
+    #[test]
+    fn rewriting_the_built_in_lessons_produces_no_known_grammar_mistakes() {
         for entry in LESSONS {
             let steps = Lesson::parse(entry.text).unwrap().steps;
             for rewritten in steps.iter().map(|step| for_all(&step.sentence)) {

@@ -12,46 +12,65 @@ use kvorum_script::{Failure, Runner};
 use crate::{COUNTEREXAMPLES, RuleCounterexample};
 
 #[test]
-fn every_rule_has_one_famous_run_with_a_title_and_a_description() {
-    assert_eq!(COUNTEREXAMPLES.map(|famous| famous.rule), Rule::TABLE.map(|about| about.rule));
+fn every_rule_has_a_counterexample_with_a_title_and_a_description() {
+    assert_eq!(
+        COUNTEREXAMPLES.map(|counterexample| counterexample.rule),
+        Rule::TABLE.map(|about| about.rule)
+    );
+
     for about in &Rule::TABLE {
-        let famous = RuleCounterexample::of(about.rule);
-        assert_eq!(famous.rule, about.rule);
-        assert!(!famous.title().is_empty() && famous.title().len() < 60, "{}", about.name);
-        let description = famous.description();
+        let counterexample = RuleCounterexample::of(about.rule);
+        assert_eq!(counterexample.rule, about.rule);
+        assert!(
+            !counterexample.title().is_empty() && counterexample.title().len() < 60,
+            "{}",
+            about.name
+        );
+
+        let description = counterexample.description();
         assert!(
             (80..400).contains(&description.len()) && description.ends_with('.'),
             "{}: {description}",
             about.name
         );
+    }
+}
+
+#[test]
+fn every_counterexample_switches_its_rule_and_expects_the_documented_violation() {
+    for about in &Rule::TABLE {
+        let counterexample = RuleCounterexample::of(about.rule);
+
         let switch = if about.rule.on_by_default() { "off" } else { "on" };
         let line = format!("\nat 0ms rule {} {switch}\n", about.name);
-        assert!(famous.text.contains(&line), "{}", about.name);
+        assert!(counterexample.text.contains(&line), "{}", about.name);
         assert!(
-            famous.text.ends_with(&format!("\nexpect violates {}\n", about.falls)),
+            counterexample.text.ends_with(&format!("\nexpect violates {}\n", about.falls)),
             "{}",
             about.name
         );
     }
 }
 
-/// The script up to the wait for the break, without the line that switches the rule.
-fn with_the_rule(famous: &RuleCounterexample, lasts: u64) -> String {
-    let switch = format!("at 0ms rule {} ", famous.rule);
-    let lines = famous.text.lines().take_while(|line| !line.starts_with("wait"));
+/// Removes the rule switch from the script, and replaces its ending with a wait of `duration`
+/// microseconds and `expect holds`.
+fn script_with_rule_enforced(counterexample: &RuleCounterexample, duration: u64) -> String {
+    let switch = format!("at 0ms rule {} ", counterexample.rule);
+    let lines = counterexample.text.lines().take_while(|line| !line.starts_with("wait"));
     let lines = lines.filter(|line| !line.starts_with(&switch));
     let script: String = lines.fold(String::new(), |text, line| text + line + "\n");
-    format!("{script}wait {lasts}us\nexpect holds\n")
+    format!("{script}wait {duration}us\nexpect holds\n")
 }
 
 #[test]
-fn with_its_rule_in_force_no_famous_run_breaks_anything() {
-    for famous in &COUNTEREXAMPLES {
-        // Twice as long as it takes without the rule, and a while longer.
+fn no_counterexample_causes_a_violation_when_its_rule_is_enforced() {
+    for counterexample in &COUNTEREXAMPLES {
         let mut runner = Runner::default();
-        assert_eq!(runner.run_script(famous.text), Ok(()), "{}", famous.rule);
-        let lasts = runner.now().as_micros() + 2_000_000;
-        let script = with_the_rule(famous, lasts);
+        assert_eq!(runner.run_script(counterexample.text), Ok(()), "{}", counterexample.rule);
+
+        // Wait two seconds longer than the violation took to appear.
+        let duration = runner.now().as_micros() + 2_000_000;
+        let script = script_with_rule_enforced(counterexample, duration);
         let mut runner = Runner::default();
         assert_eq!(
             runner.run_script(&script),
@@ -62,48 +81,79 @@ fn with_its_rule_in_force_no_famous_run_breaks_anything() {
     }
 }
 
-/// The test above can fail: with the line the same script breaks something.
+/// Shows that the script from `script_with_rule_enforced` is still able to detect the violation.
 #[test]
-fn with_its_rule_switched_the_same_script_does_not_hold() {
-    for famous in &COUNTEREXAMPLES {
-        let switch = format!("at 0ms rule {} ", famous.rule);
-        let line = famous.text.lines().find(|line| line.starts_with(&switch)).unwrap_or_default();
-        let script = with_the_rule(famous, 10_000_000);
-        let first = script.lines().position(|line| line.starts_with("cluster")).unwrap_or_default();
+fn restoring_the_rule_switch_makes_the_shortened_script_fail() {
+    for counterexample in &COUNTEREXAMPLES {
+        let switch = format!("at 0ms rule {} ", counterexample.rule);
+        let line =
+            counterexample.text.lines().find(|line| line.starts_with(&switch)).unwrap_or_default();
+        let script = script_with_rule_enforced(counterexample, 10_000_000);
+
+        // Put the switch back, right below the `cluster` line.
+        let cluster_line =
+            script.lines().position(|line| line.starts_with("cluster")).unwrap_or_default();
         let mut lines: Vec<&str> = script.lines().collect();
-        lines.insert(first + 1, line);
+        lines.insert(cluster_line + 1, line);
+
         let result = Runner::default().run_script(&lines.join("\n"));
-        assert!(matches!(result, Err(Failure::Unmet { .. })), "{}: {result:?}", famous.rule);
+        assert!(
+            matches!(result, Err(Failure::Unmet { .. })),
+            "{}: {result:?}",
+            counterexample.rule
+        );
     }
 }
 
 #[test]
-fn a_famous_run_is_small() {
-    for famous in &COUNTEREXAMPLES {
-        let archive = archive(famous);
+fn a_counterexample_is_small_and_has_matching_branches() {
+    for counterexample in &COUNTEREXAMPLES {
+        let archive = archive(counterexample);
         let [broken, sound] = archive.branches.as_slice() else { panic!("two branches") };
-        assert!(broken.recording.cluster_config.nodes <= 5, "{}", famous.rule);
-        assert!((1..=30).contains(&broken.recording.actions.len()), "{}", famous.rule);
-        let at = famous.text.lines().filter(|line| line.starts_with("at ")).count();
-        assert_eq!(broken.recording.actions.len(), at, "{}: nothing is refused", famous.rule);
-        assert_eq!(sound.recording.actions.len(), at - 1, "{}: nor with the rule", famous.rule);
+        assert!(broken.recording.cluster_config.nodes <= 5, "{}", counterexample.rule);
+        assert!((1..=30).contains(&broken.recording.actions.len()), "{}", counterexample.rule);
+
+        // The sound branch is the same run without the rule switch.
+        let actions = counterexample.text.lines().filter(|line| line.starts_with("at ")).count();
+        assert_eq!(
+            broken.recording.actions.len(),
+            actions,
+            "{}: no action is rejected",
+            counterexample.rule
+        );
+        assert_eq!(
+            sound.recording.actions.len(),
+            actions - 1,
+            "{}: all but the rule switch",
+            counterexample.rule
+        );
         assert_eq!(sound.recording.cluster_config, broken.recording.cluster_config);
-        assert_eq!(sound.played.at, broken.played.at, "{}: as long as the other", famous.rule);
+        assert_eq!(
+            sound.played.at, broken.played.at,
+            "{}: as long as the other",
+            counterexample.rule
+        );
+
+        // At a fixed speed, it takes about 20 seconds to watch.
         if archive.speed != Speed::Automatic {
-            let lasts = broken.played.at.as_micros() / u64::from(archive.speed.get());
-            assert!((19_000..=22_000).contains(&lasts), "{}: {lasts} ms to watch", famous.rule);
+            let duration = broken.played.at.as_micros() / u64::from(archive.speed.get());
+            assert!(
+                (19_000..=22_000).contains(&duration),
+                "{}: {duration} ms to watch",
+                counterexample.rule
+            );
         }
     }
 }
 
-fn archive(famous: &RuleCounterexample) -> Archive {
-    famous.archive().expect("it is a famous run's script")
+fn archive(counterexample: &RuleCounterexample) -> Archive {
+    counterexample.archive().expect("it is a counterexample's script")
 }
 
 /// A playground in which the counterexample was opened.
-fn opened(famous: &RuleCounterexample) -> Playground {
+fn open_in_playground(counterexample: &RuleCounterexample) -> Playground {
     let mut playground = Playground::new(1, 0);
-    playground.apply(Input::Open(Box::new(archive(famous)))).expect("it can be opened");
+    playground.apply(Input::Open(Box::new(archive(counterexample)))).expect("it can be opened");
     while playground.progress().is_some() {
         playground
             .apply(Input::Advance(RealTime::from_millis(16)))
@@ -112,51 +162,69 @@ fn opened(famous: &RuleCounterexample) -> Playground {
     playground
 }
 
-fn broken(playground: &Playground) -> Vec<&'static str> {
+fn violated_properties(playground: &Playground) -> Vec<&'static str> {
     let verdicts = playground.verdicts().into_iter();
     verdicts.filter(|verdict: &Verdict| verdict.broken.is_some()).map(|it| it.property).collect()
 }
 
 #[test]
-fn an_opened_famous_run_plays_from_its_beginning_and_pauses_at_the_break() {
-    for famous in &COUNTEREXAMPLES {
-        let mut playground = opened(famous);
+fn an_opened_counterexample_plays_from_the_start_and_pauses_at_each_violation() {
+    for counterexample in &COUNTEREXAMPLES {
+        let mut playground = open_in_playground(counterexample);
         let end = playground.end();
-        assert!(playground.is_playing() && playground.now() == Time::ZERO, "{}", famous.rule);
+        assert!(
+            playground.is_playing() && playground.now() == Time::ZERO,
+            "{}",
+            counterexample.rule
+        );
+
+        // Resume after each pause until the rule's property is violated.
         playground.apply(Input::Speed(Speed::UNBOUNDED)).expect("any speed will do");
         let mut stops = 0;
-        while !broken(&playground).contains(&famous.rule.about().falls) {
+        while !violated_properties(&playground).contains(&counterexample.rule.about().falls) {
             playground.apply(Input::Play).expect("it goes on");
-            assert!(playground.now() < end, "{}: it is broken by then", famous.rule);
+            assert!(playground.now() < end, "{}: it is broken by then", counterexample.rule);
             while playground.is_playing() && playground.now() <= end {
                 playground.apply(Input::Advance(RealTime::from_millis(1))).expect("time passes");
             }
             stops += 1;
-            assert!(!broken(&playground).is_empty(), "{}: it stops there", famous.rule);
+            assert!(
+                !violated_properties(&playground).is_empty(),
+                "{}: it stops there",
+                counterexample.rule
+            );
         }
-        assert_eq!(playground.now(), end, "{}: it broke as soon as in the script", famous.rule);
-        assert_eq!(playground.end(), end, "{}", famous.rule);
+        assert_eq!(
+            playground.now(),
+            end,
+            "{}: it broke as soon as in the script",
+            counterexample.rule
+        );
+        assert_eq!(playground.end(), end, "{}", counterexample.rule);
+
         // If a term has two leaders, a server has voted twice just before: any two majorities share
         // a server.
-        let votes_twice = matches!(famous.rule, Rule::VoteOnDisk | Rule::TermGrows);
-        assert_eq!(stops, if votes_twice { 2 } else { 1 }, "{}", famous.rule);
+        let votes_twice = matches!(counterexample.rule, Rule::VoteOnDisk | Rule::TermGrows);
+        assert_eq!(stops, if votes_twice { 2 } else { 1 }, "{}", counterexample.rule);
 
         // The other branch lasts as long, and breaks no property.
         playground.apply(Input::Branch(1)).expect("there is another branch");
-        assert_eq!(playground.end(), end, "{}", famous.rule);
+        assert_eq!(playground.end(), end, "{}", counterexample.rule);
         playground.apply(Input::Seek(end)).expect("its end is near");
-        assert_eq!(playground.now(), end, "{}", famous.rule);
-        assert_eq!(broken(&playground), Vec::<&str>::new(), "{}", famous.rule);
+        assert_eq!(playground.now(), end, "{}", counterexample.rule);
+        assert_eq!(violated_properties(&playground), Vec::<&str>::new(), "{}", counterexample.rule);
     }
 }
 
 #[test]
-fn the_caption_tells_the_step_that_breaks_the_rule_without_a_long_wait() {
+fn captions_point_out_the_broken_rule_without_long_pauses() {
     const FRAME: RealTime = RealTime::from_millis(20);
-    let mut faults = Vec::new();
-    for famous in &COUNTEREXAMPLES {
-        let mut playground = opened(famous);
+    let mut failures = Vec::new();
+    for counterexample in &COUNTEREXAMPLES {
+        let mut playground = open_in_playground(counterexample);
         playground.apply(Input::Compare(Some(1))).expect("there is another branch");
+
+        // Play it to the end, noting when each new caption appears.
         let mut beats: Vec<(RealTime, Beat)> = Vec::new();
         let mut clock = RealTime::ZERO;
         while playground.is_playing() {
@@ -166,41 +234,51 @@ fn the_caption_tells_the_step_that_breaks_the_rule_without_a_long_wait() {
             let is_new = |beat: &Beat| beats.last().is_none_or(|(_, last)| last != beat);
             beats.extend(beat.filter(is_new).map(|beat| (clock, beat)));
         }
-        let rule = format!("the {} rule", famous.rule);
-        let is_told = beats.iter().any(|(_, beat)| {
+
+        let rule = format!("the {} rule", counterexample.rule);
+        let mentions_breach = beats.iter().any(|(_, beat)| {
             beat.kind == BeatKind::Breach
                 || beat.kind == BeatKind::Violation && beat.text.contains(&rule)
         });
-        let wait = beats.windows(2).map(|pair| pair[1].0 - pair[0].0).max().unwrap_or_default();
-        let is_slow = playground.speed() == Speed::Automatic && wait > RealTime::from_secs(8);
-        if !is_told || is_slow || clock > RealTime::from_secs(50) {
+        let longest_pause =
+            beats.windows(2).map(|pair| pair[1].0 - pair[0].0).max().unwrap_or_default();
+        let is_slow =
+            playground.speed() == Speed::Automatic && longest_pause > RealTime::from_secs(8);
+        if !mentions_breach || is_slow || clock > RealTime::from_secs(50) {
             let lines = beats.iter().map(|(at, beat)| format!("\n  {at:.1?} {}", beat.text));
-            faults.push(format!("{}:{}", famous.rule, lines.collect::<String>()));
+            failures.push(format!("{}:{}", counterexample.rule, lines.collect::<String>()));
         }
     }
-    assert!(faults.is_empty(), "{}", faults.join("\n"));
+
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 /// The branches diverge at an event, not at the rule's switch, and that event's sentence, if any,
 /// describes the difference.
 #[test]
-fn its_two_branches_diverge_where_the_rule_has_an_effect() {
-    let mut told = 0;
-    for famous in &COUNTEREXAMPLES {
-        let mut playground = opened(famous);
+fn the_branches_of_a_counterexample_diverge_where_its_rule_first_matters() {
+    let mut described_differently = 0;
+    for counterexample in &COUNTEREXAMPLES {
+        let mut playground = open_in_playground(counterexample);
         playground.apply(Input::Compare(Some(1))).expect("there is another branch");
         while playground.view().comparison.is_some_and(|comparison| comparison.parting.is_none()) {
             playground.apply(Input::Advance(RealTime::from_micros(1))).expect("it is looked for");
         }
+
         let parting = playground.view().comparison.and_then(|comparison| comparison.parting);
         let Some(BranchDivergence::At { ours: Some(ours), theirs }) = parting else {
-            panic!("{}: {parting:?}", famous.rule)
+            panic!("{}: {parting:?}", counterexample.rule)
         };
+
         // With the rule that the first node leads, timers differ at once.
-        let is_later = ours.at > Time::ZERO || famous.rule == Rule::FirstNodeLeads;
-        assert!(is_later && ours.at <= playground.end(), "{}: {ours:?}", famous.rule);
+        let is_later = ours.at > Time::ZERO || counterexample.rule == Rule::FirstNodeLeads;
+        assert!(is_later && ours.at <= playground.end(), "{}: {ours:?}", counterexample.rule);
+
         let theirs = theirs.and_then(|theirs| theirs.text);
-        told += usize::from(ours.text != theirs);
+        if ours.text != theirs {
+            described_differently += 1;
+        }
     }
-    assert!(told > COUNTEREXAMPLES.len() / 2, "{told}");
+
+    assert!(described_differently > COUNTEREXAMPLES.len() / 2, "{described_differently}");
 }

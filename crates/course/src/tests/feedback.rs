@@ -2,9 +2,11 @@
 
 use kvorum_hub_protocol::ClassQuestion;
 
-use super::{HEAD, begin, counterexample_stories, finish, playable_lessons};
+use super::{HEAD, begin_lesson_text, counterexample_stories, finish_step, playable_lessons};
 use crate::{CourseSearch, Feedback, LESSONS, Lesson, Slug, Walkthrough, question_of};
 
+/// Step 2 asks a question with four choices. The second is right, and the first and third have
+/// feedback.
 fn lesson() -> String {
     format!(
         "{HEAD}cluster 3\n#: Intro.\nwait 0s\n#predict How many?\n#choice One :: wrong\n\
@@ -20,6 +22,8 @@ fn texts(feedback: &[Option<String>]) -> Vec<&str> {
 #[test]
 fn feedback_belongs_to_the_choice_above_it() {
     let feedback = Feedback::parse(&lesson());
+
+    // Step 2 is the only question, and only its first and third choices have feedback.
     assert_eq!(texts(feedback.for_step(2)), ["Too few.", "", "Too many.", ""]);
     assert_eq!(feedback.for_question(1), feedback.for_step(2));
     assert!([0, 1, 3].into_iter().all(|step| feedback.for_step(step).is_empty()));
@@ -28,6 +32,8 @@ fn feedback_belongs_to_the_choice_above_it() {
 #[test]
 fn misplaced_feedback_is_reported_with_its_line() {
     let question = "#predict Q?\n#choice A :: right\n#choice B :: wrong\n";
+
+    // Each row has the lines above the `#feedback`, and the line number to report.
     for (lines, number) in [
         (String::new(), 6),
         ("#: A sentence.\n".to_string(), 7),
@@ -37,8 +43,8 @@ fn misplaced_feedback_is_reported_with_its_line() {
         (format!("{question}heal\n"), 10),
     ] {
         let error = Lesson::parse(&format!("{HEAD}cluster 3\n{lines}#feedback No.\n")).unwrap_err();
-        let why = "a choice can have one `#feedback`, which must come right below it";
-        assert_eq!(error.to_string(), format!("line {number}, column 1: {why}"));
+        let reason = "a choice can have one `#feedback`, which must come right below it";
+        assert_eq!(error.to_string(), format!("line {number}, column 1: {reason}"));
     }
 }
 
@@ -47,6 +53,7 @@ fn a_student_sees_the_feedback_of_the_wrong_choice_only() {
     // A teacher can mark a choice as right after writing feedback for it.
     let text = lesson().replace("# feedback is", "#feedback Is");
     let feedback = Feedback::parse(&text);
+
     for (chosen, expected) in [
         (Some(0), Some("Too few.")),
         (Some(1), None),
@@ -54,9 +61,10 @@ fn a_student_sees_the_feedback_of_the_wrong_choice_only() {
         (Some(3), None),
         (None, None),
     ] {
-        let (mut player, mut playground) = begin(&text, 1_000);
+        let (mut player, mut playground) = begin_lesson_text(&text);
         player.skip_to(2, &mut playground);
         assert_eq!(feedback.for_answer(&player.caption(&playground)), None);
+
         player.answer(chosen, &mut playground);
         assert_eq!(feedback.for_answer(&player.caption(&playground)), expected, "{chosen:?}");
     }
@@ -64,14 +72,17 @@ fn a_student_sees_the_feedback_of_the_wrong_choice_only() {
 
 #[test]
 fn feedback_stays_with_its_choice_in_the_editor() {
-    let mut talk = Walkthrough::parse(&lesson()).unwrap();
-    let question = talk.steps[1].question.as_mut().unwrap();
+    let mut walkthrough = Walkthrough::parse(&lesson()).unwrap();
+    let question = walkthrough.steps[1].question.as_mut().unwrap();
+
+    // The choices One, Two, Three, and Four become Three, Two, Four, and a new one.
     question.choices.remove(0);
     question.choices.swap(0, 1);
     question.add_choice();
     question.choices[3].feedback = "Typed on\ntwo lines :: #id x".to_string();
-    talk.steps.swap(0, 1);
-    let shared = talk.without_notes().to_string();
+    walkthrough.steps.swap(0, 1);
+
+    let shared = walkthrough.without_notes().to_string();
     let expected = ["Too many.", "", "", "Typed on two lines :: #id x"];
     assert_eq!(texts(Feedback::parse(&shared).for_step(1)), expected);
 }
@@ -88,13 +99,16 @@ fn a_copy_of_a_lesson_keeps_its_feedback() {
 fn a_student_in_a_live_class_gets_the_feedback_of_a_built_in_lesson() {
     for entry in [playable_lessons(), counterexample_stories()].concat() {
         let feedback = Feedback::parse(entry.text);
-        let (mut player, mut playground) = begin(entry.text, 1_000);
+        let (mut player, mut playground) = begin_lesson_text(entry.text);
         for number in 1..=player.lesson().steps.len() {
-            finish(&mut player, &mut playground);
+            finish_step(&mut player, &mut playground);
             let question = question_of(&player.caption(&playground));
+
             for (chosen, expected) in (0..).zip(feedback.for_step(number)) {
                 let question = question.clone().unwrap();
                 assert_eq!(Feedback::for_class(&question, chosen), *expected, "{}", entry.id);
+
+                // There's none before the answer is known, or for a question that isn't built in.
                 let undecided = ClassQuestion { right: None, ..question.clone() };
                 let reworded = ClassQuestion { text: "Why?".to_string(), ..question };
                 assert_eq!(Feedback::for_class(&undecided, chosen), None);
@@ -115,11 +129,13 @@ fn the_search_shows_only_a_question_and_its_explanation() {
             let Some(because) = step.because else { continue };
             let title = format!("{}, step {number}", entry.title());
             let text = format!("{} {because}", step.sentence);
+
             for hit in search.find(&text).into_iter().filter(|hit| hit.title == title) {
                 assert_eq!(hit.text, text);
                 found += 1;
             }
         }
     }
+
     assert!(found > 0);
 }

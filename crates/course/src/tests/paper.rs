@@ -4,16 +4,16 @@ use kvorum_playground::view::RaftDeviation;
 use kvorum_playground::{Playground, ServedStore};
 use kvorum_raft::{Rule, Rules};
 
-use super::{begin, finish, playable_lessons};
+use super::{begin_lesson_text, finish_step, playable_lessons};
 use crate::{Entry, LESSONS, Lesson, LessonTranscript};
 
 const EXTENSIONS: [Rule; 3] = [Rule::PreVote, Rule::CheckQuorum, Rule::LeaderStickiness];
 
 /// Calls `check` at the end of each step, with the step's number.
 fn after_each_step(entry: Entry, mut check: impl FnMut(usize, &Playground)) {
-    let (mut player, mut playground) = begin(entry.text, 1_000);
+    let (mut player, mut playground) = begin_lesson_text(entry.text);
     for number in 1..=player.lesson().steps.len() {
-        finish(&mut player, &mut playground);
+        finish_step(&mut player, &mut playground);
         check(number, &playground);
         player.next(&mut playground);
     }
@@ -25,6 +25,8 @@ fn only_two_lessons_use_the_extensions() {
         if ["stable-leaders", "stale-read"].contains(&entry.id) {
             continue;
         }
+
+        // The command after `cluster` turns the extensions off, and they stay off.
         let mut commands = entry.text.lines().filter(|it| !it.is_empty() && !it.starts_with('#'));
         assert_eq!(commands.nth(1), Some("raft paper"), "{}", entry.id);
         after_each_step(entry, |number, playground| {
@@ -42,6 +44,7 @@ fn a_lesson_is_marked_as_modified_only_if_it_breaks_raft_on_purpose() {
         ["wipe", ..] | ["disk", _, "lies"] => true,
         _ => false,
     };
+
     for entry in playable_lessons().into_iter().filter(|it| !it.text.lines().any(breaks_raft)) {
         after_each_step(entry, |number, playground| {
             let modified = playground.view().summary.modified;
@@ -51,7 +54,7 @@ fn a_lesson_is_marked_as_modified_only_if_it_breaks_raft_on_purpose() {
 }
 
 #[test]
-fn students_read_about_the_extensions_only_once_they_are_introduced() {
+fn lessons_before_stable_leaders_do_not_mention_the_extensions() {
     for entry in LESSONS.iter().take_while(|entry| entry.id != "stable-leaders") {
         let is_for_students = |line: &&str| line.starts_with('#') && !line.starts_with("#note ");
         for line in entry.text.lines().filter(is_for_students) {
@@ -65,6 +68,7 @@ fn students_read_about_the_extensions_only_once_they_are_introduced() {
 #[test]
 fn the_summary_of_each_raft_lesson_ends_with_its_source() {
     for entry in playable_lessons() {
+        // The summary ends in parentheses that cite the paper or the thesis.
         let source = entry.about().strip_suffix(").").and_then(|text| text.rsplit_once(" ("));
         let is_cited =
             source.is_some_and(|(_, it)| it.starts_with("paper ") || it.starts_with("thesis "));
@@ -72,13 +76,18 @@ fn the_summary_of_each_raft_lesson_ends_with_its_source() {
     }
 }
 
-/// A script has no expectation for these two numbers.
+/// The lesson can't check this itself, because `expect` doesn't cover these two indexes.
 #[test]
-fn the_consistency_check_shows_the_indexes_that_its_sentences_name() {
+fn the_log_matching_lesson_shows_the_indexes_that_its_captions_mention() {
     let lesson = Lesson::parse(Entry::named("log-matching").unwrap().text).unwrap();
     let steps = LessonTranscript::run(&lesson).into_all_steps().unwrap();
-    let of_n1 = steps[2..].iter().map(|step| &step.view.nodes[2].followers[0]);
-    let indexes: Vec<_> = of_n1.map(|n1| (n1.next_index, n1.match_index)).collect();
+
+    // From step 3 on, n3 lowers its next index for n1 until their logs match, and then n1 catches
+    // up.
+    let n1_progress = steps[2..].iter().map(|step| &step.view.nodes[2].followers[0]);
+    let indexes: Vec<_> = n1_progress.map(|n1| (n1.next_index, n1.match_index)).collect();
     assert_eq!(indexes, [(4, 0), (4, 0), (3, 0), (3, 0), (2, 0), (4, 3), (5, 4), (5, 4)]);
+
+    // By step 5, n2 already matches up to index 3.
     assert_eq!(steps[4].view.nodes[2].followers[1].match_index, 3);
 }

@@ -2,7 +2,7 @@
 
 use kvorum_playground::Playground;
 
-use super::{HEAD, begin, finish, playable_lessons, settle, type_line};
+use super::{HEAD, begin_lesson_text, finish_step, playable_lessons, settle, type_line};
 use crate::{Lesson, LessonTranscript, Player, Quiz};
 
 /// Steps 2, 4, and 5 ask a question, and the first choice is always right.
@@ -18,6 +18,11 @@ fn lesson() -> String {
     )
 }
 
+/// Answers to the questions in `lesson()`.
+const RIGHT: Option<usize> = Some(0);
+const WRONG: Option<usize> = Some(1);
+const SKIP: Option<usize> = None;
+
 struct Student {
     player: Player,
     playground: Playground,
@@ -26,8 +31,8 @@ struct Student {
 
 impl Student {
     /// Takes the whole lesson, giving these answers to its questions.
-    fn take(text: &str, answers: impl IntoIterator<Item = Option<usize>>) -> Self {
-        let (player, playground) = begin(text, 1_000);
+    fn take_lesson(text: &str, answers: impl IntoIterator<Item = Option<usize>>) -> Self {
+        let (player, playground) = begin_lesson_text(text);
         let mut student = Self { quiz: Quiz::new(player.lesson()), player, playground };
         let mut answers = answers.into_iter();
         for _ in 0..student.player.lesson().steps.len() {
@@ -40,7 +45,7 @@ impl Student {
 
     fn answer(&mut self, chosen: Option<usize>) {
         self.player.answer(chosen, &mut self.playground);
-        finish(&mut self.player, &mut self.playground);
+        finish_step(&mut self.player, &mut self.playground);
         self.quiz.record(&self.player.caption(&self.playground));
     }
 
@@ -71,78 +76,99 @@ impl Student {
 
 #[test]
 fn a_retry_asks_only_the_missed_questions_and_remembers_the_first_try() {
-    let mut student = Student::take(&lesson(), [Some(1), Some(0), None]);
+    let mut student = Student::take_lesson(&lesson(), [WRONG, RIGHT, SKIP]);
     assert_eq!(student.score(), "You answered 1 of 3 questions correctly and skipped 1.");
-    assert_eq!(student.retry([Some(1), Some(0)]), [2, 5]);
+
+    // The first and third questions, in steps 2 and 5, are asked again.
+    assert_eq!(student.retry([WRONG, RIGHT]), [2, 5]);
     assert_eq!(student.score(), "You answered 2 of 3 questions correctly (1 on the first try).");
-    assert_eq!(student.retry([Some(0)]), [2]);
+
+    assert_eq!(student.retry([RIGHT]), [2]);
     assert_eq!(student.score(), "You answered 3 of 3 questions correctly (1 on the first try).");
+
     assert!(student.retry([]).is_empty());
 }
 
 #[test]
 fn there_is_no_score_without_an_answer() {
-    assert_eq!(Student::take(&lesson(), [None; 3]).quiz.score(), None);
+    assert_eq!(Student::take_lesson(&lesson(), [SKIP; 3]).quiz.score(), None);
+
     let without_questions = format!("{HEAD}cluster 3\n#: One.\nwait leader\n");
-    assert_eq!(Student::take(&without_questions, []).quiz.score(), None);
+    assert_eq!(Student::take_lesson(&without_questions, []).quiz.score(), None);
 }
 
 #[test]
 fn going_back_neither_earns_nor_loses_a_first_try() {
-    for (first, second, score) in [(1, 0, "correctly (2 on the first try)."), (0, 1, "correctly.")]
+    for (first, second, score) in
+        [(WRONG, RIGHT, "correctly (2 on the first try)."), (RIGHT, WRONG, "correctly.")]
     {
-        let mut student = Student::take(&lesson(), [Some(0), Some(0), Some(first)]);
+        let mut student = Student::take_lesson(&lesson(), [RIGHT, RIGHT, first]);
+
+        // Return to the last question and answer it differently.
         student.player.back(&mut student.playground);
         student.player.next(&mut student.playground);
-        student.answer(Some(second));
+        student.answer(second);
+
         assert_eq!(student.score(), format!("You answered 3 of 3 questions {score}"));
     }
 }
 
 #[test]
 fn questions_before_a_linked_step_still_have_their_first_try() {
-    let (mut player, mut playground) = begin(&lesson(), 1_000);
+    let (mut player, mut playground) = begin_lesson_text(&lesson());
     player.skip_to(5, &mut playground);
     let mut student = Student { quiz: Quiz::new(player.lesson()), player, playground };
-    student.answer(Some(0));
+
+    // The student arrived at the last question without seeing those in steps 2 and 4.
+    student.answer(RIGHT);
     assert_eq!(student.score(), "You answered 1 of 3 questions correctly and skipped 2.");
-    assert_eq!(student.retry([Some(0); 2]), [2, 4]);
+
+    assert_eq!(student.retry([RIGHT; 2]), [2, 4]);
     assert_eq!(student.score(), "You answered 3 of 3 questions correctly.");
 }
 
 #[test]
 fn back_leads_to_the_previous_retried_question_and_then_to_the_end() {
-    let mut student = Student::take(&lesson(), [Some(1), Some(1), Some(0)]);
+    let mut student = Student::take_lesson(&lesson(), [WRONG, WRONG, RIGHT]);
+
+    // Retry the question in step 2, and move on to the second of the two missed questions.
     student.quiz.start_retry(&mut student.player, &mut student.playground);
-    student.answer(Some(1));
+    student.answer(WRONG);
     student.quiz.next(&mut student.player, &mut student.playground);
     assert_eq!(student.quiz.retry_position(student.step()), Some((2, 2)));
+
     student.quiz.back(&mut student.player, &mut student.playground);
     assert_eq!((student.step(), student.player.asks()), (2, true));
+
+    // Going back from the first one ends the retry, at the lesson's last step.
     student.quiz.back(&mut student.player, &mut student.playground);
     assert_eq!((student.step(), student.quiz.is_retrying()), (5, false));
 }
 
 #[test]
-fn a_retry_leaves_out_what_the_student_did_after_the_lesson() {
-    let mut student = Student::take(&lesson(), [Some(0), Some(1), Some(0)]);
+fn a_retry_discards_actions_taken_after_the_lesson() {
+    let mut student = Student::take_lesson(&lesson(), [RIGHT, WRONG, RIGHT]);
     let end = student.playground.digest();
+
     type_line(&mut student.playground, "kill n1");
     settle(&mut student.player, &mut student.playground);
-    assert_eq!(student.retry([Some(0)]), [4]);
+
+    assert_eq!(student.retry([RIGHT]), [4]);
     assert_eq!(student.playground.digest(), end);
 }
 
 #[test]
 fn every_lesson_can_be_retried_and_ends_in_the_same_state() {
     for entry in playable_lessons() {
-        let played =
+        let steps =
             LessonTranscript::run(&Lesson::parse(entry.text).unwrap()).into_all_steps().unwrap();
-        let right: Vec<usize> = played.iter().filter_map(|step| step.right_choice).collect();
-        let mut student =
-            Student::take(entry.text, right.iter().map(|it| Some(usize::from(*it == 0))));
+        let right: Vec<usize> = steps.iter().filter_map(|step| step.right_choice).collect();
+        let wrong = right.iter().map(|choice| if *choice == 0 { Some(1) } else { Some(0) });
+        let mut student = Student::take_lesson(entry.text, wrong);
         let end = student.playground.digest();
+
         student.retry(right.iter().copied().map(Some));
+
         assert_eq!(student.quiz.score().unwrap().missed(), 0, "{}", entry.id);
         assert_eq!(student.playground.digest(), end, "{}", entry.id);
     }
@@ -150,11 +176,16 @@ fn every_lesson_can_be_retried_and_ends_in_the_same_state() {
 
 #[test]
 fn stored_results_are_restored_only_for_the_same_questions() {
-    let mut student = Student::take(&lesson(), [Some(1), Some(0), None]);
+    let mut student = Student::take_lesson(&lesson(), [WRONG, RIGHT, SKIP]);
     student.quiz.start_retry(&mut student.player, &mut student.playground);
+
+    // The text has the lesson's ID, and then each question's step and result.
     let (lesson, text) = (student.player.lesson(), student.quiz.to_text());
     assert_eq!(text, "t 2w? 4R 5s?");
     assert_eq!(Quiz::restore(lesson, &text).as_ref(), Some(&student.quiz));
+
+    // These are empty, or have the wrong ID, too few questions, a wrong step, an unknown result, or
+    // too many questions.
     for text in ["", "u 2w 4R 5s", "t 2w 4R", "t 2w 3R 5s", "t 2w 4R 5é", "t 2w 4R 5s 6s"] {
         assert_eq!(Quiz::restore(lesson, text), None, "{text}");
     }

@@ -3,7 +3,7 @@
 use kvorum_playground::director::TallyKind;
 use kvorum_playground::view::Shape;
 
-use super::{begin, finish, playable_lessons};
+use super::{begin_lesson_text, finish_step, playable_lessons};
 use crate::{Entry, Lesson, LessonTranscript};
 
 /// A candidate counts its own vote only once it's on disk. A step that ends before then would show
@@ -12,9 +12,9 @@ use crate::{Entry, Lesson, LessonTranscript};
 fn no_step_ends_before_a_candidate_has_counted_its_own_vote() {
     let mut too_early = Vec::new();
     for entry in playable_lessons() {
-        let (mut player, mut playground) = begin(entry.text, 1_000);
+        let (mut player, mut playground) = begin_lesson_text(entry.text);
         for step in 1..=player.lesson().steps.len() {
-            finish(&mut player, &mut playground);
+            finish_step(&mut player, &mut playground);
             let tallies = playground.tallies();
             if tallies.iter().any(|tally| tally.kind == TallyKind::Votes && tally.count == 0) {
                 too_early.push((entry.id, step));
@@ -28,13 +28,13 @@ fn no_step_ends_before_a_candidate_has_counted_its_own_vote() {
 /// A green "3 of 5" would suggest that three copies have committed the entry.
 #[test]
 fn figure_8_shows_no_vote_count_while_it_discusses_copies() {
-    let (mut player, mut playground) = begin(Entry::named("safety").unwrap().text, 1_000);
+    let (mut player, mut playground) = begin_lesson_text(Entry::named("safety").unwrap().text);
     player.skip_to(6, &mut playground);
     assert_eq!(playground.tallies(), [], "while step 6 asks its question");
 
     for step in [6, 8] {
         player.skip_to(step, &mut playground);
-        finish(&mut player, &mut playground);
+        finish_step(&mut player, &mut playground);
         assert_eq!(playground.tallies(), [], "after step {step}");
     }
 }

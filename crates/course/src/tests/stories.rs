@@ -1,4 +1,5 @@
-//! The talks that tell the counterexamples and the incidents.
+//! Stories, which are lessons about a counterexample or an incident, and their remedies, which
+//! show the fix.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::RaftDeviation;
@@ -12,7 +13,7 @@ use crate::{
     remedy_of,
 };
 
-/// Each story with the title and the rules of what it tells.
+/// Each story, with the title and the rules of its counterexample or incident.
 fn stories() -> Vec<(&'static Entry, &'static str, Vec<Rule>)> {
     let counterexamples =
         COUNTEREXAMPLES.iter().map(|run| (run.rule.about().name, run.title(), vec![run.rule]));
@@ -36,6 +37,7 @@ fn a_counterexample_asks_for_a_prediction_before_its_failure() {
         let steps = LessonTranscript::run(&Lesson::parse(story.text).unwrap())
             .into_all_steps()
             .expect(story.id);
+
         let (view, _) = steps.iter().find_map(|step| step.question_view.as_ref()).expect(story.id);
         assert!(view.summary.violation.is_none(), "{} asks too late", story.id);
     }
@@ -52,30 +54,35 @@ fn the_simulator_checks_every_choice_in_a_counterexample() {
 }
 
 #[test]
-fn each_step_has_an_expectation_and_the_conclusion_names_the_rule() {
+fn every_story_checks_each_step_and_names_its_rules_in_the_takeaways() {
     assert_eq!(stories().len(), STORIES.len());
+
     for (story, title, rules) in stories() {
         let Lesson { heading, steps, .. } = Lesson::parse(story.text).unwrap();
         assert_eq!((heading.id.as_str(), &*heading.title), (story.id, title));
         assert!(steps.len() >= 3 && heading.after.len() >= 2, "{title}");
+
         for step in step_sources(story) {
             assert!(step.contains("\nexpect "), "{title}: {step}");
         }
         assert_eq!(step_sources(story).count(), steps.len(), "{title}");
+
         for rule in rules {
             assert!(heading.after.concat().contains(&format!("`{rule}`")), "{title}");
         }
     }
 }
 
-/// In a script, an expectation must hold at once.
+/// Running a story as a script is stricter than playing it, because `expect` doesn't wait.
 #[test]
-fn a_story_is_true_only_without_its_rule() {
+fn a_story_fails_as_a_script_once_its_rule_switches_are_removed() {
     for (story, title, rules) in stories() {
         Runner::default().run_script(story.text).expect(title);
-        let switches =
+
+        // A story that switches no rule is unchanged, so it still passes.
+        let is_rule_switch =
             |line: &str| rules.iter().any(|rule| line.starts_with(&format!("rule {rule} ")));
-        let with_rules: Vec<_> = story.text.lines().filter(|line| !switches(line)).collect();
+        let with_rules: Vec<_> = story.text.lines().filter(|line| !is_rule_switch(line)).collect();
         assert_eq!(
             Runner::default().run_script(&with_rules.join("\n")).is_ok(),
             rules.is_empty(),
@@ -90,15 +97,19 @@ fn the_setup_is_skipped_and_no_violation_interrupts_a_step() {
         let mut playground = Playground::new(1, 1);
         let mut player = Player::begin(Lesson::parse(story.text).unwrap(), &mut playground);
         assert!(!player.caption(&playground).is_waiting, "{}", story.id);
+
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
         while !player.caption(&playground).is_last() {
             player.next(&mut playground);
             player.answer(None, &mut playground);
+
+            // Each remaining step must finish within a second.
             let frame = RealTime::from_millis(25);
             for _ in 0..40 {
                 playground.apply(Input::Advance(frame)).unwrap();
                 player.advance(&mut playground, frame);
             }
+
             let caption = player.caption(&playground);
             assert!(!caption.is_waiting && caption.trouble.is_none(), "{caption:?}");
         }
@@ -107,13 +118,15 @@ fn the_setup_is_skipped_and_no_violation_interrupts_a_step() {
 
 /// The page shows a broken property until the run ends, so a remedy can't follow it in that run.
 #[test]
-fn a_story_that_breaks_a_property_leaves_its_remedy_to_another_run() {
+fn a_story_with_a_violation_shows_its_fix_in_a_separate_run() {
     for story in STORIES {
         let steps = LessonTranscript::run(&Lesson::parse(story.text).unwrap())
             .into_all_steps()
             .expect(story.id);
+
         let has_remedy = remedy_of(story.id).is_some();
         assert_eq!(has_remedy, story.text.contains("\n# Remedy: "), "{}", story.id);
+
         if steps.iter().any(|step| step.view.summary.violation.is_some()) {
             let mut after_setup = step_sources(story).skip(1);
             let switches_rule = after_setup.any(|step| step.contains("\nrule "));
@@ -123,11 +136,13 @@ fn a_story_that_breaks_a_property_leaves_its_remedy_to_another_run() {
 }
 
 #[test]
-fn a_remedy_plays_correct_raft_and_breaks_nothing() {
+fn every_remedy_runs_unmodified_raft_without_a_violation() {
     for remedy @ Entry { id, text } in REMEDIES {
+        // It belongs to a story, and each of its steps has an expectation that holds.
         assert!(STORIES.iter().any(|story| remedy_of(story.id) == Some(remedy)), "{id}");
         assert!(step_sources(remedy).all(|step| step.contains("\nexpect ")), "{id}");
         Runner::default().run_script(text).expect(id);
+
         let lesson = Lesson::parse(text).unwrap();
         assert_eq!(lesson.heading.id.as_str(), *id);
         for step in LessonTranscript::run(&lesson).into_all_steps().expect(id) {
@@ -138,12 +153,15 @@ fn a_remedy_plays_correct_raft_and_breaks_nothing() {
 }
 
 #[test]
-fn a_remedy_fails_with_the_rules_of_its_story() {
+fn a_remedy_fails_with_the_rule_switches_of_its_story() {
     for (story, title, _) in stories().into_iter().filter(|(.., rules)| !rules.is_empty()) {
         let Some(remedy) = remedy_of(story.id) else { continue };
+
+        // Insert the story's `rule` lines at the remedy's first blank line.
         let switches: Vec<_> =
             story.text.lines().filter(|line| line.starts_with("rule ")).collect();
         let script = remedy.text.replacen("\n\n", &format!("\n{}\n", switches.join("\n")), 1);
+
         assert!(Runner::default().run_script(&script).is_err(), "{title}");
     }
 }

@@ -20,17 +20,22 @@ fn error(steps: &str) -> String {
 }
 
 #[test]
-fn a_step_states_its_subject() {
+fn show_directives_are_parsed_into_subjects() {
     let text = lesson(
         "#: A\n#show n1 n3, entry 1,entries 2-3 of term 2 on n1 n2 , AppendEntries from n3 to n1, \
          client, lease, members, progress, history\nwait 1s\n#: B\nwait 1s\n\
          #show RequestVote to n2",
     );
+
     let [n1, n2, n3] = [1, 2, 3].map(NodeId);
-    let on = |node| EntryRange { first: 2, last: 3, node: Some(node), term: Some(2) };
+    let entries_on = |node| EntryRange { first: 2, last: 3, node: Some(node), term: Some(2) };
     let first = Subject {
         nodes: vec![n1, n3],
-        entries: vec![EntryRange { first: 1, last: 1, node: None, term: None }, on(n1), on(n2)],
+        entries: vec![
+            EntryRange { first: 1, last: 1, node: None, term: None },
+            entries_on(n1),
+            entries_on(n2),
+        ],
         request: None,
         message: Some(MessageFilter {
             kind: MessageKind::AppendEntries,
@@ -50,9 +55,12 @@ fn a_step_states_its_subject() {
 #[test]
 fn only_a_step_without_the_directive_is_searched_for_keywords() {
     let step = "#: Your lease on n2, not n3x: members, nextIndex.";
+
+    // Only the first step has a directive, because `# show n1` is a comment.
     let text = lesson(&format!(
         "{step}\n#show nothing\nwait 1s\n{step}\n# show n1\nwait 1s\n#: `set lease n1` is released."
     ));
+
     let guessed = Subject {
         nodes: vec![NodeId(2)],
         client: true,
@@ -63,11 +71,13 @@ fn only_a_step_without_the_directive_is_searched_for_keywords() {
     };
     let request = Subject { client: true, ..Subject::default() };
     assert_eq!(subjects(&text), [Subject::default(), guessed.clone(), request]);
+
+    // Without the source text, the directive is unknown, so the first step is guessed too.
     assert_eq!(step_subjects(&Lesson::parse(&text).unwrap(), None)[0], guessed);
 }
 
 #[test]
-fn the_directive_changes_nothing_else_in_a_lesson() {
+fn removing_show_directives_does_not_change_the_parsed_lesson() {
     let split_sentence = lesson("#: A\n#show n1\n#: B\nwait 1s");
     for text in LESSONS.iter().map(|entry| entry.text).chain([split_sentence.as_str()]) {
         let without: Vec<&str> = text.lines().filter(|line| !line.starts_with("#show")).collect();
@@ -78,20 +88,26 @@ fn the_directive_changes_nothing_else_in_a_lesson() {
 #[test]
 fn subjects_survive_editing_and_sharing() {
     for entry in LESSONS {
-        let mut talk = Walkthrough::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
-        for step in &mut talk.steps {
+        let mut walkthrough =
+            Walkthrough::parse(entry.text).unwrap().copy(Slug::new("copy").unwrap());
+
+        // Replace the captions, so that the subjects can't be guessed, and reorder the steps.
+        for step in &mut walkthrough.steps {
             step.caption = "My own words.".to_string();
         }
-        talk.steps.reverse();
-        let mut shared = subjects(&talk.without_notes().to_string());
+        walkthrough.steps.reverse();
+
+        let mut shared = subjects(&walkthrough.without_notes().to_string());
         shared.reverse();
         assert_eq!(shared, subjects(entry.text), "{}", entry.id);
     }
 }
 
 #[test]
-fn a_malformed_directive_is_reported_with_its_column() {
+fn a_malformed_show_directive_is_reported_with_its_column() {
     let index = "expected a log index such as 2, or a range such as 2-4";
+
+    // Each row has the directive's argument, and the start and end of the error.
     for (show, start, end) in [
         ("", "column 6: expected a node, `entry`", "but reached the end of the line"),
         ("n1,", "column 10: expected a node, `entry`", "but reached the end of the line"),
@@ -115,7 +131,7 @@ fn a_malformed_directive_is_reported_with_its_column() {
 }
 
 #[test]
-fn a_misplaced_directive_is_rejected() {
+fn a_misplaced_show_directive_is_rejected() {
     assert_eq!(
         error("#show n1\n#: A"),
         "line 6, column 1: `#show` must come below its step's caption"

@@ -1,5 +1,6 @@
-//! Talks: they are recorded, edited as text, and played again.
+//! Recording, editing, storing, and replaying a teacher's walkthrough.
 
+use expect_test::expect;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_sim::cluster::ClusterConfig;
@@ -12,8 +13,8 @@ fn id() -> Slug {
 
 fn begin_recording(seed: u64) -> (WalkthroughRecorder, Playground) {
     let mut playground = Playground::new(3, 1);
-    let talk = Walkthrough::new(id(), ClusterConfig { nodes: 5, seed });
-    (WalkthroughRecorder::start_after_steps(talk, 0, &mut playground).unwrap(), playground)
+    let walkthrough = Walkthrough::new(id(), ClusterConfig { nodes: 5, seed });
+    (WalkthroughRecorder::start_after_steps(walkthrough, 0, &mut playground).unwrap(), playground)
 }
 
 /// Lets cluster time pass in frames, as while a teacher thinks.
@@ -37,28 +38,32 @@ fn record(seed: u64, lines: &[&str]) -> (Walkthrough, Playground) {
     (recorder.finish(&playground).unwrap(), playground)
 }
 
-/// An election, a write, the leader's death, a partition, its end, and a new node.
-fn lecture(seed: u64) -> (Walkthrough, Playground) {
+/// Records six steps: an election, a write, a leader crash, a partition, its healing, and a join.
+fn record_lecture(seed: u64) -> (Walkthrough, Playground) {
     record(seed, &["set city Oslo", "kill leader", "partition leader", "heal", "add n6"])
 }
 
 #[test]
 fn each_action_becomes_a_step_that_ends_with_its_last_effect() {
-    let (talk, _) = lecture(1);
-    let captions: Vec<&str> = talk.steps.iter().map(|step| step.caption.as_str()).collect();
-    let words = ["leader", "Oslo", "killed", "split", "links", "n6"];
-    assert_eq!(captions.len(), words.len(), "{talk}");
-    assert!(captions.iter().zip(words).all(|(caption, word)| caption.contains(word)), "{talk}");
-    let played = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap();
-    for step in &played {
-        assert!(step.span.1.since(step.span.0) < Duration::from_millis(1_500), "{talk}");
+    let (walkthrough, _) = record_lecture(1);
+
+    let captions: Vec<&str> = walkthrough.steps.iter().map(|step| step.caption.as_str()).collect();
+    assert_eq!(captions.len(), 6, "the first election and five actions: {walkthrough}");
+    expect![""].assert_eq(&captions.join("\n"));
+
+    // The steps leave out the three idle seconds, but the write still reaches every node.
+    let steps = LessonTranscript::run(&walkthrough.to_lesson().unwrap()).into_all_steps().unwrap();
+    for step in &steps {
+        assert!(step.span.1.since(step.span.0) < Duration::from_millis(1_500), "{walkthrough}");
     }
-    assert!(played[1].view.nodes.iter().all(|node| node.store_len == 1), "{talk}");
-    assert_eq!(played.iter().map(|step| step.summary.as_str()).collect::<Vec<_>>(), captions);
+    assert!(steps[1].view.nodes.iter().all(|node| node.store_len == 1), "{walkthrough}");
+
+    // A replay summarizes each step just as the recorder did.
+    assert_eq!(steps.iter().map(|step| step.summary.as_str()).collect::<Vec<_>>(), captions);
 }
 
 #[test]
-fn a_talk_repeats_the_recorded_run_forward_and_back() {
+fn replaying_a_walkthrough_forward_and_backward_reproduces_the_recorded_run() {
     const LINES: [&str; 8] = [
         "set a 1",
         "get a",
@@ -69,110 +74,147 @@ fn a_talk_repeats_the_recorded_run_forward_and_back() {
         "pause n3",
         "network loss 5%",
     ];
+
     for seed in 0..12 {
-        let (mut rng, (recorder, mut recorded)) = (Rng::new(seed, 0), begin_recording(seed));
+        // Record eight random commands with random pauses.
+        let mut rng = Rng::new(seed, 0);
+        let (recorder, mut recorded) = begin_recording(seed);
         for _ in 0..8 {
             idle(&mut recorded, *rng.pick(&[0, 10, 200, 1_500]).unwrap());
-            // The cluster refuses some lines, such as one about a leader that it lacks.
+            // The cluster rejects some lines, such as `kill leader` when there's no leader.
             let _ = recorded.apply(Input::Console(rng.pick(&LINES).unwrap().to_string()));
         }
-        let talk = recorder.finish(&recorded).unwrap();
-        let (mut player, mut playground) = begin_lesson(talk.to_lesson().unwrap(), 1_000);
-        for number in 1..=talk.steps.len() {
-            finish(&mut player, &mut playground);
+        let walkthrough = recorder.finish(&recorded).unwrap();
+
+        let (mut player, mut playground) = begin_lesson(walkthrough.to_lesson().unwrap());
+        for number in 1..=walkthrough.steps.len() {
+            finish_step(&mut player, &mut playground);
             let end = state(&player, &playground);
-            assert_eq!(end.0.trouble, None, "{talk}");
+            assert_eq!(end.0.trouble, None, "{walkthrough}");
+
+            // Going back from the next step restores the end of this one.
             player.next(&mut playground);
-            if number < talk.steps.len() {
-                finish(&mut player, &mut playground);
+            if number < walkthrough.steps.len() {
+                finish_step(&mut player, &mut playground);
                 player.back(&mut playground);
                 finish_job(&mut playground);
-                assert_eq!(state(&player, &playground), end, "{talk}");
+                assert_eq!(state(&player, &playground), end, "{walkthrough}");
                 player.next(&mut playground);
             }
         }
-        assert_eq!(playground.recording(), recorded.recording(), "{talk}");
+
+        assert_eq!(playground.recording(), recorded.recording(), "{walkthrough}");
     }
 }
 
 #[test]
-fn a_recording_from_a_step_keeps_the_steps_before_it() {
-    let (mut talk, mut playground) = lecture(2);
-    talk.steps[1].caption = "We write.".into();
+fn recording_from_a_step_keeps_the_earlier_steps() {
+    let (mut walkthrough, mut playground) = record_lecture(2);
+    walkthrough.steps[1].caption = "We write.".into();
+
+    // Keep the election and the write, and record a read after them.
     let recorder =
-        WalkthroughRecorder::start_after_steps(talk.clone(), 2, &mut playground).unwrap();
+        WalkthroughRecorder::start_after_steps(walkthrough.clone(), 2, &mut playground).unwrap();
     idle(&mut playground, 500);
     type_line(&mut playground, "get city");
     idle(&mut playground, 500);
     assert_eq!(recorder.status(&playground).last_action.as_deref(), Some("get city"));
-    let again = recorder.finish(&playground).unwrap();
-    assert_eq!((&again.steps[..2], again.steps.len()), (&talk.steps[..2], 3));
-    assert!(again.steps[2].caption.contains("Oslo"), "{again}");
 
+    let rerecorded = recorder.finish(&playground).unwrap();
+    assert_eq!((&rerecorded.steps[..2], rerecorded.steps.len()), (&walkthrough.steps[..2], 3));
+    assert!(rerecorded.steps[2].caption.contains("Oslo"), "{rerecorded}");
+
+    // The recording can't be finished after seeking to before its start.
     playground.apply(Input::Seek(Time::ZERO)).unwrap();
     assert!(recorder.finish(&playground).unwrap_err().contains("gone back"));
 }
 
 #[test]
-fn a_step_that_ended_too_early_grows_with_the_next_recording() {
+fn continuing_a_recording_extends_a_step_that_was_cut_short() {
+    // Stop recording right after a write, before it's replicated.
     let (recorder, mut playground) = begin_recording(2);
     idle(&mut playground, 1_000);
     type_line(&mut playground, "set city Oslo");
-    let early = recorder.finish(&playground).unwrap();
+    let cut_short = recorder.finish(&playground).unwrap();
+
+    // Keep both steps, and record for another second.
     let recorder =
-        WalkthroughRecorder::start_after_steps(early.clone(), 2, &mut playground).unwrap();
+        WalkthroughRecorder::start_after_steps(cut_short.clone(), 2, &mut playground).unwrap();
     idle(&mut playground, 1_000);
-    let stores = |talk: Walkthrough| -> Vec<_> {
-        let played = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap();
-        played.iter().map(|step| step.view.nodes.iter().all(|node| node.store_len == 1)).collect()
+
+    let is_replicated_by_step = |walkthrough: Walkthrough| -> Vec<_> {
+        let steps =
+            LessonTranscript::run(&walkthrough.to_lesson().unwrap()).into_all_steps().unwrap();
+        steps.iter().map(|step| step.view.nodes.iter().all(|node| node.store_len == 1)).collect()
     };
-    assert_eq!(stores(early), [false, false]);
-    assert_eq!(stores(recorder.finish(&playground).unwrap()), [false, true]);
+    assert_eq!(is_replicated_by_step(cut_short), [false, false]);
+    assert_eq!(is_replicated_by_step(recorder.finish(&playground).unwrap()), [false, true]);
 }
 
 #[test]
-fn a_recording_goes_on_in_its_restored_run_and_in_no_other() {
-    let (talk, mut playground) = lecture(2);
-    for kept in [0, 2] {
-        let recorder =
-            WalkthroughRecorder::start_after_steps(talk.clone(), kept, &mut playground).unwrap();
+fn a_recording_can_be_resumed_only_in_its_own_run() {
+    let (walkthrough, mut playground) = record_lecture(2);
+    for kept_steps in [0, 2] {
+        let recorder = WalkthroughRecorder::start_after_steps(
+            walkthrough.clone(),
+            kept_steps,
+            &mut playground,
+        )
+        .unwrap();
         idle(&mut playground, 1_000);
         type_line(&mut playground, "kill n1");
-        let again = WalkthroughRecorder::resume(talk.clone(), kept, &playground).unwrap();
-        assert!(again.is_on(&playground));
-        assert_eq!(again.finish(&playground).unwrap(), recorder.finish(&playground).unwrap());
+
+        let resumed =
+            WalkthroughRecorder::resume(walkthrough.clone(), kept_steps, &playground).unwrap();
+        assert!(resumed.is_on(&playground));
+        assert_eq!(resumed.finish(&playground).unwrap(), recorder.finish(&playground).unwrap());
     }
-    assert!(WalkthroughRecorder::resume(talk, 2, &lecture(3).1).unwrap_err().contains("gone"));
+
+    // A run with another seed is rejected.
+    assert!(
+        WalkthroughRecorder::resume(walkthrough, 2, &record_lecture(3).1)
+            .unwrap_err()
+            .contains("gone")
+    );
 }
 
 #[test]
-fn what_was_done_before_the_recording_becomes_a_talk() {
-    let (talk, playground) = lecture(3);
-    assert_eq!(WalkthroughRecorder::from_run(id(), &playground).finish(&playground), Ok(talk));
+fn converting_an_existing_run_gives_the_same_walkthrough_as_recording_it() {
+    let (walkthrough, playground) = record_lecture(3);
+    assert_eq!(
+        WalkthroughRecorder::from_run(id(), &playground).finish(&playground),
+        Ok(walkthrough)
+    );
 }
 
 #[test]
-fn a_step_that_is_out_of_place_is_named() {
+fn the_error_for_a_step_that_cannot_run_names_the_step() {
     let text = format!("{HEAD}cluster 3\n#: a\nkill n1\n#: b\nrestart n1\n");
-    let mut talk = Walkthrough::parse(&text).unwrap();
-    talk.steps.swap(0, 1);
-    let why = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap_err();
-    assert_eq!(why, "step 1 of the lesson can't be run: n1 is already running");
+    let mut walkthrough = Walkthrough::parse(&text).unwrap();
+
+    // Now n1 is restarted before it's killed.
+    walkthrough.steps.swap(0, 1);
+    let error =
+        LessonTranscript::run(&walkthrough.to_lesson().unwrap()).into_all_steps().unwrap_err();
+
+    assert_eq!(error, "step 1 of the lesson can't be run: n1 is already running");
 }
 
 #[test]
 fn a_copy_of_each_lesson_has_the_same_steps() {
     for entry in LESSONS {
-        let (original, talk) =
-            (Lesson::parse(entry.text).unwrap(), Walkthrough::parse(entry.text).unwrap());
-        let copy = talk.copy(id()).to_lesson().unwrap();
+        let original = Lesson::parse(entry.text).unwrap();
+        let walkthrough = Walkthrough::parse(entry.text).unwrap();
+
+        let copy = walkthrough.copy(id()).to_lesson().unwrap();
+
         assert_eq!((copy.steps, copy.heading.after), (original.steps, original.heading.after));
         assert_eq!(copy.cluster_config, original.cluster_config);
     }
 }
 
 #[test]
-fn whatever_is_typed_stays_text() {
+fn text_in_the_editor_is_never_parsed_as_a_command_or_directive() {
     let texts = [
         "<script>\"'&",
         "五个节点 ¿sí? שלום",
@@ -183,70 +225,89 @@ fn whatever_is_typed_stays_text() {
         " ",
         "challenge",
     ];
-    let (original, _) = lecture(1);
+    let (original, _) = record_lecture(1);
     for text in texts {
-        let mut talk = original.clone();
-        talk.steps[0].add_question();
-        talk.steps[0].question.as_mut().unwrap().choices[0].label = text.into();
-        talk.steps[1].commands.clear();
-        (talk.title, talk.takeaways) = (text.into(), text.into());
-        for step in &mut talk.steps {
+        // Put the text in a choice, the title, the takeaways, and every caption and note.
+        let mut walkthrough = original.clone();
+        walkthrough.steps[0].add_question();
+        walkthrough.steps[0].question.as_mut().unwrap().choices[0].label = text.into();
+        walkthrough.steps[1].commands.clear();
+        (walkthrough.title, walkthrough.takeaways) = (text.into(), text.into());
+        for step in &mut walkthrough.steps {
             (step.caption, step.notes) = (text.into(), text.into());
         }
-        let read = Walkthrough::parse(&talk.to_string()).unwrap();
-        let shown = kvorum_playground::tidy(text, 100).unwrap_or("…".into());
+
+        let reparsed = Walkthrough::parse(&walkthrough.to_string()).unwrap();
+        let tidied = kvorum_playground::tidy(text, 100).unwrap_or("…".into());
         assert!(
-            read.steps.iter().all(|step| step.caption == shown) && read.title == shown,
-            "{read}"
+            reparsed.steps.iter().all(|step| step.caption == tidied) && reparsed.title == tidied,
+            "{reparsed}"
         );
-        talk.steps[1].commands.push("wait 0s".into());
-        assert!(read.has_same_run_as(&talk), "{read}");
-        assert!(!read.without_notes().to_string().contains("#note"));
+
+        // The commands are unchanged, except that an empty step is written as `wait 0s`.
+        walkthrough.steps[1].commands.push("wait 0s".into());
+        assert!(reparsed.has_same_run_as(&walkthrough), "{reparsed}");
+        assert!(!reparsed.without_notes().to_string().contains("#note"));
     }
 }
 
 #[test]
-fn a_marked_answer_is_right_without_a_command() {
+fn a_question_with_a_choice_marked_right_needs_no_commands() {
     let text = format!(
         "{HEAD}cluster 3\n#predict How many?\n#choice One :: wrong\n#choice Two :: right\n"
     );
+
     let sheet = Worksheet::of(&Lesson::parse(&text).unwrap()).unwrap();
     assert_eq!(sheet.questions[0].right, 1);
 }
 
 #[test]
-fn a_long_talk_is_refused_with_its_limits() {
-    let talk = |steps: usize, wait| {
+fn a_walkthrough_is_limited_to_200_steps_and_10_minutes() {
+    let source = |steps: usize, wait| {
         format!("{HEAD}cluster 3\n{}", format!("#: a\nwait {wait}\n").repeat(steps))
     };
-    let played = LessonTranscript::run(&Lesson::parse(&talk(200, "100ms")).unwrap())
+
+    // All 200 steps run, which takes 20 seconds.
+    let steps = LessonTranscript::run(&Lesson::parse(&source(200, "100ms")).unwrap())
         .into_all_steps()
         .unwrap();
-    assert_eq!(played[199].span.1, Time::from_micros(20_000_000));
-    for text in [talk(201, "100ms"), talk(11, "1m")] {
-        let why = Lesson::parse(&text).unwrap_err().to_string();
-        assert!(why.contains("200 steps, 64 kB, and 10 minutes of waiting"), "{why}");
+    assert_eq!(steps[199].span.1, Time::from_micros(20_000_000));
+
+    for text in [source(201, "100ms"), source(11, "1m")] {
+        let error = Lesson::parse(&text).unwrap_err().to_string();
+        assert!(error.contains("200 steps, 64 kB, and 10 minutes of waiting"), "{error}");
     }
 }
 
 #[test]
-fn a_mistake_says_what_to_write() {
-    let captions = "cluster 3\n#: Three nodes.\nwait leader\n";
-    assert!(CourseFile::is_meant(captions));
-    assert!(CourseFile::parse(captions).unwrap_err().to_string().contains("no title"));
-    let why = Lesson::parse(&format!("{HEAD}#caption a\n")).unwrap_err().to_string();
-    assert!(why.contains("#:, #id, #chapter, #seeds, #note, #predict, #choice"), "{why}");
+fn a_script_with_captions_but_no_title_is_reported_as_an_incomplete_lesson() {
+    let text = "cluster 3\n#: Three nodes.\nwait leader\n";
+
+    assert!(CourseFile::is_meant(text));
+    expect![""].assert_eq(&CourseFile::parse(text).unwrap_err().to_string());
 }
 
 #[test]
-fn stored_talks_and_links_of_version_1_open() {
-    let stored = r##"{"version":1,"talks":[{"id":"t","text":"# T"}]}"##;
-    let mut talks = StoredWalkthroughs::parse(stored).unwrap();
-    assert_eq!(talks.to_text(), stored);
-    talks.save(&id(), "a".into());
-    talks.save(&Slug::new("t").unwrap(), "b".into());
-    assert_eq!(talks.texts().collect::<Vec<_>>(), ["b", "a"]);
+fn the_error_for_an_unknown_directive_lists_the_valid_ones() {
+    let error = Lesson::parse(&format!("{HEAD}#caption a\n")).unwrap_err();
 
+    expect![""].assert_eq(&error.to_string());
+}
+
+#[test]
+fn version_1_storage_can_be_read_and_updated() {
+    let stored = r##"{"version":1,"talks":[{"id":"t","text":"# T"}]}"##;
+    let mut walkthroughs = StoredWalkthroughs::parse(stored).unwrap();
+    assert_eq!(walkthroughs.to_text(), stored);
+
+    // A new ID is added at the end, and an existing one is replaced in place.
+    walkthroughs.save(&id(), "a".into());
+    walkthroughs.save(&Slug::new("t").unwrap(), "b".into());
+    assert_eq!(walkthroughs.texts().collect::<Vec<_>>(), ["b", "a"]);
+}
+
+#[test]
+fn a_link_yields_its_walkthrough_unless_it_is_truncated_or_of_another_kind() {
     let link = format!("https://example.org/?projector#{}", walkthrough_fragment(HEAD));
     assert_eq!(walkthrough_from_link(&link), Some(Ok(HEAD.to_string())));
     assert!(
@@ -256,14 +317,17 @@ fn stored_talks_and_links_of_version_1_open() {
 }
 
 #[test]
-fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
+fn captions_describe_the_effects_of_partitions_and_membership_changes() {
+    // Records the commands, and returns the captions that follow the first election.
     let captions = |lines: &[&str]| {
-        let (talk, _) = record(1, lines);
-        let captions: Vec<_> = talk.steps.iter().map(|step| step.caption.clone()).collect();
-        let played = LessonTranscript::run(&talk.to_lesson().unwrap()).into_all_steps().unwrap();
-        assert_eq!(played.into_iter().map(|step| step.summary).collect::<Vec<_>>(), captions);
+        let (walkthrough, _) = record(1, lines);
+        let captions: Vec<_> = walkthrough.steps.iter().map(|step| step.caption.clone()).collect();
+        let steps =
+            LessonTranscript::run(&walkthrough.to_lesson().unwrap()).into_all_steps().unwrap();
+        assert_eq!(steps.into_iter().map(|step| step.summary).collect::<Vec<_>>(), captions);
         captions[1..].to_vec()
     };
+
     assert_eq!(
         captions(&["partition leader", "heal", "add n6"]),
         [
@@ -274,6 +338,7 @@ fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
             "n6 starts with an empty disk and joins the cluster. A majority is now 4 of 6 nodes.",
         ]
     );
+
     assert_eq!(
         captions(&["partition n1 n2 | n3 n4 | n5", "add n6 &"]),
         [
@@ -283,6 +348,7 @@ fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
             "n6 starts with an empty disk but hasn't joined the cluster yet.",
         ]
     );
+
     assert_eq!(
         captions(&["partition n1", "heal"]),
         [
@@ -293,25 +359,39 @@ fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
     );
 }
 
-#[test]
-fn the_answer_key_has_no_caption_of_another_action() {
-    let sheet = |claim: &str, next: &str| {
-        let question = |node| {
-            format!(
-                "#predict Is {node} down?\n#choice Yes :: {claim}\n#choice No :: wrong\n\
-                 kill {node}\n"
-            )
-        };
-        let text =
-            format!("{HEAD}cluster 5\n{}#: Next.\n{next}\n{}", question("n1"), question("n2"));
-        let questions = Worksheet::of(&Lesson::parse(&text).unwrap()).unwrap().questions;
-        (questions[0].after.clone(), questions[1].before.clone())
+/// Builds a worksheet from two questions and a step between them, captioned "Next." Returns the
+/// caption in the first question's answer key, and the captions printed above the second question.
+fn worksheet_captions(claim: &str, command_between: &str) -> (Option<String>, Vec<String>) {
+    let question = |node| {
+        format!(
+            "#predict Is {node} down?\n#choice Yes :: {claim}\n#choice No :: wrong\nkill {node}\n"
+        )
     };
-    let next = || "Next.".to_string();
-    for step in ["kill n3", "wait 1s"] {
-        assert_eq!(sheet("right", step), (None, vec![next()]));
+    let text = format!(
+        "{HEAD}cluster 5\n{}#: Next.\n{command_between}\n{}",
+        question("n1"),
+        question("n2")
+    );
+    let questions = Worksheet::of(&Lesson::parse(&text).unwrap()).unwrap().questions;
+    (questions[0].after.clone(), questions[1].before.clone())
+}
+
+#[test]
+fn a_worksheet_prints_the_caption_after_a_question_with_a_marked_answer() {
+    for command in ["kill n3", "wait 1s"] {
+        let (in_answer_key, printed) = worksheet_captions("right", command);
+
+        assert_eq!(in_answer_key, None);
+        assert_eq!(printed, ["Next."]);
     }
-    // In a written lesson, the next sentence often tells the outcome, so students don't get it.
-    assert_eq!(sheet("n1 is down", "kill n3"), (None, vec![]));
-    assert_eq!(sheet("n1 is down", "wait 1s"), (Some(next()), vec![]));
+}
+
+/// The caption after a prediction often gives its outcome away.
+#[test]
+fn a_worksheet_hides_the_caption_after_a_prediction() {
+    // If the step only waits, its caption is about the outcome, so it goes in the answer key.
+    assert_eq!(worksheet_captions("n1 is down", "wait 1s"), (Some("Next.".to_string()), vec![]));
+
+    // The caption of another action doesn't belong there.
+    assert_eq!(worksheet_captions("n1 is down", "kill n3"), (None, vec![]));
 }

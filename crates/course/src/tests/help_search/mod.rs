@@ -25,17 +25,19 @@ fn at_least_nine_in_ten_questions_about_raft_get_results() {
 }
 
 #[test]
-fn a_takeaway_leads_to_the_end_of_its_lesson() {
+fn a_search_hit_for_a_takeaway_links_to_the_last_step_of_its_lesson() {
     let search = CourseSearch::new(&[]);
     let mut found = 0;
     for entry in LESSONS {
         let lesson = Lesson::parse(entry.text).unwrap();
         let takeaway = &lesson.heading.after[0];
+
         // A common question often outranks the takeaway.
         for hit in search.find(takeaway).into_iter().filter(|hit| hit.text == *takeaway) {
             assert_eq!(hit.step, Some((entry.id, lesson.steps.len())));
             found += 1;
         }
     }
+
     assert!(found > 0);
 }

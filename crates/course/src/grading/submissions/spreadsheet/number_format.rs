@@ -151,7 +151,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_become_dates_and_ids() {
+    fn a_format_code_turns_a_number_into_a_date_a_duration_or_a_padded_id() {
+        // Spreadsheets store dates and durations in days. Dates are always shown in ISO order.
         for (code, number, shown) in [
             ("[$-409]d/m/yy", 36_585.0, "2000-02-29"),
             ("yyyy\"年\"m\"月\"d\"日\"", 47_921.92, "2031-03-14 22:04:48"),

@@ -267,33 +267,38 @@ mod tests {
 
     /// `KVORUM_SPREADSHEETS` names another folder of files to compare.
     #[test]
-    fn the_cells_are_those_that_calamine_reads() {
-        let own = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cli/platforms/downloads");
-        let folder = env::var("KVORUM_SPREADSHEETS").unwrap_or(own.into());
+    fn our_reader_finds_the_same_cells_as_calamine() {
+        let default_folder =
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cli/platforms/downloads");
+        let folder = env::var("KVORUM_SPREADSHEETS").unwrap_or(default_folder.into());
         let files = test_support::folder::list_entries(folder).into_iter();
         let files: Vec<_> =
             files.filter(|path| path.extension() == Some("xlsx".as_ref())).collect();
-        let texts = |sheets: Vec<Rows>| -> Vec<(u64, String)> {
+
+        let nonempty_cells = |sheets: Vec<Rows>| -> Vec<(u64, String)> {
             let rows = sheets.into_iter().flatten();
             let cells = rows.flat_map(|(line, row)| row.into_iter().map(move |cell| (line, cell)));
             cells.filter(|(_, text)| !text.is_empty()).collect()
         };
         assert!(!files.is_empty());
-        let mut faults = Vec::new();
+
+        let mut mismatches = Vec::new();
         for file in files {
             let bytes = fs::read(&file).unwrap();
-            let Some(expected) = other::sheets(&bytes).map(texts) else { continue };
-            let found = texts(sheets(&unpack(&bytes).unwrap()).unwrap_or_default());
+            let Some(expected) = other::sheets(&bytes).map(nonempty_cells) else { continue };
+            let found = nonempty_cells(sheets(&unpack(&bytes).unwrap()).unwrap_or_default());
+
             // Only our reader puts a hyperlink before the text.
             let differs = |(a, b): &(&(u64, String), &(u64, String))| {
                 a != b && !(a.0 == b.0 && a.1.contains('#') && a.1.ends_with(&b.1))
             };
-            let first = found.iter().zip(&expected).find(differs);
-            if first.is_some() || found.len() != expected.len() {
-                faults.push(format!("{}: {first:?}", file.display()));
+            let first_difference = found.iter().zip(&expected).find(differs);
+            if first_difference.is_some() || found.len() != expected.len() {
+                mismatches.push(format!("{}: {first_difference:?}", file.display()));
             }
         }
-        assert!(faults.is_empty(), "{faults:#?}");
+
+        assert!(mismatches.is_empty(), "{mismatches:#?}");
     }
 
     const STYLES: &str = r#"<s><cellXfs><xf numFmtId="0"/><xf numFmtId="31"/></cellXfs></s>"#;
@@ -328,13 +333,18 @@ mod tests {
     }
 
     #[test]
-    fn an_unreadable_part_or_cell_refuses_the_file() {
+    fn a_workbook_with_a_truncated_part_is_rejected() {
         let whole = workbook("<c><v>1</v></c>");
         for part in 0..whole.len() {
-            let mut cut = whole.clone();
-            cut[part].1.pop();
-            assert_eq!(sheets(&cut), None, "{}", cut[part].0);
+            let mut truncated = whole.clone();
+            truncated[part].1.pop();
+            assert_eq!(sheets(&truncated), None, "{}", truncated[part].0);
         }
+    }
+
+    #[test]
+    fn a_workbook_that_refers_to_a_missing_shared_string_is_rejected() {
+        // The only shared string has index 0.
         assert_eq!(sheets(&workbook(r#"<c t="s"><v>1</v></c>"#)), None);
     }
 }
