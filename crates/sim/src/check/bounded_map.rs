@@ -63,17 +63,41 @@ impl<K: Copy + Ord, V: Copy, const CAPACITY: usize> BoundedMap<K, V, CAPACITY> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_lowest_keys_are_dropped_first_in_any_order_of_insertion() {
-        let mut latest = BoundedMap::<u8, char, 3>::default();
-        for (key, value) in [(5, 'e'), (3, 'c'), (4, 'd'), (3, 'x')] {
-            latest.insert(key, value);
+    fn full_map(items: &[(u8, char)]) -> BoundedMap<u8, char, 3> {
+        let mut map = BoundedMap::default();
+        for &(key, value) in items {
+            map.insert(key, value);
         }
-        assert_eq!(latest.items, [(3, 'x'), (4, 'd'), (5, 'e')]);
-        assert_eq!((latest.get_or_insert(4, 'y'), latest.get(4)), ('d', Some(&'d')));
-        assert_eq!((latest.get_or_insert(6, 'f'), latest.get(6)), ('f', Some(&'f')));
-        assert_eq!((latest.get(3), latest.get(7)), (None, None));
-        latest.insert(1, 'a');
-        assert_eq!((latest.get(1), latest.get(4)), (None, Some(&'d')), "it is the lowest itself");
+        map
+    }
+
+    #[test]
+    fn insert_sorts_keys_and_replaces_existing_values() {
+        let map = full_map(&[(5, 'e'), (3, 'c'), (4, 'd'), (3, 'x')]);
+
+        assert_eq!(map.items, [(3, 'x'), (4, 'd'), (5, 'e')]);
+    }
+
+    #[test]
+    fn get_or_insert_keeps_an_existing_value() {
+        let mut map = full_map(&[(3, 'x'), (4, 'd'), (5, 'e')]);
+
+        assert_eq!(map.get_or_insert(4, 'y'), 'd');
+        assert_eq!(map.get(4), Some(&'d'));
+    }
+
+    #[test]
+    fn inserting_into_a_full_map_drops_the_lowest_key() {
+        let mut map = full_map(&[(3, 'x'), (4, 'd'), (5, 'e')]);
+
+        assert_eq!(map.get_or_insert(6, 'f'), 'f');
+        assert_eq!(map.get(6), Some(&'f'));
+        assert_eq!(map.get(3), None);
+        assert_eq!(map.get(7), None, "it was never inserted");
+
+        // If the new key is the lowest, it's the one that's dropped.
+        map.insert(1, 'a');
+        assert_eq!(map.get(1), None);
+        assert_eq!(map.get(4), Some(&'d'));
     }
 }

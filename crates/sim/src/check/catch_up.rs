@@ -349,30 +349,40 @@ mod tests {
     }
 
     #[test]
-    fn starting_over_is_no_progress() {
+    fn log_replication_is_progress_unless_it_stalls_or_starts_over() {
+        // Each step is (match index, next index, snapshot bytes). The leader backs up until the
+        // logs match, and then sends entries.
         assert!(is_progress(&[(0, 9, 0), (0, 8, 0), (0, 3, 0), (2, 3, 0), (7, 8, 0)]));
-        assert!(!is_progress(&[(0, 9, 0), (0, 8, 0), (0, 9, 0)]), "it searches back and forth");
-        assert!(!is_progress(&[(5, 6, 0), (5, 6, 0)]));
-        assert!(is_progress(&[(0, 9, 0), (0, 9, 64), (0, 9, 128), (200, 201, 0)]));
-        assert!(!is_progress(&[(0, 9, 0), (0, 9, 64), (0, 9, 0)]), "another snapshot begins");
-        let anew = [(0, 9, 0), (0, 9, 64), (0, 9, 128), (3, 4, 0), (3, 4, 64)];
-        assert!(is_progress(&anew), "the next one, for one that is nearer");
-        assert!(!is_progress(&[(0, 9, 64), (0, 9, 0)]) && !is_progress(&[(0, 9, 64), (0, 9, 64)]));
+
+        assert!(!is_progress(&[(0, 9, 0), (0, 8, 0), (0, 9, 0)]), "the search starts over");
+        assert!(!is_progress(&[(5, 6, 0), (5, 6, 0)]), "nothing changes");
     }
 
     #[test]
-    fn a_distance_that_only_grows_is_told_apart_from_one_that_comes_and_goes() {
-        let falls = |missing: fn(u64) -> u64| {
-            let mut distance = LagTrend::new(Time::ZERO);
-            (0..600).any(|step| {
-                let now = Time::from_micros(step * 200_000);
-                distance.record(now, missing(step))
-            })
+    fn a_snapshot_transfer_is_progress_unless_it_stalls_or_starts_over() {
+        // Each step is (match index, next index, snapshot bytes).
+        assert!(is_progress(&[(0, 9, 0), (0, 9, 64), (0, 9, 128), (200, 201, 0)]));
+
+        // Once the match index has advanced, the bytes of a second snapshot count from zero.
+        assert!(is_progress(&[(0, 9, 0), (0, 9, 64), (0, 9, 128), (3, 4, 0), (3, 4, 64)]));
+
+        assert!(!is_progress(&[(0, 9, 0), (0, 9, 64), (0, 9, 0)]), "the transfer starts over");
+        assert!(!is_progress(&[(0, 9, 64), (0, 9, 0)]), "the transfer starts over");
+        assert!(!is_progress(&[(0, 9, 64), (0, 9, 64)]), "nothing changes");
+    }
+
+    #[test]
+    fn only_a_large_and_steadily_growing_lag_is_reported() {
+        // Samples the number of missing entries every 200 ms for two minutes.
+        let is_reported = |lag_at: fn(u64) -> u64| {
+            let mut trend = LagTrend::new(Time::ZERO);
+            (0..600).any(|step| trend.record(Time::from_micros(step * 200_000), lag_at(step)))
         };
-        assert!(falls(|step| step * 8));
-        assert!(!falls(|step| step % 30 * 100), "it comes back each time");
-        assert!(!falls(|_| 5_000), "it keeps its distance");
-        assert!(!falls(|step| step / 10), "they are few");
+
+        assert!(is_reported(|step| step * 8));
+        assert!(!is_reported(|step| step % 30 * 100), "the follower keeps catching up");
+        assert!(!is_reported(|_| 5_000), "the lag is constant");
+        assert!(!is_reported(|step| step / 10), "the lag stays small");
     }
 
     /// The slow link delivers one entry at a time, and the clients write faster than that.
@@ -391,45 +401,57 @@ mod tests {
         ] {
             run.apply(&action).unwrap();
         }
+
+        // Check every 200 ms until there is a violation, for up to a minute.
         let mut catch_up = CatchUp::default();
-        let mut next = Time::ZERO;
+        let mut next_check = Time::ZERO;
         let mut found = None;
         while found.is_none() && run.cluster().now() < Time::ZERO + Duration::from_secs(60) {
             run.step();
-            if run.cluster().now() >= next {
-                next = run.cluster().now() + millis(200);
+            if run.cluster().now() >= next_check {
+                next_check = run.cluster().now() + millis(200);
                 found = catch_up.check(run.cluster()).err();
             }
         }
-        let evidence = found.expect("a judge that sees it").evidence;
+
+        let evidence = found.expect("a violation within a minute").evidence;
         assert!(matches!(evidence, Evidence::LeftBehind { node: NodeId(3), .. }), "{evidence}");
     }
 
-    /// Returns whether the checker reports n3 as left behind after the actions in `between`. If
-    /// `loses` is true, all of n3's responses to AppendEntries are dropped.
-    fn left_behind(loses: bool, between: &[Action]) -> bool {
+    #[derive(Clone, Copy, PartialEq)]
+    enum Responses {
+        Delivered,
+        Dropped,
+    }
+
+    /// Returns whether the checker reports a violation within 12 seconds of these `faults`. The
+    /// parameter `n3_responses` says what happens to n3's responses to AppendEntries.
+    fn is_n3_left_behind(n3_responses: Responses, faults: &[Action]) -> bool {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 118 });
         let mut catch_up = CatchUp::default();
         let mut rejected = false;
         run.apply(&Action::Timeout(NodeId(1))).unwrap();
         run.apply(&workload(1, 1, 100, 100)).unwrap();
-        for action in between {
+        for action in faults {
             run.apply(action).unwrap();
         }
-        let mut next = Time::ZERO;
+
+        let mut next_check = Time::ZERO;
         while run.cluster().now() < Time::ZERO + Duration::from_secs(12) {
             run.step();
+
             let answers = run.cluster().network().flights().filter(|flight| {
                 flight.from == Endpoint::Node(NodeId(3))
                     && flight.body.kind() == MailKind::Raft(MessageKind::AppendEntriesResponse)
             });
             let answers: Vec<MessageId> = answers.map(|flight| flight.id).collect();
-            for id in answers.into_iter().filter(|_| loses) {
+            for id in answers.into_iter().filter(|_| n3_responses == Responses::Dropped) {
                 let (which, handling) = (MessageRef::Numbered(id), MessageAction::Drop);
                 run.apply(&Action::Mail { which, handling }).unwrap();
             }
-            if run.cluster().now() >= next {
-                next = run.cluster().now() + millis(200);
+
+            if run.cluster().now() >= next_check {
+                next_check = run.cluster().now() + millis(200);
                 rejected |= catch_up.check(run.cluster()).is_err();
             }
         }
@@ -437,17 +459,19 @@ mod tests {
     }
 
     #[test]
-    fn a_connected_server_without_progress_is_rejected() {
-        assert!(left_behind(true, &[]));
-        assert!(!left_behind(false, &[]));
+    fn a_connected_follower_that_makes_no_progress_is_a_violation() {
+        assert!(is_n3_left_behind(Responses::Dropped, &[]));
+        assert!(!is_n3_left_behind(Responses::Delivered, &[]));
     }
 
     #[test]
-    fn an_unreachable_server_may_be_behind() {
+    fn a_fault_excuses_a_follower_that_makes_no_progress() {
         let (n1, n3) = (NodeId(1), NodeId(3));
+
+        // These links are just past the limits of 250 ms latency and 2% loss.
         let slow = latency(1, 251);
         let lossy = LinkChange { loss: Chance::from_ppm(20_001), ..LinkChange::default() };
-        let unkind = [
+        let faults = [
             Action::Cut { from: n1, to: n3 },
             Action::Cut { from: n3, to: n1 },
             Action::Pause(n3),
@@ -457,8 +481,12 @@ mod tests {
             Action::Disk { node: n3, fsync: millis(40) },
             Action::Cpu { node: n1, takes: millis(1) },
         ];
-        for action in unkind {
-            assert!(!left_behind(true, std::slice::from_ref(&action)), "{action}");
+
+        for action in faults {
+            assert!(
+                !is_n3_left_behind(Responses::Dropped, std::slice::from_ref(&action)),
+                "{action}"
+            );
         }
     }
 }

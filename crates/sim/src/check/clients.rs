@@ -91,62 +91,90 @@ mod tests {
 
     const SESSION: SessionId = SessionId { client: ClientId(1), opened: 0 };
 
-    fn applies(clients: &mut Clients, node: u32, at: u64, seq: u64, now: bool) -> Option<Property> {
-        let request = Some((SESSION, Seq(seq), now));
-        property(clients.applied(NodeId(node), index(at), request))
+    /// Has `node` execute request `seq` at log index `at`, and returns the violated property.
+    fn execute(clients: &mut Clients, node: u32, at: u64, seq: u64) -> Option<Property> {
+        property(clients.applied(NodeId(node), index(at), Some((SESSION, Seq(seq), true))))
+    }
+
+    fn acknowledge(clients: &mut Clients, seq: u64) -> Option<Property> {
+        property(clients.answered(RequestId(seq), (SESSION, Seq(seq))))
+    }
+
+    /// Has `node` apply a no-op entry at log index `at`, and returns the violated property.
+    fn apply_noop(clients: &mut Clients, node: u32, at: u64) -> Option<Property> {
+        property(clients.applied(NodeId(node), index(at), None))
     }
 
     #[test]
-    fn a_request_executed_at_two_indexes_is_rejected() {
+    fn executing_a_request_at_two_indexes_is_a_violation() {
+        // n1 and n2 both execute request 1 at index 3.
         let mut clients = Clients::default();
-        assert_eq!(applies(&mut clients, 1, 3, 1, true), None);
-        assert_eq!(applies(&mut clients, 2, 3, 1, true), None, "by another server, there too");
-        assert_eq!(applies(&mut clients, 1, 5, 1, false), None, "a duplicate was suppressed");
-        assert_eq!(applies(&mut clients, 1, 6, 1, true), Some(Property::ExactlyOnce));
+        assert_eq!(execute(&mut clients, 1, 3, 1), None);
+        assert_eq!(execute(&mut clients, 2, 3, 1), None);
+
+        // n1 skips a duplicate at index 5...
+        let skipped = Some((SESSION, Seq(1), false));
+        assert_eq!(clients.applied(NodeId(1), index(5), skipped), Ok(()));
+
+        // ...but executes the one at index 6.
+        assert_eq!(execute(&mut clients, 1, 6, 1), Some(Property::ExactlyOnce));
     }
 
     #[test]
-    fn an_answered_write_that_is_replaced_is_rejected() {
-        let lost = Some(Property::AcknowledgedWrites);
-        let mut clients = Clients::default();
-        let early = clients.answered(RequestId(1), (SESSION, Seq(1)));
-        assert_eq!(property(early), lost, "executed nowhere");
-        assert_eq!(applies(&mut clients, 1, 3, 1, true), None);
-        assert_eq!(clients.answered(RequestId(1), (SESSION, Seq(1))), Ok(()));
-        assert_eq!(applies(&mut clients, 2, 3, 1, true), None);
-        assert_eq!(applies(&mut clients, 3, 3, 2, true), lost);
-        let noop = clients.applied(NodeId(3), index(3), None);
-        assert_eq!(property(noop), lost);
-        assert_eq!(applies(&mut clients, 3, 4, 2, true), None);
+    fn acknowledging_a_write_that_no_node_executed_is_a_violation() {
+        assert_eq!(acknowledge(&mut Clients::default(), 1), Some(Property::AcknowledgedWrites));
     }
 
     #[test]
-    fn a_duplicate_is_recognised_while_its_request_is_stored() {
-        let remembered = MAX_REQUESTS_PER_SESSION as u64;
+    fn replacing_an_acknowledged_write_is_a_violation() {
+        // Request 1 is executed at index 3 and acknowledged.
         let mut clients = Clients::default();
-        for seq in 1..=remembered {
-            assert_eq!(applies(&mut clients, 1, seq, seq, true), None);
+        assert_eq!(execute(&mut clients, 1, 3, 1), None);
+        assert_eq!(acknowledge(&mut clients, 1), None);
+        assert_eq!(execute(&mut clients, 2, 3, 1), None);
+
+        // n3 may apply neither request 2 nor a no-op entry at that index.
+        assert_eq!(execute(&mut clients, 3, 3, 2), Some(Property::AcknowledgedWrites));
+        assert_eq!(apply_noop(&mut clients, 3, 3), Some(Property::AcknowledgedWrites));
+
+        // Request 2 is fine at index 4.
+        assert_eq!(execute(&mut clients, 3, 4, 2), None);
+    }
+
+    #[test]
+    fn a_duplicate_of_the_oldest_remembered_request_is_detected() {
+        let capacity = MAX_REQUESTS_PER_SESSION as u64;
+        let mut clients = Clients::default();
+        for seq in 1..=capacity {
+            assert_eq!(execute(&mut clients, 1, seq, seq), None);
         }
-        let mut one_more = clients.clone();
-        assert_eq!(applies(&mut clients, 1, 999, 1, true), Some(Property::ExactlyOnce));
-        assert_eq!(applies(&mut one_more, 1, remembered + 1, remembered + 1, true), None);
-        assert_eq!(applies(&mut one_more, 1, 999, 2, true), Some(Property::ExactlyOnce));
+
+        // Request 1 is executed again, at index 999.
+        assert_eq!(execute(&mut clients.clone(), 1, 999, 1), Some(Property::ExactlyOnce));
+
+        // After one more request, the oldest is request 2.
+        assert_eq!(execute(&mut clients, 1, capacity + 1, capacity + 1), None);
+        assert_eq!(execute(&mut clients, 1, 999, 2), Some(Property::ExactlyOnce));
     }
 
     #[test]
-    fn a_lost_write_is_recognised_while_its_answer_is_stored() {
-        let remembered = MAX_ACKED_WRITES as u64;
+    fn a_lost_write_is_detected_until_its_acknowledgment_is_forgotten() {
+        let capacity = MAX_ACKED_WRITES as u64;
         let mut clients = Clients::default();
-        let answer = |clients: &mut Clients, at| {
-            assert_eq!(applies(clients, 1, at, at, true), None);
-            assert_eq!(clients.answered(RequestId(at), (SESSION, Seq(at))), Ok(()));
+        let write = |clients: &mut Clients, at| {
+            assert_eq!(execute(clients, 1, at, at), None);
+            assert_eq!(acknowledge(clients, at), None);
         };
-        for at in 1..=remembered {
-            answer(&mut clients, at);
+        for at in 1..=capacity {
+            write(&mut clients, at);
         }
-        let lost = |clients: &mut Clients, at| clients.applied(NodeId(2), index(at), None).is_err();
-        assert!(lost(&mut clients, 1));
-        answer(&mut clients, remembered + 1);
-        assert!(!lost(&mut clients, 1) && lost(&mut clients, 2), "the oldest is forgotten");
+
+        // n2 replaces the oldest write, at index 1.
+        assert_eq!(apply_noop(&mut clients, 2, 1), Some(Property::AcknowledgedWrites));
+
+        // One more write makes the checker forget index 1, but not index 2.
+        write(&mut clients, capacity + 1);
+        assert_eq!(apply_noop(&mut clients, 2, 1), None);
+        assert_eq!(apply_noop(&mut clients, 2, 2), Some(Property::AcknowledgedWrites));
     }
 }

@@ -327,18 +327,24 @@ mod tests {
             let leader = run.cluster.leader().and_then(|id| run.cluster.server(id));
             leader.and_then(Server::node).and_then(|node| node.log().last_index())
         };
+
+        // Run until the leader has three entries.
         run.apply(&workload(1, 1, 100, 50)).unwrap();
         while last_index(&run) < Index::new(3) {
             run.step().unwrap();
         }
+
+        // Show a fresh checker that log with its first entry replaced.
         let leader = run.cluster.leader().and_then(|id| run.cluster.server(id)).unwrap();
         let (id, seen) = (leader.id(), observe_server(leader, &run.cluster).unwrap());
         let mut log = seen.log.to_vec();
         log[0].payload = Payload::Command(Data::new(*b"another"));
         run.invariants = Invariants::default();
         assert_eq!(run.invariants.observe(&Observation { log: &log, ..seen }), Ok(()));
+
         run.check_node(id);
         assert_eq!(run.violation(), None);
+
         run.audit();
         assert!(run.violation_of(Property::LeaderAppendOnly).is_some());
     }

@@ -235,7 +235,7 @@ mod tests {
 
     use super::*;
     use crate::check::Run;
-    use crate::check::test_support::{millis, percent, play_for, workload};
+    use crate::check::test_support::{millis, percent, run_for, workload};
     use crate::cluster::{Action, ClockChange, ClusterConfig, DiskState, LinkChange, Rate};
 
     const N1: NodeId = NodeId(1);
@@ -248,19 +248,19 @@ mod tests {
         Action::Cut { from, to }
     }
 
-    fn stalls(actions: &[Action]) -> bool {
-        stalls_with(3, actions)
+    fn violates_liveness(actions: &[Action]) -> bool {
+        violates_liveness_with_nodes(3, actions)
     }
 
     /// Returns whether liveness is violated within 12 seconds of these actions.
-    fn stalls_with(nodes: u32, actions: &[Action]) -> bool {
+    fn violates_liveness_with_nodes(nodes: u32, actions: &[Action]) -> bool {
         let mut run = Run::new(ClusterConfig { nodes, seed: 5 });
-        // A client keeps asking: without events there are no checks.
+        // Checks run only when there are events, so a client keeps sending reads.
         run.apply(&workload(1, 1, 0, 200)).unwrap();
         for action in actions {
             run.apply(action).unwrap();
         }
-        play_for(&mut run, Duration::from_secs(12));
+        run_for(&mut run, Duration::from_secs(12));
         run.violation_of(Property::Liveness).is_some()
     }
 
@@ -269,49 +269,75 @@ mod tests {
         [Action::Rule { rule: Rule::FirstNodeLeads, on: true }, Action::Kill(N1)];
 
     #[test]
-    fn a_connected_majority_without_a_leader_is_rejected() {
-        assert!(stalls(&NO_LEADER));
-        assert!(!stalls(&[]), "there is a leader that has committed all");
-        assert!(!stalls(&[Action::Kill(N1)]), "the others elect one");
-        assert!(!stalls(&[workload(2, 1, 50, 50)]), "there is progress");
+    fn a_connected_majority_without_a_leader_violates_liveness() {
+        assert!(violates_liveness(&NO_LEADER));
+
+        assert!(!violates_liveness(&[]), "an idle leader has nothing to commit");
+        assert!(!violates_liveness(&[Action::Kill(N1)]), "the others elect a leader");
+        assert!(!violates_liveness(&[workload(2, 1, 50, 50)]), "writes are being committed");
+    }
+
+    /// Returns whether the checker tolerates a leaderless cluster of three, in which n1 is down,
+    /// after this additional action.
+    fn excuses_stall(action: Action) -> bool {
+        !violates_liveness(&[&NO_LEADER[..], &[action]].concat())
     }
 
     #[test]
-    fn under_bad_conditions_no_progress_is_required() {
-        let with = |action| stalls(&[&NO_LEADER[..], &[action]].concat());
-        let latency = |longest| Some((millis(1), millis(longest)));
-        let lossy =
-            |percents| LinkChange { loss: Some(percent(percents)), ..LinkChange::default() };
+    fn a_stall_is_excused_if_no_majority_is_running_and_connected() {
+        // n1 is already down, so the majority needs both n2 and n3.
+        assert!(excuses_stall(Action::Kill(N2)));
+        assert!(excuses_stall(Action::Pause(N2)));
+        assert!(excuses_stall(cut(N2, N3)), "the link must work in both directions");
+
+        assert!(!excuses_stall(cut(N2, N1)), "a link to a node that is down doesn't matter");
+    }
+
+    #[test]
+    fn a_stall_is_excused_by_a_lossy_or_slow_network() {
+        let latency = |max_ms| Some((millis(1), millis(max_ms)));
+        let lossy = |loss| LinkChange { loss: Some(percent(loss)), ..LinkChange::default() };
         let slow = LinkChange { latency: latency(40), ..LinkChange::default() };
+
+        assert!(excuses_stall(Action::Network(lossy(5))));
+        assert!(excuses_stall(Action::Link { from: N3, to: N2, change: slow }));
+
+        let barely_healthy = LinkChange { latency: latency(37), ..lossy(2) };
+        assert!(!excuses_stall(Action::Network(barely_healthy)));
+    }
+
+    #[test]
+    fn a_stall_is_excused_by_an_unhealthy_disk_processor_or_clock() {
+        assert!(excuses_stall(Action::Disk { node: N2, fsync: millis(40) }));
+        assert!(excuses_stall(Action::SetDisk { node: N2, state: DiskState::Full }));
+        assert!(excuses_stall(Action::SetDisk { node: N2, state: DiskState::Failing }));
+        assert!(!excuses_stall(Action::SetDisk { node: N2, state: DiskState::Good }));
+
+        assert!(excuses_stall(Action::Cpu { node: N2, takes: millis(1) }));
+
         let fast = ClockChange { rate: Rate::from_millionths(1_200_000), ..ClockChange::default() };
-        assert!(!with(Action::Kill(N2)), "no majority runs");
-        assert!(!with(Action::Pause(N2)));
-        assert!(!with(cut(N2, N3)), "one way is not enough");
-        assert!(!with(Action::Network(lossy(5))));
-        assert!(!with(Action::Link { from: N3, to: N2, change: slow }));
-        assert!(!with(Action::Disk { node: N2, fsync: millis(40) }));
-        assert!(!with(Action::SetDisk { node: N2, state: DiskState::Full }), "it will stop");
-        assert!(!with(Action::SetDisk { node: N2, state: DiskState::Failing }));
-        assert!(with(Action::SetDisk { node: N2, state: DiskState::Good }));
-        assert!(!with(Action::Cpu { node: N2, takes: millis(1) }));
-        assert!(!with(Action::Clock { node: N3, change: fast }));
-        assert!(with(cut(N2, N1)), "a server that is down does not matter");
-        let just = LinkChange { latency: latency(37), ..lossy(2) };
-        assert!(with(Action::Network(just)), "just good enough");
+        assert!(excuses_stall(Action::Clock { node: N3, change: fast }));
     }
 
     #[test]
     fn three_of_five_connected_servers_must_progress_and_two_need_not() {
-        let with = |actions: &[Action]| stalls_with(5, &[&NO_LEADER[..], actions].concat());
-        assert!(with(&[cut(N2, N5), cut(N3, N5), cut(N4, N5)]), "n5 is not needed");
-        assert!(!with(&[Action::Kill(N4), Action::Kill(N5)]));
+        let is_violation = |actions: &[Action]| {
+            violates_liveness_with_nodes(5, &[&NO_LEADER[..], actions].concat())
+        };
+
+        // n1 is down and n5 is cut off, but n2, n3, and n4 are a majority.
+        assert!(is_violation(&[cut(N2, N5), cut(N3, N5), cut(N4, N5)]));
+
+        // Only n2 and n3 are running.
+        assert!(!is_violation(&[Action::Kill(N4), Action::Kill(N5)]));
     }
 
     #[test]
-    fn the_judge_checks_periodically() {
+    fn the_next_check_is_due_one_interval_after_the_last() {
         let cluster = Cluster::new(ClusterConfig { nodes: 3, seed: 5 });
         let mut liveness = Liveness::default();
         assert!(liveness.is_due(cluster.now()));
+
         assert_eq!(liveness.check(&cluster), Ok(()));
         assert!(!liveness.is_due(cluster.now()));
         assert!(liveness.is_due(cluster.now() + CHECK_INTERVAL));

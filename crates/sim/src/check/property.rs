@@ -485,10 +485,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_property_is_found_by_its_name_and_by_no_other() {
+    fn property_names_round_trip() {
         for property in Property::ALL {
             assert_eq!(Property::named(property.name()), Some(property));
         }
+    }
+
+    #[test]
+    fn a_partial_name_matches_no_property() {
         assert_eq!(Property::named("safety"), None);
     }
 }

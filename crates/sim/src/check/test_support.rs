@@ -32,7 +32,7 @@ pub(super) fn workload(clients: u32, keys: u32, write_percent: u32, interval_ms:
 }
 
 /// Advances the run by `duration`, handling every event along the way.
-pub(super) fn play_for(run: &mut Run, duration: Duration) {
+pub(super) fn run_for(run: &mut Run, duration: Duration) {
     let until = run.cluster().now() + duration;
     while run.cluster_mut().next_time().is_some_and(|next| next <= until) {
         run.step();

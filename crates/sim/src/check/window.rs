@@ -64,15 +64,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dropped_items_stay_dropped_and_the_rest_keeps_its_place() {
+    fn dropping_a_prefix_preserves_the_indexes_of_the_other_items() {
         let mut window = Window::default();
         *window.get_or_extend(4).unwrap() = Some('e');
         *window.get_or_extend(2).unwrap() = Some('c');
+
         window.forget_before(3);
         assert!(window.get(2).is_none() && window.get_or_extend(2).is_none());
-        assert_eq!(window.get(3), Some(&None), "place 3 itself is kept");
+        assert_eq!(window.get(3), Some(&None), "index 3 is kept, with its default value");
         assert_eq!((window.get(4), window.get(5)), (Some(&Some('e')), None));
         assert_eq!(window.last_where(Option::is_some), Some(4));
+
+        // Dropping stops at the end of the window, so index 5 is still available.
         window.forget_before(99);
         *window.get_or_extend(5).unwrap() = Some('f');
         assert_eq!(window.get(5), Some(&Some('f')));

@@ -19,7 +19,7 @@ fn set(key: &str, value: &str) -> Operation {
 }
 
 #[test]
-fn five_servers_elect_a_leader_and_serve_a_write_and_a_read() {
+fn five_servers_elect_a_leader_and_replicate_a_write() {
     let mut cluster = Cluster::new(ClusterConfig { nodes: 5, seed: 1 });
     run_until(&mut cluster, Time::from_micros(1_000_000));
     assert!(cluster.leader().is_some());
@@ -34,13 +34,14 @@ fn five_servers_elect_a_leader_and_serve_a_write_and_a_read() {
         "{answers:?}"
     );
 
+    // Every server ends up with the same store.
     let digests: std::collections::BTreeSet<_> =
         cluster.servers().map(|server| server.store().unwrap().digest()).collect();
     assert_eq!(digests.len(), 1);
 }
 
 #[test]
-fn equal_seeds_give_equal_runs_and_others_do_not() {
+fn the_seed_determines_the_run() {
     let digests = |seed| {
         let mut cluster = Cluster::new(ClusterConfig { nodes: 3, seed });
         (0..500)
@@ -50,12 +51,13 @@ fn equal_seeds_give_equal_runs_and_others_do_not() {
             })
             .collect::<Vec<_>>()
     };
+
     assert_eq!(digests(5), digests(5));
     assert_ne!(digests(5), digests(6));
 }
 
 #[test]
-fn refused_actions_change_nothing() {
+fn rejected_actions_change_nothing() {
     let mut cluster = Cluster::new(ClusterConfig { nodes: 1, seed: 1 });
     run_until(&mut cluster, Time::from_micros(500_000));
     let before = cluster.digest();

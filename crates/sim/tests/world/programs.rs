@@ -22,8 +22,8 @@ const N2: NodeId = NodeId(2);
 
 /// Runs three programs by their names.
 ///
-/// `careful` saves a write and then answers, `careless` answers first. `clock` sets two timers, and
-/// tells others when they ring.
+/// `careful` saves a write and then replies, while `careless` replies first. `clock` sets three
+/// timers and cancels one. When a timer fires, it logs the time and sends a message to its peers.
 struct StubEngine;
 
 impl Engine for StubEngine {
@@ -103,7 +103,7 @@ fn clock(
     }
 }
 
-fn run_of(program: &str, nodes: u32) -> Run {
+fn start_program(program: &str, nodes: u32) -> Run {
     install(&StubEngine);
     assert!(program::engine().is_some());
     let mut run = Run::new(ClusterConfig { nodes, seed: 7 });
@@ -111,7 +111,7 @@ fn run_of(program: &str, nodes: u32) -> Run {
     run
 }
 
-/// Sends a request to n1, and plays until it is answered.
+/// Sends a request to n1, and runs until it gets a response.
 fn request(run: &mut Run, operation: Operation) -> Answer {
     let id =
         run.apply(&Action::Request { client: YOU, operation, via: Some(N1) }).unwrap().unwrap();
@@ -139,39 +139,46 @@ fn color(name: &str) -> Answer {
 }
 
 #[test]
-fn what_was_answered_after_it_was_saved_survives_a_crash() {
-    let mut run = run_of("careful", 1);
+fn a_write_saved_before_the_reply_survives_a_crash() {
+    let mut run = start_program("careful", 1);
     assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
+
     run.apply(&Action::Kill(N1)).unwrap();
     assert_eq!(run.cluster().server(N1).unwrap().status(), Status::Down);
     run.apply(&Action::Restart(N1)).unwrap();
+
     assert_eq!(get(&mut run), color("blue"));
     assert_eq!(run.violations(), []);
 }
 
-/// The linearizability judge finds the loss without knowing anything about programs.
+/// The linearizability checker finds the loss without knowing anything about programs.
 #[test]
-fn what_was_answered_before_it_was_saved_can_be_lost() {
-    let mut run = run_of("careless", 1);
+fn a_write_saved_after_the_reply_can_be_lost_in_a_crash() {
+    let mut run = start_program("careless", 1);
     run.apply(&Action::Disk { node: N1, fsync: Duration::from_millis(500) }).unwrap();
     assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
+
+    // The slow fsync is still in progress when n1 crashes.
     run.apply(&Action::Kill(N1)).unwrap();
     run.apply(&Action::Restart(N1)).unwrap();
+
     assert_eq!(get(&mut run), Answer::Value(None));
     assert!(run.violation_of(Property::Linearizability).is_some());
 }
 
-/// An answer that waits for the disk is not given if the machine ends before.
+/// The `careful` program saves before it replies, so the reply has to wait for the fsync.
 #[test]
-fn a_slow_disk_holds_answers_back() {
-    let mut run = run_of("careful", 1);
+fn a_slow_disk_delays_the_reply() {
+    let mut run = start_program("careful", 1);
     run.apply(&Action::Disk { node: N1, fsync: Duration::from_millis(200) }).unwrap();
+
     let began = run.cluster().now();
     assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
     assert!(run.cluster().now().since(began) >= Duration::from_millis(200));
 }
 
-fn said(run: &mut Run, until: Time) -> Vec<(NodeId, Arc<str>)> {
+/// Runs until the given time, and returns the lines that the programs logged.
+fn collect_logs(run: &mut Run, until: Time) -> Vec<(NodeId, Arc<str>)> {
     let mut all = Vec::new();
     while run.cluster_mut().next_time().is_some_and(|next| next <= until) {
         run.step().unwrap();
@@ -183,61 +190,74 @@ fn said(run: &mut Run, until: Time) -> Vec<(NodeId, Arc<str>)> {
     all
 }
 
+/// The `clock` program sets timers for 30, 10, and 20 ms, and cancels the last. It logs each timer
+/// that fires and each message that it receives.
 #[test]
-fn timers_ring_in_their_order_by_the_nodes_own_clock() {
-    let mut run = run_of("clock", 2);
-    let all = said(&mut run, Time::from_micros(100_000));
-    let own: Vec<&str> =
-        all.iter().filter(|(node, _)| *node == N1).map(|(_, words)| &**words).collect();
-    let message = r#"n2: { type: "RequestVote", term: 1 }"#;
-    assert_eq!(own.len(), 4, "{own:?}");
-    assert_eq!(own.iter().filter(|words| **words == message).count(), 2);
-    let rang: Vec<&&str> = own.iter().filter(|words| **words != message).collect();
-    assert_eq!(rang, [&"soon at 10", &"late at 30"]);
+fn timers_fire_at_their_deadlines_unless_canceled() {
+    let mut run = start_program("clock", 2);
+
+    let logs = collect_logs(&mut run, Time::from_micros(100_000));
+    let n1_lines = logs.iter().filter(|(node, _)| *node == N1).map(|(_, line)| &**line);
+    let (received, fired): (Vec<&str>, Vec<&str>) =
+        n1_lines.partition(|line| line.starts_with("n2:"));
+    assert_eq!(fired, ["soon at 10", "late at 30"]);
+
+    // Each of n2's two timers sent a message to n1.
+    assert_eq!(received, [r#"n2: { type: "RequestVote", term: 1 }"#; 2]);
 }
 
 #[test]
-fn a_program_that_fails_ends_its_node_alone_and_can_be_replaced() {
-    let mut run = run_of("careful", 2);
+fn a_failing_program_stops_only_its_node_and_can_be_replaced() {
+    let mut run = start_program("careful", 2);
+
+    // The stub engine fails on a program name that it does not know.
     run.apply(&Action::Program { nodes: vec![N2], source: Source::new("nonsense") }).unwrap();
     let server = run.cluster().server(N2).unwrap();
     assert_eq!((server.status(), server.memory()), (Status::Down, None));
     assert_eq!(server.failure().unwrap().to_string(), "it does not know what to do");
+
+    // n1 still serves requests.
     assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
+
     run.apply(&Action::Program { nodes: vec![N2], source: Source::new("careful") }).unwrap();
     assert_eq!(run.cluster().server(N2).unwrap().status(), Status::Running);
 }
 
 #[test]
-fn a_restart_tells_whether_something_was_saved() {
-    let mut run = run_of("careful", 1);
-    let restarted = |run: &mut Run| {
+fn the_restart_message_says_whether_the_program_had_saved_data() {
+    let mut run = start_program("careful", 1);
+    let restart_message = |run: &mut Run| {
         run.apply(&Action::Kill(N1)).unwrap();
         run.apply(&Action::Restart(N1)).unwrap();
         let facts: Vec<String> =
             run.cluster_mut().take_facts().map(|fact| fact.what.to_string()).collect();
         facts.last().cloned().unwrap_or_default()
     };
+
     assert_eq!(
-        restarted(&mut run),
+        restart_message(&mut run),
         "n1 restarts from scratch because its program hasn't saved anything."
     );
+
     set(&mut run, "blue");
-    assert_eq!(restarted(&mut run), "n1 restarts with the data that its program saved.");
+    assert_eq!(restart_message(&mut run), "n1 restarts with the data that its program saved.");
 }
 
 /// A new version of a program goes on with what the old one has saved.
 #[test]
-fn another_program_finds_what_was_saved() {
-    let mut run = run_of("careful", 1);
+fn a_replacement_program_starts_with_the_saved_data() {
+    let mut run = start_program("careful", 1);
     set(&mut run, "blue");
+
     run.apply(&Action::Program { nodes: vec![N1], source: Source::new("careless") }).unwrap();
+
     assert_eq!(get(&mut run), color("blue"));
 }
 
 #[test]
-fn what_only_our_raft_can_do_is_refused() {
-    let mut run = run_of("careful", 3);
+fn actions_that_need_the_built_in_raft_are_rejected() {
+    let mut run = start_program("careful", 3);
+
     for action in
         [Action::Add(NodeId(4)), Action::Remove(N1), Action::Transfer(N2), Action::Snapshot(N1)]
     {
@@ -246,11 +266,12 @@ fn what_only_our_raft_can_do_is_refused() {
 }
 
 #[test]
-fn the_same_run_has_the_same_digest() {
+fn running_a_program_is_deterministic() {
     let digest = || {
-        let mut run = run_of("clock", 3);
-        said(&mut run, Time::from_micros(50_000));
+        let mut run = start_program("clock", 3);
+        collect_logs(&mut run, Time::from_micros(50_000));
         run.cluster().digest()
     };
+
     assert_eq!(digest(), digest());
 }

@@ -9,6 +9,7 @@ fn entry(term: u64, word: &str) -> Entry {
     Entry { term: Term(term), payload: Payload::Command(kvorum_raft::Data::new(word.as_bytes())) }
 }
 
+/// Builds a log from the term and command of each entry.
 fn log(entries: &[(u64, &str)]) -> Vec<Entry> {
     entries.iter().map(|(term, word)| entry(*term, word)).collect()
 }
@@ -19,25 +20,28 @@ fn config() -> &'static Config {
 }
 
 /// An observation of a follower that is in `term` and has this `log`.
-fn sees(node: u32, term: u64, log: &[Entry]) -> Observation<'_> {
+fn follower(node: u32, term: u64, log: &[Entry]) -> Observation<'_> {
     Observation { log, ..Observation::blank(NodeId(node), Term(term), config()) }
 }
 
+/// An observation of a leader that is in `term` and has this `log`.
 fn leader(node: u32, term: u64, log: &[Entry]) -> Observation<'_> {
-    Observation { is_leader: true, ..sees(node, term, log) }
+    Observation { is_leader: true, ..follower(node, term, log) }
 }
 
+/// Sets the commit index of an observation.
 fn committed(observation: Observation<'_>, index: u64) -> Observation<'_> {
     Observation { commit_index: Index::new(index), ..observation }
 }
 
-fn applied(observation: Observation<'_>, index: u64, store: u64) -> Observation<'_> {
+/// Marks the log as committed and applied up to `index`, resulting in a store with this digest.
+fn applied(observation: Observation<'_>, index: u64, digest: u64) -> Observation<'_> {
     let at = committed(observation, index);
-    Observation { last_applied: Index::new(index), store_digest: Digest(store), ..at }
+    Observation { last_applied: Index::new(index), store_digest: Digest(digest), ..at }
 }
 
 /// Returns a checker that has seen these observations, and asserts that it accepted them all.
-fn after(history: &[Observation<'_>]) -> Invariants {
+fn checker_after(history: &[Observation<'_>]) -> Invariants {
     let mut invariants = Invariants::default();
     for observation in history {
         assert_eq!(invariants.observe(observation), Ok(()));
@@ -46,27 +50,26 @@ fn after(history: &[Observation<'_>]) -> Invariants {
 }
 
 /// Returns the property that the last observation violates. The earlier ones must be valid.
-fn judge(history: &[Observation<'_>]) -> Option<Property> {
+fn violated_property(history: &[Observation<'_>]) -> Option<Property> {
     let (last, before) = history.split_last().unwrap();
-    property(after(before).observe(last))
+    property(checker_after(before).observe(last))
 }
 
 #[test]
 fn two_leaders_of_one_term_break_election_safety() {
     let broken = [leader(1, 2, &[]), leader(2, 2, &[])];
-    assert_eq!(judge(&broken), Some(Property::ElectionSafety));
-    assert_eq!(judge(&[leader(1, 2, &[]), leader(2, 3, &[])]), None);
-    assert_eq!(judge(&[leader(1, 2, &[]), leader(1, 2, &[])]), None);
+    assert_eq!(violated_property(&broken), Some(Property::ElectionSafety));
+
+    assert_eq!(violated_property(&[leader(1, 2, &[]), leader(2, 3, &[])]), None, "different terms");
+    assert_eq!(violated_property(&[leader(1, 2, &[]), leader(1, 2, &[])]), None, "the same node");
 }
 
 #[test]
-fn a_leader_that_restarts_and_leads_the_same_term_with_another_breaks_it_too() {
-    let again = Observation { incarnation: 2, ..leader(1, 2, &[]) };
-    let other = leader(3, 2, &[]);
-    assert_eq!(
-        judge(&[leader(1, 2, &[]), sees(1, 2, &[]), again, other]),
-        Some(Property::ElectionSafety)
-    );
+fn a_second_leader_breaks_election_safety_even_if_the_first_has_restarted() {
+    let restarted = Observation { incarnation: 2, ..leader(1, 2, &[]) };
+    let history = [leader(1, 2, &[]), follower(1, 2, &[]), restarted, leader(3, 2, &[])];
+
+    assert_eq!(violated_property(&history), Some(Property::ElectionSafety));
 }
 
 #[test]
@@ -74,18 +77,25 @@ fn a_leader_that_shortens_or_overwrites_its_log_breaks_append_only() {
     let long = log(&[(1, "a"), (2, "b")]);
     let short = log(&[(1, "a")]);
     let other = log(&[(1, "a"), (2, "c")]);
-    let both = Some(Property::LeaderAppendOnly);
-    assert_eq!(judge(&[leader(1, 2, &long), leader(1, 2, &short)]), both);
-    assert_eq!(judge(&[leader(1, 2, &long), leader(1, 2, &other)]), both);
-    assert_eq!(judge(&[leader(1, 2, &short), leader(1, 2, &long)]), None);
-    assert_eq!(judge(&[sees(1, 2, &long), sees(1, 3, &short)]), None, "a follower may");
+
+    let violation = Some(Property::LeaderAppendOnly);
+    assert_eq!(violated_property(&[leader(1, 2, &long), leader(1, 2, &short)]), violation);
+    assert_eq!(violated_property(&[leader(1, 2, &long), leader(1, 2, &other)]), violation);
+
+    assert_eq!(violated_property(&[leader(1, 2, &short), leader(1, 2, &long)]), None);
+    assert_eq!(
+        violated_property(&[follower(1, 2, &long), follower(1, 3, &short)]),
+        None,
+        "a follower may truncate its log"
+    );
 }
 
 #[test]
 fn an_overwrite_in_the_middle_is_found_by_the_audit() {
     let before = log(&[(1, "a"), (1, "b"), (1, "c")]);
     let changed = log(&[(1, "a"), (1, "x"), (1, "c")]);
-    let found = after(&[leader(1, 1, &before)]).audit(&leader(1, 1, &changed)).unwrap_err();
+
+    let found = checker_after(&[leader(1, 1, &before)]).audit(&leader(1, 1, &changed)).unwrap_err();
     assert_eq!(found.property, Property::LeaderAppendOnly);
 }
 
@@ -93,58 +103,97 @@ fn an_overwrite_in_the_middle_is_found_by_the_audit() {
 fn the_same_index_and_term_after_different_logs_break_log_matching() {
     let one = log(&[(1, "a"), (3, "c")]);
     let two = log(&[(2, "b"), (3, "c")]);
-    let same_term = log(&[(1, "z")]);
-    assert_eq!(judge(&[sees(1, 3, &one), sees(2, 3, &two)]), Some(Property::LogMatching));
-    assert_eq!(judge(&[sees(1, 3, &one), sees(2, 3, &same_term)]), Some(Property::LogMatching));
+    let other_command = log(&[(1, "z")]);
+
+    assert_eq!(
+        violated_property(&[follower(1, 3, &one), follower(2, 3, &two)]),
+        Some(Property::LogMatching)
+    );
+    assert_eq!(
+        violated_property(&[follower(1, 3, &one), follower(2, 3, &other_command)]),
+        Some(Property::LogMatching)
+    );
+
+    // A log that extends the other still matches it.
     let longer = log(&[(1, "a"), (3, "c"), (3, "d")]);
-    assert_eq!(judge(&[sees(1, 3, &one), sees(2, 3, &longer)]), None);
+    assert_eq!(violated_property(&[follower(1, 3, &one), follower(2, 3, &longer)]), None);
 }
 
 #[test]
 fn a_leader_without_a_committed_entry_breaks_completeness() {
     let full = log(&[(1, "a"), (1, "b")]);
     let short = log(&[(1, "a")]);
+
     let broken = [committed(leader(1, 1, &full), 2), leader(2, 2, &short)];
-    assert_eq!(judge(&broken), Some(Property::LeaderCompleteness));
+    assert_eq!(violated_property(&broken), Some(Property::LeaderCompleteness));
+
+    // n2 may lack the second entry as long as it is uncommitted.
     let uncommitted = [committed(leader(1, 1, &full), 1), leader(2, 2, &short)];
-    assert_eq!(judge(&uncommitted), None);
+    assert_eq!(violated_property(&uncommitted), None);
+
+    // Committing the entry after n2 was elected is a violation too.
     let late = [leader(1, 1, &full), leader(2, 2, &short), committed(leader(1, 1, &full), 2)];
-    assert_eq!(judge(&late), Some(Property::LeaderCompleteness), "committed after the election");
+    assert_eq!(violated_property(&late), Some(Property::LeaderCompleteness));
 }
 
 #[test]
-fn different_entries_committed_or_applied_break_state_machine_safety() {
-    let one = log(&[(1, "a")]);
-    let two = log(&[(2, "b")]);
-    let broken = [committed(sees(1, 2, &one), 1), committed(sees(2, 2, &two), 1)];
-    assert_eq!(judge(&broken), Some(Property::StateMachineSafety));
-    let stores = [applied(sees(1, 2, &one), 1, 7), applied(sees(2, 2, &one), 1, 8)];
-    assert_eq!(judge(&stores), Some(Property::StateMachineSafety));
-    let beyond = [committed(sees(1, 2, &one), 2)];
-    assert_eq!(judge(&beyond), Some(Property::StateMachineSafety));
-    let early = [Observation { commit_index: None, ..applied(sees(1, 2, &one), 1, 7) }];
-    assert_eq!(judge(&early), Some(Property::StateMachineSafety));
-    let sound = [applied(sees(1, 2, &one), 1, 7), applied(sees(2, 2, &one), 1, 7)];
-    assert_eq!(judge(&sound), None);
+fn committing_different_entries_at_one_index_breaks_state_machine_safety() {
+    let n1_log = log(&[(1, "a")]);
+    let n2_log = log(&[(2, "b")]);
+    let history = [committed(follower(1, 2, &n1_log), 1), committed(follower(2, 2, &n2_log), 1)];
+
+    assert_eq!(violated_property(&history), Some(Property::StateMachineSafety));
+}
+
+#[test]
+fn different_stores_after_the_same_entries_break_state_machine_safety() {
+    let entries = log(&[(1, "a")]);
+    let with_digest = |node, digest| applied(follower(node, 2, &entries), 1, digest);
+
+    let different = [with_digest(1, 7), with_digest(2, 8)];
+    assert_eq!(violated_property(&different), Some(Property::StateMachineSafety));
+
+    let equal = [with_digest(1, 7), with_digest(2, 7)];
+    assert_eq!(violated_property(&equal), None);
+}
+
+#[test]
+fn committing_past_the_end_of_the_log_breaks_state_machine_safety() {
+    let one_entry = log(&[(1, "a")]);
+    let history = [committed(follower(1, 2, &one_entry), 2)];
+
+    assert_eq!(violated_property(&history), Some(Property::StateMachineSafety));
+}
+
+#[test]
+fn applying_an_uncommitted_entry_breaks_state_machine_safety() {
+    let entries = log(&[(1, "a")]);
+    let history = [Observation { commit_index: None, ..applied(follower(1, 2, &entries), 1, 7) }];
+
+    assert_eq!(violated_property(&history), Some(Property::StateMachineSafety));
 }
 
 #[test]
 fn a_restart_may_forget_a_commit_but_not_change_it() {
     let one = log(&[(1, "a")]);
     let two = log(&[(2, "b")]);
-    let life = |number, seen| Observation { incarnation: number, ..seen };
+    let restarted = |seen| Observation { incarnation: 2, ..seen };
+
+    // n1 restarts with nothing committed, and then applies the same entry again.
     let again = [
-        applied(sees(1, 1, &one), 1, 7),
-        life(2, sees(1, 1, &one)),
-        life(2, applied(sees(1, 1, &one), 1, 7)),
+        applied(follower(1, 1, &one), 1, 7),
+        restarted(follower(1, 1, &one)),
+        restarted(applied(follower(1, 1, &one), 1, 7)),
     ];
-    assert_eq!(judge(&again), None);
+    assert_eq!(violated_property(&again), None);
+
+    // This time it applies a different entry at that index.
     let changed = [
-        applied(sees(1, 1, &one), 1, 7),
-        life(2, sees(1, 2, &two)),
-        life(2, applied(sees(1, 2, &two), 1, 9)),
+        applied(follower(1, 1, &one), 1, 7),
+        restarted(follower(1, 2, &two)),
+        restarted(applied(follower(1, 2, &two), 1, 9)),
     ];
-    assert_eq!(judge(&changed), Some(Property::StateMachineSafety));
+    assert_eq!(violated_property(&changed), Some(Property::StateMachineSafety));
 }
 
 /// A server whose log was compacted up to an entry of this term and index.
@@ -156,101 +205,149 @@ fn compacted<'a>(observation: Observation<'a>, term: u64, index: u64) -> Observa
 }
 
 #[test]
-fn a_compacted_log_is_judged_like_a_whole_one() {
+fn a_leader_may_compact_its_log_but_not_overwrite_the_rest() {
     let full = log(&[(1, "a"), (2, "b"), (2, "c")]);
-    let rest = log(&[(2, "c")]);
-    let other = log(&[(3, "x")]);
-    let leader_has_all = committed(leader(1, 2, &full), 2);
-    let kept = [leader_has_all, compacted(leader(1, 2, &rest), 2, 2)];
-    assert_eq!(judge(&kept), None, "it has only compacted");
-    let changed = [leader_has_all, compacted(leader(1, 2, &other), 2, 2)];
-    assert_eq!(judge(&changed), Some(Property::LeaderAppendOnly));
-    let installed = [leader_has_all, compacted(sees(2, 2, &[]), 2, 2)];
-    assert_eq!(judge(&installed), None, "a follower goes on from a snapshot");
-    let wrong = [leader_has_all, compacted(sees(2, 2, &[]), 1, 2)];
-    assert_eq!(judge(&wrong), Some(Property::StateMachineSafety), "that was never committed");
-    let early = [leader(1, 2, &full), compacted(sees(2, 2, &[]), 2, 2)];
-    assert_eq!(judge(&early), Some(Property::StateMachineSafety), "it was not committed");
-    let lacks = [committed(leader(1, 2, &full), 3), compacted(leader(2, 3, &[]), 2, 2)];
-    assert_eq!(judge(&lacks), Some(Property::LeaderCompleteness));
+    let before = committed(leader(1, 2, &full), 2);
+
+    let same_tail = log(&[(2, "c")]);
+    let history = [before, compacted(leader(1, 2, &same_tail), 2, 2)];
+    assert_eq!(violated_property(&history), None);
+
+    let other_tail = log(&[(3, "x")]);
+    let history = [before, compacted(leader(1, 2, &other_tail), 2, 2)];
+    assert_eq!(violated_property(&history), Some(Property::LeaderAppendOnly));
+}
+
+#[test]
+fn a_snapshot_must_end_at_a_committed_entry() {
+    let full = log(&[(1, "a"), (2, "b"), (2, "c")]);
+    let check = |commit_index, snapshot_term| {
+        // n2's snapshot ends at index 2, where the leader has an entry from term 2.
+        let n2 = compacted(follower(2, 2, &[]), snapshot_term, 2);
+        violated_property(&[committed(leader(1, 2, &full), commit_index), n2])
+    };
+
+    assert_eq!(check(2, 2), None);
+    assert_eq!(check(2, 1), Some(Property::StateMachineSafety), "the term is wrong");
+    assert_eq!(check(0, 2), Some(Property::StateMachineSafety), "nothing is committed");
+}
+
+#[test]
+fn a_leader_whose_snapshot_ends_before_a_committed_entry_breaks_completeness() {
+    let full = log(&[(1, "a"), (2, "b"), (2, "c")]);
+
+    // Index 3 is committed, but n2 has only a snapshot up to index 2.
+    let history = [committed(leader(1, 2, &full), 3), compacted(leader(2, 3, &[]), 2, 2)];
+
+    assert_eq!(violated_property(&history), Some(Property::LeaderCompleteness));
 }
 
 /// The evidence of the first violation in a history.
-fn evidence(history: &[Observation<'_>]) -> Option<Evidence> {
+fn first_evidence(history: &[Observation<'_>]) -> Option<Evidence> {
     let mut invariants = Invariants::default();
     history.iter().find_map(|seen| invariants.observe(seen).err()).map(|found| found.evidence)
 }
 
 #[test]
-fn the_evidence_names_the_first_entry_that_is_wrong() {
+fn the_evidence_names_the_overwritten_index_in_a_compacted_log() {
     let full = log(&[(1, "a"), (1, "b"), (2, "c"), (2, "d")]);
+
+    // The leader compacts two entries, and then replaces "d" at index 4.
     let changed = log(&[(2, "c"), (2, "x")]);
     let compacted_before_c = compacted(committed(leader(1, 2, &full[2..]), 2), 1, 2);
     let compacted_and_changed = compacted(committed(leader(1, 2, &changed), 2), 1, 2);
+
     let overwritten = Evidence::Overwritten { leader: NodeId(1), term: Term(2), index: index(4) };
     let overwrites = [committed(leader(1, 2, &full), 2), compacted_before_c, compacted_and_changed];
-    assert_eq!(evidence(&overwrites), Some(overwritten));
+    assert_eq!(first_evidence(&overwrites), Some(overwritten));
+}
+
+#[test]
+fn the_evidence_names_the_first_committed_index_that_a_leader_lacks() {
+    let full = log(&[(1, "a"), (1, "b"), (2, "c"), (2, "d")]);
+
+    // Three entries are committed, but the next leader has only the first.
     let missing = Evidence::Missing { leader: NodeId(2), term: Term(3), index: index(2) };
     let lacks = [committed(leader(1, 2, &full), 3), leader(2, 3, &full[..1])];
-    assert_eq!(evidence(&lacks), Some(missing));
+    assert_eq!(first_evidence(&lacks), Some(missing));
 }
 
 #[test]
-fn a_leader_that_has_compacted_more_than_it_owes_lacks_nothing() {
+fn a_leader_whose_snapshot_covers_all_committed_entries_is_complete() {
     let full = log(&[(1, "a"), (2, "b")]);
-    let known = [committed(leader(1, 1, &full[..1]), 1), committed(sees(3, 2, &full), 2)];
-    let leads = compacted(leader(2, 2, &[]), 2, 2);
-    assert_eq!(judge(&[known[0], known[1], leads]), None);
+
+    // The leader of term 2 needs only index 1, which was committed in term 1. Its snapshot goes
+    // beyond that.
+    let history = [
+        committed(leader(1, 1, &full[..1]), 1),
+        committed(follower(3, 2, &full), 2),
+        compacted(leader(2, 2, &[]), 2, 2),
+    ];
+
+    assert_eq!(violated_property(&history), None);
 }
 
 #[test]
-fn an_audit_of_a_log_that_was_compacted_meanwhile_finds_nothing_wrong() {
+fn an_audit_accepts_a_log_that_was_compacted_since_the_last_observation() {
     let full = log(&[(1, "a"), (2, "b"), (2, "c")]);
-    let mut invariants = after(&[committed(leader(1, 2, &full), 2)]);
-    assert_eq!(invariants.audit(&compacted(leader(1, 2, &full[2..]), 2, 2)), Ok(()));
-    assert_eq!(invariants.audit(&compacted(leader(1, 2, &full[2..]), 2, 2)), Ok(()), "nor again");
+    let mut invariants = checker_after(&[committed(leader(1, 2, &full), 2)]);
+
+    let after_compaction = compacted(leader(1, 2, &full[2..]), 2, 2);
+    assert_eq!(invariants.audit(&after_compaction), Ok(()));
+    assert_eq!(invariants.audit(&after_compaction), Ok(()), "a second audit agrees");
 }
 
 #[test]
-fn a_removed_server_is_not_judged() {
+fn a_removed_leader_is_not_checked_for_completeness() {
+    // n2 is the leader of term 2 and lacks the second entry, which n1 then commits.
     let full = log(&[(1, "a"), (1, "b")]);
-    let judge = |is_gone: bool| {
-        let mut invariants = after(&[leader(1, 1, &full), leader(2, 2, &full[..1])]);
-        invariants.keep_only(|node| node != NodeId(2) || !is_gone);
-        property(invariants.observe(&committed(leader(1, 1, &full), 2)))
-    };
-    assert_eq!(judge(true), None);
-    assert_eq!(judge(false), Some(Property::LeaderCompleteness));
+    let mut with_n2 = checker_after(&[leader(1, 1, &full), leader(2, 2, &full[..1])]);
+    let commit = committed(leader(1, 1, &full), 2);
+
+    let mut without_n2 = with_n2.clone();
+    without_n2.keep_only(|node| node != NodeId(2));
+    assert_eq!(without_n2.observe(&commit), Ok(()));
+
+    with_n2.keep_only(|_| true);
+    assert_eq!(property(with_n2.observe(&commit)), Some(Property::LeaderCompleteness));
 }
 
 #[test]
-fn only_what_all_have_compacted_is_forgotten() {
+fn the_checker_forgets_an_entry_only_after_every_node_has_compacted_it() {
     let full = log(&[(1, "a"), (1, "b"), (1, "c")]);
     let mut invariants =
-        after(&[applied(leader(1, 1, &full), 3, 7), applied(sees(2, 1, &full), 3, 7)]);
+        checker_after(&[applied(leader(1, 1, &full), 3, 7), applied(follower(2, 1, &full), 3, 7)]);
     let kept = |invariants: &Invariants| [0, 1, 2].map(|at| invariants.committed.get(at).is_some());
+
+    // n1 compacts the first two entries.
     let one = compacted(applied(leader(1, 1, &full[2..]), 3, 7), 1, 2);
     assert_eq!(invariants.observe(&one), Ok(()));
-    assert_eq!(kept(&invariants), [true, true, true], "another still has them");
-    let other = compacted(applied(sees(2, 1, &full[2..]), 3, 7), 1, 2);
+    assert_eq!(kept(&invariants), [true, true, true], "n2 still has them");
+
+    // n2 does the same.
+    let other = compacted(applied(follower(2, 1, &full[2..]), 3, 7), 1, 2);
     assert_eq!(invariants.observe(&other), Ok(()));
-    assert_eq!(kept(&invariants), [false, true, true], "the last one compacted is still compared");
+    assert_eq!(kept(&invariants), [false, true, true], "the second is kept to check snapshots");
 }
 
 #[test]
-fn entries_that_give_way_to_others_are_counted() {
-    let overwritten = |history: &[Observation<'_>]| after(history).overwritten_entries();
+fn overwritten_entries_are_counted() {
+    let overwritten = |history: &[Observation<'_>]| checker_after(history).overwritten_entries();
     let (short, long) = (log(&[(1, "a")]), log(&[(1, "a"), (1, "b"), (1, "c")]));
     let other = log(&[(1, "a"), (2, "x")]);
-    assert_eq!(overwritten(&[sees(1, 1, &long), sees(1, 2, &other)]), 2);
-    assert_eq!(overwritten(&[sees(1, 1, &short), sees(1, 2, &other)]), 0, "it only grew");
-    let crashed = Observation { incarnation: 2, ..sees(1, 1, &short) };
-    let later = Observation { incarnation: 2, ..sees(1, 2, &other) };
-    assert_eq!(overwritten(&[sees(1, 1, &long), crashed, later]), 0, "a crash lost them");
-    // A snapshot of `other`, whose second entry is committed, comes in place of the log.
+
+    assert_eq!(overwritten(&[follower(1, 1, &long), follower(1, 2, &other)]), 2);
+    assert_eq!(overwritten(&[follower(1, 1, &short), follower(1, 2, &other)]), 0, "it only grew");
+
+    // Entries that were lost in a crash do not count.
+    let crashed = Observation { incarnation: 2, ..follower(1, 1, &short) };
+    let later = Observation { incarnation: 2, ..follower(1, 2, &other) };
+    assert_eq!(overwritten(&[follower(1, 1, &long), crashed, later]), 0);
+
+    // Installing a snapshot of `other` also overwrites the entries that conflict with it.
     let base = Some(Position { term: Term(2), index: Index::new(2).unwrap() });
-    let installed = |node| Observation { base, ..committed(sees(node, 2, &[]), 2) };
-    let leads = committed(leader(2, 2, &other), 2);
-    assert_eq!(overwritten(&[sees(1, 1, &long), leads, installed(1)]), 2);
-    assert_eq!(overwritten(&[sees(1, 1, &short), leads, installed(1)]), 0, "it was only behind");
+    let installed = |node| Observation { base, ..committed(follower(node, 2, &[]), 2) };
+    let n2 = committed(leader(2, 2, &other), 2);
+    assert_eq!(overwritten(&[follower(1, 1, &long), n2, installed(1)]), 2);
+    assert_eq!(overwritten(&[follower(1, 1, &short), n2, installed(1)]), 0, "it was only behind");
 }

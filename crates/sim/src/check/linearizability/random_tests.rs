@@ -159,7 +159,7 @@ fn corrupt_response(events: &mut [CallEvent], values: u64, rng: &mut Rng) {
 }
 
 #[test]
-fn the_judge_rejects_the_same_answer_as_a_search_of_all_orders() {
+fn the_checker_agrees_with_a_brute_force_search() {
     let mut rejected = 0;
     for seed in 0..20_000 {
         let mut rng = Rng::new(seed, 0);
@@ -170,8 +170,12 @@ fn the_judge_rejects_the_same_answer_as_a_search_of_all_orders() {
             conditional: rng.range(0..=2) * 30,
             lost: rng.range(0..=2) * 20,
         };
+
         let mut events = shape.history(&mut rng);
         corrupt_response(&mut events, shape.values.unwrap_or(shape.operations), &mut rng);
+
+        // The history must be linearizable up to the rejected response, and not once that is
+        // included.
         let is_linearizable = |length: usize| {
             has_order(&plain_calls(&events[..length]).iter().collect::<Vec<_>>(), None)
         };
@@ -180,15 +184,19 @@ fn the_judge_rejects_the_same_answer_as_a_search_of_all_orders() {
         assert!(found.is_none_or(|at| !is_linearizable(at + 1)), "seed {seed}: {events:?}");
         rejected += u32::from(found.is_some());
     }
+
+    // Both outcomes must be common, or the comparison would prove little.
     assert!((4_000..16_000).contains(&rejected), "{rejected} histories were rejected");
 }
 
+/// Many clients setting and reading distinct values, so that the key is rarely idle.
 const BUSY: Shape = Shape { clients: 24, operations: 800, values: None, conditional: 0, lost: 4 };
 
 #[test]
-fn busy_keys_are_decided() {
+fn valid_histories_with_many_concurrent_clients_are_accepted() {
     let few_values =
         Shape { clients: 5, values: Some(5), conditional: 40, operations: 200, ..BUSY };
+
     for shape in
         [BUSY, Shape { clients: 100, ..BUSY }, Shape { conditional: 20, ..BUSY }, few_values]
     {
@@ -208,7 +216,7 @@ fn a_stale_read_of_a_busy_key_is_rejected() {
     for shape in [BUSY, Shape { conditional: 20, ..BUSY }] {
         for seed in 0..20 {
             let mut events = shape.history(&mut Rng::new(seed, 0));
-            let read_after = |from: usize| {
+            let first_read_from = |from: usize| {
                 let mut later = events.iter().enumerate().skip(from);
                 later.find_map(|(at, event)| match event {
                     CallEvent::Ended { answer: Answer::Value(Some(read)), .. } => {
@@ -217,10 +225,13 @@ fn a_stale_read_of_a_busy_key_is_rejected() {
                     _ => None,
                 })
             };
-            let (_, stale) = read_after(1_000 - 40 * seed as usize).unwrap();
-            let (at, _) = read_after(1_400).unwrap();
+
+            // Make a late read return the value from a read that is hundreds of events older.
+            let (_, stale) = first_read_from(1_000 - 40 * seed as usize).unwrap();
+            let (at, _) = first_read_from(1_400).unwrap();
             let CallEvent::Ended { answer, .. } = &mut events[at] else { unreachable!() };
             *answer = stale;
+
             let found = feed_decided(&mut <Linearizability>::default(), &events);
             assert_eq!(found, Some(at), "{seed} {shape:?}");
         }

@@ -1,4 +1,4 @@
-//! For each property a history that must be rejected, and a sound one.
+//! Tests each property with a history that violates it and one that doesn't.
 
 use kvorum_raft::Transfer;
 
@@ -13,133 +13,215 @@ fn at(millis: u64) -> Time {
     Time::from_micros(millis * 1_000)
 }
 
-/// An observation of a node that's in `term` and uses `config`. It's the leader if `leads` is true.
-fn sees<'a>(node: u32, term: u64, leads: bool, config: &'a Config) -> Observation<'a> {
-    Observation { is_leader: leads, ..Observation::blank(NodeId(node), Term(term), config) }
+fn follower(node: u32, term: u64, config: &Config) -> Observation<'_> {
+    Observation::blank(NodeId(node), Term(term), config)
+}
+
+fn leader(node: u32, term: u64, config: &Config) -> Observation<'_> {
+    Observation { is_leader: true, ..follower(node, term, config) }
+}
+
+/// An observation of n1 as the leader of term 2, with a lease that ends at `end_ms`.
+fn leaseholder(end_ms: u64, config: &Config) -> Observation<'_> {
+    Observation { lease_end: Some(at(end_ms)), ..leader(1, 2, config) }
+}
+
+/// Returns the first property that a series of observations violates. Each comes with its time in
+/// milliseconds.
+fn first_violation(history: &[(u64, Observation<'_>)]) -> Option<Property> {
+    let mut servers = Servers::default();
+    history.iter().find_map(|(millis, seen)| property(servers.observe(at(*millis), seen)))
 }
 
 #[test]
-fn a_second_vote_in_a_term_is_rejected_even_after_a_restart() {
+fn voting_for_two_candidates_in_the_latest_term_is_a_violation() {
     let mut servers = Servers::default();
     let mut vote = |term, candidate| servers.voted(NodeId(1), Term(term), NodeId(candidate));
-    assert_eq!((vote(2, 1), vote(2, 1), vote(3, 2)), (Ok(()), Ok(()), Ok(())));
-    assert_eq!(vote(2, 3), Ok(()), "a copy of an old vote is harmless");
+
+    assert_eq!(vote(2, 1), Ok(()));
+    assert_eq!(vote(2, 1), Ok(()), "the same vote may be repeated");
+    assert_eq!(vote(3, 2), Ok(()));
+    assert_eq!(vote(2, 3), Ok(()), "votes in an earlier term are ignored");
+
     assert_eq!(property(vote(3, 1)), Some(Property::OneVote));
 }
 
 #[test]
-fn a_term_or_a_commit_index_that_goes_back_is_rejected_within_a_life() {
+fn a_term_must_not_decrease() {
     let config = config(&[1, 2, 3]);
-    let commit =
-        |index| Observation { commit_index: Index::new(index), ..sees(1, 4, false, &config) };
-    let judge = |history: &[Observation<'_>]| {
-        let mut servers = Servers::default();
-        history.iter().find_map(|saw| property(servers.observe(at(1), saw)))
-    };
-    let (four, three) = (sees(1, 4, false, &config), sees(1, 3, false, &config));
-    assert_eq!(judge(&[four, three]), Some(Property::Monotonic));
-    assert_eq!(judge(&[three, four]), None);
-    assert_eq!(judge(&[commit(2), commit(1)]), Some(Property::Monotonic));
-    let restarted = Observation { incarnation: 2, ..three };
-    assert_eq!(judge(&[commit(2), restarted]), None, "memory does not survive a restart");
+    let term_3 = follower(1, 3, &config);
+    let term_4 = follower(1, 4, &config);
+
+    assert_eq!(first_violation(&[(1, term_4), (1, term_3)]), Some(Property::Monotonic));
+    assert_eq!(first_violation(&[(1, term_3), (1, term_4)]), None);
 }
 
 #[test]
-fn majorities_that_may_be_disjoint_are_rejected() {
-    let judge = |committed: &Config, acts_by: &Config, term| {
+fn a_commit_index_may_decrease_only_across_a_restart() {
+    let config = config(&[1, 2, 3]);
+    let commit = |index| Observation { commit_index: Index::new(index), ..follower(1, 4, &config) };
+
+    assert_eq!(first_violation(&[(1, commit(2)), (1, commit(1))]), Some(Property::Monotonic));
+
+    // A restart may lose both the commit index and the term.
+    let restarted = Observation { incarnation: 2, ..follower(1, 3, &config) };
+    assert_eq!(first_violation(&[(1, commit(2)), (1, restarted)]), None);
+}
+
+#[test]
+fn a_leaders_majorities_must_overlap_those_of_the_committed_configuration() {
+    // n1 commits a configuration in term 2, and then n3 is the leader of `term` with another.
+    let check = |committed: &Config, n3_config: &Config, term| {
         let mut servers = Servers::default();
-        let first = servers.observe(at(1), &sees(1, 2, true, committed));
+        assert_eq!(servers.observe(at(1), &leader(1, 2, committed)), Ok(()));
         servers.committed(committed);
-        let then = servers.observe(at(2), &sees(3, term, true, acts_by));
-        property(first.and(then))
+        property(servers.observe(at(2), &leader(3, term, n3_config)))
     };
-    let broken = Some(Property::QuorumOverlap);
+    let violation = Some(Property::QuorumOverlap);
     let three = config(&[1, 2, 3]);
-    assert_eq!(judge(&three, &config(&[1, 2, 3, 4]), 3), None, "one server more");
-    assert_eq!(judge(&three, &config(&[1, 2, 3, 4, 5]), 3), broken, "two more at once");
-    assert_eq!(judge(&three, &config(&[3, 4, 5]), 3), broken);
+
+    assert_eq!(check(&three, &config(&[1, 2, 3, 4]), 3), None, "one more server");
+    assert_eq!(check(&three, &config(&[1, 2, 3, 4, 5]), 3), violation, "two more at once");
+    assert_eq!(check(&three, &config(&[3, 4, 5]), 3), violation);
+
+    // A joint configuration overlaps both the old one and the new one.
     let joint = three.joint_with([3, 4, 5].map(NodeId));
-    assert_eq!(judge(&three, &joint, 3), None);
-    assert_eq!(judge(&joint, &config(&[3, 4, 5]), 3), None);
-    assert_eq!(judge(&config(&[3, 4, 5]), &three, 1), None, "an old leader, unaware");
-    // Ongaro's correction of 2015: two changes of one server, each from the same configuration.
-    assert_eq!(judge(&config(&[2, 3, 4]), &config(&[1, 2, 3, 4, 5]), 3), broken);
+    assert_eq!(check(&three, &joint, 3), None);
+    assert_eq!(check(&joint, &config(&[3, 4, 5]), 3), None);
+
+    // The leader of an earlier term can't know about the commit.
+    assert_eq!(check(&config(&[3, 4, 5]), &three, 1), None);
+
+    // Ongaro's 2015 correction: two single-server changes that start from the same configuration.
+    assert_eq!(check(&config(&[2, 3, 4]), &config(&[1, 2, 3, 4, 5]), 3), violation);
 }
 
 #[test]
-fn an_election_during_anothers_lease_is_rejected() {
+fn winning_an_election_during_another_leaders_lease_is_a_violation() {
     let config = config(&[1, 2, 3]);
-    let leased = |until| Observation { lease_end: Some(at(until)), ..sees(1, 2, true, &config) };
-    let judge = |until, stopped| {
-        let mut servers = Servers::default();
-        let first = servers.observe(at(10), &leased(until));
-        if stopped {
-            servers.keep_only(|node| node != NodeId(1));
-        }
-        let then = servers.observe(at(100), &sees(2, 3, true, &config));
-        property(first.and(then))
-    };
-    assert_eq!(judge(101, false), Some(Property::LeaseSafety));
-    assert_eq!(judge(100, false), None, "it ended in time");
-    assert_eq!(judge(101, true), None, "its holder is down");
-    let mut servers = Servers::default();
-    assert_eq!(servers.observe(at(1), &sees(2, 3, true, &config)), Ok(()));
-    assert_eq!(property(servers.observe(at(2), &leased(9))), Some(Property::LeaseSafety));
+    let n2_wins_at_100 = (100, leader(2, 3, &config));
+
+    let during_lease = [(10, leaseholder(101, &config)), n2_wins_at_100];
+    assert_eq!(first_violation(&during_lease), Some(Property::LeaseSafety));
+
+    let after_lease = [(10, leaseholder(100, &config)), n2_wins_at_100];
+    assert_eq!(first_violation(&after_lease), None);
 }
 
 #[test]
-fn a_leader_is_judged_whenever_it_leads_anew_or_by_another_configuration() {
-    let (three, other) = (config(&[1, 2, 3]), config(&[3, 4, 5]));
-    let mut servers = Servers::default();
-    let leads = |servers: &mut Servers, node, term, config: &Config| {
-        property(servers.observe(at(1), &sees(node, term, true, config)))
-    };
-    let broken = Some(Property::QuorumOverlap);
-    assert_eq!(leads(&mut servers, 1, 2, &three), None);
-    servers.committed(&three);
-    let mut by_another = servers.clone();
-    assert_eq!(leads(&mut by_another, 1, 2, &config(&[1, 2, 3, 4])), None, "one server more");
-    assert_eq!(leads(&mut by_another, 1, 2, &other), broken, "within its term");
-    // Meanwhile another leader has committed another configuration.
-    assert_eq!(leads(&mut servers, 3, 3, &three), None);
-    servers.committed(&other);
-    assert_eq!(leads(&mut servers, 1, 2, &three), None, "the old leader is unaware of it");
-    assert_eq!(leads(&mut servers, 1, 4, &three), broken, "as before, but in a new term");
-}
-
-#[test]
-fn a_transfer_that_is_prolonged_or_never_ends_is_rejected() {
+fn a_lease_ends_when_its_holder_goes_down() {
     let config = config(&[1, 2, 3]);
-    let pending = |to, deadline| Transfer { to: NodeId(to), deadline: at(deadline), asked: false };
-    let leads = |transfer, own| Observation {
-        transfer,
-        free_at: Some(at(own)),
-        ..sees(1, 4, true, &config)
-    };
-    // Observations at these times of true time and of n1's clock.
-    let judge = |history: &[(u64, Option<Transfer>)]| {
-        let mut servers = Servers::default();
-        history.iter().find_map(|(now, transfer)| {
-            property(servers.observe(at(*now), &leads(*transfer, *now)))
-        })
-    };
-    let late = Some(Property::TransferEnds);
-    let (to_2, again) = (Some(pending(2, 300)), Some(pending(2, 400)));
-    assert_eq!(judge(&[(1, to_2), (100, again)]), late, "a repeated request prolongs it");
-    assert_eq!(judge(&[(1, to_2), (100, to_2), (300, None), (310, again)]), None, "a new one");
-    assert_eq!(judge(&[(1, to_2), (100, Some(pending(3, 400)))]), None, "to another");
-    assert_eq!(judge(&[(1, to_2), (301, to_2), (1_301, to_2)]), None);
-    assert_eq!(judge(&[(1, to_2), (301, to_2), (1_302, to_2)]), late, "it is not ended");
-    // A leader that is paused or busy can't end it.
     let mut servers = Servers::default();
+    assert_eq!(servers.observe(at(10), &leaseholder(101, &config)), Ok(()));
+
+    servers.keep_only(|node| node != NodeId(1));
+
+    assert_eq!(servers.observe(at(100), &leader(2, 3, &config)), Ok(()));
+}
+
+#[test]
+fn holding_a_lease_after_a_later_term_has_a_leader_is_a_violation() {
+    let config = config(&[1, 2, 3]);
+    let mut servers = Servers::default();
+    assert_eq!(servers.observe(at(1), &leader(2, 3, &config)), Ok(()));
+
+    let result = servers.observe(at(2), &leaseholder(9, &config));
+
+    assert_eq!(property(result), Some(Property::LeaseSafety));
+}
+
+#[test]
+fn quorum_overlap_is_rechecked_when_a_leaders_configuration_or_term_changes() {
+    let old = config(&[1, 2, 3]);
+    let disjoint = config(&[3, 4, 5]);
+    let observe_leader = |servers: &mut Servers, node, term, config: &Config| {
+        property(servers.observe(at(1), &leader(node, term, config)))
+    };
+    let violation = Some(Property::QuorumOverlap);
+
+    let mut servers = Servers::default();
+    assert_eq!(observe_leader(&mut servers, 1, 2, &old), None);
+    servers.committed(&old);
+
+    // n1 changes its configuration within term 2.
+    let mut reconfigured = servers.clone();
+    assert_eq!(observe_leader(&mut reconfigured, 1, 2, &config(&[1, 2, 3, 4])), None);
+    assert_eq!(observe_leader(&mut reconfigured, 1, 2, &disjoint), violation);
+
+    // This time n3 commits the new configuration in term 3. n1 may keep the old one in term 2, but
+    // not in term 4.
+    assert_eq!(observe_leader(&mut servers, 3, 3, &old), None);
+    servers.committed(&disjoint);
+    assert_eq!(observe_leader(&mut servers, 1, 2, &old), None);
+    assert_eq!(observe_leader(&mut servers, 1, 4, &old), violation);
+}
+
+fn transfer_to(node: u32, deadline_ms: u64) -> Transfer {
+    Transfer { to: NodeId(node), deadline: at(deadline_ms), asked: false }
+}
+
+/// An observation of n1 as the leader of term 4. It's free to act, and its clock shows `now_ms`.
+fn transferring(now_ms: u64, transfer: Option<Transfer>, config: &Config) -> Observation<'_> {
+    Observation { transfer, free_at: Some(at(now_ms)), ..leader(1, 4, config) }
+}
+
+/// Returns the first violated property, given n1's leadership transfer at each time in
+/// milliseconds.
+fn check_transfers(history: &[(u64, Option<Transfer>)]) -> Option<Property> {
+    let config = config(&[1, 2, 3]);
+    let observations: Vec<_> = history
+        .iter()
+        .map(|&(now, transfer)| (now, transferring(now, transfer, &config)))
+        .collect();
+    first_violation(&observations)
+}
+
+#[test]
+fn only_a_new_transfer_may_have_a_later_deadline() {
+    let first = Some(transfer_to(2, 300));
+    let later = Some(transfer_to(2, 400));
+
+    assert_eq!(check_transfers(&[(1, first), (100, later)]), Some(Property::TransferEnds));
+
+    // A transfer is new if the previous one has ended or had another target.
+    assert_eq!(check_transfers(&[(1, first), (100, first), (300, None), (310, later)]), None);
+    assert_eq!(check_transfers(&[(1, first), (100, Some(transfer_to(3, 400)))]), None);
+}
+
+#[test]
+fn an_overdue_transfer_must_end_within_the_grace_period() {
+    let transfer = Some(transfer_to(2, 300));
+
+    // The grace period of one second starts at 301 ms, when the transfer is first seen overdue.
+    let check_at = |now| check_transfers(&[(1, transfer), (301, transfer), (now, transfer)]);
+
+    assert_eq!(check_at(1_301), None);
+    assert_eq!(check_at(1_302), Some(Property::TransferEnds));
+}
+
+#[test]
+fn a_transfer_is_not_overdue_while_the_leader_is_unable_to_act() {
+    let config = config(&[1, 2, 3]);
+    let transfer = Some(transfer_to(2, 300));
+    let mut servers = Servers::default();
+
     for now in [1, 301, 2_000, 4_000] {
-        let busy = Observation { free_at: None, ..leads(to_2, now) };
+        let busy = Observation { free_at: None, ..transferring(now, transfer, &config) };
         assert_eq!(servers.observe(at(now), &busy), Ok(()));
     }
-    assert_eq!(servers.observe(at(4_001), &leads(to_2, 4_001)), Ok(()), "now it could");
-    // In another term it is another transfer.
-    let later = Observation { current_term: Term(6), ..leads(again, 100) };
-    let mut servers = Servers::default();
-    assert_eq!(servers.observe(at(1), &leads(to_2, 1)), Ok(()));
-    assert_eq!(servers.observe(at(100), &later), Ok(()));
+
+    // The grace period starts only now.
+    assert_eq!(servers.observe(at(4_001), &transferring(4_001, transfer, &config)), Ok(()));
+}
+
+#[test]
+fn a_transfer_in_a_later_term_may_have_a_later_deadline() {
+    let config = config(&[1, 2, 3]);
+    let in_term_4 = transferring(1, Some(transfer_to(2, 300)), &config);
+    let in_term_6 = Observation {
+        current_term: Term(6),
+        ..transferring(100, Some(transfer_to(2, 400)), &config)
+    };
+
+    assert_eq!(first_violation(&[(1, in_term_4), (100, in_term_6)]), None);
 }

@@ -17,8 +17,8 @@ struct History {
 }
 
 impl History {
-    /// Servers in these terms, one after the other, and whether each of them leads.
-    fn of_terms(terms: &[(u64, bool)]) -> Self {
+    /// Starts with a series of observations, each a term and whether the node is its leader.
+    fn with_terms(terms: &[(u64, bool)]) -> Self {
         let mut history = Self::default();
         let config = Config::default();
         for (term, is_leader) in terms {
@@ -28,35 +28,36 @@ impl History {
         history
     }
 
-    fn begins(&mut self, id: u64, operation: &Operation) {
+    fn begin(&mut self, id: u64, operation: &Operation) {
         self.tally.began(self.now, RequestId(id), operation);
     }
 
-    fn ends(&mut self, id: u64, answer: &Answer) {
+    fn end(&mut self, id: u64, answer: &Answer) {
         let wrote = Some((SESSION, Seq(id)));
         self.tally.ended(self.now, RequestId(id), (answer, wrote), &self.clients);
     }
 
-    /// The entry at `index` is the write with this id.
-    fn applies(&mut self, id: u64, index: u64) {
+    /// Applies the write with this ID at the log `index`.
+    fn apply(&mut self, id: u64, index: u64) {
         let index = Index::new(index).unwrap();
         self.clients.applied(NodeId(1), index, Some((SESSION, Seq(id), true))).unwrap();
     }
 
-    /// A write from its beginning to its answer.
-    fn writes(&mut self, id: u64, value: &str, index: u64) {
-        self.begins(id, &set(value));
-        self.applies(id, index);
-        self.ends(id, &WRITTEN);
+    /// Begins a write, applies it at the log `index`, and acknowledges it.
+    fn write(&mut self, id: u64, value: &str, index: u64) {
+        self.begin(id, &set(value));
+        self.apply(id, index);
+        self.end(id, &WRITTEN);
     }
 
-    fn reads(&mut self, id: u64, value: Option<&str>) {
-        self.begins(id, &get());
-        self.ends(id, &found(value));
+    /// Begins a read and ends it with `value`.
+    fn read(&mut self, id: u64, value: Option<&str>) {
+        self.begin(id, &get());
+        self.end(id, &found(value));
     }
 
-    fn count(&self, counted: Metric) -> u64 {
-        self.tally.count(counted, self.now)
+    fn count(&self, metric: Metric) -> u64 {
+        self.tally.count(metric, self.now)
     }
 }
 
@@ -76,109 +77,141 @@ fn found(value: Option<&str>) -> Answer {
 }
 
 #[test]
-fn the_table_stands_in_the_order_of_the_enum() {
-    for (at, (name, counted)) in Metric::TABLE.iter().enumerate() {
-        assert_eq!((*counted as usize, counted.name()), (at, *name));
+fn the_metric_table_is_in_enum_order() {
+    for (at, (name, metric)) in Metric::TABLE.iter().enumerate() {
+        assert_eq!((*metric as usize, metric.name()), (at, *name));
     }
 }
 
 #[test]
-fn a_term_is_without_a_leader_once_a_higher_one_has_begun() {
+fn a_term_counts_as_leaderless_only_once_a_higher_term_has_begun() {
     let counts = |terms: &[(u64, bool)]| {
-        let history = History::of_terms(terms);
+        let history = History::with_terms(terms);
         (history.count(Metric::TermsWithLeader), history.count(Metric::TermsWithoutLeader))
     };
+
+    // Each input is a term and whether its leader was seen. The result is the number of terms with
+    // a leader and the number without.
     assert_eq!(counts(&[]), (0, 0));
-    assert_eq!(counts(&[(0, false), (1, false)]), (0, 0), "term 1 goes on");
+    assert_eq!(counts(&[(0, false), (1, false)]), (0, 0), "term 1 is still in progress");
     assert_eq!(counts(&[(1, false), (2, false)]), (0, 1));
     assert_eq!(counts(&[(1, false), (1, true), (2, false)]), (1, 0));
-    assert_eq!(counts(&[(1, false), (2, false), (1, true)]), (1, 0), "its votes came late");
-    assert_eq!(counts(&[(1, true), (1, true), (4, false), (5, true)]), (2, 1), "nobody was in 2");
+    assert_eq!(counts(&[(1, false), (2, false), (1, true)]), (1, 0), "term 1 was won late");
+    assert_eq!(
+        counts(&[(1, true), (1, true), (4, false), (5, true)]),
+        (2, 1),
+        "skipped terms do not count"
+    );
     assert_eq!(counts(&[(3, false), (1, false), (2, true), (3, true)]), (2, 1));
 }
 
 #[test]
-fn a_write_is_acknowledged_or_failed_and_may_be_slow() {
+fn writes_are_counted_as_acknowledged_failed_or_slow() {
     let mut history = History::default();
     let counts = |history: &History| {
-        let kinds = [Metric::AcknowledgedWrites, Metric::FailedWrites, Metric::SlowWrites];
-        kinds.map(|counted| history.count(counted))
+        let metrics = [Metric::AcknowledgedWrites, Metric::FailedWrites, Metric::SlowWrites];
+        metrics.map(|metric| history.count(metric))
     };
-    history.writes(1, "red", 1);
+
+    history.write(1, "red", 1);
     assert_eq!(counts(&history), [1, 0, 0]);
-    history.begins(2, &set("green"));
-    history.begins(3, &get());
+
+    // A pending write becomes slow exactly at the threshold. A pending read doesn't count.
+    history.begin(2, &set("green"));
+    history.begin(3, &get());
     history.now = history.now + SLOW_WRITE_THRESHOLD - Duration::from_micros(1);
     assert_eq!(counts(&history), [1, 0, 0]);
     history.now += Duration::from_micros(1);
-    assert_eq!(counts(&history), [1, 0, 1], "it has waited for long, and the read counts nowhere");
-    history.ends(2, &Answer::Unknown);
-    history.ends(3, &Answer::Unread);
+    assert_eq!(counts(&history), [1, 0, 1]);
+
+    // The clients give up, so the slow write also counts as failed.
+    history.end(2, &Answer::Unknown);
+    history.end(3, &Answer::Unread);
     assert_eq!(counts(&history), [1, 1, 1]);
-    history.begins(4, &set("blue"));
-    history.ends(4, &Answer::Outcome(Outcome::Expired(5)));
+
+    // A write whose session has expired fails too.
+    history.begin(4, &set("blue"));
+    history.end(4, &Answer::Outcome(Outcome::Expired(5)));
     assert_eq!(counts(&history), [1, 2, 1]);
 }
 
 #[test]
-fn writes_are_counted_anew_when_an_election_is_won() {
-    let mut history = History::of_terms(&[(1, false), (1, true)]);
-    history.writes(1, "red", 1);
-    history.writes(2, "blue", 2);
+fn winning_an_election_resets_the_writes_since_election() {
+    let mut history = History::with_terms(&[(1, false), (1, true)]);
+    history.write(1, "red", 1);
+    history.write(2, "blue", 2);
     assert_eq!(history.count(Metric::WritesSinceElection), 2);
+
+    // n2 starts an election.
     let config = Config::default();
     let candidate = Observation::blank(NodeId(2), Term(2), &config);
     history.tally.observe(&candidate);
     assert_eq!(history.count(Metric::WritesSinceElection), 2, "nobody has won yet");
+
+    // n2 wins it.
     history.tally.observe(&Observation { is_leader: true, ..candidate });
     assert_eq!(history.count(Metric::WritesSinceElection), 0);
-    history.writes(3, "red", 3);
+
+    history.write(3, "red", 3);
     assert_eq!(history.count(Metric::WritesSinceElection), 1);
 }
 
 #[test]
 fn a_read_is_stale_if_its_value_was_replaced_before_it_began() {
     let mut history = History::default();
-    history.reads(1, None);
-    history.writes(2, "red", 1);
-    history.reads(3, Some("red"));
-    history.writes(4, "blue", 2);
-    history.reads(5, Some("blue"));
+
+    // Each read returns the current value.
+    history.read(1, None);
+    history.write(2, "red", 1);
+    history.read(3, Some("red"));
+    history.write(4, "blue", 2);
+    history.read(5, Some("blue"));
     assert_eq!(history.count(Metric::StaleReads), 0);
-    history.reads(6, Some("red"));
-    history.reads(7, None);
+
+    // These two return earlier states.
+    history.read(6, Some("red"));
+    history.read(7, None);
     assert_eq!(history.count(Metric::StaleReads), 2);
-    history.writes(8, "red", 3);
-    history.reads(9, Some("red"));
+
+    history.write(8, "red", 3);
+    history.read(9, Some("red"));
     assert_eq!(history.count(Metric::StaleReads), 2, "it was written again");
-    history.begins(10, &get());
-    history.ends(10, &Answer::Unread);
+
+    history.begin(10, &get());
+    history.end(10, &Answer::Unread);
     assert_eq!(history.count(Metric::StaleReads), 2, "nothing was read");
 }
 
 #[test]
-fn a_read_may_see_what_is_written_or_replaced_meanwhile() {
+fn a_read_that_overlaps_a_write_is_not_stale() {
     let mut history = History::default();
-    history.writes(1, "red", 1);
-    history.begins(2, &get());
-    history.writes(3, "blue", 2);
-    history.writes(4, "green", 3);
-    history.ends(2, &found(Some("red")));
-    history.begins(5, &set("white"));
-    history.reads(6, Some("white"));
+    history.write(1, "red", 1);
+
+    // Read 2 returns a value that was replaced after the read began.
+    history.begin(2, &get());
+    history.write(3, "blue", 2);
+    history.write(4, "green", 3);
+    history.end(2, &found(Some("red")));
+
+    // Read 6 returns the value of a write that is still pending.
+    history.begin(5, &set("white"));
+    history.read(6, Some("white"));
+
     assert_eq!(history.count(Metric::StaleReads), 0);
 }
 
-/// The log index of an abandoned write decides whether its value was replaced.
 #[test]
-fn a_write_without_an_answer_may_come_before_or_after_an_acknowledged_one() {
-    for (lost, acknowledged, stale) in [(1, 2, 1), (2, 1, 0)] {
+fn reading_an_abandoned_write_is_stale_only_if_a_later_log_entry_replaced_it() {
+    for (red_index, blue_index, stale_reads) in [(1, 2, 1), (2, 1, 0)] {
+        // The client gives up on "red", but it's applied anyway.
         let mut history = History::default();
-        history.begins(1, &set("red"));
-        history.ends(1, &Answer::Unknown);
-        history.applies(1, lost);
-        history.writes(2, "blue", acknowledged);
-        history.reads(3, Some("red"));
-        assert_eq!(history.count(Metric::StaleReads), stale);
+        history.begin(1, &set("red"));
+        history.end(1, &Answer::Unknown);
+        history.apply(1, red_index);
+
+        history.write(2, "blue", blue_index);
+        history.read(3, Some("red"));
+
+        assert_eq!(history.count(Metric::StaleReads), stale_reads, "red at index {red_index}");
     }
 }

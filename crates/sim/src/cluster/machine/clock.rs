@@ -168,20 +168,27 @@ mod tests {
     #[test]
     fn a_clock_runs_at_its_rate_from_when_it_was_set() {
         let mut clock = Clock::default();
+
+        // From 100 ms on, the clock runs at 1.5 times the true rate.
         clock.set_rate(at(100), Rate::from_millionths(1_500_000).unwrap());
         assert_eq!(clock.steady(at(300)), at(400));
+
+        // From 300 ms on, it runs at half the true rate.
         clock.set_rate(at(300), Rate::from_millionths(500_000).unwrap());
         assert_eq!(clock.steady(at(400)), at(450));
         assert_eq!(clock.true_time(at(450)), at(400));
+
+        // An offset affects only the wall clock, which can't go below zero.
         clock.set_offset(Offset::Behind(Duration::from_secs(9)));
         assert_eq!((clock.calendar(at(400)), clock.steady(at(400))), (Time::ZERO, at(450)));
     }
 
     #[test]
-    fn a_timer_never_rings_before_its_time() {
+    fn a_timer_never_fires_early_at_any_rate() {
         for millionths in [100_000, 333_333, 900_000, 1_000_001, 7_777_777] {
             let mut clock = Clock::default();
             clock.set_rate(at(1), Rate::from_millionths(millionths).unwrap());
+
             for shown in [1_000, 1_001, 54_321, 999_999_999] {
                 let shown = Time::from_micros(shown);
                 assert!(clock.steady(clock.true_time(shown)) >= shown, "{millionths} {shown}");
@@ -190,14 +197,20 @@ mod tests {
     }
 
     #[test]
-    fn rates_are_written_as_they_are_read() {
-        let written = |millionths| Rate::from_millionths(millionths).unwrap().to_string();
-        assert_eq!((written(1_200_000).as_str(), written(1_000_000).as_str()), ("1.2", "1"));
-        assert_eq!(written(900_001), "0.900001");
+    fn a_rate_is_displayed_without_trailing_zeros() {
+        let display = |millionths| Rate::from_millionths(millionths).unwrap().to_string();
+
+        assert_eq!(display(1_200_000), "1.2");
+        assert_eq!(display(1_000_000), "1");
+        assert_eq!(display(900_001), "0.900001");
+    }
+
+    #[test]
+    fn extreme_rates_are_rejected() {
         assert_eq!((Rate::from_millionths(1), Rate::from_millionths(u32::MAX)), (None, None));
     }
 
-    /// A clock that was set to a few rates, and the true time at which the last was.
+    /// Generates a clock whose rate has changed up to four times, and the time of the last change.
     fn clocks() -> impl Strategy<Value = (Clock, Time)> {
         let setting = (0_u64..1 << 40, 100_000_u32..=10_000_000);
         prop::collection::vec(setting, 0..5).prop_map(|settings| {
@@ -214,26 +227,34 @@ mod tests {
 
     proptest! {
         #[test]
-        fn time_goes_on_at_the_clocks_rate(
-            (clock, set) in clocks(),
+        fn a_clock_is_monotonic_and_advances_at_its_rate(
+            (clock, rate_set_at) in clocks(),
             spans in [0_u64..1 << 40, 0..1 << 40]
         ) {
-            let [one, other] = spans.map(|span| set + Duration::from_micros(span));
+            let [one, other] = spans.map(|span| rate_set_at + Duration::from_micros(span));
             prop_assert!(clock.steady(one.min(other)) <= clock.steady(one.max(other)));
-            let shown = clock.steady(one).since(clock.steady(set)).as_micros();
+
+            let shown = clock.steady(one).since(clock.steady(rate_set_at)).as_micros();
             let exact = u128::from(spans[0]) * u128::from(clock.rate().millionths());
             prop_assert_eq!(u128::from(shown), exact / 1_000_000);
         }
 
         /// A timer fires at the first true time at which the clock has reached its deadline.
         #[test]
-        fn a_timer_rings_at_the_first_instant((clock, set) in clocks(), span in 0_u64..1 << 40) {
-            let shown = clock.steady(set) + Duration::from_micros(span);
-            let rings = clock.true_time(shown);
-            prop_assert!(rings >= set && clock.steady(rings) >= shown);
-            let before = Time::from_micros(rings.as_micros().saturating_sub(1));
-            prop_assert!(before < set || rings == set || clock.steady(before) < shown);
-            prop_assert!(clock.true_time(clock.steady(rings)) <= rings);
+        fn a_timer_fires_as_early_as_possible(
+            (clock, rate_set_at) in clocks(),
+            span in 0_u64..1 << 40
+        ) {
+            let shown = clock.steady(rate_set_at) + Duration::from_micros(span);
+            let fires_at = clock.true_time(shown);
+            prop_assert!(fires_at >= rate_set_at && clock.steady(fires_at) >= shown);
+
+            // One microsecond earlier, the deadline hadn't been reached.
+            let before = Time::from_micros(fires_at.as_micros().saturating_sub(1));
+            prop_assert!(
+                before < rate_set_at || fires_at == rate_set_at || clock.steady(before) < shown
+            );
+            prop_assert!(clock.true_time(clock.steady(fires_at)) <= fires_at);
         }
     }
 }

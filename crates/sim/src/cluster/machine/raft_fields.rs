@@ -223,14 +223,16 @@ pub(in crate::cluster) fn kind_of(message: &ProgramValue) -> Option<MessageKind>
 mod tests {
     use super::*;
 
-    fn item(term: f64, command: &str) -> ProgramValue {
+    fn log_entry(term: f64, command: &str) -> ProgramValue {
         ProgramValue::record([
             ("term", ProgramValue::Number(term)),
             ("command", ProgramValue::text(command)),
         ])
     }
 
-    fn memory(log: &[ProgramValue]) -> ProgramValue {
+    /// The memory of a program that is the leader of term 3, voted for n2, and has committed
+    /// nothing.
+    fn leader_memory(log: &[ProgramValue]) -> ProgramValue {
         ProgramValue::record([
             ("state", ProgramValue::text("Leader")),
             ("currentTerm", ProgramValue::Number(3.0)),
@@ -245,37 +247,44 @@ mod tests {
     }
 
     #[test]
-    fn the_papers_names_are_understood() {
+    fn fields_are_read_from_memory_by_their_names_in_the_paper() {
         let mut fields = RaftFields::default();
-        update(&mut fields, &memory(&[item(1.0, "a"), item(3.0, "b")]));
+        update(&mut fields, &leader_memory(&[log_entry(1.0, "a"), log_entry(3.0, "b")]));
+
         assert!(fields.is_leader());
         assert_eq!((fields.current_term, fields.voted_for), (Some(Term(3)), Some(NodeId(2))));
         assert_eq!((fields.commit_index, fields.log.len()), (None, 2));
+
+        // Fields that disappear from memory are cleared.
         update(&mut fields, &ProgramValue::Null);
         assert_eq!((fields.stance, fields.current_term, fields.log.len()), (None, None, 0));
     }
 
-    /// Incremental updates must give the same result as reading the log from scratch.
+    /// Tries every pair of logs. Some start with a placeholder entry from term 0, which must be
+    /// skipped.
     #[test]
-    fn a_log_is_followed_through_every_change() {
-        let (zero, a, b, c) = (item(0.0, ""), item(1.0, "a"), item(1.0, "b"), item(2.0, "c"));
+    fn updating_a_log_incrementally_matches_reading_it_from_scratch() {
+        let (placeholder, a, b, c) =
+            (log_entry(0.0, ""), log_entry(1.0, "a"), log_entry(1.0, "b"), log_entry(2.0, "c"));
         let logs: [&[ProgramValue]; 8] = [
             &[],
             std::slice::from_ref(&a),
             &[a.clone(), b.clone()],
             &[a.clone(), c.clone(), b.clone()],
-            std::slice::from_ref(&zero),
-            &[zero.clone(), a.clone(), b.clone()],
-            &[zero.clone(), a.clone()],
+            std::slice::from_ref(&placeholder),
+            &[placeholder.clone(), a.clone(), b.clone()],
+            &[placeholder.clone(), a.clone()],
             &[c.clone(), a.clone()],
         ];
+
         for from in logs {
             for to in logs {
-                let (mut followed, mut fresh) = (RaftFields::default(), RaftFields::default());
-                update(&mut followed, &memory(from));
-                update(&mut followed, &memory(to));
-                update(&mut fresh, &memory(to));
-                assert_eq!(followed.log, fresh.log, "{from:?} to {to:?}");
+                let (mut incremental, mut fresh) = (RaftFields::default(), RaftFields::default());
+                update(&mut incremental, &leader_memory(from));
+                update(&mut incremental, &leader_memory(to));
+                update(&mut fresh, &leader_memory(to));
+
+                assert_eq!(incremental.log, fresh.log, "{from:?} to {to:?}");
                 assert_eq!(fresh.log.iter().filter(|entry| entry.term == Term(0)).count(), 0);
             }
         }

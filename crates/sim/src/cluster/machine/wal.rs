@@ -225,7 +225,8 @@ impl EntryRecord {
 mod tests {
     use super::*;
 
-    fn a_write() -> Write {
+    /// A write that uses every field and every kind of entry.
+    fn sample_write() -> Write {
         let at = |term, index| Position { term: Term(term), index: Index::new(index).unwrap() };
         let config = Config::new([NodeId(1), NodeId(2)]).joint_with([NodeId(2), NodeId(3)]);
         let entry = |payload| Entry { term: Term(4), payload };
@@ -245,28 +246,42 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_back() {
-        let bytes = [encode(&a_write()), vec![1, 2, 3]].concat();
+    fn decoding_returns_the_encoded_write_and_the_remaining_bytes() {
+        let bytes = [encode(&sample_write()), vec![1, 2, 3]].concat();
+
         let (write, after) = decode(&bytes).unwrap();
-        assert_eq!((write, after), (a_write(), &[1, 2, 3][..]));
+        assert_eq!((write, after), (sample_write(), &[1, 2, 3][..]));
         assert_eq!(decode(after), Err(RecordError::CutShort));
     }
 
     #[test]
-    fn a_record_is_whole_or_refused() {
-        let bytes = encode(&a_write());
+    fn a_truncated_record_is_rejected() {
+        let bytes = encode(&sample_write());
+
         assert_eq!(decode(b""), Err(RecordError::End));
         for length in 1..bytes.len() {
             assert_eq!(decode(&bytes[..length]), Err(RecordError::CutShort), "{length} bytes");
         }
+    }
+
+    #[test]
+    fn a_flipped_bit_fails_the_checksum() {
+        let bytes = encode(&sample_write());
+
+        // Skip the first four bytes, which hold the length.
         for at in 4..bytes.len() {
             let mut damaged = bytes.clone();
             damaged[at] ^= 0x40;
             assert_eq!(decode(&damaged), Err(RecordError::Checksum), "byte {at}");
         }
-        let senseless = [7, 7];
-        let record =
-            [&2_u32.to_le_bytes()[..], &Digest::of(&senseless).0.to_le_bytes(), &senseless];
+    }
+
+    #[test]
+    fn a_record_with_a_valid_checksum_but_invalid_contents_is_rejected() {
+        // A record consists of a length, a checksum, and the contents.
+        let contents = [7, 7];
+        let record = [&2_u32.to_le_bytes()[..], &Digest::of(&contents).0.to_le_bytes(), &contents];
+
         assert_eq!(decode(&record.concat()), Err(RecordError::Content));
     }
 }

@@ -27,7 +27,7 @@ pub(crate) struct BoundedModel {
     /// The highest term for which a server starts an election.
     pub(crate) max_terms: u64,
     /// The log length from which on a leader accepts no more commands.
-    pub(crate) longest_log: u64,
+    pub(crate) max_log_len: u64,
     /// The total number of expiries of election timers.
     pub(crate) timeouts: u32,
     pub(crate) proposals: u32,
@@ -38,7 +38,7 @@ pub(crate) struct BoundedModel {
     /// Whether a leader begins its term with a no-op, instead of a heartbeat.
     pub(crate) no_op: bool,
     /// The disks at the beginning.
-    pub(crate) beginning: Vec<DurableState>,
+    pub(crate) initial_disks: Vec<DurableState>,
     /// Whether n1 was elected before, in the simplest order: every message arrived.
     pub(crate) elected: bool,
     /// The cached results of steps.
@@ -93,14 +93,14 @@ impl BoundedModel {
         Self {
             switched,
             max_terms: 2,
-            longest_log: 1,
+            max_log_len: 1,
             timeouts: 2,
             proposals: 1,
             heartbeats: 0,
             crashes: 0,
             changes: Vec::new(),
             no_op: false,
-            beginning: vec![DurableState::default(); 3],
+            initial_disks: vec![DurableState::default(); 3],
             elected: false,
             steps: Mutex::default(),
         }
@@ -120,16 +120,16 @@ impl BoundedModel {
     }
 
     fn start(&self, id: NodeId, disk: &DurableState) -> Node {
-        let config = Config::new((1..=self.beginning.len() as u32).map(NodeId));
+        let config = Config::new((1..=self.initial_disks.len() as u32).map(NodeId));
         Node::start(id, self.settings(), config, disk.clone(), Rng::new(1, id.0.into()), NOW)
     }
 
     /// Whether the servers are alike at the beginning, so that the first candidate may be assumed
     /// to be n1.
-    fn are_alike(&self) -> bool {
+    fn is_symmetric(&self) -> bool {
         !self.elected
             && self.changes.is_empty()
-            && self.beginning.windows(2).all(|two| two[0] == two[1])
+            && self.initial_disks.windows(2).all(|two| two[0] == two[1])
     }
 
     fn step(&self, server: &Server, what: &ServerInput) -> Option<Arc<Step>> {
@@ -179,14 +179,14 @@ impl BudgetUsed {
 }
 
 impl State {
-    fn note(&mut self, fact: Fact) {
+    fn record_fact(&mut self, fact: Fact) {
         if !self.seen.contains(&fact) {
             Arc::make_mut(&mut self.seen).insert(fact);
         }
     }
 
     /// Records the votes, leadership and commits of the server at `at`.
-    fn witness(&mut self, at: usize, sent: &[Message]) {
+    fn record_facts_of(&mut self, at: usize, sent: &[Message]) {
         for message in sent {
             let Envelope { from, to, term, message } = &*message.envelope;
             let candidate = match message {
@@ -194,12 +194,12 @@ impl State {
                 Rpc::RequestVoteResponse { vote_granted: true } => to.0,
                 _ => continue,
             };
-            self.note(Fact::Voted { by: from.0, term: term.0, candidate });
+            self.record_fact(Fact::Voted { by: from.0, term: term.0, candidate });
         }
         let server = Arc::clone(&self.servers[at]);
         let term = server.node.current_term().0;
         if server.node.is_leader() {
-            self.note(Fact::Led { term, by: server.node.id().0 });
+            self.record_fact(Fact::Led { term, by: server.node.id().0 });
         }
         let commit = count(server.node.commit_index()) as usize;
         for (index, (_, log)) in (1..).zip(&server.prefixes).take(commit) {
@@ -209,7 +209,7 @@ impl State {
                 term: u64::MAX,
             };
             if self.seen.range(all).next().is_none() {
-                self.note(Fact::Committed { index, log: log.0, term });
+                self.record_fact(Fact::Committed { index, log: log.0, term });
             }
         }
     }
@@ -220,7 +220,7 @@ impl Model for BoundedModel {
     type Action = Action;
 
     fn init_states(&self) -> Vec<State> {
-        let servers = (1..).map(NodeId).zip(&self.beginning).map(|(id, disk)| {
+        let servers = (1..).map(NodeId).zip(&self.initial_disks).map(|(id, disk)| {
             Arc::new(Server::new(self.start(id, disk), disk.clone(), VecDeque::new()))
         });
         let mut state = State {
@@ -242,14 +242,14 @@ impl Model for BoundedModel {
             let node = &server.node;
             let mut may = |what| actions.push(Action { at, what });
             let next = node.current_term().0 + 1;
-            let begins = spent.timeouts > 0 || at == 0 || !self.are_alike();
+            let begins = spent.timeouts > 0 || at == 0 || !self.is_symmetric();
             if spent.timeouts < self.timeouts && begins && next <= self.max_terms {
                 may(ServerInput::TimeOut);
             }
             if server.awaits_disk() {
                 may(ServerInput::Synced);
             }
-            let room = (node.log().len() as u64) < self.longest_log;
+            let room = (node.log().len() as u64) < self.max_log_len;
             if node.is_leader() && spent.proposals < self.proposals && room {
                 may(ServerInput::Propose);
             }
@@ -285,20 +285,20 @@ impl Model for BoundedModel {
             let network = Arc::make_mut(&mut state.network);
             network.insert(message.digest, Arc::clone(&message.envelope));
         }
-        state.witness(at, &step.sent);
+        state.record_facts_of(at, &step.sent);
         Some(state)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
             Property::always("election-safety", |_, state: &State| {
-                state.differ(|fact| match fact {
+                state.has_unique_keys(|fact| match fact {
                     Fact::Led { term, .. } => Some((*term, 0)),
                     _ => None,
                 })
             }),
             Property::always("one-vote", |_, state: &State| {
-                state.differ(|fact| match fact {
+                state.has_unique_keys(|fact| match fact {
                     Fact::Voted { by, term, .. } => Some((*term, *by)),
                     _ => None,
                 })
@@ -307,7 +307,7 @@ impl Model for BoundedModel {
                 state.leaders_are_complete()
             }),
             Property::always("state-machine-safety", |_, state: &State| {
-                state.differ(|fact| match fact {
+                state.has_unique_keys(|fact| match fact {
                     Fact::Committed { index, .. } => Some((*index, 0)),
                     _ => None,
                 })
@@ -320,7 +320,7 @@ impl Model for BoundedModel {
 /// The properties of the paper's Figure 3.
 impl State {
     /// Whether no two facts have the same key.
-    fn differ(&self, key: impl Fn(&Fact) -> Option<(u64, u32)>) -> bool {
+    fn has_unique_keys(&self, key: impl Fn(&Fact) -> Option<(u64, u32)>) -> bool {
         let mut known = BTreeSet::new();
         self.seen.iter().filter_map(key).all(|key| known.insert(key))
     }

@@ -66,7 +66,7 @@ impl Server {
             (entry.term, so_far)
         };
         let prefixes = node.log().entries().iter().map(extend).collect();
-        let digest = Digest::of(essence(&node, &disk, &writes).as_bytes());
+        let digest = Digest::of(canonical_state(&node, &disk, &writes).as_bytes());
         Self { node, disk, writes, digest, prefixes }
     }
 
@@ -120,7 +120,7 @@ impl From<Envelope> for Message {
 
 /// A canonical text that is equal for servers with the same future. It omits write tickets and
 /// duplicates among the held messages.
-fn essence(node: &Node, disk: &DurableState, writes: &VecDeque<Write>) -> String {
+fn canonical_state(node: &Node, disk: &DurableState, writes: &VecDeque<Write>) -> String {
     let waiting = |write: &Write| {
         let held = node.held_back().filter(|(ticket, _)| *ticket == write.ticket);
         let held: BTreeSet<String> = held.map(|(_, envelope)| format!("{envelope:?}")).collect();

@@ -78,13 +78,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reused_bytes_are_those_of_the_whole() {
+    fn incremental_encoding_matches_encoding_from_scratch() {
         let mut encoder = SaveEncoder::default();
+
+        // The log starts empty, grows, stays the same, grows again, shrinks, and is replaced.
         for numbers in [0..0, 0..2, 0..2, 0..300, 0..5, 1..9] {
             let log = ProgramValue::List(
                 numbers.map(|number| ProgramValue::Number(number.into())).collect(),
             );
             let data = ProgramValue::record([("log", log), ("votedFor", ProgramValue::text("n1"))]);
+
             assert_eq!(encoder.encode(&data), postcard::to_allocvec(&data).unwrap());
         }
     }
