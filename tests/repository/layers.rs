@@ -285,7 +285,7 @@ fn wrong(roots: &[PathBuf], map: &str) -> Vec<String> {
 }
 
 fn root() -> PathBuf {
-    PathBuf::from(crate::ROOT)
+    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
 fn trees() -> [PathBuf; PACKAGES.len()] {
