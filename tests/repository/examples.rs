@@ -1,37 +1,76 @@
-//! Every `kvorum` block in the documents passes as a script. Its lessons have steps, and its
-//! challenges are solvable.
+//! Runs the example scripts in the manual, and the library's example program.
+
+use std::path::Path;
+use std::process::Command;
 
 use kvorum_course::{CourseFile, check_challenge};
 use kvorum_script::Runner;
 
-use super::links::documents;
-use super::made::blocks;
+use crate::files::{documents, read};
+use crate::markdown::code_blocks;
 
 #[test]
-fn every_example_in_the_language_passes() {
+fn every_example_script_in_the_manual_passes() {
     kvorum_sim::program::install(&kvorum_js::JavaScript);
+
     let mut count = 0;
     for document in documents() {
-        for (_, text) in blocks(&document).iter().filter(|(language, _)| language == "kvorum") {
-            let done = Runner::default().run_script(text);
-            assert!(done.is_ok(), "{document}: {}\n{text}", done.unwrap_err());
-            if CourseFile::is_meant(text) {
-                check_course_file(&document, text);
+        let blocks = code_blocks(&document);
+        for (_, script) in blocks.iter().filter(|(language, _)| language == "kvorum") {
+            if let Err(error) = Runner::default().run_script(script) {
+                panic!("Fix this script in {document}: {error}\n{script}");
+            }
+            if CourseFile::is_meant(script) {
+                assert_valid_course_file(&document, script);
             }
             count += 1;
         }
     }
-    assert!(count >= 5, "{count} examples");
+
+    assert!(count >= 5, "Found only {count} scripts. Check that their blocks are marked `kvorum`.");
 }
 
-fn check_course_file(document: &str, text: &str) {
+/// Asserts that a lesson has steps, or that a challenge can be solved.
+fn assert_valid_course_file(document: &str, text: &str) {
     match CourseFile::parse(text) {
-        Ok(CourseFile::Lesson(lesson)) => assert!(!lesson.steps.is_empty()),
+        Ok(CourseFile::Lesson(lesson)) => {
+            assert!(!lesson.steps.is_empty(), "Add a step to this lesson in {document}:\n{text}");
+        }
         Ok(CourseFile::Challenge(challenge)) => {
-            if let Err(why) = check_challenge(&challenge) {
-                panic!("{document}: {why}\n{text}");
+            if let Err(error) = check_challenge(&challenge) {
+                panic!("Fix this challenge in {document}: {error}\n{text}");
             }
         }
-        Err(why) => panic!("{document}: {why}\n{text}"),
+        Err(error) => panic!("Fix this lesson or challenge in {document}: {error}\n{text}"),
     }
+}
+
+#[test]
+fn the_library_reference_quotes_the_example_program() {
+    let blocks = code_blocks("docs/reference/library.md");
+    let (_, quoted) = blocks
+        .iter()
+        .find(|(language, _)| language == "rust")
+        .expect("Add the example program to docs/reference/library.md.");
+
+    assert!(
+        read("examples/kill_the_leader.rs").contains(quoted),
+        "Copy examples/kill_the_leader.rs into the first Rust block of docs/reference/library.md."
+    );
+}
+
+#[test]
+fn the_example_program_reads_its_key_from_the_new_leader() {
+    // Cargo puts examples in a folder next to the binaries.
+    let example =
+        Path::new(env!("CARGO_BIN_EXE_kvorum")).with_file_name("examples/kill_the_leader");
+
+    let output = Command::new(example).output().expect("Run `cargo build --examples` first.");
+
+    assert!(output.status.success(), "Fix examples/kill_the_leader.rs: {output:?}");
+    assert_eq!(
+        String::from_utf8_lossy(&output.stdout),
+        "The new leader says that city is Oslo.\n",
+        "Fix examples/kill_the_leader.rs, or update this test if you changed its output."
+    );
 }

@@ -1,11 +1,9 @@
-//! Checks the imports inside the larger packages: `use` trees and paths in the code. Between
-//! packages, the compiler holds the layers. The allowed imports follow from the list of layers in
-//! `ARCHITECTURE.md`: a module in that list imports only from modules in lower layers, and never
-//! from one in its own layer.
+//! Checks the imports inside the larger packages against the list of layers in `ARCHITECTURE.md`. A
+//! listed module may import from lower layers, but not from its own layer or a higher one. Between
+//! packages, the compiler enforces the layers.
 //!
-//! The tests of an inner module may import everything from the module around it, because they often
-//! use the inner one through the outer one: a test of `playground/history` types lines into a
-//! `Playground`. They import nothing from higher layers.
+//! A module's tests may import anything from the enclosing module, because they often go through
+//! it. For example, the tests of `playground/history` type commands into a `Playground`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -14,6 +12,8 @@ use std::{fmt, fs};
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use test_support::folder::list_entries;
+
+use crate::files::read;
 
 /// A module's path below the crate: `playground`, `jobs`, `seek`.
 type Module = Vec<String>;
@@ -37,26 +37,39 @@ const PACKAGES: [(&str, &str); 14] = [
     ("page", "src"),
 ];
 
+// The two reasons why an import can be forbidden.
+const HIGHER_LAYER: &str = "is in a higher layer";
+const SAME_LAYER: &str = "is in the same layer";
+
 /// The listed modules by path, each with the number of its layer in the list.
 struct Layers(BTreeMap<Module, usize>);
 
 impl Layers {
-    /// Parses the list in the map: one layer per line, bottom first; indented lines are inside
-    /// of the line above. A name can be a path, such as `features::course`. To keep the list short,
+    /// Parses the list, which has one layer per line, lowest first. Indented lines are inside
+    /// the line above. A name can be a path, such as `features::course`. To keep the list short,
     /// ` < ` starts a new layer within an indented line.
-    fn parse(map: &str) -> Self {
-        let block = map.split("```layers\n").nth(1).and_then(|rest| rest.split("```").next());
-        let (mut layers, mut outer) = (BTreeMap::new(), None);
-        let lines = block.expect("the map's list").lines().flat_map(|line| line.split(" <"));
+    fn parse(architecture: &str) -> Self {
+        let block =
+            architecture.split("```layers\n").nth(1).and_then(|rest| rest.split("```").next());
+        let lines = block
+            .expect("Restore the `layers` block in ARCHITECTURE.md.")
+            .lines()
+            .flat_map(|line| line.split(" <"));
+
+        let mut layers = BTreeMap::new();
+        let mut outer = None;
         for (height, line) in lines.enumerate() {
             for name in line.split_whitespace() {
                 let mut path: Module = name.split("::").map(str::to_owned).collect();
                 if line.starts_with(' ') {
-                    path.insert(0, outer.clone().expect("an indented line follows another line"));
+                    path.insert(0, outer.clone().expect("Start the layers with a package."));
                 } else {
                     outer = Some(name.to_owned());
                 }
-                assert!(layers.insert(path, height).is_none(), "a module is listed once: {line}");
+                assert!(
+                    layers.insert(path, height).is_none(),
+                    "List {name} only once in ARCHITECTURE.md."
+                );
             }
         }
         Self(layers)
@@ -69,7 +82,7 @@ impl Layers {
     }
 
     /// Why an import between these two modules is forbidden, if it is.
-    fn fault(&self, from: &[String], to: &[String]) -> Option<&'static str> {
+    fn violation(&self, from: &[String], to: &[String]) -> Option<&'static str> {
         let (from, to) = (self.listed(from), self.listed(to));
 
         // A module may use the listed modules inside it, but they may not use it.
@@ -77,13 +90,13 @@ impl Layers {
             return None;
         }
         if from.starts_with(to) {
-            return Some("runs up");
+            return Some(HIGHER_LAYER);
         }
 
         match self.0[from].cmp(&self.0[to]) {
             std::cmp::Ordering::Greater => None,
-            std::cmp::Ordering::Less => Some("runs up"),
-            std::cmp::Ordering::Equal => Some("runs to a sibling"),
+            std::cmp::Ordering::Less => Some(HIGHER_LAYER),
+            std::cmp::Ordering::Equal => Some(SAME_LAYER),
         }
     }
 }
@@ -92,35 +105,35 @@ impl Layers {
 struct ForbiddenImport {
     file: PathBuf,
     line: usize,
-    what: String,
+    description: String,
 }
 
 impl fmt::Display for ForbiddenImport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}: {}", self.file.display(), self.line, self.what)
+        write!(f, "{}:{}: {}", self.file.display(), self.line, self.description)
     }
 }
 
 /// Collects the imports of one file.
-struct Reader<'a> {
+struct ImportVisitor<'a> {
     layers: &'a Layers,
     modules: &'a BTreeSet<Module>,
     file: &'a Path,
     module: Module,
     /// Whether the visitor is inside test-only code.
     in_tests: bool,
-    wrong: Vec<ForbiddenImport>,
+    forbidden: Vec<ForbiddenImport>,
 }
 
-impl Reader<'_> {
+impl ImportVisitor<'_> {
     /// Checks a path as it is written: `crate::a::b`, `super::b`, `self::b`, or one that begins
     /// with a child.
-    fn look_at(&mut self, path: &[String], line: usize) {
+    fn check_path(&mut self, path: &[String], line: usize) {
         let Some(to) = self.resolve(path) else { return };
         let from = if self.in_tests { &self.module[..1] } else { &self.module[..] };
-        if let Some(fault) = self.layers.fault(from, &to) {
-            let what = format!("{} {fault}", path.join("::"));
-            self.wrong.push(ForbiddenImport { file: self.file.to_owned(), line, what });
+        if let Some(violation) = self.layers.violation(from, &to) {
+            let description = format!("{} {violation}", path.join("::"));
+            self.forbidden.push(ForbiddenImport { file: self.file.to_owned(), line, description });
         }
     }
 
@@ -164,35 +177,35 @@ impl Reader<'_> {
         Some(at)
     }
 
-    fn look_at_tree(&mut self, before: &[String], tree: &syn::UseTree) {
+    fn check_use_tree(&mut self, before: &[String], tree: &syn::UseTree) {
         let mut path = before.to_vec();
         let line = tree.span().start().line;
         match tree {
             syn::UseTree::Path(next) => {
                 path.push(next.ident.to_string());
-                self.look_at_tree(&path, &next.tree);
+                self.check_use_tree(&path, &next.tree);
             }
             syn::UseTree::Name(name) => path.push(name.ident.to_string()),
             syn::UseTree::Rename(name) => path.push(name.ident.to_string()),
             syn::UseTree::Glob(_) => {}
             syn::UseTree::Group(group) => {
-                group.items.iter().for_each(|tree| self.look_at_tree(before, tree));
+                group.items.iter().for_each(|tree| self.check_use_tree(before, tree));
             }
         }
         if !matches!(tree, syn::UseTree::Path(_) | syn::UseTree::Group(_)) {
-            self.look_at(&path, line);
+            self.check_path(&path, line);
         }
     }
 }
 
-impl<'ast> Visit<'ast> for Reader<'_> {
+impl<'ast> Visit<'ast> for ImportVisitor<'_> {
     fn visit_item_use(&mut self, item: &'ast syn::ItemUse) {
-        self.look_at_tree(&[], &item.tree);
+        self.check_use_tree(&[], &item.tree);
     }
 
     fn visit_item_mod(&mut self, item: &'ast syn::ItemMod) {
         let outside = self.in_tests;
-        self.in_tests |= is_for_tests(&item.attrs);
+        self.in_tests |= has_cfg_test(&item.attrs);
         self.module.push(item.ident.to_string());
         visit::visit_item_mod(self, item);
         self.module.pop();
@@ -205,13 +218,13 @@ impl<'ast> Visit<'ast> for Reader<'_> {
     fn visit_path(&mut self, path: &'ast syn::Path) {
         let words: Vec<String> = path.segments.iter().map(|word| word.ident.to_string()).collect();
         if matches!(words[0].as_str(), "crate" | "super" | "self") && words.len() > 1 {
-            self.look_at(&words, path.span().start().line);
+            self.check_path(&words, path.span().start().line);
         }
         visit::visit_path(self, path);
     }
 }
 
-fn is_for_tests(attributes: &[syn::Attribute]) -> bool {
+fn has_cfg_test(attributes: &[syn::Attribute]) -> bool {
     attributes.iter().any(|attribute| {
         let text = attribute.meta.require_list().map(|list| list.tokens.to_string());
         attribute.path().is_ident("cfg") && text.is_ok_and(|text| text == "test")
@@ -222,14 +235,14 @@ fn is_in_tests(module: &[String]) -> bool {
     module.iter().any(|part| part == "tests")
 }
 
-/// The files of some trees with their modules.
-fn files(roots: &[PathBuf]) -> Vec<(PathBuf, Module)> {
-    let mut files: Vec<_> = roots.iter().flat_map(|root| files_below(root)).collect();
+/// The Rust files in these folders, each with its module.
+fn source_files(roots: &[PathBuf]) -> Vec<(PathBuf, Module)> {
+    let mut files: Vec<_> = roots.iter().flat_map(|root| source_files_in(root)).collect();
     files.sort();
     files
 }
 
-fn files_below(root: &Path) -> Vec<(PathBuf, Module)> {
+fn source_files_in(root: &Path) -> Vec<(PathBuf, Module)> {
     let mut files = Vec::new();
     let mut folders = vec![root.to_owned()];
     while let Some(folder) = folders.pop() {
@@ -247,7 +260,7 @@ fn files_below(root: &Path) -> Vec<(PathBuf, Module)> {
             if module.last().is_some_and(|last| last == "mod" || module == ["lib"]) {
                 module.pop();
             }
-            // They share the folder `src` with the app, but are other targets.
+            // These share `src` with the app, but belong to other targets.
             if module.first().is_some_and(|first| ["bin", "library", "main"].contains(&&**first)) {
                 continue;
             }
@@ -260,132 +273,168 @@ fn files_below(root: &Path) -> Vec<(PathBuf, Module)> {
     files
 }
 
-/// All forbidden imports of some trees.
-fn wrong(roots: &[PathBuf], map: &str) -> Vec<String> {
-    let layers = Layers::parse(map);
-    let files = files(roots);
+/// Describes each forbidden import in these folders.
+fn forbidden_imports(roots: &[PathBuf], architecture: &str) -> Vec<String> {
+    let layers = Layers::parse(architecture);
+    let files = source_files(roots);
     let modules: BTreeSet<Module> = files.iter().map(|(_, module)| module.clone()).collect();
-    let mut wrong = Vec::new();
+    let mut forbidden = Vec::new();
     for (file, module) in &files {
         let text = fs::read_to_string(file).expect("a file of the tree");
-        let tree = syn::parse_file(&text).expect("Rust");
-        let (module, in_tests) = (module.clone(), is_in_tests(module));
-        let mut reader = Reader {
+        let tree = syn::parse_file(&text)
+            .unwrap_or_else(|error| panic!("Fix the syntax error in {}: {error}", file.display()));
+
+        let mut visitor = ImportVisitor {
             layers: &layers,
             modules: &modules,
             file,
-            module,
-            in_tests,
-            wrong: Vec::new(),
+            module: module.clone(),
+            in_tests: is_in_tests(module),
+            forbidden: Vec::new(),
         };
-        reader.visit_file(&tree);
-        wrong.extend(reader.wrong.iter().map(ForbiddenImport::to_string));
+        visitor.visit_file(&tree);
+        forbidden.extend(visitor.forbidden.iter().map(ForbiddenImport::to_string));
     }
-    wrong
+    forbidden
 }
 
-fn root() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-}
-
-fn trees() -> [PathBuf; PACKAGES.len()] {
-    PACKAGES.map(|(_, folder)| root().join(folder))
+fn source_folders() -> [PathBuf; PACKAGES.len()] {
+    PACKAGES.map(|(_, folder)| crate::files::path(folder))
 }
 
 #[test]
-fn no_import_runs_up_or_to_a_sibling() {
-    let map = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("the map");
-    let wrong = wrong(&trees(), &map);
-    assert!(wrong.is_empty(), "{} imports:\n{}", wrong.len(), wrong.join("\n"));
+fn every_import_comes_from_a_lower_layer() {
+    let forbidden = forbidden_imports(&source_folders(), &read("ARCHITECTURE.md"));
+
+    assert!(
+        forbidden.is_empty(),
+        "Move the code that these imports need to a lower layer, or reorder the layers in \
+         ARCHITECTURE.md:\n{}",
+        forbidden.join("\n")
+    );
 }
 
 #[test]
-fn the_map_has_each_module_and_no_other() {
-    let map = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("the map");
-    let layers = Layers::parse(&map).0;
-    let files = files(&trees());
-    let is_there = |listed: &Module| files.iter().any(|(_, module)| module.starts_with(listed));
-    let none: Vec<_> = layers.keys().filter(|listed| !is_there(listed)).collect();
-    assert!(none.is_empty(), "the map names modules that don't exist: {none:?}");
-    let is_named = |module: &Module| {
-        // Each of the app's features has its own place in the list.
+fn every_listed_module_exists() {
+    let layers = Layers::parse(&read("ARCHITECTURE.md")).0;
+    let files = source_files(&source_folders());
+
+    let exists = |listed: &Module| files.iter().any(|(_, module)| module.starts_with(listed));
+    let missing: Vec<_> = layers.keys().filter(|listed| !exists(listed)).collect();
+
+    assert!(missing.is_empty(), "Remove these from the layers in ARCHITECTURE.md: {missing:?}");
+}
+
+#[test]
+fn every_top_level_folder_is_listed_in_a_layer() {
+    let layers = Layers::parse(&read("ARCHITECTURE.md")).0;
+    let files = source_files(&source_folders());
+    let is_folder = |path: &[String]| {
+        files.iter().any(|(file, module)| module == path && file.ends_with("mod.rs"))
+    };
+
+    let mut unlisted = BTreeSet::new();
+    for (_, module) in &files {
+        // A path starts with its package. Each of the app's features is listed separately.
         let is_feature = module.get(1).is_some_and(|folder| folder == "features");
         let length = if is_feature { 3 } else { 2 };
-        let is_folder = |path: &[String]| {
-            files.iter().any(|(file, module)| module == path && file.ends_with("mod.rs"))
-        };
-        module.len() < length
-            || is_in_tests(module)
-            || !is_folder(&module[..length])
-            || layers.contains_key(&module[..length])
-    };
-    let left_out: Vec<_> =
-        files.iter().filter(|(_, module)| !module.is_empty() && !is_named(module)).collect();
-    assert!(left_out.is_empty(), "the map leaves out {left_out:?}");
+        let Some(top_level) = module.get(..length) else { continue };
+
+        if !is_in_tests(module) && is_folder(top_level) && !layers.contains_key(top_level) {
+            unlisted.insert(top_level.join("::"));
+        }
+    }
+
+    assert!(unlisted.is_empty(), "Add these to the layers in ARCHITECTURE.md: {unlisted:?}");
 }
 
-/// Checks a tree of two layers and two siblings with these files.
-fn planted(name: &str, low: &str, left: &str) -> Vec<String> {
-    let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
-    fs::create_dir_all(folder.join("ui")).expect("a folder for the test");
-    let files = [("low.rs", low), ("ui/left.rs", left), ("ui/right.rs", ""), ("ui/mod.rs", "")];
-    for (file, text) in files {
-        fs::write(folder.join(file), text).expect("a file for the test");
+/// The layers of the crate that `forbidden_imports_in_sample` creates.
+const SAMPLE_LAYERS: &str = "```layers\nlow\nui\n    left right\n```";
+
+/// Creates a crate in which `low` is below `ui`, and `ui::left` and `ui::right` share a layer.
+/// Writes `source` to one of its files, and returns the forbidden imports.
+fn forbidden_imports_in_sample(file: &str, source: &str) -> Vec<String> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let root = folder.path();
+    fs::create_dir(root.join("ui")).expect("a folder for the test");
+    for empty_file in ["low.rs", "ui/left.rs", "ui/right.rs", "ui/mod.rs"] {
+        fs::write(root.join(empty_file), "").expect("a file for the test");
     }
-    let wrong = wrong(&[folder], "```layers\nlow\nui\n    left right\n```");
-    let short = |line: &String| {
+    fs::write(root.join(file), source).expect("a file for the test");
+
+    let without_folder = |line: &String| {
         line.rsplit_once(std::path::is_separator).map_or(line.clone(), |(_, end)| end.into())
     };
-    wrong.iter().map(short).collect()
+    forbidden_imports(&[root.to_owned()], SAMPLE_LAYERS).iter().map(without_folder).collect()
 }
 
 #[test]
-fn an_import_upwards_is_reported_with_its_file_and_line() {
-    let low = "use std::fmt;\n\nuse crate::ui::{left, right::Right};\n";
-    let told = ["low.rs:3: crate::ui::left runs up", "low.rs:3: crate::ui::right::Right runs up"];
-    assert_eq!(planted("upwards", low, ""), told);
-    let path = "fn f() {\n    crate::ui::left::g();\n}\n";
-    assert_eq!(planted("path", path, ""), ["low.rs:2: crate::ui::left::g runs up"]);
+fn an_import_from_a_higher_layer_is_reported_with_its_file_and_line() {
+    let source = "use std::fmt;\n\nuse crate::ui::{left, right::Right};\n";
+
+    let forbidden = forbidden_imports_in_sample("low.rs", source);
+
+    let expected = [
+        "low.rs:3: crate::ui::left is in a higher layer",
+        "low.rs:3: crate::ui::right::Right is in a higher layer",
+    ];
+    assert_eq!(forbidden, expected);
 }
 
 #[test]
-fn an_import_from_a_sibling_is_reported_and_one_downwards_is_not() {
-    let left = "use super::right;\nuse crate::low::Low;\n";
-    assert_eq!(planted("sideways", "", left), ["left.rs:1: super::right runs to a sibling"]);
+fn a_path_in_an_expression_counts_as_an_import() {
+    let source = "fn f() {\n    crate::ui::left::g();\n}\n";
+
+    let forbidden = forbidden_imports_in_sample("low.rs", source);
+
+    assert_eq!(forbidden, ["low.rs:2: crate::ui::left::g is in a higher layer"]);
 }
 
 #[test]
-fn tests_may_use_the_module_around_theirs_and_nothing_higher() {
-    let tests = "#[cfg(test)]\nmod tests {\n    use crate::ui::right;\n}\n";
-    assert_eq!(planted("tests", "", tests), [""; 0]);
-    assert_eq!(planted("tests-upwards", tests, ""), ["low.rs:3: crate::ui::right runs up"]);
+fn an_import_from_the_same_layer_is_reported_but_one_from_a_lower_layer_is_not() {
+    let source = "use super::right;\nuse crate::low::Low;\n";
+
+    let forbidden = forbidden_imports_in_sample("ui/left.rs", source);
+
+    assert_eq!(forbidden, ["left.rs:1: super::right is in the same layer"]);
+}
+
+#[test]
+fn tests_may_import_from_the_enclosing_module_but_not_from_a_higher_layer() {
+    let source = "#[cfg(test)]\nmod tests {\n    use crate::ui::right;\n}\n";
+
+    let inside_ui = forbidden_imports_in_sample("ui/left.rs", source);
+    assert_eq!(inside_ui, Vec::<String>::new());
+
+    let below_ui = forbidden_imports_in_sample("low.rs", source);
+    assert_eq!(below_ui, ["low.rs:3: crate::ui::right is in a higher layer"]);
 }
 
 #[test]
 fn a_module_inside_a_feature_can_be_listed_below_the_model() {
     let layers = Layers::parse("```layers\napp\n    quiz::state\n    model\n    quiz\n```");
-    let fault = |from: &str, to: &str| {
+    let violation = |from: &str, to: &str| {
         let module = |path: &str| path.split("::").map(str::to_owned).collect::<Module>();
-        layers.fault(&module(from), &module(to))
+        layers.violation(&module(from), &module(to))
     };
 
-    assert_eq!(fault("app::model", "app::quiz::state"), None);
-    assert_eq!(fault("app::quiz::menu", "app::quiz::state"), None);
-    assert_eq!(fault("app::quiz::menu", "app::model"), None);
-    assert_eq!(fault("app::model", "app::quiz::menu"), Some("runs up"));
-    assert_eq!(fault("app::quiz::state", "app::model"), Some("runs up"));
-    assert_eq!(fault("app::quiz::state", "app::quiz::menu"), Some("runs up"));
+    assert_eq!(violation("app::model", "app::quiz::state"), None);
+    assert_eq!(violation("app::quiz::menu", "app::quiz::state"), None);
+    assert_eq!(violation("app::quiz::menu", "app::model"), None);
+    assert_eq!(violation("app::model", "app::quiz::menu"), Some(HIGHER_LAYER));
+    assert_eq!(violation("app::quiz::state", "app::model"), Some(HIGHER_LAYER));
+    assert_eq!(violation("app::quiz::state", "app::quiz::menu"), Some(HIGHER_LAYER));
 }
 
 #[test]
 fn a_less_than_sign_starts_a_new_layer() {
     let layers = Layers::parse("```layers\napp\n    low < left right\n```");
-    let fault = |from: &str, to: &str| {
+    let violation = |from: &str, to: &str| {
         let module = |name: &str| ["app".to_owned(), name.to_owned()];
-        layers.fault(&module(from), &module(to))
+        layers.violation(&module(from), &module(to))
     };
 
-    assert_eq!(fault("left", "low"), None);
-    assert_eq!(fault("low", "left"), Some("runs up"));
-    assert_eq!(fault("left", "right"), Some("runs to a sibling"));
+    assert_eq!(violation("left", "low"), None);
+    assert_eq!(violation("low", "left"), Some(HIGHER_LAYER));
+    assert_eq!(violation("left", "right"), Some(SAME_LAYER));
 }

@@ -3,23 +3,21 @@
 
 use std::collections::BTreeSet;
 
-use test_support::folder::list_entries;
-
-use super::made::{path, read};
+use crate::files::{documents, path, read};
 
 /// The targets of a document's links, outside of code blocks.
-fn targets(document: &str) -> Vec<String> {
+fn link_targets(document: &str) -> Vec<String> {
     let text = read(document);
     let mut is_code = false;
     let lines = text.lines().filter(|line| {
         is_code ^= line.starts_with("```");
         !is_code
     });
-    let of_line = |line: &str| -> Vec<String> {
+    let targets_in_line = |line: &str| -> Vec<String> {
         let ends = line.split("](").skip(1).filter_map(|rest| rest.split_once(')'));
         ends.map(|(target, _)| target.to_string()).collect()
     };
-    lines.flat_map(of_line).collect()
+    lines.flat_map(targets_in_line).collect()
 }
 
 /// The anchors that GitHub gives a document's headings: `What is judged?` is `what-is-judged`.
@@ -36,24 +34,6 @@ fn anchors(document: &str) -> BTreeSet<String> {
     headings.map(anchor).chain(old_anchors.map(str::to_string)).collect()
 }
 
-/// The Markdown files of the repository's root, and those of `docs/` with its subfolders.
-pub(super) fn documents() -> Vec<String> {
-    let mut documents = Vec::new();
-    let mut folders = vec![".".to_string(), "docs".to_string()];
-    while let Some(folder) = folders.pop() {
-        for file in list_entries(path(&folder)) {
-            let name = file.file_name().expect("a name").to_string_lossy();
-            let file = format!("{folder}/{name}");
-            if name.ends_with(".md") {
-                documents.push(file);
-            } else if folder != "." && path(&file).is_dir() {
-                folders.push(file);
-            }
-        }
-    }
-    documents
-}
-
 /// The READMEs that describe a folder. The index doesn't list them, because readers find them by
 /// browsing the repository.
 const FOLDER_READMES: [&str; 5] = [
@@ -65,31 +45,41 @@ const FOLDER_READMES: [&str; 5] = [
 ];
 
 #[test]
-fn every_link_leads_to_something() {
+fn every_relative_link_points_to_an_existing_file_and_heading() {
     for document in documents().into_iter().chain(FOLDER_READMES.map(String::from)) {
         let folder = document.rsplit_once('/').map_or("", |(folder, _)| folder);
-        for target in targets(&document) {
+
+        for target in link_targets(&document) {
             if target.contains("://") {
                 continue;
             }
             let (file, anchor) = target.split_once('#').unwrap_or((&target, ""));
             let file = if file.is_empty() { document.clone() } else { format!("{folder}/{file}") };
-            assert!(path(&file).exists(), "{document} leads to {target}, which is not there");
-            let is_there = anchor.is_empty() || anchors(&file).contains(anchor);
-            assert!(is_there, "{document} leads to {target}, and {file} has no such heading");
+
+            assert!(
+                path(&file).exists(),
+                "Fix the link to {target} in {document}. That file doesn't exist."
+            );
+            assert!(
+                anchor.is_empty() || anchors(&file).contains(anchor),
+                "{document} links to a missing heading, {target}. Fix the link, or add the line \
+                 `<a id=\"{anchor}\"></a>` to {file} if you renamed the heading."
+            );
         }
     }
 }
 
 #[test]
-fn the_index_leads_to_every_document() {
-    let known = targets("docs/README.md");
-    for document in documents() {
-        let is_index = document == "docs/README.md";
+fn the_index_links_to_every_document() {
+    let index = "docs/README.md";
+    let linked = link_targets(index);
+
+    for document in documents().into_iter().filter(|document| document != index) {
+        // The index's links are relative to `docs/`.
         let target = match document.strip_prefix("docs/") {
             Some(inside) => inside.to_string(),
             None => document.replacen("./", "../", 1),
         };
-        assert!(is_index || known.contains(&target), "docs/README.md does not lead to {target}");
+        assert!(linked.contains(&target), "Add a link to {target} to {index}.");
     }
 }

@@ -8,19 +8,13 @@
 #![cfg(any(unix, windows))]
 
 mod examples;
-mod formats;
-mod gallery;
-mod hub;
+mod files;
+mod generated;
 mod incidents;
-mod judges;
-mod language;
 mod layers;
-mod library;
 mod links;
-mod made;
-mod plans;
-mod played;
-mod protocols;
-mod readme;
+mod markdown;
+mod playground;
+mod shell_commands;
 mod source;
-mod words;
+mod wire_order;

@@ -3,7 +3,8 @@
 
 use syn::spanned::Spanned;
 
-use super::made::{code, read, table};
+use crate::files::read;
+use crate::markdown::{code, table};
 
 /// A variant of an enum, or a field of a struct.
 pub(crate) struct Item {
@@ -27,8 +28,13 @@ pub(crate) fn items(file: &str, name: &str) -> Vec<Item> {
     type_of(file, name).items
 }
 
+fn parse(file: &str) -> syn::File {
+    syn::parse_file(&read(file))
+        .unwrap_or_else(|error| panic!("Fix the syntax error in {file}: {error}"))
+}
+
 fn type_of(file: &str, name: &str) -> Type {
-    let parsed = syn::parse_file(&read(file)).expect("the code can be read");
+    let parsed = parse(file);
     let found = parsed.items.iter().find_map(|item| match item {
         syn::Item::Enum(item) if item.ident == name => Some(Type {
             is_enum: true,
@@ -41,7 +47,9 @@ fn type_of(file: &str, name: &str) -> Type {
         }
         _ => None,
     });
-    found.unwrap_or_else(|| panic!("{file} has no type {name}"))
+    found.unwrap_or_else(|| {
+        panic!("{file} has no type {name}. Update its path or name in tests/repository.")
+    })
 }
 
 /// Whether an attribute is `#[serde(rename_all = "kebab-case")]`.
@@ -52,8 +60,8 @@ fn hyphenates(attribute: &syn::Attribute) -> bool {
 
 /// Turns `NotFound` into `not-found`.
 fn hyphenated(name: &str) -> String {
-    let letter = |(place, letter): (usize, char)| {
-        if letter.is_uppercase() && place > 0 {
+    let letter = |(index, letter): (usize, char)| {
+        if letter.is_uppercase() && index > 0 {
             format!("-{}", letter.to_lowercase())
         } else {
             letter.to_lowercase().to_string()
@@ -111,7 +119,7 @@ fn without_links(text: &str) -> String {
 }
 
 /// Types, each with its name and the table of its variants or fields, as JSON spells them.
-pub(crate) fn types(file: &str, names: &[&str]) -> String {
+pub(crate) fn type_tables(file: &str, names: &[&str]) -> String {
     let described = |name: &&str| {
         let Type { is_enum, is_hyphenated, items } = type_of(file, name);
         let row = |item: &Item| {
@@ -127,10 +135,12 @@ pub(crate) fn types(file: &str, names: &[&str]) -> String {
 }
 
 /// A table of the fields of a file's `Limits`, each with its doc comment and its value.
-pub(crate) fn limits(file: &str, values: &[(&str, String)]) -> String {
+pub(crate) fn limits_table(file: &str, values: &[(&str, String)]) -> String {
     let items = items(file, "Limits");
     let names: Vec<&str> = items.iter().map(|item| item.name.as_str()).collect();
-    assert_eq!(names, values.iter().map(|(name, _)| *name).collect::<Vec<_>>());
+    let listed: Vec<&str> = values.iter().map(|(name, _)| *name).collect();
+    assert_eq!(names, listed, "List the limits in the same order as in {file}.");
+
     let rows = items.iter().zip(values);
     table(
         &["Limit", "Value"],
@@ -139,26 +149,32 @@ pub(crate) fn limits(file: &str, values: &[(&str, String)]) -> String {
 }
 
 /// The first string of each tuple in a constant array.
-pub(crate) fn names_of_table(file: &str, constant: &str) -> Vec<String> {
-    let parsed = syn::parse_file(&read(file)).expect("the code can be read");
+pub(crate) fn names_in_table(file: &str, constant: &str) -> Vec<String> {
+    let parsed = parse(file);
     let value = parsed.items.iter().find_map(|item| match item {
         syn::Item::Const(item) if item.ident == constant => Some(&*item.expr),
         _ => None,
     });
-    let Some(syn::Expr::Reference(reference)) = value else { panic!("{file}: {constant}") };
-    let syn::Expr::Array(rows) = &*reference.expr else { panic!("{constant} is a table") };
+    let hint = format!(
+        "{file} must define {constant} as `&[(\"name\", ..), ..]`. If you changed that, update \
+         tests/repository/source.rs."
+    );
+    let Some(syn::Expr::Reference(reference)) = value else { panic!("{hint}") };
+    let syn::Expr::Array(rows) = &*reference.expr else { panic!("{hint}") };
+
     let first = |row: &syn::Expr| match row {
         syn::Expr::Tuple(row) => match row.elems.first() {
             Some(syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(text), .. })) => text.value(),
-            _ => panic!("a row of {constant} begins with a name"),
+            _ => panic!("{hint}"),
         },
-        _ => panic!("{constant} has rows"),
+        _ => panic!("{hint}"),
     };
     rows.elems.iter().map(first).collect()
 }
 
 #[test]
-fn links_into_the_code_are_left_out() {
+fn rustdoc_links_are_reduced_to_their_text() {
     let text = "Answered with [`FromHub::Host`]; [new](News) of it, a [b";
+
     assert_eq!(without_links(text), "Answered with `FromHub::Host`; new of it, a [b");
 }

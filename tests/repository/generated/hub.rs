@@ -13,36 +13,47 @@ use kvorum_raft::store::{Key, Value};
 use kvorum_script::CurlAnswer;
 use serde::de::DeserializeOwned;
 
-use super::made::{Part, assert_made, code, read, table};
-use super::played::apply;
-use super::source::{items, limits};
+use super::{Section, assert_up_to_date};
+use crate::files::read;
+use crate::markdown::{code, table};
+use crate::playground::apply;
+use crate::source::limits_table;
 
-const MESSAGES: &str = "docs/reference/hub-messages.md";
+const MESSAGE_REFERENCE: &str = "docs/reference/hub-messages.md";
 
 #[test]
-fn the_hubs_document_has_the_messages_of_the_code() {
-    let [of_terminals, of_pages] = limits_of_the_hub();
-    let of_terminals = format!(
-        "{of_terminals}\n| The size of a key, in bytes. A key can't be empty. | {} |\n\
+fn the_http_reference_is_up_to_date() {
+    let [http_limits, _] = limit_tables();
+    let limits = format!(
+        "{http_limits}\n| The size of a key, in bytes. A key can't be empty. | {} |\n\
         | The size of a value, in bytes. | {} |\n\
         | The number of keys in the store. | {MAX_STORE_KEYS} |\n\
         | The total size of all keys and values, in bytes. | {MAX_STORE_BYTES} |",
         Key::MAX_BYTES,
         Value::MAX_BYTES
     );
-    assert_made("docs/reference/http.md", &[("terminal", terminal()), ("limits", of_terminals)]);
-    let parts: [Part; 4] = [
-        ("bytes", bytes_of_a_message()),
-        ("examples", examples()),
-        ("limits", of_pages),
-        ("version", format!("The current protocol version is {}.", kvorum_hub_protocol::VERSION)),
-    ];
-    assert_made(MESSAGES, &parts);
-    read_examples();
+
+    let sections = [("terminal", example_requests()), ("limits", limits)];
+    assert_up_to_date("docs/reference/http.md", &sections);
 }
 
-/// A table of consecutive HTTP requests to a new cluster, with their answers.
-fn terminal() -> String {
+#[test]
+fn the_message_reference_is_up_to_date_and_its_examples_decode() {
+    let [_, message_limits] = limit_tables();
+    let sections: [Section; 4] = [
+        ("bytes", annotated_message()),
+        ("examples", example_messages()),
+        ("limits", message_limits),
+        ("version", format!("The current protocol version is {}.", kvorum_hub_protocol::VERSION)),
+    ];
+    assert_up_to_date(MESSAGE_REFERENCE, &sections);
+
+    // This reads the document, so it has to wait until the sections have been regenerated.
+    assert_example_messages_decode();
+}
+
+/// A table of consecutive HTTP requests to a new cluster, with their responses.
+fn example_requests() -> String {
     let mut playground = Playground::new(3, 1);
     apply(&mut playground, Input::Speed(Speed::new(1_000)));
     let paths = [
@@ -65,20 +76,20 @@ fn terminal() -> String {
         "DELETE /nodes/n4",
     ];
     let row = |path: &str| {
-        let CurlAnswer { status, body } = ask(&mut playground, path);
+        let CurlAnswer { status, body } = send_request(&mut playground, path);
         vec![code(path), status.to_string(), code(&body)]
     };
     table(&["Request", "Status", "Response"], paths.into_iter().map(row))
 }
 
-fn ask(playground: &mut Playground, request: &str) -> CurlAnswer {
+fn send_request(playground: &mut Playground, request: &str) -> CurlAnswer {
     let (_, path) = request.split_once('/').expect("a path");
     let (path, query) = path.split_once('?').unwrap_or((path, ""));
     let parameters = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
     let request = StoreRequest { path: path.to_string(), parameters, client: None };
     let mut gateway = Gateway::default();
-    let at_once = gateway.start_request(1, &request.into(), playground);
-    at_once.unwrap_or_else(|| {
+    let immediate_response = gateway.start_request(1, &request.into(), playground);
+    immediate_response.unwrap_or_else(|| {
         loop {
             apply(playground, Input::Advance(RealTime::from_millis(10)));
             if let Some((_, answer)) = gateway.take_responses(playground).pop() {
@@ -93,7 +104,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// A table that explains one message byte by byte.
-fn bytes_of_a_message() -> String {
+fn annotated_message() -> String {
     let message =
         FromParticipant::Join { id: "7f3a".to_string(), name: "Ada".to_string(), client: None };
     let version = message.since().to_le_bytes();
@@ -107,7 +118,12 @@ fn bytes_of_a_message() -> String {
         (&[0], "The value of `client`, which is `None`"),
     ];
     let whole: Vec<u8> = pieces.iter().flat_map(|(bytes, _)| bytes.to_vec()).collect();
-    assert_eq!(whole, kvorum_hub_protocol::write(&message));
+    assert_eq!(
+        whole,
+        kvorum_hub_protocol::write(&message),
+        "Update `pieces` to match the encoding."
+    );
+
     let rows = pieces.map(|(bytes, meaning)| vec![code(&hex(bytes)), meaning.to_string()]);
     table(&["Bytes", "Meaning"], rows)
 }
@@ -120,7 +136,7 @@ fn example<T: Message + Debug>(name: &str, message: &T) -> Vec<String> {
     ]
 }
 
-fn examples() -> String {
+fn example_messages() -> String {
     let parameters = vec![("key".to_string(), "color".to_string())];
     let get = StoreRequest { path: "get".to_string(), parameters, client: None };
     let body = r#"{"value":"blue"}"#.to_string();
@@ -137,14 +153,16 @@ fn examples() -> String {
     table(&["Type", "Message", "Bytes"], rows)
 }
 
-/// Decodes the document's examples with the types that the hub and the page use.
-fn read_examples() {
-    let text = read(MESSAGES);
+/// Decodes the document's examples with the types that the server and the app use.
+fn assert_example_messages_decode() {
+    let text = read(MESSAGE_REFERENCE);
     let mut count = 0;
     for row in text.lines().filter(|line| line.starts_with("| `From") || line.starts_with("| `To"))
     {
         let cells: Vec<&str> = row.split('`').skip(1).step_by(2).collect();
-        let [name, message, bytes] = cells[..] else { panic!("{row}") };
+        let [name, message, bytes] = cells[..] else {
+            panic!("Give this row of {MESSAGE_REFERENCE} a type, a message, and bytes: {row}")
+        };
         let bytes = bytes.split(' ').map(|byte| u8::from_str_radix(byte, 16).expect("a byte"));
         let bytes: Vec<u8> = bytes.collect();
         let decoded = match name {
@@ -152,12 +170,13 @@ fn read_examples() {
             "FromHub" => decode::<FromHub>(&bytes),
             "FromParticipant" => decode::<FromParticipant>(&bytes),
             "ToParticipant" => decode::<ToParticipant>(&bytes),
-            _ => panic!("{row}"),
+            _ => panic!("Add a match arm that decodes {name}."),
         };
-        assert_eq!(decoded, message);
+        assert_eq!(decoded, message, "Fix the encoding of {name}, which doesn't round-trip.");
         count += 1;
     }
-    assert_eq!(count, 8);
+
+    assert_eq!(count, 8, "If you added or removed an example, update this count.");
 }
 
 fn decode<T: DeserializeOwned + Debug>(bytes: &[u8]) -> String {
@@ -167,8 +186,8 @@ fn decode<T: DeserializeOwned + Debug>(bytes: &[u8]) -> String {
     )
 }
 
-/// Two tables: the limits of HTTP requests, and those of pages.
-fn limits_of_the_hub() -> [String; 2] {
+/// Two tables: the limits of HTTP requests, and the limits of messages.
+fn limit_tables() -> [String; 2] {
     let Limits {
         request_bytes,
         waiting,
@@ -195,20 +214,10 @@ fn limits_of_the_hub() -> [String; 2] {
         ("choices", choices.to_string()),
         ("look_bytes", look_bytes.to_string()),
     ];
-    let table = limits("crates/hub-protocol/src/limits.rs", &values);
+    let table = limits_table("crates/hub-protocol/src/limits.rs", &values);
     let lines: Vec<&str> = table.lines().collect();
     let (head, rows) = lines.split_at(2);
-    let (of_terminals, of_pages) = rows.split_at(3);
-    [of_terminals, of_pages].map(|rows| [head, rows].concat().join("\n"))
-}
-
-/// The bytes have no names, so another order is another protocol. A line of the list has a file,
-/// a type, and its variants or fields.
-#[test]
-fn variants_and_fields_keep_their_order() {
-    for line in include_str!("wire-order.txt").lines() {
-        let words: Vec<&str> = line.split(' ').collect();
-        let names: Vec<_> = items(words[0], words[1]).into_iter().map(|item| item.name).collect();
-        assert_eq!(names, words[2..], "{}", words[1]);
-    }
+    // The first three limits apply to HTTP requests.
+    let (http_rows, message_rows) = rows.split_at(3);
+    [http_rows, message_rows].map(|rows| [head, rows].concat().join("\n"))
 }

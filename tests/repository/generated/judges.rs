@@ -5,48 +5,46 @@ use kvorum_raft::Rule;
 use kvorum_script::recording::Recording;
 use kvorum_sim::check::Property;
 
-use super::made::{Part, assert_made, code, table};
+use super::{Section, assert_up_to_date};
+use crate::markdown::{code, sentence, table};
 
 #[test]
-fn the_judges_document_has_the_tables_of_the_code() {
-    let parts: [Part; 3] =
-        [("properties", properties()), ("rules", rules()), ("modified", modified())];
-    assert_made("docs/reference/judges.md", &parts);
+fn the_checker_reference_is_up_to_date() {
+    let sections: [Section; 3] = [
+        ("properties", property_table()),
+        ("rules", rule_table()),
+        ("modified", modifying_action_table()),
+    ];
+
+    assert_up_to_date("docs/reference/judges.md", &sections);
 }
 
-fn properties() -> String {
+fn property_table() -> String {
     let row = |property: Property| {
-        let what = format!("**{}.** {}", property.title(), property.means());
-        vec![code(property.name()), what, property.section().to_string()]
+        let description = format!("**{}.** {}", property.title(), property.means());
+        vec![code(property.name()), description, property.section().to_string()]
     };
     let head = ["Property", "Description", "Source"];
     table(&head, Property::ALL.into_iter().map(row))
 }
 
-fn rules() -> String {
+fn rule_table() -> String {
     let row = |about: &kvorum_raft::RuleInfo| {
         let name = if about.rule.on_by_default() {
             code(about.name)
         } else {
             format!("{} (off by default)", code(about.name))
         };
-        let famous =
+        let counterexample =
             format!("[{}](../../content/counterexamples/{}.kvorum)", code(about.falls), about.name);
-        let what = sentence(about.guards);
-        vec![name, what, about.section.to_string(), famous]
+        let description = sentence(about.guards);
+        vec![name, description, about.section.to_string(), counterexample]
     };
     table(&["Rule", "Description", "Source", "Property at risk"], Rule::TABLE.iter().map(row))
 }
 
-/// Turns `no vote` into `No vote.`
-fn sentence(text: &str) -> String {
-    let mut letters = text.chars();
-    let first = letters.next().map(|first| first.to_uppercase().to_string()).unwrap_or_default();
-    format!("{first}{}.", letters.as_str())
-}
-
 /// A table of actions, and whether each marks a recording as modified.
-fn modified() -> String {
+fn modifying_action_table() -> String {
     let lines = [
         "kill n1 torn",
         "clock n1 rate 1.5",

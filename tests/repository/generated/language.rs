@@ -11,10 +11,12 @@ use kvorum_sim::cluster::{
     CLIENT_TIMEOUT, Cluster, ClusterConfig, Consistency, Disk, Link, MAX_NODES, SnapshotPolicy,
 };
 
-use super::made::{Part, assert_made, block, code, read, table};
-use super::source::{Item, items, names_of_table};
+use super::{Section, assert_up_to_date};
+use crate::files::read;
+use crate::markdown::{block, code, sentence, table};
+use crate::source::{Item, items, names_in_table};
 
-const SCRIPT: &str = "crates/script/src/syntax/mod.rs";
+const SYNTAX_FILE: &str = "crates/script/src/syntax/mod.rs";
 
 /// An expectation of each kind.
 const EXPECTATIONS: &[&str] = &[
@@ -74,27 +76,29 @@ const QUESTIONS: &[&str] = &[
 ];
 
 #[test]
-fn the_languages_document_has_the_tables_of_the_code() {
-    let parts: [Part; 9] = [
+fn the_language_reference_is_up_to_date() {
+    let sections: [Section; 9] = [
         ("index", index()),
         ("commands", GRAMMAR.iter().map(command).collect()),
         ("defaults", defaults()),
         ("expectations", expectations()),
-        ("counted", counted()),
+        ("counted", metrics()),
         ("waits", waits()),
         ("reads", reads()),
         ("messages", messages()),
         ("questions", questions()),
     ];
-    assert_made("docs/reference/language.md", &parts);
+
+    assert_up_to_date("docs/reference/language.md", &sections);
 }
 
-/// `examples.rs` plays the document's lesson and challenge, which use these directives.
 #[test]
-fn every_directive_of_a_lesson_is_explained() {
-    let text = read("docs/reference/lessons.md");
-    for name in names_of_table("crates/course/src/course_file/directives.rs", "DIRECTIVES") {
-        assert!(text.contains(&format!("| `#{name}")), "#{name} is not explained");
+fn the_lesson_reference_documents_every_directive() {
+    let document = "docs/reference/lessons.md";
+    let text = read(document);
+
+    for name in names_in_table("crates/course/src/course_file/directives.rs", "DIRECTIVES") {
+        assert!(text.contains(&format!("| `#{name}")), "Add a row for `#{name}` to {document}.");
     }
 }
 
@@ -105,14 +109,15 @@ fn index() -> String {
 
 fn command(form: &Form) -> String {
     let Form { syntax, help, example, .. } = form;
-    assert!(parse_statement(example).is_ok_and(|command| command.is_some()), "{example}");
+    assert!(
+        parse_statement(example).is_ok_and(|command| command.is_some()),
+        "Fix the example `{example}` in GRAMMAR so that it parses."
+    );
     let forms = alternatives(form.name(), syntax).join("\n");
-    let mut letters = help.chars();
-    let first = letters.next().map(|first| first.to_uppercase().to_string()).unwrap_or_default();
-    let what = format!("{first}{}.", letters.as_str());
+    let description = sentence(help);
     let example =
         if forms == *example { String::new() } else { format!(" Example: {}", code(example)) };
-    format!("### {}\n\n{}\n{what}{example}\n\n", form.name(), block("text", &forms))
+    format!("### {}\n\n{}\n{description}{example}\n\n", form.name(), block("text", &forms))
 }
 
 /// Splits a command's syntax into its forms, at each ` | ` outside of brackets.
@@ -142,13 +147,20 @@ fn variant(value: &impl Debug) -> String {
 
 /// A row for each variant in `all`, with its example lines. `kind` parses a line and returns its
 /// variant's name.
-fn kinds(all: Vec<Item>, lines: &[&str], kind: impl Fn(&str) -> String) -> Vec<Vec<String>> {
+fn variant_rows(all: Vec<Item>, lines: &[&str], kind: impl Fn(&str) -> String) -> Vec<Vec<String>> {
     let known: BTreeSet<&str> = all.iter().map(|item| item.name.as_str()).collect();
-    assert!(lines.iter().all(|line| known.contains(kind(line).as_str())), "each is of a kind");
+    assert!(
+        lines.iter().all(|line| known.contains(kind(line).as_str())),
+        "Remove the examples of variants that the table omits: {lines:?}"
+    );
     let row = |item: &Item| {
         let examples = lines.iter().filter(|line| kind(line) == item.name);
         let examples: Vec<String> = examples.map(|line| code(line)).collect();
-        assert!(!examples.is_empty(), "there is no example of {}", item.name);
+        assert!(
+            !examples.is_empty(),
+            "Add an example of {} to the lists at the top of this file.",
+            item.name
+        );
         vec![examples.join("<br>"), item.about.clone()]
     };
     all.iter().map(row).collect()
@@ -196,16 +208,19 @@ fn defaults() -> String {
 fn expectations() -> String {
     let kind = |line: &str| match parse_command(&format!("expect {line}")) {
         Ok(Some(Command::Expect(expect))) => variant(&expect),
-        other => panic!("{line}: {other:?}"),
+        other => panic!("Fix the example `{line}`, which parses as {other:?}."),
     };
-    table(&["Expectation", "What must be true"], kinds(items(SCRIPT, "Expect"), EXPECTATIONS, kind))
+    table(
+        &["Expectation", "What must be true"],
+        variant_rows(items(SYNTAX_FILE, "Expect"), EXPECTATIONS, kind),
+    )
 }
 
-fn counted() -> String {
+fn metrics() -> String {
     let items = items("crates/sim/src/check/tally/mod.rs", "Metric");
-    assert_eq!(items.len(), Metric::TABLE.len());
+    assert_eq!(items.len(), Metric::TABLE.len(), "List every variant in `Metric::TABLE`.");
     let row = |((name, counted), item): (&(&str, Metric), Item)| {
-        assert_eq!(variant(counted), item.name);
+        assert_eq!(variant(counted), item.name, "Order `Metric::TABLE` like the enum.");
         vec![
             code(name),
             item.about.replace("`SLOW_WRITE_THRESHOLD`", &SLOW_WRITE_THRESHOLD.to_string()),
@@ -218,11 +233,11 @@ fn waits() -> String {
     let kind = |line: &str| match parse_command(line) {
         Ok(Some(Command::Wait(Wait::Until { condition, .. }))) => variant(&condition),
         Ok(Some(Command::Wait(wait @ Wait::For(_)))) => variant(&wait),
-        other => panic!("{line}: {other:?}"),
+        other => panic!("Fix the example `{line}`, which parses as {other:?}."),
     };
-    let span = items(SCRIPT, "Wait").into_iter().filter(|item| item.name == "For");
-    let all = span.chain(items(SCRIPT, "Condition")).collect();
-    let table = table(&["Command", "When the wait ends"], kinds(all, WAITS, kind));
+    let span = items(SYNTAX_FILE, "Wait").into_iter().filter(|item| item.name == "For");
+    let all = span.chain(items(SYNTAX_FILE, "Condition")).collect();
+    let table = table(&["Command", "When the wait ends"], variant_rows(all, WAITS, kind));
     format!(
         "{table}\nBy default, the script fails if the condition isn't met within {} of cluster \
          time. Use `for at most` to set a different limit.",
@@ -233,7 +248,7 @@ fn waits() -> String {
 fn reads() -> String {
     let items = items("crates/sim/src/cluster/clients/client.rs", "Consistency");
     let row = |(consistency, item): (Consistency, Item)| {
-        assert_eq!(variant(&consistency), item.name);
+        assert_eq!(variant(&consistency), item.name, "Order `Consistency::ALL` like the enum.");
         vec![code(consistency.name()), item.about]
     };
     table(&["Kind of read", "Description"], Consistency::ALL.into_iter().zip(items).map(row))
@@ -246,11 +261,10 @@ fn messages() -> String {
 fn questions() -> String {
     let kind = |line: &str| match parse_command(line) {
         Ok(Some(Command::Why(question))) => variant(&question),
-        other => panic!("{line}: {other:?}"),
+        other => panic!("Fix the example `{line}`, which parses as {other:?}."),
     };
-    // The page's buttons ask for a broken property and for a field of a program's memory; the
-    // language does not.
+    // Only the app's buttons can ask about a broken property or a field of a program's memory.
     let mut all = items("crates/script/src/syntax/question.rs", "Question");
     all.retain(|item| !["Broken", "Field"].contains(&item.name.as_str()));
-    table(&["Question", "What it explains"], kinds(all, QUESTIONS, kind))
+    table(&["Question", "What it explains"], variant_rows(all, QUESTIONS, kind))
 }

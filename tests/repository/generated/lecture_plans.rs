@@ -1,11 +1,12 @@
-//! `docs/teach/class.md`: the plans of lectures.
+//! `docs/teach/class.md`: the lecture plans.
 
 use kvorum_course::{LECTURE_PLANS, LecturePart, LecturePlan};
 
-use super::made::{assert_made, table};
+use super::assert_up_to_date;
+use crate::markdown::table;
 
 #[test]
-fn the_plans_of_the_page_are_listed() {
+fn the_lecture_plans_are_up_to_date() {
     let row = |part: &LecturePart| {
         vec![part.start_minute.to_string(), format!("*{}*", part.title()), part.prompt.to_string()]
     };
@@ -13,5 +14,7 @@ fn the_plans_of_the_page_are_listed() {
         let title = format!("{minutes}-minute class");
         table(&["Minute", &title, "Prompt for students"], parts.iter().map(row)) + "\n"
     };
-    assert_made("docs/teach/class.md", &[("plans", LECTURE_PLANS.iter().map(plan).collect())]);
+
+    let plans: String = LECTURE_PLANS.iter().map(plan).collect();
+    assert_up_to_date("docs/teach/class.md", &[("plans", plans)]);
 }
