@@ -15,17 +15,17 @@ use kvorum_search::Search;
 use suites::recorded;
 
 #[test]
-fn a_recorded_run_has_its_digests() {
+fn a_scripted_run_matches_its_recorded_digests() {
     expect_file!["../recorded/digests.txt"].assert_eq(&recorded::scripted_run_digests());
 }
 
 #[test]
-fn a_run_with_a_base_leads_to_the_recorded_next_one() {
+fn the_run_after_a_base_matches_its_recording() {
     expect_file!["../recorded/base-next.kvorum"].assert_eq(&recorded::run_after_base());
 }
 
 #[test]
-fn fifty_runs_of_the_swarm_have_their_digests() {
+fn swarm_runs_match_their_recorded_digests() {
     expect_file!["../recorded/swarm.txt"]
         .assert_eq(&recorded::swarm_digests(recorded::SWARM_SEEDS));
 }
@@ -36,9 +36,10 @@ fn solutions_of_challenges_are_graded_as_recorded() {
 }
 
 #[test]
-fn runs_of_every_behavior_play_as_they_were_recorded() {
+fn runs_of_every_simulation_version_replay_as_recorded() {
     let last = recorded::RUNS.len();
     assert_eq!(last.to_string(), Behavior::NEWEST.to_string(), "each behavior has recorded runs");
+
     for (number, runs) in (1..).zip(recorded::RUNS) {
         if runs.is_empty() && number == last {
             // A new behavior has no recorded runs yet, so record them.
@@ -46,15 +47,16 @@ fn runs_of_every_behavior_play_as_they_were_recorded() {
             expect_file![file].assert_eq(&new_runs());
             continue;
         }
-        let now = recorded::replay_links(runs);
-        for (line, recorded) in now.lines().zip(runs.lines()) {
+
+        let replayed = recorded::replay_links(runs);
+        for (line, recorded) in replayed.lines().zip(runs.lines()) {
             assert_eq!(line, recorded, "behavior {number} has changed");
         }
     }
 }
 
 #[test]
-fn the_runs_that_ea33b4f0_saved_open_with_their_digests() {
+fn runs_saved_by_a_prerelease_of_0_3_0_open_with_their_digests() {
     let read = |name: &str| {
         std::fs::read_to_string(format!("{}/tests/recorded/0.3.0-pre/{name}", crate::ROOT))
             .expect("a recorded file")
@@ -62,6 +64,7 @@ fn the_runs_that_ea33b4f0_saved_open_with_their_digests() {
     let runs: BTreeMap<String, (String, u64)> =
         serde_json::from_str(&read("runs.json")).expect("digests and numbers of events");
     assert_eq!(runs.len(), 33);
+
     for (name, expected) in runs {
         let archive = Archive::parse(&read(&format!("runs/{name}"))).expect("a saved run");
         let mut playground = Playground::new(1, 0);
@@ -69,6 +72,7 @@ fn the_runs_that_ea33b4f0_saved_open_with_their_digests() {
         while playground.progress().is_some() {
             playground.apply(Input::Advance(RealTime::ZERO)).expect("it plays");
         }
+
         let digest = playground.bookmark().digest.expect("a digest").to_string();
         assert_eq!((digest, playground.view().clock.events), expected, "{name}");
     }

@@ -92,7 +92,7 @@ fn no_step_takes_too_long_at_the_automatic_speed() {
 
 /// The compiler doesn't warn about a public function that nothing calls.
 #[test]
-fn both_test_programs_run_every_function_of_the_suite() {
+fn both_test_binaries_call_every_function_of_the_lesson_suite() {
     let callers = ["tests/library/lessons.rs", "crates/js/tests/programs/lessons.rs"];
     for caller in callers {
         let calls = fs::read_to_string(format!("{}/{caller}", crate::ROOT)).unwrap();

@@ -1,6 +1,8 @@
 //! Runs a small batch of randomly generated clusters and tests that the failures it finds can be
 //! shrunk. To run a larger batch, use `kvorum swarm`.
 
+use std::collections::BTreeSet;
+
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Bookmark, Input, Playground};
@@ -13,37 +15,45 @@ use kvorum_sim::cluster::{Action, FaultKind};
 use test_support::sweep;
 
 #[test]
-fn random_clusters_under_random_faults_break_nothing() {
+fn random_clusters_with_random_faults_violate_no_property() {
     let mut events = 0;
     for seed in 0..200 {
         let report = Search::default().run(seed);
         events += report.events;
         assert_eq!(report.finding, None, "kvorum swarm --seeds {seed}..{}", seed + 1);
     }
-    assert!(events > 500_000, "something happened: {events} events");
+
+    assert!(events > 500_000, "the runs are too short: {events} events");
 }
 
-/// Seeds that once found a bug are kept, so that it never comes back.
 #[test]
-fn seeds_that_once_found_a_bug_find_none() {
-    // 41: a change that was not committed yet was reported as done, and its machine switched off.
-    // 874, 4066: the last server with the newest log was not a member any more and started no
-    // election. 2071: a machine that was switched off while it was being added was added all the
-    // same. 27242, 43922: a server became a member while a response that said otherwise was in
-    // flight. 10: a client gave its new session the name of the one before. 125888: a server that
-    // was removed and taken back was switched off by one that knew of no members yet. 123138: a
-    // follower far behind came nearer, entry by entry, and was given up too early. 825686: an
-    // answer to what a leader had sent in an earlier term counted in the one that it led now.
-    // 14203, 36979: a server whose disk had failed while it was paused stopped after everything was
-    // restored, and the search did not start it again.
-    let seeds = [10, 41, 874, 2071, 4066, 14203, 27242, 36979, 43922, 125888, 123138, 825686];
+fn regression_seeds_violate_no_property() {
+    // Each comment says what the seeds below it check.
+    #[rustfmt::skip]
+    let seeds = [
+        // A client's new session gets a different ID than its previous one.
+        10,
+        // A membership change isn't reported as done until it's committed.
+        41,
+        // A removed node still starts an election if it's the only one with the newest log.
+        874, 4066,
+        // A node that's shut down while it's being added doesn't become a member.
+        2071,
+        // The search restarts a node that stops late because its disk failed during a pause.
+        14203, 36979,
+        // A node can become a member while a response that says otherwise is in flight.
+        27242, 43922,
+        // A node that's removed and added back isn't shut down by one that knows no members yet.
+        125888,
+        // A follower that's far behind gets enough time as long as it's making progress.
+        123138,
+        // A leader ignores responses to messages that it sent in an earlier term.
+        825686,
+    ];
+
     for seed in seeds {
-        assert_eq!(
-            Search::default().run(seed).finding,
-            None,
-            "kvorum swarm --seeds {seed}..{}",
-            seed + 1
-        );
+        let finding = Search::default().run(seed).finding;
+        assert_eq!(finding, None, "kvorum swarm --seeds {seed}..{}", seed + 1);
     }
 }
 
@@ -51,7 +61,7 @@ fn seeds_that_once_found_a_bug_find_none() {
 /// responses. Answering each copy, and the copies of those answers, would lead to millions of
 /// messages.
 #[test]
-fn copies_of_messages_do_not_beget_more() {
+fn duplicated_messages_do_not_cause_a_message_storm() {
     let events = Search::default().run(24846).events;
     assert!(events < 100_000, "kvorum swarm --seeds 24846..24847: {events} events");
 }
@@ -82,27 +92,35 @@ const BREAKING_SEEDS: &[(Rule, u64, Property)] = &[
     (Rule::FirstNodeLeads, 98, Property::LeaderCompleteness),
 ];
 
-/// A search without a rule, in clusters small enough for the page.
-fn without(rule: Rule) -> Search {
+/// A search without a rule, in clusters small enough for the app.
+fn search_without(rule: Rule) -> Search {
     Search { most_nodes: 5, ..Search::for_rule(rule) }
 }
 
 #[test]
-fn without_a_rule_its_property_falls() {
-    let mut rules: Vec<Rule> = BREAKING_SEEDS.iter().map(|(rule, ..)| *rule).collect();
-    rules.sort();
-    let mut all: Vec<Rule> = Rule::TABLE.iter().map(|about| about.rule).collect();
-    all.sort();
-    assert_eq!(rules, all, "each rule has its seed");
+fn every_rule_has_a_breaking_seed() {
+    let mut rules_with_seeds: Vec<Rule> = BREAKING_SEEDS.iter().map(|(rule, ..)| *rule).collect();
+    let mut all_rules: Vec<Rule> = Rule::TABLE.iter().map(|about| about.rule).collect();
+    rules_with_seeds.sort();
+    all_rules.sort();
+
+    assert_eq!(rules_with_seeds, all_rules);
+}
+
+#[test]
+fn disabling_a_rule_violates_its_property() {
     for (rule, seed, property) in BREAKING_SEEDS {
-        let line = line(*rule, *seed);
+        let command = swarm_command(*rule, *seed);
         assert_eq!(rule.about().falls, property.name());
-        let Some(Finding::Broken(_, violation)) = without(*rule).run(*seed).finding else {
-            panic!("{line} breaks nothing");
+
+        let Some(Finding::Broken(_, violation)) = search_without(*rule).run(*seed).finding else {
+            panic!("{command} violates nothing");
         };
-        assert_eq!(violation.property, *property, "{line}");
-        let sound = Search { switched: Vec::new(), ..without(*rule) };
-        assert_eq!(sound.run(*seed).finding, None, "{line}, but with the rule");
+        assert_eq!(violation.property, *property, "{command}");
+
+        // The same seed passes with the rule enabled.
+        let with_rule = Search { switched: Vec::new(), ..search_without(*rule) };
+        assert_eq!(with_rule.run(*seed).finding, None, "{command}, but with the rule");
     }
 }
 
@@ -117,52 +135,74 @@ const AIMED_AT: [Rule; 7] = [
     Rule::ReadConfirmation,
 ];
 
-/// The search as the page runs it.
-fn aimed(rule: Rule) -> Search {
-    Search { aimed_at: vec![rule], ..without(rule) }
+/// A search that disables `rule` and aims its faults at it, as the app does.
+fn aimed_search(rule: Rule) -> Search {
+    Search { aimed_at: vec![rule], ..search_without(rule) }
 }
 
 #[test]
-fn aimed_faults_soon_show_what_a_rule_guards_and_break_nothing_with_it() {
+fn aimed_faults_expose_a_disabled_rule_within_100_runs() {
     for rule in AIMED_AT {
         let breaks = |seed: &u64| {
-            let finding = aimed(rule).run(*seed).finding;
+            let finding = aimed_search(rule).run(*seed).finding;
             matches!(finding, Some(Finding::Broken(..)))
         };
-        assert!((0..100).any(|seed| breaks(&seed)), "{rule}: no find in 100 runs");
-        let sound = Search { aimed_at: vec![rule], ..Search::default() };
+        assert!((0..100).any(|seed| breaks(&seed)), "{rule}: no violation in 100 runs");
+    }
+}
+
+#[test]
+fn aimed_faults_violate_nothing_while_the_rule_is_enabled() {
+    for rule in AIMED_AT {
+        let with_rule = Search { aimed_at: vec![rule], ..Search::default() };
         for seed in 0..20 {
-            let line = format!("kvorum swarm --seeds {seed}..{} --aim-at {rule}", seed + 1);
-            assert_eq!(sound.run(seed).finding, None, "{line}");
+            let command = format!("kvorum swarm --seeds {seed}..{} --aim-at {rule}", seed + 1);
+            assert_eq!(with_rule.run(seed).finding, None, "{command}");
         }
     }
 }
 
-/// Aiming changes only some runs, and none if it needs a kind of fault that is switched off.
+/// Counts how many of the first ten runs differ if the search doesn't aim its faults.
+fn runs_changed_by_aiming(search: &Search) -> usize {
+    let unaimed = Search { aimed_at: Vec::new(), ..search.clone() };
+    (0..10).filter(|seed| search.run(*seed) != unaimed.run(*seed)).count()
+}
+
 #[test]
-fn faults_are_aimed_in_some_runs_and_only_with_the_kinds_that_may_be() {
+fn aiming_changes_some_runs_but_not_all() {
     for rule in AIMED_AT {
-        let changed = |search: &Search| {
-            let plain = Search { aimed_at: Vec::new(), ..search.clone() };
-            (0..10).filter(|seed| search.run(*seed) != plain.run(*seed)).count()
-        };
-        let search = aimed(rule);
-        assert!((1..10).contains(&changed(&search)), "{rule}");
-        let mut calm = search.clone();
-        calm.faults.retain(|kind| *kind != FaultKind::Leader);
-        assert_eq!(changed(&calm), 0, "{rule}");
-        let small = Search { most_nodes: 3, ..search };
-        assert!((0..10).all(|seed| small.record(seed).1.cluster_config.nodes == 3), "{rule}");
+        let changed = runs_changed_by_aiming(&aimed_search(rule));
+
+        assert!((1..10).contains(&changed), "{rule}: {changed} of 10 runs");
     }
 }
 
-/// The faults that twelve trials have with this value of `--faults`, among drop, duplicate, cut and
-/// kill.
-fn injected(faults: &str) -> Vec<&'static str> {
+#[test]
+fn aiming_changes_nothing_if_leader_faults_are_disabled() {
+    for rule in AIMED_AT {
+        let mut search = aimed_search(rule);
+        search.faults.retain(|kind| *kind != FaultKind::Leader);
+
+        assert_eq!(runs_changed_by_aiming(&search), 0, "{rule}");
+    }
+}
+
+#[test]
+fn aiming_respects_the_maximum_cluster_size() {
+    for rule in AIMED_AT {
+        let search = Search { most_nodes: 3, ..aimed_search(rule) };
+
+        assert!((0..10).all(|seed| search.record(seed).1.cluster_config.nodes == 3), "{rule}");
+    }
+}
+
+/// Returns which of drop, duplicate, cut, and kill occur in 12 trials with this `--faults` list.
+fn injected_faults(faults: &str) -> Vec<&'static str> {
     let choice: FaultChoice = faults.parse().expect("a list of faults");
     let (faults, background) = choice.for_trials(&FaultKind::ALL).expect("a search can use them");
     let search = Search { faults, most_nodes: 3, ..Search::default() };
-    let mut names = std::collections::BTreeSet::new();
+
+    let mut names = BTreeSet::new();
     for seed in 0..12 {
         for timed in record_trial(&search, background, seed, &[]).1.actions {
             match timed.action {
@@ -181,16 +221,16 @@ fn injected(faults: &str) -> Vec<&'static str> {
 }
 
 #[test]
-fn a_list_with_none_or_a_fault_of_messages_gives_only_its_faults() {
-    assert_eq!(injected("none"), [""; 0]);
-    assert_eq!(injected("drop"), ["drop"]);
-    assert_eq!(injected("duplicate,kill"), ["duplicate", "kill"]);
-    assert_eq!(injected("none,kill"), ["kill"]);
-    assert_eq!(injected("kill,none"), ["kill"]);
+fn a_fault_list_with_none_or_a_message_fault_injects_only_the_listed_faults() {
+    assert_eq!(injected_faults("none"), [""; 0]);
+    assert_eq!(injected_faults("drop"), ["drop"]);
+    assert_eq!(injected_faults("duplicate,kill"), ["duplicate", "kill"]);
+    assert_eq!(injected_faults("none,kill"), ["kill"]);
+    assert_eq!(injected_faults("kill,none"), ["kill"]);
 }
 
 #[test]
-fn a_fault_that_is_left_out_is_no_part_of_another() {
+fn an_excluded_fault_is_not_injected_as_part_of_another_fault() {
     for (list, commands) in [
         ("no-kill", &["kill", "restart"][..]),
         ("no-pause", &["pause"]),
@@ -200,6 +240,7 @@ fn a_fault_that_is_left_out_is_no_part_of_another() {
         let choice: FaultChoice = list.parse().expect("a list of faults");
         let (faults, background) = choice.for_trials(&FaultKind::ALL).expect("possible faults");
         let search = Search { faults, most_nodes: 3, ..Search::default() };
+
         for timed in (0..12).flat_map(|seed| record_trial(&search, background, seed, &[]).1.actions)
         {
             let line = timed.action.to_string();
@@ -209,45 +250,54 @@ fn a_fault_that_is_left_out_is_no_part_of_another() {
 }
 
 #[test]
-fn other_lists_keep_the_faults_that_every_trial_has() {
-    assert_eq!(injected("kill"), ["cut", "drop", "duplicate", "kill"]);
-    assert_eq!(injected("no-drop"), ["cut", "duplicate", "kill"]);
+fn background_faults_stay_enabled_unless_the_fault_list_replaces_or_excludes_them() {
+    assert_eq!(injected_faults("kill"), ["cut", "drop", "duplicate", "kill"]);
+    assert_eq!(injected_faults("no-drop"), ["cut", "duplicate", "kill"]);
 }
 
-fn line(rule: Rule, seed: u64) -> String {
+/// Returns the command that reproduces a run without `rule`.
+fn swarm_command(rule: Rule, seed: u64) -> String {
     format!("kvorum swarm --seeds {seed}..{} --rule-off {rule} --most-nodes 5", seed + 1)
 }
 
-/// A finding is shrunk, and the shrunk run breaks the same property when its link is opened.
 #[test]
-fn a_find_is_shrunk_and_its_link_breaks_the_same_property() {
+fn a_failing_run_shrinks_to_a_small_one_that_violates_the_same_property() {
     for (rule, seed, property) in sweep::sample(4, BREAKING_SEEDS) {
-        let line = line(*rule, *seed);
-        let (_, recording) = without(*rule).record(*seed);
+        let command = swarm_command(*rule, *seed);
+        let (_, recording) = search_without(*rule).record(*seed);
+
         let mut sizes = Vec::new();
-        let small = shrink(&recording, *property, Effort(1_000_000), |size| sizes.push(size));
-        let small = small.unwrap_or_else(|| panic!("{line} breaks when it is played again"));
-        let ShrunkRun { before, after, .. } = small;
-        println!("| {rule} | {seed} | {before:?} | {after:?} | {} |", small.tries);
-        assert!(after.nodes <= 5 && after.actions <= 30, "{line}: {after:?}");
-        assert!((after.nodes, after.actions) <= (before.nodes, before.actions), "{line}");
+        let shrunk = shrink(&recording, *property, Effort(1_000_000), |size| sizes.push(size));
+        let shrunk = shrunk.unwrap_or_else(|| panic!("{command} breaks when it is played again"));
+        let ShrunkRun { before, after, .. } = shrunk;
+
+        // The run is small, and no step of the shrinking made it larger.
+        println!("| {rule} | {seed} | {before:?} | {after:?} | {} |", shrunk.tries);
+        assert!(after.nodes <= 5 && after.actions <= 30, "{command}: {after:?}");
+        assert!((after.nodes, after.actions) <= (before.nodes, before.actions), "{command}");
         assert!(sizes.iter().is_sorted_by(|a, b| (a.nodes, a.actions) >= (b.nodes, b.actions)));
-        let is_off = |timed: &kvorum_script::recording::TimedAction| {
+
+        // It still disables the rule.
+        let disables_rule = |timed: &kvorum_script::recording::TimedAction| {
             timed.action.to_string().starts_with(&format!("rule {rule} "))
         };
-        assert!(small.recording.actions.iter().any(is_off), "{line}: still without the rule");
+        assert!(
+            shrunk.recording.actions.iter().any(disables_rule),
+            "{command}: still without the rule"
+        );
 
-        let playground = opened(&small);
-        assert_eq!(playground.digest(), small.digest, "{line}");
+        // Its link replays to the same violation.
+        let playground = open_link_to(&shrunk);
+        assert_eq!(playground.digest(), shrunk.digest, "{command}");
         let verdicts = playground.verdicts();
         let verdict = verdicts.iter().find(|verdict| verdict.property == property.name());
-        assert!(verdict.is_some_and(|verdict| verdict.broken.is_some()), "{line}");
+        assert!(verdict.is_some_and(|verdict| verdict.broken.is_some()), "{command}");
     }
 }
 
 /// A playground in which the finding's link was opened.
-fn opened(small: &ShrunkRun) -> Playground {
-    let ShrunkRun { recording, shown, digest, .. } = small.clone();
+fn open_link_to(shrunk: &ShrunkRun) -> Playground {
+    let ShrunkRun { recording, shown, digest, .. } = shrunk.clone();
     let bookmark = Bookmark { digest: Some(digest), ..Bookmark::new(recording, shown) };
     let read = Bookmark::parse(&bookmark.to_fragment()).expect("it is a link");
     let mut playground = Playground::new(1, 0);
@@ -260,38 +310,40 @@ fn opened(small: &ShrunkRun) -> Playground {
     playground
 }
 
-/// A run that breaks nothing is not shrunk.
 #[test]
-fn a_sound_run_is_not_shrunk() {
+fn a_run_without_a_violation_is_not_shrunk() {
     let (report, recording) = Search::default().record(3);
     assert_eq!(report.finding, None);
-    let small = shrink(&recording, Property::ElectionSafety, Effort(1_000_000), |_| {});
-    assert_eq!(small, None);
+
+    let shrunk = shrink(&recording, Property::ElectionSafety, Effort(1_000_000), |_| {});
+    assert_eq!(shrunk, None);
 }
 
-/// With any rule off nothing may panic.
 #[test]
-fn without_any_one_rule_nothing_panics() {
+fn disabling_any_single_rule_does_not_cause_a_panic() {
     for about in &Rule::TABLE {
         for seed in 0..5 {
             assert!(Search::for_rule(about.rule).run(seed).events > 0, "{} {seed}", about.name);
         }
     }
+
     // A leader lacks committed entries, and sends its own after a snapshot that has them.
-    assert!(without(Rule::StepDown).run(5_001_203).events > 0);
+    assert!(search_without(Rule::StepDown).run(5_001_203).events > 0);
 }
 
 /// The results of a search that has judged a single property.
-fn search_with(judgment: Judgment) -> SearchJudgments {
+fn results_with(judgment: Judgment) -> SearchJudgments {
     let mut search = SearchJudgments::default();
     search.judgments.push((Property::OneVote.name(), judgment));
     search
 }
 
 #[test]
-fn a_violation_outweighs_evidence_and_evidence_outweighs_its_absence() {
+fn merging_judgments_adds_up_evidence_and_keeps_the_earliest_violation() {
     let votes = |count| Judgment::of_count(count, Unit::VOTES, "no {}", "");
     let broken = |at| Judgment::Broken { at: Time::from_micros(at), how: String::new() };
+
+    // Each case lists two judgments and the result of merging them.
     let cases = [
         (votes(0), votes(0), votes(0)),
         (votes(0), votes(2), votes(2)),
@@ -300,11 +352,13 @@ fn a_violation_outweighs_evidence_and_evidence_outweighs_its_absence() {
         (votes(1), broken(2), broken(2)),
         (broken(1), broken(2), broken(1)),
     ];
+
+    // The order of merging doesn't matter.
     for (one, other, expected) in cases {
         for (first, added) in [(one.clone(), other.clone()), (other, one)] {
-            let mut sum = search_with(first);
-            sum.merge(&search_with(added));
-            assert_eq!(sum.judgments, search_with(expected.clone()).judgments);
+            let mut sum = results_with(first);
+            sum.merge(&results_with(added));
+            assert_eq!(sum.judgments, results_with(expected.clone()).judgments);
         }
     }
 }

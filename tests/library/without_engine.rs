@@ -1,17 +1,18 @@
 //! A process without a JavaScript engine, like the page before it has loaded one. An installed
 //! engine stays for the whole process, so no test in this binary may install one.
 
-#![allow(clippy::unwrap_used, reason = "a test that fails says where")]
+#![allow(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 use std::sync::Arc;
 
+use expect_test::expect;
 use kvorum_course::{Experiment, PROTOCOLS};
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Archive, Input, Playground};
 use kvorum_script::{Runner, Verbosity};
 use kvorum_sim::program::{Context, Engine, Event, Failure, ProgramValue, Source, StepOutput};
 
-fn three_branches() -> Playground {
+fn playground_with_three_branches() -> Playground {
     let mut playground = Playground::new(3, 7);
     for line in ["heal", "kill n1", "kill n2"] {
         playground.apply(Input::Seek(Time::ZERO)).unwrap();
@@ -26,23 +27,28 @@ fn three_branches() -> Playground {
 }
 
 #[test]
-fn a_run_with_a_program_is_refused_where_nothing_runs_it() {
-    let mut playground = three_branches();
-    let shown = |it: &Playground| (it.archive(), it.digest(), it.instant(), it.branch());
-    let before = shown(&playground);
+fn a_program_is_rejected_without_an_engine_and_the_current_run_is_kept() {
+    let mut playground = playground_with_three_branches();
+    let state = |it: &Playground| (it.archive(), it.digest(), it.instant(), it.branch());
+    let before = state(&playground);
     let line = "program \"({ start(node) { node.log('hello') } })\"";
+
+    // Open a file that loads the program.
     let text = format!("# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 {line}\n");
     let archive = Archive::parse(&text).unwrap();
-    let why = playground.apply(Input::Open(Box::new(archive))).unwrap_err().to_string();
-    assert!(why.contains("run `kvorum replay LINK_OR_FILE` in a terminal"), "{why}");
+    let error = playground.apply(Input::Open(Box::new(archive))).unwrap_err().to_string();
+    expect![""].assert_eq(&error);
     assert_eq!(playground.progress(), None);
-    let why = playground.apply(Input::Console(line.to_string())).unwrap_err().to_string();
-    assert!(why.contains("in a terminal with `kvorum run --program"), "{why}");
-    assert_eq!(shown(&playground), before, "nothing else has changed");
+
+    // Load the program from the console.
+    let error = playground.apply(Input::Console(line.to_string())).unwrap_err().to_string();
+    expect![""].assert_eq(&error);
+
+    assert_eq!(state(&playground), before, "nothing else has changed");
 }
 
 #[test]
-fn an_experiment_has_no_result_where_nothing_runs_its_program() {
+fn an_experiment_fails_without_an_engine() {
     assert!(PROTOCOLS.iter().all(|protocol| Experiment::NodeDies.on(protocol).is_err()));
 }
 
@@ -60,11 +66,13 @@ impl Engine for NamedEngine {
 }
 
 #[test]
-fn a_program_runs_on_the_engine_that_it_carries() {
+fn a_program_runs_on_the_engine_attached_to_its_source() {
     for name in ["the first engine", "the second engine"] {
         let source = Source::with_engine("the same text", Arc::new(NamedEngine(name)));
         let mut runner = Runner::with_program(Verbosity::Details, source);
         let result = runner.run_script("cluster 1 seed 1\nexpect holds");
+
+        // The failure names the engine that ran the step.
         let output = format!("{result:?} {:?}", runner.take_story());
         assert!(output.contains(name), "{output}");
     }

@@ -4,26 +4,28 @@ use expect_test::expect;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::Explanation;
 use kvorum_playground::{Input, ViewSource};
+use kvorum_raft::NodeId;
 use kvorum_script::Question;
 use kvorum_trace::{Observation, Source, format};
 
-use super::{KILLED, PARTITIONED, REPLACED, TWO_LEADERS, TraceBuilder, ended};
+use super::{KILLED, PARTITIONED, REPLACED, TWO_LEADERS, TraceBuilder, open_at_end};
 
 fn ask(trace: &mut Observation, question: Question) -> Explanation {
     assert_eq!(trace.apply(Input::Why(question)), Ok(None));
     Explanation::clone(&trace.explanation().expect("an answer, at once"))
 }
 
+/// Asks `question` at the end of a trace, and returns the explanation as text.
 fn why(text: &str, question: Question) -> String {
-    ask(&mut ended(text), question).lines().join("\n")
+    ask(&mut open_at_end(text), question).lines().join("\n")
 }
 
 fn leader(text: &str) -> u32 {
-    ended(text).view().summary.leader.expect("a leader").0
+    open_at_end(text).view().summary.leader.expect("a leader").0
 }
 
 #[test]
-fn a_real_leader_goes_back_to_the_fault_that_removed_the_one_before() {
+fn a_new_leader_in_etcd_is_traced_back_to_the_crash_of_the_previous_one() {
     expect![[r#"
         1. 0.571s n2 is killed and loses everything that wasn't saved to disk.
         2. 1.586s n1's election timer expires after 1046 ms, so it starts a pre-vote for term 3 (thesis §9.6). (from 1)
@@ -33,6 +35,10 @@ fn a_real_leader_goes_back_to_the_fault_that_removed_the_one_before() {
         6. 1.597s n1 counts n3's vote and now has 2 of the 2 votes it needs (§5.2). (from 5)
         7. 1.598s n1 becomes leader of term 3 with 2 of 3 votes (§5.2). (from 4, 6)"#]]
     .assert_eq(&why(KILLED, Question::Role(leader(KILLED))));
+}
+
+#[test]
+fn a_new_term_in_etcd_is_traced_back_to_the_partition() {
     expect![[r#"
         1. 0.582s The network is split: n1.
         2. 1.565s n3's election timer expires after 986 ms, so it starts a pre-vote for term 4 (thesis §9.6). (from 1)
@@ -43,7 +49,7 @@ fn a_real_leader_goes_back_to_the_fault_that_removed_the_one_before() {
 }
 
 #[test]
-fn a_real_value_goes_back_to_its_request() {
+fn a_value_in_etcd_is_traced_back_to_its_request() {
     expect![[r#"
         1. 1.618s You sent `set color green` to n1.
         2. 1.622s n1 appends entry 11 and sends it to its followers (§5.3). (from 1)
@@ -56,7 +62,7 @@ fn a_real_value_goes_back_to_its_request() {
 }
 
 #[test]
-fn two_leaders_go_back_to_the_second_vote() {
+fn two_leaders_are_traced_back_to_the_second_vote() {
     expect![[r#"
         1. 0.100s n1's election timer expires after 150 ms, so it starts an election for term 1 (§5.2).
         2. 0.105s n2 votes for n1 in term 1 (§5.2). (from 1)
@@ -72,9 +78,10 @@ fn two_leaders_go_back_to_the_second_vote() {
 }
 
 #[test]
-fn a_second_vote_goes_back_to_the_restart_in_between() {
-    let mut story = TraceBuilder::new();
-    story.elects(1, 2, 1).does("kill n2").does("restart n2").elects(3, 2, 1);
+fn a_second_vote_is_traced_back_to_the_restart_in_between() {
+    let mut builder = TraceBuilder::new();
+    builder.election(1, 2, 1).action("kill n2").action("restart n2").election(3, 2, 1);
+
     expect![[r#"
         1. 0.002s n1 starts an election for term 1.
         2. 0.004s n2 votes for n1 in term 1 (§5.2). (from 1)
@@ -83,11 +90,11 @@ fn a_second_vote_goes_back_to_the_restart_in_between() {
         5. 0.010s n3 starts an election for term 1.
         6. 0.012s n2 votes for n3 in term 1 (§5.2). (from 2, 4, 5)
         7. 0.012s A property was violated. one-vote: n2 has voted for both n1 and n3 in term 1. (from 2, 6)"#]]
-    .assert_eq(&why(&story.text, Question::Broken("one-vote")));
+    .assert_eq(&why(&builder.text, Question::Broken("one-vote")));
 }
 
 #[test]
-fn a_replaced_entry_goes_back_to_both_leaders() {
+fn a_replaced_entry_is_traced_back_to_both_leaders() {
     expect![[r#"
         1. 1.000s n1's election timer expires after 1500 ms, so it starts an election for term 1 (§5.2).
         2. 1.050s n2 votes for n1 in term 1 (§5.2). (from 1)
@@ -110,12 +117,18 @@ fn a_replaced_entry_goes_back_to_both_leaders() {
 }
 
 #[test]
-fn an_answer_goes_back_along_messages_that_are_not_understood() {
-    let mut story = TraceBuilder::new();
-    story.mail((2, 1), "Other", 0, "").asks(1, "set x 1", 1).answers(1, "\"written\"");
-    story.does("kill n1").does("restart n1").asks(2, "get x", 2);
-    story.mail((3, 2), "Other", 0, "").mail((2, 1), "Other", 0, "").mail((1, 2), "Other", 0, "");
-    story.answers(2, r#"{"value":null}"#);
+fn a_response_is_traced_back_through_messages_of_unknown_kinds() {
+    let mut builder = TraceBuilder::new();
+    builder.message((2, 1), "Other", 0, "").request(1, "set x 1", 1).response(1, "\"written\"");
+    builder.action("kill n1").action("restart n1").request(2, "get x", 2);
+    builder.message((3, 2), "Other", 0, "").message((2, 1), "Other", 0, "").message(
+        (1, 2),
+        "Other",
+        0,
+        "",
+    );
+    builder.response(2, r#"{"value":null}"#);
+
     expect![[r#"
         1. 0.004s You sent `set x 1` to n1.
         2. 0.005s n1 replies to `set x 1`. (from 1)
@@ -129,13 +142,13 @@ fn an_answer_goes_back_along_messages_that_are_not_understood() {
         10. 0.017s Result of `get x`: Key not found. (from 9)
         11. 0.017s A property was violated. linearizability: no ordering of the clients' operations can explain the response to request 2. (from 3, 10)
         The trace doesn't show what determined n1's response to `set x 1`, or what determined n2's response to `get x`."#]]
-    .assert_eq(&why(&story.text, Question::Broken("linearizability")));
+    .assert_eq(&why(&builder.text, Question::Broken("linearizability")));
 }
 
 #[test]
-fn what_was_not_seen_is_said() {
-    let mut story = TraceBuilder::new();
-    story.tell(r#""status":{"node":1,"term":7,"leader":1,"commit_index":4,"last_applied":4}"#);
+fn an_explanation_says_which_evidence_the_trace_lacks() {
+    let mut builder = TraceBuilder::new();
+    builder.event(r#""status":{"node":1,"term":7,"leader":1,"commit_index":4,"last_applied":4}"#);
     let questions = [
         Question::Role(1),
         Question::Term(1),
@@ -146,6 +159,7 @@ fn what_was_not_seen_is_said() {
         Question::Role(9),
         Question::Broken("one-vote"),
     ];
+
     expect![[r#"
         1. 0.002s n1 reports that it is the leader in term 7.
         The trace doesn't show a majority of votes for n1.
@@ -165,51 +179,63 @@ fn what_was_not_seen_is_said() {
         There is no n9 at this point.
 
         one-vote holds at this point."#]]
-    .assert_eq(&questions.map(|it| why(&story.text, it)).join("\n\n"));
+    .assert_eq(&questions.map(|it| why(&builder.text, it)).join("\n\n"));
 }
 
-/// Each step names earlier causes, and leads to its event.
+/// Lists the questions about a node's state that must have an answer at the current instant.
+fn answerable_questions(trace: &Observation) -> Vec<(NodeId, Question)> {
+    let view = trace.view();
+    let mut questions = Vec::new();
+    for node in &view.nodes {
+        let id = node.id.0;
+        questions.push((node.id, Question::Term(id)));
+        if node.voted_for.is_some() {
+            questions.push((node.id, Question::Vote(id)));
+        }
+        if node.commit_index > 0 {
+            questions.push((node.id, Question::Commit(id)));
+        }
+        if view.summary.leader == Some(node.id) {
+            questions.push((node.id, Question::Role(id)));
+        }
+        questions.extend(node.log.iter().map(|entry| (node.id, Question::Entry(id, entry.index))));
+    }
+    questions
+}
+
 #[test]
-fn every_answer_at_every_instant_is_a_chain_in_the_past() {
+fn every_explanation_is_a_chain_of_past_events_that_ends_at_the_node_in_question() {
     let mut answered = 0;
     for text in [KILLED, PARTITIONED, TWO_LEADERS, REPLACED] {
         let mut trace = Observation::of_file(text).expect("a trace");
         while trace.apply(Input::Step).is_ok() {
-            let view = trace.view();
-            for node in &view.nodes {
-                let id = node.id.0;
-                let mut questions = vec![Question::Term(id)];
-                questions.extend(node.voted_for.map(|_| Question::Vote(id)));
-                questions.extend((node.commit_index > 0).then_some(Question::Commit(id)));
-                questions
-                    .extend((view.summary.leader == Some(node.id)).then_some(Question::Role(id)));
-                questions.extend(node.log.iter().map(|entry| Question::Entry(id, entry.index)));
-                for question in questions {
-                    let found = ask(&mut trace, question);
-                    let Ok(steps) = &found.answer else { panic!("{found:?}") };
-                    assert_eq!(
-                        steps.last().map(|step| step.node),
-                        Some(Some(node.id)),
-                        "{found:?}"
-                    );
-                    for (place, step) in steps.iter().enumerate() {
-                        assert!(step.events <= view.clock.events, "{found:?}");
-                        assert!(step.causes.iter().all(|cause| *cause < place), "{found:?}");
-                    }
-                    answered += 1;
+            let events_so_far = trace.view().clock.events;
+            for (node, question) in answerable_questions(&trace) {
+                let explanation = ask(&mut trace, question);
+                let Ok(steps) = &explanation.answer else { panic!("{explanation:?}") };
+
+                assert_eq!(steps.last().map(|step| step.node), Some(Some(node)), "{explanation:?}");
+                for (index, step) in steps.iter().enumerate() {
+                    assert!(step.events <= events_so_far, "{explanation:?}");
+                    assert!(step.causes.iter().all(|cause| *cause < index), "{explanation:?}");
                 }
+                answered += 1;
             }
         }
     }
+
     assert!(answered > 5_000, "{answered}");
 }
 
 #[test]
-fn a_step_leads_to_its_instant_and_a_later_break_is_explained_before_it() {
+fn each_step_in_the_explanation_of_a_future_violation_links_to_its_instant() {
     let mut trace = Observation::of_file(TWO_LEADERS).expect("a trace");
     assert!(trace.verdicts().iter().all(|verdict| verdict.broken.is_none()));
+
+    // The violation is still in the future, but it can already be explained.
     let steps = ask(&mut trace, Question::Broken("election-safety")).answer.expect("steps");
     assert!(!trace.is_playing() && steps.len() > 5);
+
     for step in steps {
         trace.apply(Input::Return(step.spot)).expect("an instant");
         assert_eq!((trace.now(), trace.view().clock.events), (step.at, step.events));
@@ -217,16 +243,20 @@ fn a_step_leads_to_its_instant_and_a_later_break_is_explained_before_it() {
 }
 
 #[test]
-fn a_recording_stops_where_a_property_breaks() {
+fn playback_pauses_at_a_violation() {
     let mut trace = Observation::of_file(TWO_LEADERS).expect("a trace");
+
+    // Play for a second. The violation happens at 135 ms.
     (0..10).for_each(|_| trace.advance(RealTime::from_millis(100)));
     assert_eq!((trace.is_playing(), trace.now()), (false, Time::from_micros(135_000)));
 }
 
 #[test]
-fn the_console_of_a_live_cluster_answers_without_the_hub() {
+fn the_console_of_a_live_cluster_answers_why_without_the_server() {
     let mut live = Observation::new(Source::Live);
     live.hear(format::read(KILLED).expect("a trace"));
+
+    // `Ok(None)` means that nothing has to be sent to the server.
     assert_eq!(live.apply(Input::Console("why n2 term".to_string())), Ok(None));
     let printed: Vec<_> = live.console(1).map(|line| line.text.clone()).collect();
     assert_eq!(printed.join("\n"), why(KILLED, Question::Term(2)));
@@ -235,47 +265,50 @@ fn the_console_of_a_live_cluster_answers_without_the_hub() {
 
 /// Each leader hands over to the next, so that the last one has all others among its causes.
 #[test]
-fn an_endless_chain_is_cut_off() {
-    let mut story = TraceBuilder::new();
-    story.elects(1, 2, 1);
+fn a_very_long_chain_of_causes_is_truncated() {
+    let mut builder = TraceBuilder::new();
+    builder.election(1, 2, 1);
     for term in 2..2_000 {
         let (old, new) = if term % 2 == 0 { (1, 2) } else { (2, 1) };
-        story.mail((old, new), "TimeoutNow", term - 1, "").mail(
+        builder.message((old, new), "TimeoutNow", term - 1, "").message(
             (new, old),
             "Vote",
             term,
             r#","transfer":true"#,
         );
-        story.elects(new, old, term);
+        builder.election(new, old, term);
     }
-    let lines = ask(&mut ended(&story.text), Question::Role(1)).lines();
+
+    let lines = ask(&mut open_at_end(&builder.text), Question::Role(1)).lines();
     assert!((100..120).contains(&lines.len()), "{}", lines.len());
-    assert!(lines[0].ends_with("Earlier causes aren't shown."), "{}", lines[0]);
-    assert!(lines.last().is_some_and(|line| line.contains("n1 becomes leader of term 1999")));
+    expect![""].assert_eq(&lines[0]);
+    expect![""].assert_eq(lines.last().expect("a last step"));
 }
 
 /// The trace begins without any vote, so the properties about votes can't be checked at first.
 #[test]
 fn a_property_that_breaks_later_is_listed_from_the_beginning() {
-    let mut story = TraceBuilder::new();
-    story.elects(1, 2, 1).elects(3, 2, 1);
-    let verdicts = Observation::of_file(&story.text).expect("a trace").verdicts();
+    let mut builder = TraceBuilder::new();
+    builder.election(1, 2, 1).election(3, 2, 1);
+
+    let verdicts = Observation::of_file(&builder.text).expect("a trace").verdicts();
     let listed: Vec<_> = verdicts.iter().map(|it| (it.property, it.broken.is_some())).collect();
     assert_eq!(listed, [("election-safety", false), ("one-vote", false)]);
 }
 
 /// Logs report states, and hardly any messages.
 #[test]
-fn reports_of_nodes_explain_each_other() {
-    let mut story = TraceBuilder::new();
+fn a_violation_can_be_explained_from_state_reports_alone() {
+    let mut builder = TraceBuilder::new();
     let report = |fields: &str| format!(r#""reported":{{{fields}}}"#);
-    story.tell(&report(r#""node":1,"role":"candidate","term":2"#));
-    story.tell(&report(r#""node":2,"term":2,"vote":1"#));
-    story.tell(&report(r#""node":1,"role":"leader","term":2"#));
-    story.tell(r#""ended":{"node":2,"said":""}"#).tell(r#""started":{"node":2}"#);
-    story.tell(&report(r#""node":3,"role":"candidate","term":2"#));
-    story.tell(&report(r#""node":2,"term":2,"vote":3"#));
-    story.tell(&report(r#""node":3,"role":"leader","term":2"#));
+    builder.event(&report(r#""node":1,"role":"candidate","term":2"#));
+    builder.event(&report(r#""node":2,"term":2,"vote":1"#));
+    builder.event(&report(r#""node":1,"role":"leader","term":2"#));
+    builder.event(r#""ended":{"node":2,"said":""}"#).event(r#""started":{"node":2}"#);
+    builder.event(&report(r#""node":3,"role":"candidate","term":2"#));
+    builder.event(&report(r#""node":2,"term":2,"vote":3"#));
+    builder.event(&report(r#""node":3,"role":"leader","term":2"#));
+
     expect![[r#"
         1. 0.002s n1 starts an election for term 2.
         2. 0.003s n2 votes for n1 in term 2. (from 1)
@@ -287,28 +320,48 @@ fn reports_of_nodes_explain_each_other() {
         8. 0.009s n3 becomes leader of term 2. (from 6, 7)
         9. 0.009s A property was violated. election-safety: n1 and n3 both became leader in term 2. (from 3, 8)
         The trace doesn't show what made n1 start an election, or what made n3 start an election."#]]
-    .assert_eq(&why(&story.text, Question::Broken("election-safety")));
+    .assert_eq(&why(&builder.text, Question::Broken("election-safety")));
 }
 
 #[test]
-fn a_vote_goes_back_to_a_candidate_that_has_moved_on() {
-    let mut story = TraceBuilder::new();
-    story.mail((1, 2), "Vote", 1, "").mail((1, 3), "Vote", 2, "").mail((2, 1), "VoteResp", 1, "");
-    story.does("kill n2").does("restart n2").elects(3, 2, 1).mail((2, 3), "VoteResp", 1, "");
-    let answer = why(&story.text, Question::Broken("one-vote"));
-    assert!(answer.contains("n1 starts an election for term 1"), "{answer}");
+fn a_vote_is_traced_back_to_its_election_even_if_the_candidate_is_in_a_later_term() {
+    let mut builder = TraceBuilder::new();
+    // n1 is already in term 2 when n2's vote for term 1 arrives. Then n2 also votes for n3.
+    builder.message((1, 2), "Vote", 1, "").message((1, 3), "Vote", 2, "").message(
+        (2, 1),
+        "VoteResp",
+        1,
+        "",
+    );
+    builder.action("kill n2").action("restart n2").election(3, 2, 1).message(
+        (2, 3),
+        "VoteResp",
+        1,
+        "",
+    );
+
+    let answer = why(&builder.text, Question::Broken("one-vote"));
+    expect![""].assert_eq(&answer);
     assert!(!answer.contains("that n1 asked"), "{answer}");
 }
 
 #[test]
-fn a_violation_that_only_the_writer_has_seen_is_a_verdict() {
+fn a_violation_that_the_trace_itself_reports_is_listed_without_causes() {
+    let mut explanations = Vec::new();
+
+    // A property that Kvorum doesn't know is listed as "other".
     for (name, listed) in [("liveness", "liveness"), ("echo", "echo"), ("new", "other")] {
-        let mut story = TraceBuilder::new();
-        story.tell(&format!(r#""violated":{{"property":"{name}","sentence":"nobody answers"}}"#));
-        let verdicts = ended(&story.text).verdicts();
+        let mut builder = TraceBuilder::new();
+        builder
+            .event(&format!(r#""violated":{{"property":"{name}","sentence":"nobody answers"}}"#));
+
+        let verdicts = open_at_end(&builder.text).verdicts();
         let broken: Vec<_> = verdicts.iter().map(|it| (it.property, it.broken.clone())).collect();
         let how = (Time::ZERO + Duration::from_millis(2), format!("{name}: nobody answers"));
         assert_eq!(broken, [(listed, Some(how))]);
-        assert!(why(&story.text, Question::Broken(listed)).contains("doesn't show the causes"));
+
+        explanations.push(why(&builder.text, Question::Broken(listed)));
     }
+
+    expect![""].assert_eq(&explanations.join("\n\n"));
 }
