@@ -2,7 +2,7 @@
 
 use super::{Folder, expect_status};
 
-/// Stands in for etcd: it writes down its environment and exits, which ends the test.
+/// Stands in for etcd: it saves its environment to `$REPORT` and exits, which ends the test.
 const ETCD: &str = r#"#!/bin/sh
 if [ "$1" = --version ]; then echo "etcd Version: 3.5.0"; else env > "$REPORT"; fi
 "#;
@@ -11,10 +11,14 @@ if [ "$1" = --version ]; then echo "etcd Version: 3.5.0"; else env > "$REPORT"; 
 fn members_do_not_inherit_the_users_etcd_variables() {
     let folder = Folder::with(&[]);
     folder.add_executable("etcd", ETCD);
+
     let mut command = folder.command("test etcd --nodes 1 --faults none");
     command.env("ETCD", folder.0.path().join("etcd")).env("REPORT", folder.0.path().join("env"));
     command.env("ETCD_CONFIG_FILE", "production.yml").env("ETCD_WAL_DIR", "production");
+
     expect_status(command.output().expect("it starts"), 1);
+
+    // The only `ETCD_` variable is the one that Kvorum sets itself.
     let environment = folder.read("env");
     let variables = environment.lines().filter(|line| line.starts_with("ETCD_"));
     let names: Vec<_> = variables.filter_map(|line| line.split('=').next()).collect();

@@ -1,4 +1,4 @@
-//! The files of a test: JUnit's XML, read by an independent parser, and the run for `kvorum open`.
+//! The files that `kvorum test` writes: the JUnit report, and the saved run for `kvorum open`.
 
 use roxmltree::{Document, Node};
 use test_server::{Client, Server};
@@ -10,11 +10,14 @@ fn elements<'a>(xml: &'a Document<'a>, name: &str) -> Vec<Node<'a, 'a>> {
 }
 
 #[test]
-fn the_words_of_a_program_stay_text() {
+fn markup_and_control_characters_from_a_program_are_escaped_in_reports() {
     let program = r#"({ request() { throw new Error("</failure><b a=\"&amp;\">]]>\u001b[2J\u0000\uffff") } })"#;
     let folder = Folder::with(&[("a&<\"b>.js", program)]);
+
     let report = folder.text("test a&<\"b>.js --junit result.xml", 1);
     assert!(!report.contains(['\u{1b}', '\0']), "{report:?}");
+
+    // The XML parses, and the file name and the error message are intact.
     let text = folder.read("result.xml");
     let xml = Document::parse(&text).expect(&text);
     let [suite] = elements(&xml, "testsuite")[..] else { panic!("{text}") };
@@ -23,6 +26,8 @@ fn the_words_of_a_program_stay_text() {
     assert_eq!(failure.parent().and_then(|case| case.attribute("name")), Some("program"));
     assert_eq!(failure.text(), Some(&*report));
     assert_has(&report, &["</failure><b a=\"&amp;\">]]>"]);
+
+    // The totals match the elements.
     for (count, element) in [("tests", "testcase"), ("failures", "failure"), ("skipped", "skipped")]
     {
         assert_eq!(suite.attribute(count), Some(&*elements(&xml, element).len().to_string()));
@@ -30,30 +35,34 @@ fn the_words_of_a_program_stay_text() {
 }
 
 #[test]
-fn a_test_that_cannot_run_replaces_an_earlier_result() {
+fn a_test_that_cannot_run_replaces_the_previous_junit_report() {
     let hangs = "({ start() { new Set({ [Symbol.iterator]: () => ({ next: Object }) }) } })";
     let folder = Folder::with(&[("result.xml", "<testsuites/>"), ("hangs.js", hangs)]);
-    let error = || {
+    let junit_error = || {
         let text = folder.read("result.xml");
         let xml = Document::parse(&text).expect(&text);
         elements(&xml, "error").first().and_then(Node::text).expect(&text).to_owned()
     };
-    let report = folder.json("test missing.js --junit result.xml", 2);
-    assert_eq!([&report["outcome"], &report["error"]], ["error", &error()]);
 
+    // The JUnit report has the same error as the JSON.
+    let report = folder.json("test missing.js --junit result.xml", 2);
+    assert_eq!([&report["outcome"], &report["error"]], ["error", &junit_error()]);
+
+    // A test that gets killed leaves a placeholder error.
     let mut command = folder.command("test hangs.js --junit result.xml");
     let output = command.env("KVORUM_STEP_SECONDS", "1").output().expect("it starts");
     assert_has(&super::expect_status(output, 2).1, &["took more than 1 s"]);
-    assert_eq!(error(), "The test didn't finish.");
+    assert_eq!(junit_error(), "The test didn't finish.");
 }
 
-/// The link to which `kvorum open` sends the browser.
+/// Runs `kvorum open` on a file, and returns the link that it redirects the browser to.
 fn opened_link(folder: &Folder, file: &str) -> String {
     let mut command = folder.command("open --no-open --port 0");
     let mut server = Server::start(command.args([file, "--page", ROOT]));
     let first = server.wait_for_first_line();
     let address = first.strip_prefix("Kvorum shows the run at http://localhost:").expect(&first);
     let (port, path) = address.split_once('/').expect(&first);
+
     let answer =
         Client::from_url(&format!("localhost:{port}")).fetch_ok(&format!("GET /{path}"), "");
     let (_, link) = answer.split_once("url=/#").expect(&answer);
@@ -61,13 +70,21 @@ fn opened_link(folder: &Folder, file: &str) -> String {
 }
 
 #[test]
-fn a_saved_run_and_a_trace_open_at_their_violations() {
+fn a_saved_run_opens_at_its_violation() {
     let folder = Folder::with(&[("raft.js", &votes_twice())]);
     let report = folder.json("test raft.js --runs 20 --save found.kvorum", 1);
+
     let opened = folder.json(&format!("replay {}", opened_link(&folder, "found.kvorum")), 1);
     assert_eq!(opened["at_us"], report["failure"]["at_us"]);
+}
+
+#[test]
+fn a_trace_opens_at_its_violation() {
+    let folder = Folder::with(&[]);
 
     let link = opened_link(&folder, &format!("{ROOT}/tests/observed/two_leaders.trace"));
     let opened = folder.json(&format!("replay {link}"), 1);
+
+    // This is when the second leader appears in the trace.
     assert_eq!(opened["at_us"], 135_000);
 }

@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader};
 use std::process::{Command, Stdio};
 
+use expect_test::expect;
 use kvorum_trace::{Kind, TraceEvent, TraceEventKind, format};
 use serde_json::{Value, json};
 
-use super::{Folder, assert_has, expect_status, suggested};
+use super::processes::{Clock, store_node};
+use super::{Folder, assert_has, error_transcript, expect_status, suggested};
 
-/// Clients of a test must outwait a busy machine.
-const PATIENT: &str = "--patience 60000";
+/// Keeps clients from timing out on a busy machine.
+const LONG_TIMEOUT: &str = "--patience 60000";
 
 /// A node that logs each message. A test replaces `ANSWER` with a line that may change `answer`.
 const NODE: &str = r#"#!/usr/bin/env python3
@@ -27,18 +29,21 @@ for count, line in enumerate(sys.stdin):
     send(message["src"], answer)
 "#;
 
-fn node(answer: &str) -> Folder {
+/// Creates a folder with [`NODE`] as `./node`. The Python in `answer` edits each response after
+/// `init`, and can read the request's `body` and its position, `count`.
+fn node_with_response(answer: &str) -> Folder {
     let folder = Folder::with(&[]);
     folder.add_executable("node", &NODE.replace("ANSWER", answer));
     folder
 }
 
-fn with_wire(program: &str) -> Folder {
+/// Creates a folder with `program` as `node.py`, and the `wire` module that it imports.
+fn python_node(program: &str) -> Folder {
     Folder::with(&[("wire.py", include_str!("wire.py")), ("node.py", program)])
 }
 
 /// The messages that a [`NODE`] has logged, from the output of `--log-stderr`.
-fn received(stderr: &str) -> Vec<Value> {
+fn logged_messages(stderr: &str) -> Vec<Value> {
     let lines = stderr.lines().filter_map(|line| line.split_once(" | "));
     let message = |(node, line): (&str, &str)| {
         let message: Value = serde_json::from_str(line).expect(line);
@@ -50,49 +55,65 @@ fn received(stderr: &str) -> Vec<Value> {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_command_line_for_maelstrom_runs_unchanged() {
+fn a_maelstrom_command_line_runs_unchanged() {
     let test = "test -w broadcast --bin python3 node.py --node-count 3 --time-limit 1 --rate 100 \
         --latency 10 --concurrency 2n --nemesis partition --availability total --seed 1";
-    let report = with_wire(include_str!("hub_n0.py")).json(&format!("{test} {PATIENT}"), 0);
+
+    let report = python_node(include_str!("hub_n0.py")).json(&format!("{test} {LONG_TIMEOUT}"), 0);
+
     assert_eq!(report["faults"], json!({ "partition": 1 }));
     for property in ["broadcast", "availability"] {
         assert_eq!(report["judgments"][property]["outcome"], "holds", "{report}");
     }
+
+    // The performance figures are present and consistent.
     let figure = |pointer| report.pointer(pointer).and_then(Value::as_f64).expect(pointer);
-    let each = figure("/performance/server_messages") / figure("/tested/answered");
-    assert!(each > 0.0 && (each - figure("/performance/messages_per_operation")).abs() < 1e-6);
+    let per_operation = figure("/performance/server_messages") / figure("/tested/answered");
+    assert!(
+        per_operation > 0.0
+            && (per_operation - figure("/performance/messages_per_operation")).abs() < 1e-6
+    );
     assert!(figure("/performance/latency_us/max") > 0.0);
     assert!(report["performance"]["stable_latency_us"]["median"].is_u64(), "{report}");
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_program_that_writes_to_n0_is_stopped_with_the_flag_that_it_needs() {
-    let folder = with_wire(include_str!("hub_n0.py"));
-    let test = format!("test -w broadcast python3 -S node.py --faults none {PATIENT}");
+fn a_program_that_sends_to_n0_is_told_to_use_node_count() {
+    let folder = python_node(include_str!("hub_n0.py"));
+    let test = format!("test -w broadcast python3 -S node.py --faults none {LONG_TIMEOUT}");
+
+    // `--nodes` starts at n1, so the test stops at once instead of running for 5 minutes.
     let (_, errors) = folder.output(&format!("{test} --nodes 3 --time-limit 5m"), 2);
     assert_has(&errors, &["a message to `n0`", "use --node-count 3."]);
+
+    // `--node-count` starts at n0.
     let report = folder.text(&format!("{test} --node-count 3 --time-limit 0.5"), 0);
     assert_has(&report, &["messages per operation: ", "stable latency: median "]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn nodes_get_maelstroms_names_topology_and_values_from_their_own_clients() {
+fn a_broadcast_test_follows_maelstroms_names_topology_and_client_assignment() {
     // The node that gets the message 0 invents one after a while, which ends the test.
-    let folder = node(
+    let folder = node_with_response(
         "has_zero = body.get('message') == 0 or count > 1 and has_zero; answer['messages'] = [-1] \
          * (count > 30 and has_zero)",
     );
+
     let test = "test -w broadcast ./node --node-count 3 --topology line --concurrency 2n --rate \
         200 --faults none";
-    let (_, errors) = folder.output(&format!("{test} --log-stderr {PATIENT}"), 1);
-    let messages = received(&errors);
+    let (_, errors) = folder.output(&format!("{test} --log-stderr {LONG_TIMEOUT}"), 1);
+    let messages = logged_messages(&errors);
+
+    // Node names and broadcast values start at 0, and the topology is a line.
     let bodies = |kind| messages.iter().map(|it| &it["body"]).filter(move |it| it["type"] == kind);
     assert_eq!(bodies("init").next().expect(&errors)["node_ids"], json!(["n0", "n1", "n2"]));
     let line = json!({ "n0": ["n1"], "n1": ["n0", "n2"], "n2": ["n1"] });
     assert_eq!(bodies("topology").next().expect(&errors)["topology"], line);
     assert!(bodies("broadcast").any(|body| body["message"] == 0), "{errors}");
+
+    // There are at most two clients per node, and each stays with one node. c0 is Kvorum itself.
     let mut nodes_of_client: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for message in messages.iter().filter(|it| it["src"] != "c0") {
         nodes_of_client
@@ -106,9 +127,12 @@ fn nodes_get_maelstroms_names_topology_and_values_from_their_own_clients() {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn the_report_calls_a_node_n0_and_its_recording_replays() {
-    let folder = node("answer['id'] = [2**64 + 1, 'same']");
-    let report = folder.text(&format!("test -w unique-ids --bin node --node-count 1 {PATIENT}"), 1);
+fn a_node_is_n0_in_the_report_and_n1_in_the_replay() {
+    // The node returns the same ID every time.
+    let folder = node_with_response("answer['id'] = [2**64 + 1, 'same']");
+
+    let report =
+        folder.text(&format!("test -w unique-ids --bin node --node-count 1 {LONG_TIMEOUT}"), 1);
     let parts = [
         "the ID [18446744073709551617,\"same\"] was",
         " n0 responded to {",
@@ -116,6 +140,7 @@ fn the_report_calls_a_node_n0_and_its_recording_replays() {
         "n0 appears as `n1`",
     ];
     assert_has(&report, &parts);
+
     let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
     assert_has(
         &folder.text(&format!("replay {file}"), 1),
@@ -123,18 +148,22 @@ fn the_report_calls_a_node_n0_and_its_recording_replays() {
     );
 }
 
-/// The interpreter takes a request that names another candidate than its sender for one that was
-/// only passed on.
+/// A vote request whose candidate isn't its sender counts as forwarded. Traces number nodes from 1,
+/// so the name inside the message must be translated along with the sender's.
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_vote_request_of_n0_is_recognized() {
-    let asks = "send('n1', dict(type='request_vote', term=1, candidate_id='n0', last_log_index=0, \
+    let request_vote = "send('n1', dict(type='request_vote', term=1, candidate_id='n0', last_log_index=0, \
         last_log_term=0))";
-    let folder = node(asks);
+    let folder = node_with_response(request_vote);
+
     let test =
         "test -w echo --bin node --node-count 2 --concurrency 1 --time-limit 0.1 --save run.trace";
-    folder.text(&format!("{test} {PATIENT}"), 0);
+    folder.text(&format!("{test} {LONG_TIMEOUT}"), 0);
+
     let events = format::read(&folder.read("run.trace")).expect("a trace");
+
+    // In the trace of a two-node cluster, n0 is node 2.
     let is_vote_request = |event: &TraceEvent| match &event.what {
         TraceEventKind::Sent(sent) => sent.from == 2 && sent.message.kind == Kind::Vote,
         _ => false,
@@ -144,16 +173,21 @@ fn a_vote_request_of_n0_is_recognized() {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn with_bin_an_extra_field_or_an_error_fails_an_echo() {
-    let flags = format!("--nodes n1 --time-limit 0.2 --rate 50 {PATIENT}");
+fn an_extra_field_or_an_error_fails_the_echo_workload_only_with_bin() {
+    let flags = format!("--nodes n1 --time-limit 0.2 --rate 50 {LONG_TIMEOUT}");
+
     for (answer, words) in [
         ("answer['extra'] = 1", "its `echo_ok` has an unexpected field, `extra`"),
         ("answer['msg_id'] = 'a'", "a `msg_id` that isn't an integer"),
         ("answer.update(dict(type='error', code=11) if count == 1 else {})", "\"code\":11"),
     ] {
-        let folder = node(answer);
+        let folder = node_with_response(answer);
+
+        // `--bin` is as strict as Maelstrom.
         let report = folder.text(&format!("test -w echo --bin node {flags}"), 1);
         assert_has(&report, &["FAILED: echo was violated", words]);
+
+        // Without it, the same node passes.
         folder.text(&format!("test -w echo ./node --faults none {flags}"), 0);
     }
 }
@@ -161,79 +195,106 @@ fn with_bin_an_extra_field_or_an_error_fails_an_echo() {
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn availability_is_the_share_of_answered_requests() {
-    let folder =
-        node("answer.update(dict(type='error', code=11) if count == 1 else dict(id=count))");
-    let test =
-        format!("test -w unique-ids --bin node --nodes 1 --time-limit 0.1 --rate 50 {PATIENT}");
+    // The node rejects only its first request.
+    let folder = node_with_response(
+        "answer.update(dict(type='error', code=11) if count == 1 else dict(id=count))",
+    );
+    let test = format!(
+        "test -w unique-ids --bin node --nodes 1 --time-limit 0.1 --rate 50 {LONG_TIMEOUT}"
+    );
+
+    // That's too many for total availability...
     let report = folder.text(&format!("{test} --availability total"), 1);
     assert_has(&report, &["FAILED: availability was violated", ", 1 rejected"]);
+
+    // ...but not for 50%.
     let report = folder.text(&format!("{test} --availability 0.5 --test-count 2"), 0);
     assert_has(&report, &["availability: holds", "1 run passed before this one"]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_test_without_requests_of_some_type_is_inconclusive() {
-    let folder =
-        node("answer.update({} if body['type'] == 'write' else dict(type='error', code=10))");
-    let test = format!("test --bin node --nodes 1 --time-limit 0.1 {PATIENT}");
-    assert_has(
-        &folder.text(&format!("{test} --rate 0"), 2),
-        &["INCONCLUSIVE: no request was sent"],
+fn a_test_that_sends_no_requests_is_inconclusive() {
+    let folder = node_with_response(
+        "answer.update({} if body['type'] == 'write' else dict(type='error', code=10))",
     );
-    // The node refuses every `cas`, and all other requests until the first of those.
+    let test = format!("test --bin node --nodes 1 --time-limit 0.1 {LONG_TIMEOUT}");
+
+    let report = folder.json(&format!("{test} --rate 0"), 2);
+
+    assert_eq!(report["outcome"], "inconclusive");
+    assert_has(&report["inconclusive"]["reason"].to_string(), &["no request was sent"]);
+}
+
+#[test]
+#[ignore = "needs Python and Node.js"]
+fn a_test_in_which_no_cas_succeeds_is_inconclusive() {
+    let folder = Folder::with(&[]);
+    let test = format!("test --bin node --nodes 1 --time-limit 0.1 {LONG_TIMEOUT}");
+
+    // The node rejects every `cas`, and all other requests until the first of those.
     let store = "store = {}; has_refused = False\nfor count";
     let answer = "has_refused |= body['type'] == 'cas'; answer.update(\
         dict(type='error', code=10) if body['type'] == 'cas' or not has_refused else \
         store.update({body['key']: body['value']}) or {} if body['type'] == 'write' else \
         dict(value=store.get(body['key'])))";
     folder.add_executable("node", &NODE.replace("for count", store).replace("ANSWER", answer));
+
     assert_has(
         &folder.text(&format!("{test} --rate 100 --seed 1"), 2),
         &["no `cas` request succeeded"],
     );
 }
 
-/// The node never shows a message, which would fail the test on a machine that keeps up.
+/// The node's reads never return a broadcast message, which would normally fail the test.
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn lateness_is_no_violation_if_kvorum_itself_has_stalled() {
-    let folder = node("answer.update(dict(messages=[]) if body['type'] == 'read' else {})");
-    let test =
-        format!("test -w broadcast --bin node --nodes 1 --time-limit 1 --log-stderr {PATIENT}");
+fn a_timeout_is_inconclusive_if_kvorum_itself_was_paused() {
+    let folder =
+        node_with_response("answer.update(dict(messages=[]) if body['type'] == 'read' else {})");
+    let test = format!(
+        "test -w broadcast --bin node --nodes 1 --time-limit 1 --log-stderr {LONG_TIMEOUT}"
+    );
+
     let mut command = folder.command(&test);
     let mut kvorum =
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+
+    // Once the workload has started, pause Kvorum for 6 seconds.
     let mut stderr = BufReader::new(kvorum.stderr.take().expect("a pipe"));
     assert!((&mut stderr).lines().map_while(Result::ok).any(|line| line.contains("topology")));
     let stall = format!("kill -STOP {0}; sleep 6; kill -CONT {0}", kvorum.id());
     assert!(Command::new("sh").args(["-c", &stall]).status().expect("a shell").success());
+
     io::copy(&mut stderr, &mut io::sink()).expect("the rest of stderr");
     let (report, _) = expect_status(kvorum.wait_with_output().expect("it ends"), 2);
     assert_has(&report, &["INCONCLUSIVE: the cluster timed out, but Kvorum itself fell behind"]);
 }
 
-/// The nodes never show a message either, and four of them spin on one processor.
+/// The nodes' reads never return a broadcast message, and all four nodes spin on one processor.
 #[test]
 #[cfg(target_os = "linux")]
 #[ignore = "needs Python and Node.js"]
-fn lateness_is_no_violation_if_the_nodes_wait_for_a_processor() {
+fn a_timeout_is_inconclusive_if_the_machine_is_overloaded() {
     let program = "import os, threading, wire
 os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
 def spin():
     while True: pass
 threading.Thread(target=spin, daemon=True).start()
 wire.serve(lambda m, body: wire.answer(m, type=body['type'] + '_ok', **(dict(messages=[]) if body['type'] == 'read' else {})))";
+
     let test =
-        format!("test -w broadcast --bin python3 node.py --nodes 4 --time-limit 1 {PATIENT}");
-    let report = with_wire(program).text(&test, 2);
+        format!("test -w broadcast --bin python3 node.py --nodes 4 --time-limit 1 {LONG_TIMEOUT}");
+    let report = python_node(program).text(&test, 2);
+
     assert_has(&report, &["INCONCLUSIVE: the cluster timed out", "The machine is overloaded."]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_failure_after_stale_answers_of_seq_kv_mentions_them() {
-    // The node repeats an id as soon as a read under another name misses its write.
+fn a_failure_report_mentions_stale_reads_from_seq_kv() {
+    // The node writes each ID to a store and reads it back as another client. It returns the
+    // duplicate ID 0 if the read is stale, or once it reaches `LIMIT`.
     let program = "import wire
 asked = {}
 def message(m, body):
@@ -247,22 +308,30 @@ def message(m, body):
         is_fresh = body.get('value') == number and number < LIMIT
         wire.answer(asked[number], type='generate_ok', id=number if is_fresh else 0)
 wire.serve(message)";
-    let test = format!("test -w unique-ids python3 -S node.py --nodes 1 --faults none {PATIENT}");
+
+    let test =
+        format!("test -w unique-ids python3 -S node.py --nodes 1 --faults none {LONG_TIMEOUT}");
     let report = |store, limit| {
-        with_wire(&program.replace("STORE", store).replace("LIMIT", limit)).text(&test, 1)
+        python_node(&program.replace("STORE", store).replace("LIMIT", limit)).text(&test, 1)
     };
+
     assert_has(&report("seq-kv", "1000"), &["was generated twice", "`seq-kv` returned "]);
+
+    // `lin-kv` is never stale, so this failure comes from the limit.
     assert!(!report("lin-kv", "3").contains("stale"));
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn maelstroms_other_flags_print_messages_or_say_that_they_have_no_effect() {
-    let folder = node("pass");
-    let test =
-        format!("test -w echo --bin node --nodes 1 --time-limit 60 --time-limit 0.2 {PATIENT}");
+fn log_net_flags_print_each_message() {
+    let folder = node_with_response("pass");
+    let test = format!(
+        "test -w echo --bin node --nodes 1 --time-limit 60 --time-limit 0.2 {LONG_TIMEOUT}"
+    );
+
     for (flag, verb) in [("--log-net-send", "sent "), ("--log-net-recv", "received ")] {
         let (_, errors) = folder.output(&format!("{test} {flag}"), 0);
+
         let lines = errors.lines().filter(|line| line.contains("\"body\""));
         let kind = |line: &str| {
             let message: Value =
@@ -272,29 +341,45 @@ fn maelstroms_other_flags_print_messages_or_say_that_they_have_no_effect() {
         let kinds: Vec<_> = lines.map(kind).collect();
         assert_eq!(kinds[..4], ["init", "init_ok", "echo", "echo_ok"], "{errors}");
     }
-    let idle =
+}
+
+#[test]
+#[ignore = "needs Python and Node.js"]
+fn flags_for_unsupported_workloads_are_reported_as_having_no_effect() {
+    let folder = node_with_response("pass");
+    let test = format!(
+        "test -w echo --bin node --nodes 1 --time-limit 60 --time-limit 0.2 {LONG_TIMEOUT}"
+    );
+
+    let ignored_flags =
         "--key-count 4 --consistency-models serializable --max-txn-length 2 --max-writes-per-key 8";
-    let report = folder.text(&format!("{test} {idle}"), 0);
-    for flag in idle.split(' ').step_by(2) {
+
+    let report = folder.text(&format!("{test} {ignored_flags}"), 0);
+
+    for flag in ignored_flags.split(' ').step_by(2) {
         assert_has(&report, &[&format!("{flag} has no effect")]);
     }
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn correct_programs_that_rely_on_maelstroms_habits_pass() {
+fn correct_programs_that_rely_on_maelstroms_conventions_pass() {
     let programs = [
+        // Assumes that each client stays with one node.
         (
             include_str!("per_client_counter.py"),
             "-w g-counter python3 -S node.py --nodes 3 --time-limit 1",
         ),
+        // Generates IDs wider than 64 bits.
         (include_str!("wide_ids.py"), "-w unique-ids python3 -S node.py --nodes 3 --time-limit 1"),
+        // Drops requests that arrive at nearly the same time.
         (include_str!("duel.py"), "python3 -S node.py --nodes 1 --time-limit 4"),
     ];
+
     std::thread::scope(|scope| {
         for (program, test) in programs {
             scope.spawn(move || {
-                with_wire(program).text(&format!("test {test} --faults none --seed 1"), 0)
+                python_node(program).text(&format!("test {test} --faults none --seed 1"), 0)
             });
         }
     });
@@ -302,33 +387,61 @@ fn correct_programs_that_rely_on_maelstroms_habits_pass() {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_store_that_takes_zero_for_a_missing_value_is_caught() {
+fn a_store_that_treats_zero_as_missing_violates_linearizability() {
     let forgets_zero =
         "if kind == 'read' and not store.get(key): return {'type': 'error', 'code': 20}";
     let test = "test python3 -S node.py --nodes 1 --faults none --rate 200 --seed 1";
-    let report = super::processes::store(false, forgets_zero).text(test, 1);
-    assert_has(&report, &["FAILED: linearizability was violated"]);
+
+    let report = store_node(Clock::Real, forgets_zero).json(test, 1);
+
+    assert_eq!(report["failure"]["property"], "linearizability");
 }
 
 #[test]
-fn flags_that_cannot_work_are_explained() {
-    let folder = node("pass");
-    for (flags, words) in [
-        (
-            "-w kafka --concurrency 2n",
-            "doesn't support the kafka workload. Choose one of these: lin-kv, ",
-        ),
-        ("-w eco", "possible values: lin-kv, echo"),
-        ("--node-count 26", "not in 1..=25"),
-        ("--nodes a,b", "node names starting at n1"),
-        ("--node-count 25 --concurrency 5n", "at most 100 clients, but you asked for 125"),
-        ("--concurrency n", "2n for two clients per node"),
-        ("--rate NaN", "from 0.01 to 100000"),
-        ("--availability 99", "from 0 to 1"),
-        ("--nemesis kill", "possible values: partition"),
-        ("--nemesis partition --faults kill", "cannot be used with"),
-        ("--runs 3", "--runs requires simulated time, but --bin requires real time"),
-    ] {
-        assert_has(&folder.output(&format!("test --bin node {flags}"), 2).1, &[words]);
-    }
+fn an_unsupported_workload_or_nemesis_lists_the_choices() {
+    let errors = error_transcript(
+        &node_with_response("pass"),
+        &[
+            "test --bin node -w kafka --concurrency 2n",
+            "test --bin node -w eco",
+            "test --bin node --nemesis kill",
+        ],
+    );
+
+    expect![""].assert_eq(&errors);
+}
+
+#[test]
+fn an_invalid_number_of_nodes_or_clients_is_explained() {
+    let errors = error_transcript(
+        &node_with_response("pass"),
+        &[
+            "test --bin node --node-count 26",
+            "test --bin node --nodes a,b",
+            "test --bin node --node-count 25 --concurrency 5n",
+            "test --bin node --concurrency n",
+        ],
+    );
+
+    expect![""].assert_eq(&errors);
+}
+
+#[test]
+fn an_invalid_rate_or_availability_shows_the_valid_range() {
+    let errors = error_transcript(
+        &node_with_response("pass"),
+        &["test --bin node --rate NaN", "test --bin node --availability 99"],
+    );
+
+    expect![""].assert_eq(&errors);
+}
+
+#[test]
+fn conflicting_flags_are_rejected() {
+    let errors = error_transcript(
+        &node_with_response("pass"),
+        &["test --bin node --nemesis partition --faults kill", "test --bin node --runs 3"],
+    );
+
+    expect![""].assert_eq(&errors);
 }

@@ -14,8 +14,8 @@ mod maelstrom;
 mod output_files;
 #[cfg(unix)]
 mod processes;
-mod slips;
 mod tutorial;
+mod usage_hints;
 mod verdicts;
 
 use crate::folder::{Folder, assert_has, expect_status};
@@ -23,15 +23,25 @@ use crate::folder::{Folder, assert_has, expect_status};
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const RAFT: &str = include_str!("../../../content/programs/raft.js");
 
-/// `raft.js` without its rule of one vote in a term.
+/// Returns `raft.js` with a bug that lets a node vote twice in one term.
 fn votes_twice() -> String {
     let rule = "if (this.votedFor && this.votedFor !== from) voteGranted = false;";
     assert!(RAFT.contains(rule));
     RAFT.replace(rule, "")
 }
 
-/// The arguments of the command that a report prints after this label.
+/// Returns the arguments of the command that a report prints after `label`.
 fn suggested<'a>(report: &'a str, label: &str) -> &'a str {
     let line = report.lines().find_map(|line| line.strip_prefix(label)).expect(report);
     line.split_once(' ').expect("a command with arguments").1
+}
+
+/// Runs commands that must exit with status 2, and returns each one followed by its stderr.
+fn error_transcript(folder: &Folder, commands: &[&str]) -> String {
+    let mut transcript = String::new();
+    for command in commands {
+        let (_, stderr) = folder.output(command, 2);
+        transcript += &format!("$ kvorum {command}\n{}", stderr.replace("\n\n", "\n"));
+    }
+    transcript
 }

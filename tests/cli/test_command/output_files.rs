@@ -16,7 +16,8 @@ const TRACE: &str = include_str!("../../observed/two_leaders.trace");
 const OTHER_PATHS: &str = "cacert cert challenge class data key mapping page patterns program run \
     sheet token-file";
 
-/// A command that ends with an option that writes, its inputs, and for a folder the file in it.
+/// Each row has a command that ends with an output option, the command's input files, and, if the
+/// option takes a folder, the file that it writes there.
 const WRITERS: [(&str, &str, &str); 19] = [
     ("completions bash --output", "bash", ""),
     ("dump a --token-file=b --output", "a b", ""),
@@ -39,19 +40,21 @@ const WRITERS: [(&str, &str, &str); 19] = [
     ("test --bin a b --config=c --junit", "a b c", ""),
 ];
 
-fn output(folder: &Folder, line: &str, status: i32) -> (String, String) {
+/// Runs a command line as `kvorum`, or as `hub` if it starts with that word.
+fn run_kvorum_or_hub(folder: &Folder, line: &str, status: i32) -> (String, String) {
     let (name, arguments) = line.strip_prefix("hub ").map_or(("kvorum", line), |it| ("hub", it));
     expect_status(folder.command(arguments).arg0(name).output().expect("it starts"), status)
 }
 
-/// Each command's options that take a path, as the parser lists them: `test --save`.
-fn options_with_paths() -> BTreeSet<String> {
-    let (folder, mut options) = (Folder::with(&[]), BTreeSet::new());
+/// Lists every output option that the argument parsers know, in the form `test --save`.
+fn all_output_options() -> BTreeSet<String> {
+    let folder = Folder::with(&[]);
+    let mut options = BTreeSet::new();
     for (line, name, pattern) in [
         ("completions fish", "kvorum", r#"(?m)(?:subcommand (\w+))?"(?: -s .)? -l (\S+) .* -F$"#),
         ("hub --help", "hub", r"(hub )?--(\S+) \[?<(?:FILE|FOLDER)>"),
     ] {
-        let text = output(&folder, line, 0).0;
+        let text = run_kvorum_or_hub(&folder, line, 0).0;
         for found in Regex::new(pattern).expect("a pattern").captures_iter(&text) {
             if OTHER_PATHS.split(' ').all(|other| other != &found[2]) {
                 let command = found.get(1).map_or(name, |command| command.as_str());
@@ -63,48 +66,59 @@ fn options_with_paths() -> BTreeSet<String> {
 }
 
 #[test]
-fn every_option_that_writes_a_file_refuses_to_destroy_one() {
+fn no_output_option_overwrites_an_input_or_an_unrelated_file() {
     let mut tested = BTreeSet::new();
-    for (line, inputs, inner) in WRITERS {
+    for (line, inputs, file_in_folder) in WRITERS {
         let words: Vec<_> = line.split(' ').collect();
         tested.insert(format!("{} {}", words[0], words[words.len() - 1]));
-        // `--save` would replace a trace that is no input.
+
+        // The inputs are traces, which `--save` would replace if they weren't inputs.
         let folder = Folder::with(&Vec::from_iter(inputs.split(' ').map(|name| (name, TRACE))));
         let root = folder.0.path();
         fs::create_dir(root.join("out")).unwrap();
-        let value = if inner.is_empty() { "out/file" } else { "out" };
-        let file = root.join("out").join(if inner.is_empty() { "file" } else { inner });
-        let refuses = |value: &str, why| {
-            let (report, error) = output(&folder, &format!("{line} {value}"), 2);
+        let value = if file_in_folder.is_empty() { "out/file" } else { "out" };
+        let file =
+            root.join("out").join(if file_in_folder.is_empty() { "file" } else { file_in_folder });
+
+        let assert_rejected = |value: &str, why| {
+            let (report, error) = run_kvorum_or_hub(&folder, &format!("{line} {value}"), 2);
             assert!(error.contains(why), "{line} {value}: {error}");
             assert_eq!((&*report, error.lines().count()), ("", 1), "{line} {value}: {error}");
         };
+
+        // An input is protected under its own name, another path, a symlink, and a hard link.
         for input in inputs.split(' ') {
-            if inner.is_empty() {
-                refuses(input, "this command uses it");
-                refuses(&format!("./out/../{input}"), "this command uses it");
+            if file_in_folder.is_empty() {
+                assert_rejected(input, "this command uses it");
+                assert_rejected(&format!("./out/../{input}"), "this command uses it");
             }
             for link in [symlink, fs::hard_link] {
                 link(root.join(input), file.clone()).unwrap();
-                refuses(value, "this command uses it");
+                assert_rejected(value, "this command uses it");
                 fs::remove_file(&file).unwrap();
             }
             assert_eq!(folder.read(input), TRACE, "{line}");
         }
+
+        // `--save` also protects any file that isn't a saved run or a trace.
         if line.ends_with("--save") {
             for text in [SCRIPT, RAFT, "\0\u{1}", &format!("my notes\n{TRACE}")] {
                 fs::write(&file, text).unwrap();
-                refuses(value, "isn't a saved run or trace");
+                assert_rejected(value, "isn't a saved run or trace");
                 assert_eq!(fs::read_to_string(&file).unwrap(), text, "{line}");
             }
         }
     }
-    assert_eq!(tested, options_with_paths());
+
+    // A new output option must be added to `WRITERS`.
+    assert_eq!(tested, all_output_options());
 }
 
 #[test]
-fn a_report_spares_the_first_program_of_a_pattern() {
+fn junit_does_not_overwrite_a_program_if_its_file_name_is_omitted() {
     let folder = Folder::with(&[("a.js", RAFT), ("b.js", RAFT)]);
+
+    // This is what a shell makes of `--junit *.js`.
     assert_has(
         &folder.output("test --runs 1 --junit a.js b.js", 2).1,
         &["needs a file name", "`a.js`"],
@@ -113,7 +127,7 @@ fn a_report_spares_the_first_program_of_a_pattern() {
 }
 
 #[test]
-fn a_report_never_replaces_a_source_file_in_any_language() {
+fn junit_does_not_overwrite_a_source_file_in_any_language() {
     let sources = [
         ("main.rs", "fn main() {}"),
         ("Raft.java", "class Raft {}"),
@@ -125,19 +139,24 @@ fn a_report_never_replaces_a_source_file_in_any_language() {
         ("phpunit.xml", "<?xml version='1.0'?><phpunit><testsuites/></phpunit>"),
         ("a.out", "\u{7f}ELF\0"),
     ];
+
     for (name, text) in sources {
         let folder = Folder::with(&[(name, text)]);
+
         let error = folder.output(&format!("test missing.js --junit {name}"), 2).1;
+
         assert_eq!(folder.read(name), text);
         assert_has(&error, &[name, "isn't a JUnit report"]);
     }
 }
 
 #[test]
-fn a_report_replaces_an_empty_file_or_a_report_from_any_tool() {
+fn junit_overwrites_an_empty_file_or_a_report_from_any_tool() {
     for text in ["", "<testsuite/>", "\u{feff}<?xml version='1.0'?>\r\n<!-- ci -->\r\n<testsuites>"]
     {
         let folder = Folder::with(&[("report", text)]);
+
+        // The targets don't exist, so each report has an error. The second replaces the first.
         for target in ["first.js", "second.js"] {
             folder.output(&format!("test {target} --junit report"), 2);
             assert_has(&folder.read("report"), &["<testsuites>", target]);
@@ -146,10 +165,12 @@ fn a_report_replaces_an_empty_file_or_a_report_from_any_tool() {
 }
 
 #[test]
-fn two_results_never_share_a_new_file() {
+fn save_and_junit_cannot_write_to_the_same_new_file() {
     let folder = Folder::with(&[("a.js", RAFT)]);
     symlink("new", folder.0.path().join("link")).unwrap();
     symlink(".", folder.0.path().join("here")).unwrap();
+
+    // All of these paths lead to `new`, which doesn't exist yet.
     for name in ["new", "./new", "link", "here/new"] {
         let error = folder.output(&format!("test a.js --save new --junit {name}"), 2).1;
         assert_has(&error, &["two different results"]);
@@ -158,8 +179,9 @@ fn two_results_never_share_a_new_file() {
 }
 
 #[test]
-fn a_swarm_saves_its_run_whatever_the_nodes_run() {
+fn swarm_saves_a_replayable_run_with_or_without_a_program() {
     let folder = Folder::with(&[("a.js", &votes_twice())]);
+
     for (search, status) in [("--seeds 0..1", 0), ("--program a.js --most-nodes 3 --first", 1)] {
         folder.text(&format!("swarm {search} --save run"), status);
         folder.text("replay run", status);
@@ -167,31 +189,45 @@ fn a_swarm_saves_its_run_whatever_the_nodes_run() {
 }
 
 #[test]
-fn an_earlier_result_is_replaced_whole_and_keeps_its_link_and_its_permissions() {
+fn save_replaces_a_file_atomically_and_keeps_symlinks_and_permissions() {
     let folder = Folder::with(&[("a", SCRIPT), ("empty", ""), ("trace", TRACE)]);
     let path = |name| folder.0.path().join(name);
     let mode = |name| fs::metadata(path(name)).unwrap().permissions().mode() & 0o777;
+
     symlink("new", path("link")).unwrap();
     fs::set_permissions(path("trace"), Permissions::from_mode(0o640)).unwrap();
     let reader = File::open(path("trace")).unwrap();
+
+    // Save through a dangling symlink, through it again, and over two existing files.
     for name in ["link", "link", "empty", "trace"] {
         folder.text(&format!("run a --save {name}"), 0);
         assert_eq!(folder.read(name), folder.read("new"));
     }
+
+    // A reader that had the file open still sees the old contents.
     assert_eq!(std::io::read_to_string(reader).unwrap(), TRACE, "it was written in place");
+
+    // The symlink and the permissions survive, and a new file gets the default permissions.
     assert!(path("link").is_symlink());
     assert_eq!([mode("trace"), mode("new")], [0o640, mode("a")]);
+
+    // A failed command changes nothing and leaves no temporary file.
     folder.text("run missing --save trace", 2);
     assert_eq!(folder.read("trace"), folder.read("new"));
     assert_eq!(folder.names(), ["a", "empty", "link", "new", "trace"]);
 }
 
 #[test]
-fn a_device_is_written_even_if_it_leads_into_a_file() {
+fn save_writes_to_dev_stdout_even_if_it_is_redirected_to_a_file() {
     let folder = Folder::with(&[("a", SCRIPT), ("log", "earlier output\n")]);
-    let (line, both) = ("run a --save /dev/stdout", ["# Kvorum recording", "1 passed"]);
-    assert_has(&folder.text(line, 0), &both);
+    let line = "run a --save /dev/stdout";
+    let recording_and_summary = ["# Kvorum recording", "1 passed"];
+
+    // Stdout is a pipe.
+    assert_has(&folder.text(line, 0), &recording_and_summary);
+
+    // Stdout is appended to a file.
     let log = File::options().append(true).open(folder.0.path().join("log")).unwrap();
     expect_status(folder.command(line).stdout(log).output().unwrap(), 0);
-    assert_has(&folder.read("log"), &both);
+    assert_has(&folder.read("log"), &recording_and_summary);
 }

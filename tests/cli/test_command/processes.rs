@@ -1,4 +1,5 @@
-//! Commands, in simulated time if they ask for ticks, and otherwise in real time.
+//! Programs that run as processes. They use simulated time if they ask for ticks, and real time
+//! otherwise.
 
 use std::time::Duration;
 
@@ -8,7 +9,8 @@ use serde_json::Value;
 
 use super::{Folder, assert_has, suggested};
 
-/// A node with its own store. It runs in both times, and a test replaces the words in capitals.
+/// A key-value node that doesn't replicate, so a cluster of several isn't linearizable.
+/// [`store_node`] fills in `BEFORE` and `TICKS`.
 const STORE: &str = r#"import json, os, sys, traceback
 store = {}
 def send(dest, **body):
@@ -33,48 +35,75 @@ for line in sys.stdin:
     if "now" in message: send("c0", type="done")
 "#;
 
-pub(super) fn store(asks_for_ticks: bool, before_each_request: &str) -> Folder {
-    let ticks = if asks_for_ticks { "True" } else { "False" };
+/// The clock that a node asks for.
+#[derive(Clone, Copy)]
+pub(super) enum Clock {
+    Simulated,
+    Real,
+}
+
+/// Creates a folder with [`STORE`] as `node.py`, which runs a line of Python before each request.
+pub(super) fn store_node(clock: Clock, before_each_request: &str) -> Folder {
+    let ticks = if matches!(clock, Clock::Simulated) { "True" } else { "False" };
     Folder::with(&[(
         "node.py",
         &STORE.replace("TICKS", ticks).replace("BEFORE", before_each_request),
     )])
 }
 
-const THROWS: &str = "body['peers']";
+/// No request has this field, so reading it raises a `KeyError`.
+const RAISE_KEY_ERROR: &str = "body['peers']";
 
-#[test]
-#[ignore = "needs Python and Node.js"]
-fn a_program_that_asks_for_ticks_is_searched_and_shrunk() {
-    let folder = store(true, "pass");
-    let report = folder.text("test python3 -S node.py --runs 1000", 1);
-    let parts =
-        ["FAILED: linearizability was violated", "shrunk to ", "in simulated time", "` returns: "];
-    assert_has(&report, &parts);
-    let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
-    assert_has(&folder.text(&format!("replay {file}"), 1), &["linearizability: VIOLATED"]);
+/// Excludes every other fault, and lets Kvorum decide whether to kill nodes.
+const NO_FAULTS_BUT_KILL: &str = "no-pause,no-partition,no-cut,no-drop,no-delay,no-duplicate";
+
+/// Returns the arguments for a short test of one node.
+fn test_with_faults(faults: &str) -> String {
+    format!("test python3 -S node.py --nodes 1 --time-limit 0.2 --seed 1 --faults {faults}")
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_program_that_is_not_deterministic_is_refused() {
-    let tells_its_id = "if kind == 'write': store[key] = body['value']; return {'type': \
+fn a_program_that_asks_for_ticks_runs_in_simulated_time_and_its_failure_is_shrunk() {
+    let folder = store_node(Clock::Simulated, "pass");
+
+    let report = folder.json("test python3 -S node.py --runs 1000", 1);
+    assert_eq!(report["time"], "simulated");
+    assert_eq!(report["failure"]["property"], "linearizability");
+    assert!(report["failure"]["after"].is_object(), "it wasn't shrunk: {report}");
+    assert_has(&report["failure"]["events"].to_string(), &["` returns: "]);
+
+    // The saved run reproduces the violation.
+    let open_command = report["open"].as_str().expect("a command");
+    let file = suggested(open_command, "").strip_prefix("open ").expect(open_command);
+    let replayed = folder.json(&format!("replay {file}"), 1);
+    assert_eq!(replayed["judgments"]["linearizability"]["outcome"], "broken");
+}
+
+#[test]
+#[ignore = "needs Python and Node.js"]
+fn a_nondeterministic_program_is_rejected_in_simulated_time() {
+    let reply_with_pid = "if kind == 'write': store[key] = body['value']; return {'type': \
         'write_ok', 'pid': os.getpid()}";
-    let (_, errors) =
-        store(true, tells_its_id).output("test python3 -S node.py --runs 1 --faults none", 2);
+
+    let (_, errors) = store_node(Clock::Simulated, reply_with_pid)
+        .output("test python3 -S node.py --runs 1 --faults none", 2);
     assert_has(&errors, &["not deterministic", "add --real-time"]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn any_other_program_gets_a_storm() {
-    for (asks_for_ticks, flag) in [(false, ""), (true, " --real-time")] {
-        let folder = store(asks_for_ticks, "pass");
+fn a_program_runs_in_real_time_without_ticks_or_with_the_real_time_flag() {
+    for (clock, flag) in [(Clock::Real, ""), (Clock::Simulated, " --real-time")] {
+        let folder = store_node(clock, "pass");
+
         let report = folder.json(&format!("test python3 -S node.py --nodes 3 --seed 1{flag}"), 1);
         assert_eq!([&report["outcome"], &report["time"]], ["failed", "real"]);
         assert_eq!(report["failure"]["property"], "linearizability");
         assert_has(&report["failure"]["events"].to_string(), &["` returns: "]);
         assert_eq!(report["judgments"]["liveness"]["outcome"], "not-judged");
+
+        // The saved trace reproduces the failure.
         assert_eq!(report["open"], "kvorum open storm-1.trace");
         folder.text("replay storm-1.trace", 1);
     }
@@ -82,26 +111,26 @@ fn any_other_program_gets_a_storm() {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_storm_kills_only_nodes_that_keep_data() {
-    let others = "no-pause,no-partition,no-cut,no-drop,no-delay,no-duplicate";
-    let test = |faults| {
-        format!("test python3 -S node.py --nodes 1 --time-limit 0.2 --seed 1 --faults {faults}")
-    };
-    let report = store(false, "pass").json(&test(others), 0);
+fn a_real_time_test_does_not_kill_nodes_that_save_no_data() {
+    let report = store_node(Clock::Real, "pass").json(&test_with_faults(NO_FAULTS_BUT_KILL), 0);
+
     assert_eq!(report["faults"]["kill"], Value::Null);
     assert_has(&report["notes"].to_string(), &["No nodes were killed"]);
+}
 
-    // These nodes exit after a restart: they find a file that another process has written.
-    let notes_its_start = |folder| {
-        let mark = format!("open({folder} + f'/{{os.getpid()}}.pid', 'w')");
-        store(
-            false,
-            &format!("{mark}; assert sum('.pid' in name for name in os.listdir({folder})) == 1"),
-        )
-    };
-    let cases = [("os.environ['KVORUM_DATA']", others), ("os.getcwd()", "kill")];
-    for (folder, faults) in cases.map(|(folder, faults)| (notes_its_start(folder), faults)) {
-        let report = folder.json(&test(faults), 1);
+#[test]
+#[ignore = "needs Python and Node.js"]
+fn a_real_time_test_kills_nodes_if_they_save_data_or_on_request() {
+    for (directory, faults) in
+        [("os.environ['KVORUM_DATA']", NO_FAULTS_BUT_KILL), ("os.getcwd()", "kill")]
+    {
+        // Each process creates a file, and exits if it finds another. So a restart fails the test.
+        let create_file = format!("open({directory} + f'/{{os.getpid()}}.pid', 'w')");
+        let check = format!("assert sum('.pid' in name for name in os.listdir({directory})) == 1");
+        let folder = store_node(Clock::Real, &format!("{create_file}; {check}"));
+
+        let report = folder.json(&test_with_faults(faults), 1);
+
         assert!(report["faults"]["kill"].is_u64(), "{report}");
         assert_has(&report["failure"]["events"].to_string(), &["kill n1", "restart n1"]);
     }
@@ -109,40 +138,47 @@ fn a_storm_kills_only_nodes_that_keep_data() {
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn a_problem_is_printed_once_with_its_count() {
+fn a_repeated_protocol_warning_is_printed_once_with_its_count() {
+    // This node sends every error code as a string.
     let files = [("wire.py", include_str!("wire.py")), ("node.py", include_str!("string_code.py"))];
     let test = "test python3 -S node.py --nodes 1 --faults none --time-limit 2 --seed 2";
+
     let report = Folder::with(&files).text(test, 0);
+
     assert_eq!(report.matches("as a string instead of a number").count(), 1, "{report}");
     assert_has(&report, &["instead of a number. (", " times)\n"]);
 }
 
 #[test]
 #[ignore = "needs Python and Node.js"]
-fn an_exception_is_quoted_for_a_stall_in_simulated_time() {
-    let report = store(true, THROWS).text("test python3 -S node.py --runs 1", 1);
+fn a_liveness_failure_in_simulated_time_quotes_the_nodes_exception_once() {
+    let report =
+        store_node(Clock::Simulated, RAISE_KEY_ERROR).text("test python3 -S node.py --runs 1", 1);
+
     assert_has(
         &report,
-        &["FAILED: liveness was violated", "node.py\", line 6, in answer\n", THROWS],
+        &["FAILED: liveness was violated", "node.py\", line 6, in answer\n", RAISE_KEY_ERROR],
     );
     assert_eq!(report.matches("KeyError: 'peers'").count(), 1, "{report}");
 }
 
-/// The command would wait for half a minute, so this plays the storm itself.
+/// The command would wait for half a minute, so this calls the library with a shorter timeout.
 #[tokio::test]
 #[ignore = "needs Python and Node.js"]
-async fn an_exception_is_quoted_for_a_stall_in_real_time() {
-    let folder = store(false, THROWS);
+async fn a_liveness_failure_in_real_time_quotes_the_nodes_exception() {
+    let folder = store_node(Clock::Real, RAISE_KEY_ERROR);
     let file = folder.0.path().join("node.py").display().to_string();
     let program = NodeCommand::new(&["python3".into(), "-S".into(), file]).expect("a command");
     let options = Options { node_count: 1, ..Options::new(program, folder.0.path().join("data")) };
     let cluster = Cluster::start(options).await.expect("the node starts");
+
     let plan =
         Plan { liveness_timeout_beats: 2, ..Plan::new(Duration::from_secs(1), 1, Workload::LinKv) };
     let report = fault_injection::run_plan(cluster.into(), &plan)
         .await
         .expect("a possible plan")
         .to_string();
+
     assert_has(
         &report,
         &["liveness: VIOLATED", "n1: printed to stderr: KeyError: 'peers' (", "line 6, in answer"],

@@ -6,9 +6,11 @@ use super::{Folder, RAFT, assert_has};
 const PRE_VOTE: &str =
     include_str!("../../../crates/js/tests/programs/raft/data/sticky-pre-vote.js");
 
+/// The line of `raft.js` that advances a follower's commit index.
 const FOLLOWER_COMMIT: &str = "this.commit(node, Math.min(msg.leaderCommit, lastIndex));";
 
-fn edited(program: &str, old: &str, new: &str) -> Folder {
+/// Creates a folder whose `raft.js` is `program` with `old` replaced by `new`.
+fn folder_with_edit(program: &str, old: &str, new: &str) -> Folder {
     assert!(program.contains(old), "{old}");
     Folder::with(&[("raft.js", &program.replace(old, new))])
 }
@@ -17,67 +19,91 @@ fn first_line(report: &str) -> &str {
     report.lines().next().expect("a verdict")
 }
 
+/// Some of these runs have no writes, but that isn't why the search as a whole lacks evidence.
 #[test]
-fn one_run_without_writes_does_not_speak_for_the_whole_search() {
+fn the_reason_for_an_unchecked_property_covers_all_runs() {
     let store = include_str!("../../../content/programs/store.js");
-    let report = Folder::with(&[("store.js", store)]).text("test store.js --runs 3", 0);
-    let reason = report.lines().skip(1).find(|line| line.contains("acknowledged-writes"));
-    assert_has(reason.expect(&report), &["no committed entry was seen"]);
+
+    let report = Folder::with(&[("store.js", store)]).json("test store.js --runs 3", 0);
+
+    let judgment = &report["judgments"]["acknowledged-writes"];
+    assert_eq!(judgment["outcome"], "not-judged");
+    assert_has(&judgment["reason"].to_string(), &["no committed entry was seen"]);
 }
 
 #[test]
 fn a_correct_program_with_pre_votes_passes_a_strict_test() {
     let report = Folder::with(&[("raft.js", PRE_VOTE)]).text("test raft.js --runs 100 --strict", 0);
+
     assert_eq!(first_line(&report), "ok: no violation was found");
     assert_has(&report, &["catch-up: holds"]);
 }
 
 #[test]
-fn followers_must_commit_every_entry() {
+fn a_follower_that_does_not_commit_every_entry_violates_catch_up() {
+    // The follower commits either nothing or all but the last entry.
     for wrong in ["", "this.commit(node, Math.min(msg.leaderCommit, lastIndex) - 1);"] {
-        let folder = edited(RAFT, FOLLOWER_COMMIT, wrong);
+        let folder = folder_with_edit(RAFT, FOLLOWER_COMMIT, wrong);
+
         let report =
             folder.text("test raft.js --runs 1 --nodes 3 --faults none --save run.kvorum", 1);
         assert_has(
             first_line(&report),
             &["catch-up was violated", "this follower never commits entry"],
         );
+
         assert_has(&folder.text("replay run.kvorum", 1), &["catch-up: VIOLATED"]);
     }
 }
 
 #[test]
-fn a_guessed_commit_index_that_no_follower_uses_is_not_judged() {
-    let folder = edited(&RAFT.replace("commitIndex", "mark"), FOLLOWER_COMMIT, "");
+fn catch_up_is_not_checked_if_followers_never_change_the_guessed_commit_index() {
+    // With this name, Kvorum has to guess which field is the commit index.
+    let folder = folder_with_edit(&RAFT.replace("commitIndex", "mark"), FOLLOWER_COMMIT, "");
+
     let report = folder.text("test raft.js --runs 5", 0);
+
     assert_eq!(first_line(&report), "ok: no violation was found; not checked: catch-up");
     assert_has(&report, &["the program's state never showed a follower committing an entry"]);
 }
 
 #[test]
-fn the_deadlock_of_pre_votes_is_found() {
-    let folder = edited(PRE_VOTE, "m.kind !== \"sound\"", "!m.kind.startsWith(\"sound\")");
+fn a_pre_vote_deadlock_violates_liveness_and_is_not_called_a_split_vote() {
+    // With this edit, a node ignores a higher term in a pre-vote reply (`sounded`).
+    let folder =
+        folder_with_edit(PRE_VOTE, "m.kind !== \"sound\"", "!m.kind.startsWith(\"sound\")");
+
     let report = folder.text("test raft.js --runs 200", 1);
+
     assert_has(&report, &["FAILED: liveness was violated", "no node wins an election"]);
     assert!(!report.contains("split vote"), "{report}");
 }
 
 #[test]
-fn a_commit_beyond_the_message_is_turned_into_harm() {
-    let folder = edited(PRE_VOTE, "min(m.settled, upto)", "min(m.settled, tip(s))");
+fn committing_entries_that_the_leader_has_not_confirmed_violates_safety() {
+    // The follower commits up to the end of its own log, rather than the end of the message.
+    let folder = folder_with_edit(PRE_VOTE, "min(m.settled, upto)", "min(m.settled, tip(s))");
+
     let report = folder.text("test raft.js --runs 400", 1);
+
     assert_has(&report, &["FAILED: state-machine-safety", "the leader has not confirmed"]);
 }
 
 #[test]
-fn a_forbidden_step_is_in_the_first_line_and_fails_a_strict_test() {
-    let folder = edited(PRE_VOTE, "s.backed = src;\n      sync(s, io);", "s.backed = src;");
+fn a_forbidden_step_is_a_warning_by_default_and_a_failure_with_strict() {
+    // The node votes without saving its vote, which is harmless because nothing crashes.
+    let folder =
+        folder_with_edit(PRE_VOTE, "s.backed = src;\n      sync(s, io);", "s.backed = src;");
     let test = "test raft.js --runs 1 --nodes 3 --faults none";
     let step = "Raft forbids a step that was taken in a cluster of 3 nodes: n";
+
+    // By default, the test passes with a warning in its first line.
     assert_has(
         first_line(&folder.text(test, 0)),
         &[&format!("ok: no violation was found, but {step}"), "without saving"],
     );
+
+    // With `--strict`, it fails in the text, the JUnit report, and the JSON.
     let strict = format!("{test} --strict --junit result.xml");
     let report = folder.text(&strict, 1);
     assert_has(&report, &["because you used --strict"]);

@@ -1,27 +1,29 @@
-//! A verdict names the right part, and rests on enough runs.
+//! Which part of a lab a verdict applies to, and how many runs it needs.
 
-use super::super::assert_has;
-use super::with_log;
+use super::{BASELINE, assert_has, lab_with_log};
 
 #[test]
 #[ignore = "needs Go"]
-fn a_failure_is_of_the_earliest_part_that_its_run_needs() {
-    let folder = with_log();
-    for (mistake, verdict) in [
+fn a_failure_is_attributed_to_the_earliest_part_that_can_reproduce_it() {
+    let folder = lab_with_log();
+
+    for (variant, verdict) in [
         // This lab holds no elections, so a partition is enough.
-        ("", "FAILED in part A (elections): liveness was violated"),
+        (BASELINE, "FAILED in part A (elections): liveness was violated"),
         ("skip", "FAILED in part B (the log): program was violated"),
         ("restart", "FAILED in part C (persistence): program was violated"),
     ] {
-        let (report, _) = folder.go_output("test . --part D --runs 200", mistake, 1);
+        let report = folder.variant_text("test . --part D --runs 200", variant, 1);
         assert_has(&report, &[verdict, "found while testing part D (snapshots)"]);
     }
 }
 
 #[test]
 #[ignore = "needs Go"]
-fn too_few_runs_are_no_pass() {
-    let (report, progress) = with_log().go_output("test . --runs 500 --time-limit 1ms", "", 2);
+fn a_lab_is_inconclusive_if_time_runs_out_after_too_few_runs() {
+    let (report, progress) =
+        lab_with_log().variant_output("test . --runs 500 --time-limit 1ms", BASELINE, 2);
+
     assert_has(&progress, &["part A (elections): time ran out after only 1 run"]);
     assert_has(
         &report,
@@ -32,12 +34,16 @@ fn too_few_runs_are_no_pass() {
 
 #[test]
 #[ignore = "needs Go"]
-fn a_property_that_seemed_to_break_has_a_run_that_shows_it() {
-    let folder = with_log();
+fn a_suspected_violation_comes_with_a_saved_run_that_shows_it() {
+    let folder = lab_with_log();
+
+    // The "recycled" variant overwrites an entry that it has already committed.
     let test = "test . --part B --runs 3 --faults none --save last.kvorum";
-    let (report, _) = folder.go_output(test, "recycled", 0);
+    let report = folder.variant_text(test, "recycled", 0);
+
+    // The test passes, but a note suggests opening a run, whose replay fails.
     let note = report.lines().find(|line| line.contains("appeared to be violated")).expect(&report);
     let (_, arguments) = note.split_once("kvorum open ").expect(note);
-    let (replayed, _) = folder.go_output(&format!("replay {arguments}"), "recycled", 1);
-    assert_has(&replayed, &["log-matching: VIOLATED"]);
+    let replayed = folder.variant_json(&format!("replay {arguments}"), "recycled", 1);
+    assert_eq!(replayed["judgments"]["log-matching"]["outcome"], "broken");
 }

@@ -1,6 +1,110 @@
-//! The edits that give the small labs unusual forms.
+//! The edits that add bugs and unusual designs to the small labs.
 
 use super::{Edit, RAFT};
+
+/// Adds bugs in replication, persistence, and applying entries to the `fixed-leader` lab.
+pub(super) const WITH_LOG: &[Edit] = &[
+    (RAFT, "\"sync\"", "\"sync\"; \"os\""),
+    (
+        RAFT,
+        "type CopyReply",
+        "var mistake, hoard = os.Getenv(\"MISTAKE\"), [][]byte{}; var hasSaved bool; type \
+         CopyReply",
+    ),
+    (
+        RAFT,
+        "func (rf *Raft) length()",
+        "func deep(n int) int { return deep(n+1) + 1 }; func (rf *Raft) length()",
+    ),
+    (
+        RAFT,
+        "reply.Length = rf.length()",
+        concat!(
+            "reply.Length = rf.length(); switch mistake { case \"panic\": _ = rf.log[99]; case \
+             \"exit\": os.Exit(3); ",
+            "case \"counting\": for i := 1; i != 0; i += 2 {}; case \"recursion\": deep(0); ",
+            "case \"memory\": for i := 0; ; i++ { hoard = append(hoard, make([]byte, 1<<20)) } }",
+        ),
+    ),
+    (RAFT, "applyCh <- message", "if mistake == \"deadlock\" { rf.mu.Lock() }; applyCh <- message"),
+    (
+        RAFT,
+        "time.Sleep(20 * time.Millisecond)",
+        "if mistake != \"spin\" { time.Sleep(20 * time.Millisecond) }",
+    ),
+    (
+        RAFT,
+        "applied = message.CommandIndex + message.SnapshotIndex",
+        "applied = message.CommandIndex + message.SnapshotIndex; if mistake == \"skip\" \
+         { applied++ }",
+    ),
+    (
+        RAFT,
+        "rf.persister.Save(state.Bytes(), rf.snapshot)",
+        "kept := rf.snapshot; if mistake == \"snapshot\" && hasSaved && len(rf.log) > 0 \
+         { kept = nil }; hasSaved = hasSaved || len(kept) > 0; rf.persister.Save(state.Bytes(), \
+         kept)",
+    ),
+    (
+        RAFT,
+        "if copies*2 > len(rf.peers)",
+        "if (copies*2 > len(rf.peers) || mistake == \"minority\")",
+    ),
+    (
+        RAFT,
+        "rf.log = args.Entries[rf.base-args.Base:]",
+        "rf.log = args.Entries[rf.base-args.Base:]; if mistake == \"entry\" && len(rf.log) > 1 \
+         { rf.log[1] = rf.log[0] }; if mistake == \"recycled\" && len(rf.peers) > 3 && \
+         rf.commitIndex > 2 { rf.log[0] = rf.log[1] }",
+    ),
+    (RAFT, "ReadSnapshot()", "ReadSnapshot(); if mistake == \"restart\" { panic(0) }"),
+];
+
+/// Adds bugs in voting, and unusual but correct ways to vote, to the `elections` lab.
+pub(super) const WITH_ELECTIONS: &[Edit] = &[
+    (
+        "raft1/calls.go",
+        "rf.see(args.Term)",
+        "rf.see(args.Term); if mistake == \"twice\" && rf.votedFor == args.From && rf.currentTerm \
+         == args.Term { panic(0) }",
+    ),
+    ("raft1/calls.go", "\"log\"", "\"fmt\"; \"log\"; \"os\""),
+    ("raft1/calls.go", "type Args", "var mistake = os.Getenv(\"MISTAKE\"); type Args"),
+    (
+        "raft1/calls.go",
+        "rf.votedFor == -1 {",
+        "!(rf.hasLed && rf.isLeader) && (rf.votedFor == -1 || rf.hasLed || mistake == \"vote\") { \
+         log.Println(\"\\x1b[32myes to\\x1b[0m\", args.From)",
+    ),
+    (
+        "raft1/calls.go",
+        "votes := 1",
+        "votes := 1; if mistake == \"shy\" { votes = -9 } else if mistake == \"half\" { votes += \
+         1 - len(rf.peers)%2 }",
+    ),
+    (
+        "raft1/calls.go",
+        "rf.isLeader, rf.deadline = true, time.Time{}",
+        "rf.isLeader, rf.deadline = true, time.Time{}; if rf.hasLed = mistake == \"led\"; \
+         rf.hasLed || mistake == \"forget\" { rf.votedFor = -1 }",
+    ),
+    (
+        "raft1/calls.go",
+        "if !rf.peers[peer].Call(method, args, reply) {",
+        "for mistake == \"retry\" && !rf.peers[peer].Call(method, args, reply) {}; if mistake != \
+         \"retry\" && !rf.call(peer, method, args, reply) {",
+    ),
+    (
+        "raft1/calls.go",
+        "args := &Args{rf.currentTerm, rf.me}",
+        "args := &Args{rf.currentTerm, rf.me}; if mistake == \"name\" { method = \"Raft.Vote\" } \
+         else if mistake == \"any\" { method = \"Raft.TakeAny\" }",
+    ),
+    ("raft1/calls.go", "type Args", OTHER_ELECTIONS),
+    ("raft1/raft.go", "isLeader    bool", "isLeader, hasLed bool; last struct{ votedFor int }"),
+    ("raft1/raft.go", "rf.campaign()", "rf.begin()"),
+    ("raft1/raft.go", "300+rand.Intn(300)", "timeout(rand.Intn(300))"),
+];
 
 /// Peer 0 begins a new term at each start. It takes a follower's word for what is committed, which
 /// is safe.
@@ -255,7 +359,7 @@ func Listen(when string) {
 "#;
 
 /// Further ways for `elections` to ask for votes. `mistake` chooses one.
-pub(super) const OTHER_ELECTIONS: &str = r#"
+const OTHER_ELECTIONS: &str = r#"
 func (rf *Raft) begin() {
 	switch {
 	case mistake == "pre-vote":

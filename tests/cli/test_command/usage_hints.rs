@@ -1,4 +1,4 @@
-//! A slip in a command gets the advice that mends it.
+//! The hints that help a user correct a mistaken command line.
 
 use std::net::TcpListener;
 use std::{fs, io};
@@ -13,7 +13,7 @@ const LOG: &str = concat!(
 );
 
 #[test]
-fn a_slip_names_the_right_flag_or_command() {
+fn a_mistaken_command_line_suggests_the_right_flag_or_command() {
     let folder = Folder::with(&[
         ("raft.js", RAFT),
         ("etcd.log", LOG),
@@ -25,11 +25,14 @@ fn a_slip_names_the_right_flag_or_command() {
     fs::create_dir(folder.0.path().join("src")).unwrap();
     fs::create_dir(folder.0.path().join("empty")).unwrap();
     fs::write(folder.0.path().join("src/raft.go"), LAB).unwrap();
+
     for (line, advice) in [
+        // Misspelled flags.
         ("test raft.js --run 5", "Did you mean `--runs`?"),
         ("test raft.js --timelimit=5", "Did you mean `--time-limit`?"),
         ("test raft.js -runs 5", "Did you mean `--runs`?"),
         ("test src --part A --run 5", "Did you mean `--runs`?"),
+        // Files that belong to another command.
         ("test etcd.log", "`kvorum import etcd.log`"),
         ("test ./journal etcd.log --runs 5", "`kvorum import ./journal etcd.log`"),
         ("test etcd.log a.kvorum raft.js", "`kvorum import etcd.log`"),
@@ -42,6 +45,7 @@ fn a_slip_names_the_right_flag_or_command() {
         ("import raft.js a.kvorum", "`kvorum test raft.js`"),
         ("import raft.js own.txt", "--patterns"),
         ("import a.kvorum", "`kvorum run a.kvorum`"),
+        // Nothing to read.
         ("import empty/", "didn't recognize any logs"),
         ("test empty/", "`kvorum test python3 raft.py`"),
         ("import -", "/dev/stdin"),
@@ -61,6 +65,7 @@ fn a_folder_of_logs_gets_an_import_command_that_works() {
         ("nested/n1/etcd.log", LOG),
         ("nested/n2/etcd.log", LOG),
     ]);
+
     for (name, command) in [
         ("flat/", "import flat/journal flat/n1.log"),
         ("nested", "import nested/n1/etcd.log nested/n2/etcd.log"),
@@ -70,6 +75,8 @@ fn a_folder_of_logs_gets_an_import_command_that_works() {
             let error = folder.output(&format!("{wrong_command} {name}"), 2).1;
             assert_has(&error, &[&format!("`kvorum {command}`")]);
         }
+
+        // The suggested command succeeds.
         folder.text(command, 0);
     }
 }
@@ -78,7 +85,10 @@ fn a_folder_of_logs_gets_an_import_command_that_works() {
 fn many_logs_are_suggested_with_a_wildcard() {
     let names = Vec::from_iter((0..12).map(|number| format!("logs/n{number}.log")));
     let folder = Folder::with(&Vec::from_iter(names.iter().map(|name| (name.as_str(), LOG))));
+
     assert_has(&folder.output("test logs", 2).1, &["`kvorum import logs/*.log`"]);
+
+    // The wildcard widens to include a log without the extension.
     fs::write(folder.0.path().join("logs/journal"), LOG).unwrap();
     assert_has(&folder.output("test logs", 2).1, &["`kvorum import logs/*`"]);
 }
@@ -86,11 +96,14 @@ fn many_logs_are_suggested_with_a_wildcard() {
 #[test]
 fn importing_a_lab_suggests_testing_it() {
     let folder = Folder::with(&[("lab/go.mod", GO_MOD), ("lab/raft/raft.go", LAB)]);
+
     for (arguments, target) in [("lab/", "lab"), (".", "."), ("lab/go.mod lab/raft", "lab/raft")] {
         let error = folder.output(&format!("import {arguments}"), 2).1;
         assert_has(&error, &[&format!("`kvorum test {target}`")]);
         assert!(!error.contains("kvorum import"), "{error}");
     }
+
+    // If the lab also contains a log, both commands are suggested.
     fs::write(folder.0.path().join("lab/debug.log"), LOG).unwrap();
     let both = ["`kvorum test lab`", "`kvorum import lab/debug.log`"];
     assert_has(&folder.output("import lab", 2).1, &both);
@@ -101,24 +114,34 @@ fn importing_a_lab_suggests_testing_it() {
 fn a_program_that_crashes_at_startup_is_not_blamed_for_lacking_ticks() {
     let folder = Folder::with(&[]);
     folder.add_executable("crash", "#!/bin/sh\necho missing library >&2\nexit 1");
+
+    // `--runs` needs ticks, but the error reports the crash and suggests dropping the flag.
     assert_has(&folder.output("test ./crash --runs 3", 2).1, &["exited", "without this flag"]);
+
+    // Without the flag, the error quotes the program's stderr.
     assert_has(&folder.output("test ./crash", 2).1, &["missing library"]);
 }
 
 #[test]
-fn other_forms_than_a_dump_get_their_conversion() {
+fn loading_a_file_that_is_not_a_dump_explains_how_to_convert_it() {
+    // The file is rejected before any request is sent, so this never needs to respond.
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let load = format!("load http://{} data", server.local_addr().unwrap());
     let pair = r#"{"key":"YQ==","mod_revision":2,"value":"Yg=="}"#;
+
     for (text, advice) in [
+        // JSON arrays.
         (r#"[{"key":"a","value":"b"}]"#, "jq -c '.[]'"),
         ("[\n  {\n", "jq -c '.[]'"),
+        // The output of `etcdctl get -w json`, which uses Base64.
         (&format!(r#"{{"header":{{}},"kvs":[{pair}]}}"#), "@base64d"),
         (&format!("{{\n\"kvs\": [\n{pair}]}}"), "@base64d"),
         (r#"{"kvs":[{"key":"YQ==","value":"Yg=="}]}"#, "@base64d"),
         (pair, "@base64d"),
         (pair, "UTF-8"),
+        // The plain output of `etcdctl get`.
         ("color\nblue\n", "-w json"),
+        // An incomplete record.
         (r#"{"key":"a"}"#, "`value` is missing. Nothing was loaded."),
     ] {
         assert_has(&Folder::with(&[("data", text)]).output(&load, 2).1, &[advice]);
@@ -126,11 +149,14 @@ fn other_forms_than_a_dump_get_their_conversion() {
 }
 
 #[test]
-fn a_reader_that_has_left_is_no_error() {
+fn printing_completions_to_a_closed_pipe_is_not_an_error() {
     for shell in ["bash", "elvish", "fish", "powershell", "zsh"] {
-        let (folder, (reader, writer)) = (Folder::with(&[]), io::pipe().unwrap());
+        let folder = Folder::with(&[]);
+        let (reader, writer) = io::pipe().unwrap();
         drop(reader);
+
         let output = folder.command(&format!("completions {shell}")).stdout(writer).output();
-        assert_eq!(expect_status(output.unwrap(), 0).1, "");
+        let (_, stderr) = expect_status(output.unwrap(), 0);
+        assert_eq!(stderr, "");
     }
 }
