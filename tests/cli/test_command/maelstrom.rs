@@ -153,8 +153,8 @@ fn a_node_is_n0_in_the_report_and_n1_in_the_replay() {
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn a_vote_request_of_n0_is_recognized() {
-    let request_vote = "send('n1', dict(type='request_vote', term=1, candidate_id='n0', last_log_index=0, \
-        last_log_term=0))";
+    let request_vote = "send('n1', dict(type='request_vote', term=1, candidate_id='n0', \
+        last_log_index=0, last_log_term=0))";
     let folder = node_with_response(request_vote);
 
     let test =
