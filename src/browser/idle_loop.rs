@@ -165,12 +165,14 @@ mod tests {
 
     #[test]
     fn a_loop_stops_after_two_quiet_seconds_unless_it_is_needed() {
+        // At 20 ms per run, the 101st comes two seconds after the first.
         assert_eq!(runs_until_stop(20.0, false), Some(101));
         assert_eq!(runs_until_stop(20.0, true), None);
     }
 
     #[test]
     fn a_stalled_browser_still_gets_enough_frames_to_show_a_change() {
+        // Each gap alone is longer than the quiet period.
         assert_eq!(runs_until_stop(5_000.0, false), Some(QuietPeriod::MIN_RUNS));
     }
 }

@@ -128,8 +128,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_reaches_as_far_as_its_address() {
-        for (own, has_hub, scope) in [
+    fn a_links_scope_depends_on_the_apps_address() {
+        for (app_address, has_hub, scope) in [
             ("http://localhost:8080/", true, ThisComputer),
             ("http://127.0.0.1/k/", false, ThisComputer),
             ("http://[::1]:8080/", false, ThisComputer),
@@ -137,8 +137,8 @@ mod tests {
             ("http://203.0.113.5:8080/", true, ThisNetwork),
             ("https://localhost.example.org/", false, Everybody),
         ] {
-            let base = LinkBase::new(Some(own), has_hub, String::new());
-            assert_eq!((&*base.address, base.scope), (own, scope));
+            let base = LinkBase::new(Some(app_address), has_hub, String::new());
+            assert_eq!((&*base.address, base.scope), (app_address, scope));
         }
     }
 
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_typed_address_counts_if_it_is_one_of_a_website() {
+    fn a_typed_address_is_used_only_if_it_is_a_web_address() {
         for (typed, address, scope) in [
             (" example.org/k/?seed=1#run=1.a", "https://example.org/k/", Everybody),
             ("http://LOCALHOST:1/", "http://LOCALHOST:1/", ThisComputer),
@@ -162,6 +162,7 @@ mod tests {
             ("C:\\Ada\\k.html", FILE_ADDRESS, Nobody),
         ] {
             let base = LinkBase::new(None, false, typed.into());
+
             assert_eq!(
                 (&*base.address, base.scope, base.has_invalid_address()),
                 (address, scope, scope == Nobody)

@@ -452,9 +452,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ordinary_words_find_their_command_first() {
+    fn searching_in_everyday_words_ranks_the_intended_command_first() {
         let nodes: Vec<_> = Playground::new(3, 1).view().nodes.into_iter().map(Rc::new).collect();
-        for (text, words) in [
+
+        for (text, label_prefix) in [
             ("reset", "Start over"),
             ("Reset the cluster", "Start over"),
             ("start again", "Start over"),
@@ -478,7 +479,7 @@ mod tests {
         ] {
             let found = matching_commands(commands(&nodes, &Keymap::default()), text);
             let first = found.first().map_or("nothing", |command| &command.label);
-            assert!(first.starts_with(words), "“{text}” finds “{first}”");
+            assert!(first.starts_with(label_prefix), "“{text}” finds “{first}”");
         }
     }
 }

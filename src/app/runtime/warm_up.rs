@@ -56,7 +56,7 @@ fn playground_after_first_event() -> ManuallyDrop<Playground> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn there_is_a_message_to_draw() {
+    fn the_warm_up_cluster_has_a_message_in_flight_to_draw() {
         assert!(!super::playground_after_first_event().motion().messages.is_empty());
     }
 }

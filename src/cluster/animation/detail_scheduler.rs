@@ -91,7 +91,7 @@ mod tests {
 
     /// Simulates frames that are `gap_ms` apart. Returns the details that were drawn during the
     /// last seven frames, and those that were drawn after each of them.
-    fn play(
+    fn run_frames(
         scheduler: &mut DetailScheduler,
         frames: usize,
         gap_ms: f64,
@@ -109,19 +109,27 @@ mod tests {
     #[test]
     fn details_take_turns_between_frames_only_while_frames_are_missed() {
         let mut scheduler = DetailScheduler::default();
-        let at_once = (ALL.repeat(7), Vec::new());
+        let all_within_frames = (ALL.repeat(7), Vec::new());
+
+        // One late frame, followed by frames at 60 Hz.
         scheduler.frame(500.0, true, false);
-        assert_eq!(play(&mut scheduler, 7, 16.7), at_once, "one late frame changes nothing");
-        let (within, after) = play(&mut scheduler, 1_000, 33.3);
+        assert_eq!(run_frames(&mut scheduler, 7, 16.7), all_within_frames, "one late frame changes nothing");
+
+        // At 30 Hz, each frame is followed by one detail instead.
+        let (within, after) = run_frames(&mut scheduler, 1_000, 33.3);
         assert_eq!(within, []);
         assert!(after.len() == 7 && ALL.iter().all(|detail| after.contains(detail)), "{after:?}");
-        assert_eq!(play(&mut scheduler, 300, 16.7), at_once);
+
+        // Five seconds at 60 Hz are enough to recover.
+        assert_eq!(run_frames(&mut scheduler, 300, 16.7), all_within_frames);
     }
 
     #[test]
     fn a_pause_shows_every_detail_on_a_slow_device() {
         let mut scheduler = DetailScheduler::default();
-        play(&mut scheduler, 10, 50.0);
+        run_frames(&mut scheduler, 10, 50.0);
+
+        // The first paused frame is busy with a render, so the second draws the details.
         assert_eq!(scheduler.frame(550.0, false, true), []);
         assert_eq!(scheduler.frame(600.0, false, false), ALL);
         assert_eq!(scheduler.after_frame(), None);

@@ -180,10 +180,14 @@ mod tests {
     }
 
     #[test]
-    fn slow_renders_are_rare_until_they_are_fast_again() {
+    fn rendering_is_throttled_while_it_is_slow_and_recovers_afterward() {
         let mut scheduler = FrameScheduler::default();
+
+        // Four periods of ten seconds, with a different cost per render in each.
         let counts = [0.0, 20.0, 200.0, 0.0].map(|ms| count_renders(&mut scheduler, ms));
         let [fast, slow, slowest, fast_again] = counts;
+
+        // That's over 15 renders per second when they're free, 5 or 6 at 20 ms, and 2 at 200 ms.
         assert!(fast > 150 && fast_again > 150, "{counts:?}");
         assert!((50..=63).contains(&slow) && (18..=21).contains(&slowest), "{counts:?}");
     }
@@ -192,8 +196,11 @@ mod tests {
     fn a_pause_is_rendered_at_once_after_slow_renders() {
         let mut scheduler = FrameScheduler::default();
         count_renders(&mut scheduler, 200.0);
+
+        // The next four frames are paused, and arrive long before a throttled render is due.
         let now_ms = scheduler.recent_frames_ms[0];
         let tasks = [1.0, 2.0, 3.0, 4.0].map(|ms| scheduler.frame(now_ms + ms, 0, false));
+
         assert!(tasks.contains(&FrameTask::Refresh), "{tasks:?}");
     }
 }

@@ -133,7 +133,7 @@ mod tests {
 
     use super::*;
 
-    /// Cards whose logs all have this length.
+    /// Builds `count` cards whose logs all have `log_len` entries.
     fn cards(count: usize, log_len: u64) -> Vec<CardContent> {
         let node = Playground::new(1, 1).view().nodes.remove(0);
         let card = |id| {
@@ -142,47 +142,58 @@ mod tests {
         (1..).take(count).map(card).collect()
     }
 
-    fn lengths(turns: &Turns) -> Vec<u64> {
+    fn shown_log_lengths(turns: &Turns) -> Vec<u64> {
         turns.shown.iter().map(|(node, _)| node.log_len).collect()
     }
 
     #[test]
-    fn few_cards_change_in_a_render_and_none_waits_long() {
-        for (count, changed, lag) in [(1, 1, 0), (2, 2, 0), (5, 2, 2), (17, 3, 5), (51, 7, 7)] {
+    fn each_render_updates_a_few_cards_and_none_lags_far_behind() {
+        // A render updates an eighth of the cards, but at least two.
+        for (count, updated_cards, max_lag) in [(1, 1, 0), (2, 2, 0), (5, 2, 2), (17, 3, 5), (51, 7, 7)] {
             let mut turns = Turns::default();
             assert!(!turns.advance(cards(count, 0)), "the first render shows all");
-            for now in 1..30 {
-                assert_eq!(turns.advance(cards(count, now)), lag > 0);
-                let shown = lengths(&turns);
+
+            // Every log grows by one entry per render, so its length shows when its card was
+            // updated.
+            for latest_len in 1..30 {
+                assert_eq!(turns.advance(cards(count, latest_len)), max_lag > 0);
+
+                let shown = shown_log_lengths(&turns);
                 assert_eq!(
-                    shown.iter().filter(|&&length| length == now).count(),
-                    changed,
+                    shown.iter().filter(|&&length| length == latest_len).count(),
+                    updated_cards,
                     "{shown:?}"
                 );
-                assert!(shown.iter().all(|length| now - length <= lag), "{shown:?}");
+                assert!(shown.iter().all(|length| latest_len - length <= max_lag), "{shown:?}");
             }
         }
     }
 
     #[test]
-    fn cards_that_have_caught_up_take_no_turn() {
+    fn cards_catch_up_once_the_changes_stop() {
         let (mut turns, latest) = (Turns::default(), cards(5, 1));
         turns.advance(cards(5, 0));
+
+        // Five cards need three renders, at two per render.
         assert_eq!([(); 3].map(|()| turns.advance(latest.clone())), [true, true, false]);
-        assert_eq!(lengths(&turns), [1; 5]);
+        assert_eq!(shown_log_lengths(&turns), [1; 5]);
     }
 
     #[test]
-    fn a_leader_never_waits() {
+    fn the_leaders_card_is_updated_in_every_render() {
         for leader in 0..5 {
             let mut turns = Turns::default();
-            for now in 0..10 {
-                let mut latest = cards(5, now);
+
+            // Every log grows by one entry per render.
+            for latest_len in 0..10 {
+                let mut latest = cards(5, latest_len);
                 Rc::make_mut(&mut latest[leader].0).role = Some(RoleView::Leader);
                 turns.advance(latest);
-                let shown = lengths(&turns);
+
+                // The four followers take turns in pairs, so they lag by at most one render.
+                let shown = shown_log_lengths(&turns);
                 assert!(
-                    shown[leader] == now && shown.iter().all(|length| now - length <= 1),
+                    shown[leader] == latest_len && shown.iter().all(|length| latest_len - length <= 1),
                     "{shown:?}"
                 );
             }
@@ -190,19 +201,26 @@ mod tests {
     }
 
     #[test]
-    fn a_new_state_or_node_does_not_wait() {
+    fn an_urgent_change_or_a_new_card_is_shown_immediately() {
         let changes: [fn(&mut NodeView); 4] = [
             |node| node.status = Status::Down,
             |node| node.role = None,
             |node| node.term += 1,
             |node| node.id = NodeId(9),
         ];
+
         for change in changes {
             let (mut turns, mut latest) = (Turns::default(), cards(6, 1));
             turns.advance(cards(5, 0));
+
+            // All logs grow, the fifth card changes urgently, and a sixth card appears.
             change(Rc::make_mut(&mut latest[4].0));
             turns.advance(latest);
-            assert_eq!(lengths(&turns), [1, 1, 0, 0, 1, 1]);
+
+            // The first two cards get this render's turns, so only the next two wait.
+            assert_eq!(shown_log_lengths(&turns), [1, 1, 0, 0, 1, 1]);
+
+            // Removing cards doesn't wait either.
             assert!(!turns.advance(Vec::new()) && turns.shown.is_empty());
         }
     }

@@ -256,7 +256,7 @@ mod tests {
     const IMPOSSIBLE_LOGS: &str = "1 1 / 1 2 2 / 1 3";
 
     #[test]
-    fn only_an_empty_blackboard_takes_the_played_board_and_hides_its_answers_from_a_class() {
+    fn opening_fills_only_an_empty_blackboard_with_the_loaded_logs() {
         let context = |logs: &str| Context {
             is_followed: true,
             played_board: Some(logs.into()),
@@ -264,11 +264,13 @@ mod tests {
         };
         let mut blackboard = Blackboard::default();
 
+        // A class is following, so the answers start out hidden.
         let requests = blackboard.update(BoardEvent::Open, context("1 / 1"));
         assert_eq!(requests, [Request::Show { focus: TEXT_FIELD }]);
         assert_eq!(blackboard.text, "1 / 1");
         assert_eq!(blackboard.hidden, [true; 3]);
 
+        // The blackboard has text now, so it keeps that.
         let requests = blackboard.update(BoardEvent::Open, context("2 / 2"));
         assert_eq!(requests, [Request::Show { focus: ANSWERS }]);
         assert_eq!(blackboard.text, "1 / 1");

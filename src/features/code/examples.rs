@@ -63,15 +63,25 @@ mod tests {
     #[test]
     fn a_changed_example_keeps_its_name() {
         for example in &EXAMPLES {
-            let (file, text) = (example.file(), example.text);
-            assert_eq!(program_name(text), file);
-            let changed = format!("// Author: Ada\n{}", text.replacen("node", "server", 3));
+            let file = example.file();
+            assert_eq!(program_name(example.text), file);
+
+            let changed = format!("// Author: Ada\n{}", example.text.replacen("node", "server", 3));
             assert_eq!(program_name(&changed), format!("{file}, changed"));
         }
-        let switched = Example::program("paxos-without-leader").unwrap();
-        assert_eq!(program_name(&switched), "paxos-without-leader.js");
-        assert_eq!(weakness(&switched).map(|weakness| weakness.words), Some("a duel"));
-        assert_eq!(program_name("({ start(node) {} })"), "Program");
+    }
+
+    #[test]
+    fn a_weakened_example_has_its_own_name_and_weakness() {
+        let program = Example::program("paxos-without-leader").unwrap();
+
+        assert_eq!(program_name(&program), "paxos-without-leader.js");
+        assert_eq!(weakness(&program).map(|weakness| weakness.words), Some("a duel"));
+    }
+
+    #[test]
+    fn another_program_is_named_after_its_first_comment_if_it_has_one() {
         assert_eq!(program_name("// Backup\n({})"), "Backup");
+        assert_eq!(program_name("({ start(node) {} })"), "Program");
     }
 }

@@ -119,8 +119,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slashes_in_a_string_begin_no_comment() {
+    fn slashes_inside_a_string_do_not_start_a_comment() {
         let comment = |line: &'static str| &line[comment_start(line)..];
+
         assert_eq!(comment("a := b / c // half"), "// half");
         assert_eq!(comment(r#"log("http://a \" //", '"') // ü"#), "// ü");
         assert_eq!(comment("s := `\\` + `//`"), "");

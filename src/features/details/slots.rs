@@ -41,11 +41,17 @@ mod tests {
     use super::Slots;
 
     #[test]
-    fn what_stays_keeps_its_element_and_where_all_are_new_none_moves() {
+    fn items_keep_their_slots_and_new_items_reuse_freed_ones() {
         let mut slots = Slots::default();
         assert_eq!(slots.assign(&[3, 2, 1]), [0, 1, 2]);
+
+        // Item 4 takes the slot that item 1 freed.
         assert_eq!(slots.assign(&[4, 3, 2]), [2, 0, 1]);
+
+        // If every item is new, the slots stay in the same order.
         assert_eq!(slots.assign(&[9, 8, 7]), [2, 0, 1]);
+
+        // The list can also grow and shrink.
         assert_eq!(slots.assign(&[9, 8, 7, 6]), [2, 0, 1, 3]);
         assert_eq!(slots.assign(&[12, 11]).len(), 2);
     }

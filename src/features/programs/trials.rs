@@ -211,10 +211,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_grader_gives_up_only_on_a_silent_worker_that_is_past_its_own_limit() {
-        let (limit, passed) = (TIME_LIMIT.as_millis() as f64, Some(Verdict::default()));
-        assert_eq!(final_verdict(None, limit + 5_000.0), None);
-        assert_eq!(final_verdict(None, 2.0 * limit), Some(Verdict::too_slow()));
-        assert_eq!(final_verdict(passed.clone(), 2.0 * limit), passed);
+    fn a_worker_times_out_only_if_it_has_no_verdict_well_after_its_time_limit() {
+        let limit_ms = TIME_LIMIT.as_millis() as f64;
+        let passed = Some(Verdict::default());
+
+        // The worker gets a grace period to report that it ran out of time.
+        assert_eq!(final_verdict(None, limit_ms + 5_000.0), None);
+        assert_eq!(final_verdict(None, 2.0 * limit_ms), Some(Verdict::too_slow()));
+
+        // A verdict counts no matter how late it is.
+        assert_eq!(final_verdict(passed.clone(), 2.0 * limit_ms), passed);
     }
 }

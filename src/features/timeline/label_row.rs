@@ -45,8 +45,14 @@ mod tests {
     fn a_label_avoids_marks_other_labels_and_the_edges() {
         let mut row = LabelRow::new(300.0);
         row.reserve(100.0, 110.0);
+
+        // At 90, the label would cover the mark.
         assert_eq!(row.place(&[90.0, 40.0], 50.0), Some(40.0));
+
+        // This one would end too close to the label at 40.
         assert_eq!(row.place(&[0.0], 35.0), None);
+
+        // The first two positions stick out of the row.
         assert_eq!(row.place(&[-5.0, 290.0, 280.0], 20.0), Some(280.0));
     }
 }

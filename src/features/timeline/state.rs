@@ -73,19 +73,23 @@ mod tests {
         let (now, end) = (Time::from_micros(4_000_000), Time::from_micros(9_000_000));
         let mut timeline = Timeline::default();
         let whole = timeline.span(now, end);
+
         timeline.update(TimelineMessage::ZoomIn, whole, end);
         let closer = timeline.span(now, end);
         assert!(closer.width < whole.width && (closer.from..closer.to()).contains(&now));
+
         timeline.update(TimelineMessage::ZoomOut, closer, end);
         assert_eq!(timeline.span(now, end), whole);
     }
 
     #[test]
-    fn another_landmark_does_not_change_what_is_shown() {
+    fn choosing_a_landmark_does_not_change_the_visible_span() {
         let mut timeline = Timeline::default();
         let end = Time::from_micros(9_000_000);
         let span = timeline.span(Time::ZERO, end);
+
         timeline.update(TimelineMessage::Landmark(Landmark::Fault), span, end);
+
         assert_eq!(timeline.landmark(), Landmark::Fault);
         assert_eq!(timeline.span(Time::ZERO, end), span);
     }

@@ -484,19 +484,23 @@ mod tests {
     use super::{EventNames, Time};
 
     #[test]
-    fn a_new_branch_has_none_of_the_names_of_the_old_future() {
+    fn branching_drops_the_event_names_of_the_abandoned_future() {
         let (mut playground, mut names) = (Playground::new(3, 1), EventNames::default());
         let mut apply = |input| {
             playground.apply_and_finish(input).expect("an input that is accepted");
             names.update(&playground, (playground.run_id(), playground.branch()));
             names.known.iter().map(|(_, name)| name.clone()).collect::<Vec<_>>()
         };
+
+        // Pause n3 at time zero, and kill n1 a few events later.
         apply(Input::Act(Action::Pause(NodeId(3))));
         for _ in 0..3 {
             let _ = apply(Input::Step);
         }
         let future = apply(Input::Act(Action::Kill(NodeId(1))));
         assert_eq!(future, ["n3 pauses", "n1 dies"]);
+
+        // Rewinding keeps both names, but acting in the past starts a branch without n1's death.
         assert_eq!(apply(Input::Seek(Time::ZERO)), future, "the future keeps its names");
         assert_eq!(apply(Input::Act(Action::Kill(NodeId(2)))), ["n3 pauses", "n2 dies"]);
     }

@@ -227,70 +227,119 @@ mod tests {
     }
 
     #[test]
-    fn a_chosen_key_does_the_same_as_the_usual_one() {
-        let (mut keymap, share) = (Keymap::default(), row_of(Shortcut::Share));
+    fn a_custom_key_works_alongside_the_default_key() {
+        let mut keymap = Keymap::default();
+
+        assert_eq!(keymap.bind(row_of(Shortcut::Share), "F9"), Ok(()));
+
+        assert_eq!(press(&keymap, "F9"), Some(Shortcut::Share));
+        assert_eq!(press(&keymap, "s"), Some(Shortcut::Share));
+    }
+
+    #[test]
+    fn a_second_custom_key_replaces_the_first() {
+        let mut keymap = Keymap::default();
+        let share = row_of(Shortcut::Share);
+
         assert_eq!(keymap.bind(share, "F9"), Ok(()));
-        assert_eq!(
-            (press(&keymap, "F9"), press(&keymap, "s")),
-            (Some(Shortcut::Share), Some(Shortcut::Share))
-        );
-        assert_eq!(keymap.bind(share, "G"), Ok(()), "in its place");
-        assert_eq!((press(&keymap, "F9"), keymap.custom_key(share)), (None, Some("G")));
+        assert_eq!(keymap.bind(share, "G"), Ok(()));
+
+        assert_eq!(press(&keymap, "F9"), None);
+        assert_eq!(keymap.custom_key(share), Some("G"));
+    }
+
+    #[test]
+    fn the_space_bar_is_labeled_by_name() {
+        let mut keymap = Keymap::default();
+        let share = row_of(Shortcut::Share);
+        assert!(keymap.enable_defaults(false).is_empty());
+
+        assert_eq!(keymap.bind(share, " "), Ok(()));
+
+        assert_eq!(keymap.label(share), "Space");
+    }
+
+    #[test]
+    fn enabling_the_defaults_and_unbinding_restores_the_default_keymap() {
+        let mut keymap = Keymap::default();
+        let share = row_of(Shortcut::Share);
+        assert_eq!(keymap.bind(share, "G"), Ok(()));
         assert!(keymap.enable_defaults(false).is_empty());
         assert_eq!(keymap.bind(share, " "), Ok(()));
-        assert_eq!(keymap.label(share), "Space", "a blank is no key that can be read");
+
         keymap.enable_defaults(true);
         keymap.unbind(share);
+
         assert_eq!(keymap, Keymap::default());
     }
 
     #[test]
-    fn a_key_that_is_taken_or_needed_is_refused() {
+    fn a_taken_or_reserved_key_is_rejected() {
         let mut keymap = Keymap::default();
-        assert_eq!(
-            keymap.bind(row_of(Shortcut::Share), "r"),
-            Err(BindError::Taken("Show saved runs"))
-        );
-        assert_eq!(keymap.bind(row_of(Shortcut::Share), "F9"), Ok(()));
-        assert_eq!(
-            keymap.bind(row_of(Shortcut::Runs), "F9"),
-            Err(BindError::Taken("Share this run"))
-        );
+        let share = row_of(Shortcut::Share);
+        let runs = row_of(Shortcut::Runs);
+
+        // Another command has this key by default.
+        assert_eq!(keymap.bind(share, "r"), Err(BindError::Taken("Show saved runs")));
+
+        // Another command has this one as its custom key.
+        assert_eq!(keymap.bind(share, "F9"), Ok(()));
+        assert_eq!(keymap.bind(runs, "F9"), Err(BindError::Taken("Share this run")));
+
         for key in ["Tab", "Enter", "Escape", "Shift", ""] {
-            assert_eq!(keymap.bind(row_of(Shortcut::Runs), key), Err(BindError::Reserved), "{key}");
+            assert_eq!(keymap.bind(runs, key), Err(BindError::Reserved), "{key}");
         }
-        assert_eq!(keymap.custom_key(row_of(Shortcut::Runs)), None);
+        assert_eq!(keymap.custom_key(runs), None);
     }
 
-    #[test]
-    fn without_the_usual_keys_only_chosen_ones_do_something() {
+    /// Disables the defaults, then binds Share to "r" (the default for Runs) and Help to its usual "?".
+    fn keymap_without_defaults() -> Keymap {
         let mut keymap = Keymap::default();
         assert!(keymap.enable_defaults(false).is_empty());
-        assert_eq!(keymap.bind(row_of(Shortcut::Share), "r"), Ok(()), "it is free now");
-        assert_eq!(keymap.bind(row_of(Shortcut::Help), "?"), Ok(()), "the usual one again");
-        assert_eq!((press(&keymap, "r"), press(&keymap, "s")), (Some(Shortcut::Share), None));
-        assert_eq!(press(&keymap, "?"), Some(Shortcut::Help));
-        assert_eq!(
-            keymap.shortcut("k", Focus::Elsewhere, true),
-            Some(Shortcut::Commands),
-            "Ctrl+K"
-        );
-        assert_eq!(keymap.label(row_of(Shortcut::Share)), "r");
-        assert_eq!(keymap.label(row_of(Shortcut::Runs)), "");
-        assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
-        assert_eq!(keymap.enable_defaults(true), ["r"], "it is the usual one of something else");
-        assert_eq!(
-            (press(&keymap, "r"), press(&keymap, "s")),
-            (Some(Shortcut::Runs), Some(Shortcut::Share))
-        );
-        assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
+        assert_eq!(keymap.bind(row_of(Shortcut::Share), "r"), Ok(()));
+        assert_eq!(keymap.bind(row_of(Shortcut::Help), "?"), Ok(()));
+        keymap
     }
 
     #[test]
-    fn what_a_browser_kept_is_read_as_far_as_it_makes_sense() {
-        let mut keymap = Keymap::default();
-        assert_eq!(keymap.bind(row_of(Shortcut::PlayOrPause), "F5"), Ok(()));
-        assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
+    fn without_the_defaults_only_custom_keys_and_ctrl_shortcuts_work() {
+        let keymap = keymap_without_defaults();
+
+        assert_eq!(press(&keymap, "r"), Some(Shortcut::Share));
+        assert_eq!(press(&keymap, "?"), Some(Shortcut::Help));
+        assert_eq!(press(&keymap, "s"), None);
+        assert_eq!(keymap.shortcut("k", Focus::Elsewhere, true), Some(Shortcut::Commands), "Ctrl+K");
+
+        assert_eq!(keymap.label(row_of(Shortcut::Share)), "r");
+        assert_eq!(keymap.label(row_of(Shortcut::Runs)), "");
+    }
+
+    #[test]
+    fn enabling_the_defaults_unbinds_conflicting_custom_keys() {
+        let mut keymap = keymap_without_defaults();
+
+        let unbound = keymap.enable_defaults(true);
+
+        assert_eq!(unbound, ["r"]);
+        assert_eq!(press(&keymap, "r"), Some(Shortcut::Runs));
+        assert_eq!(press(&keymap, "s"), Some(Shortcut::Share));
+    }
+
+    #[test]
+    fn a_keymap_round_trips_through_text() {
+        let mut with_custom_key = Keymap::default();
+        assert_eq!(with_custom_key.bind(row_of(Shortcut::PlayOrPause), "F5"), Ok(()));
+        let mut with_defaults_restored = keymap_without_defaults();
+        with_defaults_restored.enable_defaults(true);
+
+        for keymap in [with_custom_key, keymap_without_defaults(), with_defaults_restored] {
+            assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
+        }
+    }
+
+    #[test]
+    fn parsing_skips_invalid_lines() {
+        // A line holds a custom key and its command's default key. "Tab" is reserved, and "s" is taken.
         for text in ["", "nonsense", "F9\tnobody\n\n\t\n", "Tab\ts", "s\tr"] {
             assert_eq!(Keymap::parse(text), Keymap::default(), "{text:?}");
         }

@@ -169,7 +169,9 @@ mod tests {
 
     #[test]
     fn saved_custom_shortcuts_keep_working() {
+        // Each line holds a custom key and its command's default key.
         let keymap = Keymap::parse("ф\ts\nG\tr\n&\th\nè\te\n");
+
         for (key, code, modifiers, shortcut) in [
             ("ф", "KeyA", "", Shortcut::Share),
             ("Ф", "KeyA", "", Shortcut::Share),

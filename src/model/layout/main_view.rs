@@ -228,20 +228,22 @@ mod tests {
     }
 
     #[test]
-    fn a_note_goes_with_the_next_view_and_with_what_opens() {
+    fn changing_the_view_or_the_popup_clears_the_note() {
         for message in [MainViewMessage::View(ViewMode::Logs), MainViewMessage::Open(None)] {
             let mut main_view = MainView::default();
             main_view.update(note("Paused."));
             assert_eq!(main_view.note.text, "Paused.");
+
             main_view.update(message);
             assert_eq!(main_view.note.text, "");
         }
     }
 
     #[test]
-    fn only_the_first_of_several_cards_is_opened_and_only_the_last_is_closed() {
+    fn switching_between_popups_reports_neither_an_opening_nor_a_closing() {
         let mut main_view = MainView::default();
         let mut open = |opened| main_view.update(MainViewMessage::Open(opened));
+
         assert_eq!(open(None), None);
         assert_eq!(open(Some(Popup::Messages)), Some(PopupChange::Opened));
         assert_eq!(open(Some(Popup::Message(7))), None);
@@ -249,7 +251,8 @@ mod tests {
     }
 
     #[test]
-    fn a_card_closes_when_its_node_or_its_message_is_gone() {
+    fn a_popup_closes_when_its_node_or_message_is_gone() {
+        // Only nodes n1 to n3 and message 8 still exist.
         let cases = [
             (Popup::Menu(NodeId(4)), Some(PopupChange::Closed), ""),
             (Popup::Links(NodeId(4)), Some(PopupChange::Closed), ""),
@@ -261,9 +264,11 @@ mod tests {
             (Popup::Message(8), None, ""),
             (Popup::Messages, None, ""),
         ];
+
         for (opened, change, note) in cases {
             let mut main_view = MainView::default();
             main_view.update(MainViewMessage::Open(Some(opened)));
+
             assert_eq!(main_view.close_stale_popup(|node| node <= NodeId(3), |id| id == 8), change);
             assert_eq!(
                 main_view.popup.is_none(),

@@ -159,38 +159,54 @@ mod tests {
     }
 
     #[test]
-    fn a_sheet_takes_the_place_of_another_and_only_the_open_one_closes() {
-        let (show, close) = (PanelMessage::ShowSheet, PanelMessage::CloseSheet);
-        assert_eq!(after(&[show(Sheet::Request)]).sheet, Some(Sheet::Request));
-        assert_eq!(after(&[show(Sheet::Request), close(Sheet::Request)]).sheet, None);
-        let other = after(&[show(Sheet::Request), show(Sheet::Controls), close(Sheet::Request)]);
-        assert_eq!(other.sheet, Some(Sheet::Controls));
-        assert_eq!(after(&[show(Sheet::Log), show(Sheet::Log)]).sheet, Some(Sheet::Log));
+    fn closing_a_sheet_has_an_effect_only_if_that_sheet_is_open() {
+        use PanelMessage::{CloseSheet, ShowSheet};
+
+        assert_eq!(after(&[ShowSheet(Sheet::Request)]).sheet, Some(Sheet::Request));
+        assert_eq!(after(&[ShowSheet(Sheet::Request), CloseSheet(Sheet::Request)]).sheet, None);
+
+        // The controls have replaced the sheet that's being closed.
+        let panels =
+            after(&[ShowSheet(Sheet::Request), ShowSheet(Sheet::Controls), CloseSheet(Sheet::Request)]);
+        assert_eq!(panels.sheet, Some(Sheet::Controls));
     }
 
     #[test]
-    fn a_late_report_of_a_closing_leaves_the_next_dialog_open() {
+    fn showing_a_sheet_twice_leaves_it_open() {
+        let show_log = PanelMessage::ShowSheet(Sheet::Log);
+
+        assert_eq!(after(&[show_log, show_log]).sheet, Some(Sheet::Log));
+    }
+
+    #[test]
+    fn a_late_close_event_does_not_close_the_next_dialog() {
         for next in [Dialog::Help, Dialog::Commands] {
             let mut panels = Panels::default();
             panels.open(Dialog::Commands);
             let closed = PanelMessage::CloseDialog(panels.dialog_generation);
             panels.update(closed);
             assert_eq!(panels.dialog, None);
+
+            // The first dialog's close event arrives again after the next one has opened.
             panels.open(next);
             panels.update(closed);
             assert_eq!(panels.dialog, Some(next));
+
+            // The new dialog's own event closes it.
             panels.update(PanelMessage::CloseDialog(panels.dialog_generation));
             assert_eq!(panels.dialog, None);
         }
     }
 
     #[test]
-    fn a_node_is_inspected_only_while_the_inspector_is_seen() {
+    fn a_node_is_inspected_only_while_it_is_selected_and_the_inspector_is_visible() {
         let mut panels = after(&[PanelMessage::Inspect(NodeId(2))]);
         assert_eq!((panels.tab, panels.sheet), (Tab::Inspector, Some(Sheet::Log)));
         assert_eq!(panels.inspected(), Some(NodeId(2)));
+
         panels.update(PanelMessage::SelectTab(Tab::Events));
         assert_eq!((panels.inspected(), panels.selected), (None, Some(NodeId(2))));
+
         panels.update(PanelMessage::SelectTab(Tab::Inspector));
         panels.selected = None;
         assert_eq!(panels.inspected(), None);

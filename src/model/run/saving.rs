@@ -468,8 +468,9 @@ mod tests {
     use super::TabRun;
 
     #[test]
-    fn a_tab_finds_its_run_whichever_version_remembered_it() {
+    fn a_tabs_saved_run_is_parsed_in_either_format_only_if_the_query_matches() {
         for (text, query, run) in [
+            // The current format is the run's ID, its line, and the query, separated by spaces.
             (
                 "0b06ec785b0656ca 1de64bc3c794f1e0 ?seed=7",
                 "?seed=7",
@@ -478,7 +479,7 @@ mod tests {
             ("0b06ec785b0656ca 1de64bc3c794f1e0 ", "", Some("0b06ec785b0656ca 1de64bc3c794f1e0")),
             ("0b06ec785b0656ca 1de64bc3c794f1e0 ?seed=7", "", None),
             ("0b06ec785b0656ca 1de64bc3c794f1e0 ", "?seed=7", None),
-            // As version 0.1.0 wrote it.
+            // Version 0.1.0 wrote only the ID and the query.
             ("0b06ec785b0656ca?seed=7", "?seed=7", Some("0b06ec785b0656ca 0b06ec785b0656ca")),
             ("0b06ec785b0656ca", "", Some("0b06ec785b0656ca 0b06ec785b0656ca")),
             ("0b06ec785b0656ca?seed=7", "", None),

@@ -1,4 +1,4 @@
-//! A page that plays the cluster of terminals.
+//! An app whose cluster handles the requests that HTTP clients send to the server.
 
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::{FromHub, StoreRequest};
@@ -14,7 +14,7 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::panels::PanelMessage;
 use crate::model::run::confirmation::Confirmation;
 
-/// A hub that has acknowledged `order = paid`, after the user killed n3.
+/// A server that has acknowledged `order = paid`, after the user killed n3.
 fn shop() -> Hub {
     let mut playground = Playground::new(3, 1);
     playground.apply(Input::Act(action("kill n3"))).expect("a node");
@@ -36,11 +36,11 @@ fn hub(world: &World) -> &Hub {
     world.hub.as_ref().expect("a hub")
 }
 
-/// Sends a terminal's write. Returns its status, and the number of frames until its answer.
+/// Writes as an HTTP client. Returns the status and how many frames the response took.
 fn set(world: &mut World, key: &str, value: &str) -> (Option<u16>, usize) {
     let ticket = hub(world).answers.len();
     send_write(world, ticket, key, value);
-    await_answer(world, ticket).expect("an answer")
+    await_response(world, ticket).expect("an answer")
 }
 
 fn send_write(world: &mut World, ticket: usize, key: &str, value: &str) {
@@ -49,7 +49,9 @@ fn send_write(world: &mut World, ticket: usize, key: &str, value: &str) {
     world.send(HubEvent::Message(FromHub::Ask { ticket: ticket as u64, request }));
 }
 
-fn await_answer(world: &mut World, ticket: usize) -> Option<(Option<u16>, usize)> {
+/// Runs frames until the request has a response. Returns its status and the number of frames, or
+/// `None` if there's no response within 3,000 frames.
+fn await_response(world: &mut World, ticket: usize) -> Option<(Option<u16>, usize)> {
     (1..3_000).find_map(|frames| {
         world.tick();
         world.upkeep(16.0);
@@ -58,14 +60,16 @@ fn await_answer(world: &mut World, ticket: usize) -> Option<(Option<u16>, usize)
     })
 }
 
-fn keys_of_hub(world: &World) -> Vec<String> {
+/// The keys at the end of the server's copy of the run.
+fn keys_on_server(world: &World) -> Vec<String> {
     let mut playground = Playground::new(1, 1);
     playground.open_at_once(hub(world).run.clone().expect("a run")).expect("it opens");
     playground.apply_and_finish(Input::SeekEnd).expect("it has an end");
     playground.keys().iter().map(ToString::to_string).collect()
 }
 
-fn writes_asked_about(world: &World) -> Option<u64> {
+/// How many writes the open confirmation dialog says would be discarded.
+fn writes_to_discard(world: &World) -> Option<u64> {
     let Confirmation::Writes { writes, .. } = world.state.pending_confirmation()? else {
         panic!("no store")
     };
@@ -73,56 +77,73 @@ fn writes_asked_about(world: &World) -> Option<u64> {
 }
 
 #[test]
-fn no_write_is_acknowledged_between_the_question_and_its_answer() {
-    for (confirms, keys) in [(true, &["late"][..]), (false, &["late", "open", "order"])] {
+fn no_write_is_acknowledged_while_a_confirmation_is_pending() {
+    for (is_confirmed, keys) in [(true, &["late"][..]), (false, &["late", "open", "order"])] {
         let mut world = open_shop();
+
+        // The confirmation counts `order` and the write that's in progress.
         send_write(&mut world, 0, "open", "1");
         world.send(Shortcut::StartOver);
-        assert_eq!(writes_asked_about(&world), Some(2));
+        assert_eq!(writes_to_discard(&world), Some(2));
+
+        // A later write has to wait, so the count stays correct.
         send_write(&mut world, 1, "late", "1");
-        assert_eq!((await_answer(&mut world, 1), writes_asked_about(&world)), (None, Some(2)));
-        let keep = PanelMessage::CloseDialog(world.state.panels.dialog_generation);
-        world.send(if confirms { Event::Confirmed } else { keep.into() });
-        assert!(await_answer(&mut world, 1).is_some());
-        assert_eq!(keys_of_hub(&world), keys);
+        assert_eq!((await_response(&mut world, 1), writes_to_discard(&world)), (None, Some(2)));
+
+        // Once the user confirms or cancels, it goes to whichever cluster remains.
+        let cancel = PanelMessage::CloseDialog(world.state.panels.dialog_generation);
+        world.send(if is_confirmed { Event::Confirmed } else { cancel.into() });
+        assert!(await_response(&mut world, 1).is_some());
+        assert_eq!(keys_on_server(&world), keys);
     }
 }
 
 #[test]
-fn a_lone_request_is_told_and_a_stream_is_answered_in_each_frame() {
+fn a_single_request_is_animated_but_a_stream_gets_a_response_every_frame() {
     let mut world = open_shop();
+
+    // The first two requests are animated. From the third on, they count as a stream.
     let frames = [(); 4].map(|()| set(&mut world, "a", "1").1);
     assert!(frames[0] > 20 && frames[1] > 20 && frames[2..] == [1, 1], "{frames:?}");
+
+    // After a break, requests are animated again.
     world.upkeep(2_000.0);
     assert!(set(&mut world, "a", "2").1 > 20);
 }
 
 #[test]
-fn a_request_waits_while_the_page_opens_the_run() {
+fn a_request_waits_until_the_run_has_loaded() {
     let mut world = World::with_hub("", shop());
     while world.step(Part::Hub) {}
     assert!(world.state.is_loading());
+
     assert_eq!(set(&mut world, "early", "1").0, Some(200));
-    assert_eq!(keys_of_hub(&world), ["early", "order"]);
+    assert_eq!(keys_on_server(&world), ["early", "order"]);
 }
 
 #[test]
-fn the_page_drops_history_and_keeps_the_data_and_its_dead_node() {
+fn dropping_history_keeps_the_data_and_the_dead_node() {
     let mut world = open_shop();
+
+    // Write enough data for the app to drop its history twice.
     for _ in 0..12 {
         assert_eq!(set(&mut world, "large", &"x".repeat(60_000)).0, Some(200));
     }
+
     world.reload();
     world.settle();
+
     let playground = &world.state.playground;
     assert_eq!((playground.saved_run().earlier_runs(), playground.view().summary.running), (2, 2));
-    assert_eq!(keys_of_hub(&world), ["large", "order"]);
+    assert_eq!(keys_on_server(&world), ["large", "order"]);
     assert!(!hub(&world).has_lost_writes);
 }
 
 #[test]
-fn a_click_takes_writes_back_only_after_a_question_with_their_number() {
+fn discarding_writes_requires_a_confirmation_that_counts_them() {
     let past = || Event::from(Input::Seek(Time::from_micros(1)));
+
+    // Undo discards the last write. Starting over or branching in the past discards both.
     for (writes, events) in [
         (1, vec![Shortcut::Undo.into()]),
         (2, vec![Shortcut::StartOver.into()]),
@@ -131,14 +152,16 @@ fn a_click_takes_writes_back_only_after_a_question_with_their_number() {
     ] {
         let mut world = open_shop();
         set(&mut world, "second", "2");
+
         for event in events {
             world.send(event);
             world.settle();
         }
-        assert_eq!((writes_asked_about(&world), keys_of_hub(&world).len()), (Some(writes), 2));
+        assert_eq!((writes_to_discard(&world), keys_on_server(&world).len()), (Some(writes), 2));
+
         world.send(Event::Confirmed);
         world.settle();
-        assert_eq!(keys_of_hub(&world).len() as u64, 2 - writes);
+        assert_eq!(keys_on_server(&world).len() as u64, 2 - writes);
     }
 }
 
@@ -147,6 +170,7 @@ fn start_over_can_be_undone_after_a_request_a_hidden_tab_and_a_reload() {
     let mut world = open_shop();
     world.send(Shortcut::StartOver);
     world.send(Event::Confirmed);
+
     set(&mut world, "later", "1");
     for visibility in [Visibility::Hidden, Visibility::Visible] {
         world.send(visibility);
@@ -154,9 +178,11 @@ fn start_over_can_be_undone_after_a_request_a_hidden_tab_and_a_reload() {
     }
     world.reload();
     world.settle();
+
+    // Undo restores the old cluster, at the cost of the write to the new one.
     world.send(Shortcut::Undo);
-    assert_eq!(writes_asked_about(&world), Some(1));
+    assert_eq!(writes_to_discard(&world), Some(1));
     world.send(Event::Confirmed);
     world.settle();
-    assert_eq!(keys_of_hub(&world), ["order"]);
+    assert_eq!(keys_on_server(&world), ["order"]);
 }

@@ -1,4 +1,4 @@
-//! The hub of a test.
+//! A fake Kvorum server.
 
 use kvorum_hub_protocol::{
     Command, FromHub, FromPage, LiveRun, OfferedRun, PageMessage, RunChange, StorageEntry,

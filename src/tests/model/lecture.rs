@@ -1,4 +1,4 @@
-//! A lecture with only the remote: plans, polls and boards in a class.
+//! Giving a lecture with a presenter remote, including plans, polls, and the blackboard.
 
 use kvorum_course::{LECTURE_PLANS, Lesson};
 use kvorum_hub_protocol::{ClassQuestion, ClassView, Command, FromHub, HostView};
@@ -12,6 +12,7 @@ use crate::model::hub::HubEvent;
 use crate::model::layout::panels::Dialog;
 use crate::model::notice::Offer;
 
+/// A teacher's app with a class in progress.
 fn host() -> World {
     let mut world = World::open("", true, 1);
     world.settle();
@@ -19,12 +20,13 @@ fn host() -> World {
     world
 }
 
+/// Delivers the server's report that the class is showing `question`.
 fn report_class(world: &mut World, question: Option<ClassQuestion>) {
     let class = ClassView { question, ..ClassView::default() };
     world.send(HubEvent::Message(FromHub::Class(HostView { class, ..HostView::default() })));
 }
 
-/// Returns the commands that the class gets.
+/// Sends `request`, and returns the commands that the class receives as a result.
 fn press(world: &mut World, request: GuideRequest) -> Vec<Command> {
     world.send(request);
     world.settle();
@@ -32,7 +34,7 @@ fn press(world: &mut World, request: GuideRequest) -> Vec<Command> {
 }
 
 /// The active lesson and its step, or the active challenge.
-fn place(world: &World) -> Option<(String, usize)> {
+fn current_step(world: &World) -> Option<(String, usize)> {
     match &world.state.activity {
         Activity::Challenge(active) => Some((active.view.challenge.id().to_string(), 1)),
         _ => world.state.caption().map(|caption| (caption.id.to_string(), caption.number)),
@@ -40,13 +42,16 @@ fn place(world: &World) -> Option<(String, usize)> {
 }
 
 #[test]
-fn next_alone_leads_through_every_step_and_question_of_a_plan() {
+fn pressing_next_visits_every_step_and_reveals_every_question_of_a_plan() {
     for (plan, lecture) in LECTURE_PLANS.iter().enumerate() {
         let mut world = host();
         press(&mut world, GuideRequest::BeginPart(PlanPosition { plan, part: 0 }));
+
         for part in lecture.parts {
             let lesson = part.entry().and_then(|entry| Lesson::parse(entry.text).ok());
             let steps = lesson.map(|lesson| lesson.steps).unwrap_or_default();
+
+            // The teacher sees the part's prompt.
             let notice = world.state.notice().map(|notice| notice.text);
             assert!(world.state.plan_prompt().or(notice.as_deref()).unwrap().contains(part.prompt));
             assert_eq!(
@@ -54,61 +59,90 @@ fn next_alone_leads_through_every_step_and_question_of_a_plan() {
                 part.id.is_none(),
                 "students write in free play"
             );
+
             for number in 1..=steps.len().max(1) {
                 let here = part.id.map(|id| (id.to_string(), number));
-                assert_eq!(place(&world), here);
+                assert_eq!(current_step(&world), here);
+
                 let mut commands = Vec::new();
-                // To answer, to skip the wait, to the summary, and onward.
+                // A step takes up to four presses: reveal the answer, skip the wait, show the
+                // summary, and move on.
                 for _ in 0..4 {
-                    if place(&world) == here {
+                    if current_step(&world) == here {
                         commands.extend(press(&mut world, GuideRequest::Next));
                     }
                 }
-                let asks = steps.get(number - 1).is_some_and(|step| step.choices.is_some());
-                assert_eq!(commands.contains(&Command::Reveal), asks, "{here:?}");
+
+                let has_question = steps.get(number - 1).is_some_and(|step| step.choices.is_some());
+                assert_eq!(commands.contains(&Command::Reveal), has_question, "{here:?}");
             }
         }
-        assert_eq!((place(&world), world.state.plan), (None, None));
+
+        // The plan ends by offering its homework.
+        assert_eq!((current_step(&world), world.state.plan), (None, None));
         assert_eq!(world.state.panels.dialog, Some(Dialog::PlanHomework(plan)));
     }
 }
 
+fn offers(world: &World) -> Option<Vec<Offer>> {
+    world.state.notice().map(|notice| notice.offers)
+}
+
 #[test]
 fn a_plan_offers_projector_mode_until_the_teacher_moves_on() {
-    let offers = |world: &World| world.state.notice().map(|notice| notice.offers);
     let mut world = host();
+
     press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }));
     assert_eq!(offers(&world), Some(vec![Offer::Projector]));
+
     press(&mut world, GuideRequest::Next);
-    assert_eq!((offers(&world), world.state.appearance.screen.projector), (None, false));
-    let part = LECTURE_PLANS[0].parts.len() - 1;
-    press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part }));
+    assert_eq!(offers(&world), None);
+    assert!(!world.state.appearance.screen.projector);
+}
+
+#[test]
+fn the_last_part_of_a_plan_offers_homework() {
+    let mut world = host();
+    press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }));
+    press(&mut world, GuideRequest::Next);
+
+    let last_part = LECTURE_PLANS[0].parts.len() - 1;
+    press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: last_part }));
+
     assert_eq!(offers(&world), Some(vec![Offer::Homework]));
 }
 
 #[test]
-fn a_plan_outlives_a_reload_goes_back_and_ends_when_it_is_left() {
+fn a_plan_keeps_its_position_until_the_teacher_leaves_it() {
     let mut world = host();
     press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 1 }));
+
+    // After a reload, Back still goes to the last step of the previous part.
     world.reload();
     world.settle();
     press(&mut world, GuideRequest::Back);
     assert!(world.state.caption().is_some_and(|at| at.id.as_str() == "one-copy" && at.is_last()));
+
+    // After a detour to another lesson, Next returns to the plan.
     press(&mut world, GuideRequest::Begin("old-news"));
     press(&mut world, GuideRequest::Next);
-    assert_eq!(place(&world), Some(("first-election".into(), 1)));
+    assert_eq!(current_step(&world), Some(("first-election".into(), 1)));
+
+    // Once the teacher leaves, the plan doesn't return, even after a reload.
     press(&mut world, GuideRequest::Leave);
     world.reload();
     world.settle();
     press(&mut world, GuideRequest::Next);
-    assert_eq!(place(&world), None);
+    assert_eq!(current_step(&world), None);
 }
 
 #[test]
-fn next_reveals_a_poll_puts_it_away_and_then_reveals_the_board() {
+fn next_reveals_and_withdraws_a_poll_before_revealing_the_blackboards_answers() {
     let mut world = host();
     press(&mut world, GuideRequest::Begin("one-copy"));
     world.send(BoardEvent::Figure(1));
+
+    // A poll has a tally only after it has been revealed.
     for (tally, command) in [(None, Command::Reveal), (Some(vec![0, 1]), Command::Withdraw)] {
         let poll = ClassQuestion {
             number: 1,
@@ -122,15 +156,21 @@ fn next_reveals_a_poll_puts_it_away_and_then_reveals_the_board() {
         report_class(&mut world, Some(poll));
         assert_eq!(press(&mut world, GuideRequest::Next), [command]);
     }
+
+    // Without a poll, each press reveals one of the three answers.
     report_class(&mut world, None);
     for revealed in 0..=3 {
         assert_eq!(world.state.blackboard.hidden, [0, 1, 2].map(|answer| answer >= revealed));
         press(&mut world, GuideRequest::Next);
     }
+
+    // The fourth press closed the blackboard without advancing the lesson.
     assert_eq!(
-        (world.state.shows_blackboard(), place(&world)),
+        (world.state.shows_blackboard(), current_step(&world)),
         (false, Some(("one-copy".into(), 1)))
     );
+
+    // The next figure starts with its answers hidden again.
     world.send(BoardEvent::Figure(2));
     assert_eq!(world.state.blackboard.hidden, [true; 3]);
 }

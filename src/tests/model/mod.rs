@@ -5,15 +5,19 @@
 
 mod blackboard;
 mod class;
+mod editor;
 mod http_clients;
 mod hub;
 mod idle;
 mod lecture;
+mod lessons;
+mod live_run;
+mod panels;
 mod practice;
 mod quiz;
+mod run_history;
 mod store;
 mod store_server;
-mod stories;
 mod world;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -54,12 +58,14 @@ const DIALOGS: [(Shortcut, Dialog); 11] = [
     (Shortcut::Homework(HomeworkDialog::Grade), Dialog::Homework(HomeworkDialog::Grade)),
 ];
 
-/// What looking must not change: the branch, its instant, and whether it plays.
-fn sight(state: &AppState) -> (Recording, Time, bool) {
+/// The recording, the current time, and whether playback is running. Changing the view must leave
+/// all three alone.
+fn run_state(state: &AppState) -> (Recording, Time, bool) {
     let playground = &state.playground;
     (playground.recording().clone(), playground.now(), playground.is_playing())
 }
 
+/// Parses a script line that contains an action, such as `kill n2`.
 fn action(line: &str) -> Action {
     match parse_script(line).expect("a line").pop() {
         Some((_, Command::Act { action, .. })) => action,
@@ -67,32 +73,44 @@ fn action(line: &str) -> Action {
     }
 }
 
-struct Order {
+/// Opens a paused three-node cluster, and performs the actions in `lines`.
+fn paused_after(lines: &[&str], has_hub: bool) -> World {
+    let mut world = World::open("?nodes=3", has_hub, 1);
+    world.settle_paused();
+    world.send(Input::Step);
+    lines.iter().for_each(|line| world.send(Input::Act(action(line))));
+    world.settle();
+    world
+}
+
+/// A user who performs random steps, while the browser responds in a random order.
+struct RandomSession {
     world: World,
     rng: Rng,
-    /// The steps so far, for the report of a failure.
+    /// The steps so far, which are printed if the test fails.
     choices: Vec<u64>,
     /// The lines of all actions so far. Each is unique.
     actions: Vec<String>,
-    /// How many of them were done before the user last asked for another run.
-    earlier: usize,
+    /// The index in `actions` of the first action since the user last switched runs.
+    current_run_start: usize,
     /// Whether the user has asked for a lesson and has not left it. A reload restarts a lesson,
     /// without the user's actions.
     is_in_lesson: bool,
 }
 
-impl Order {
-    fn play(seed: u64) {
+impl RandomSession {
+    fn run(seed: u64) {
         let mut rng = Rng::new(seed, 0);
         let has_hub = rng.range(0..=1) == 1;
         let world = World::open("?nodes=2", has_hub, seed);
         let (choices, actions) = (Vec::new(), Vec::new());
-        let mut order = Self { world, rng, choices, actions, earlier: 0, is_in_lesson: false };
+        let mut session = Self { world, rng, choices, actions, current_run_start: 0, is_in_lesson: false };
+
         let result = catch_unwind(AssertUnwindSafe(|| {
-            (0..STEPS).for_each(|_| order.step());
-            order.check_the_end();
+            (0..STEPS).for_each(|_| session.step());
+            session.assert_nothing_is_lost();
         }));
-        assert!(result.is_ok(), "seed {seed}, hub: {has_hub}, steps: {:?}", order.choices);
+        assert!(result.is_ok(), "seed {seed}, hub: {has_hub}, steps: {:?}", session.choices);
     }
 
     fn step(&mut self) {
@@ -103,7 +121,7 @@ impl Order {
             0..18 => self.act(),
             18..22 => world.send(Shortcut::PlayOrPause),
             22..24 => world.send(Shortcut::StepBack),
-            24..36 => self.look(),
+            24..36 => self.change_view(),
             36..42 => self.open_dialog(),
             42..46 => self.replace_run(),
             46..54 => self.reload(),
@@ -113,7 +131,7 @@ impl Order {
             }
             56..59 => world.toggle_hub(),
             59..61 => {
-                // A hub that is there answers within seconds.
+                // A running server responds within seconds.
                 while world.step(Part::Hub) {}
                 world.upkeep(3_000.0);
             }
@@ -125,6 +143,8 @@ impl Order {
         }
     }
 
+    /// Performs an action that differs from all earlier ones, so that it can be found in saved
+    /// runs.
     fn act(&mut self) {
         if !self.is_in_lesson {
             let action = action(&format!("network latency {}ms", 100 + self.actions.len()));
@@ -136,15 +156,15 @@ impl Order {
     fn reload(&mut self) {
         self.world.reload();
         if self.world.state.notice().is_some_and(|it| it.text.contains("weren't saved")) {
-            // Without its second module, the page can only say so.
+            // Nothing can be saved before the second download, so the app only reports the loss.
             assert!(self.world.database.is_empty());
             self.actions.clear();
-            self.earlier = 0;
+            self.current_run_start = 0;
         }
     }
 
     fn replace_run(&mut self) {
-        self.earlier = self.actions.len();
+        self.current_run_start = self.actions.len();
         match self.rng.range(0..=9) {
             _ if self.is_in_lesson => {
                 self.world.settle();
@@ -160,40 +180,46 @@ impl Order {
         }
     }
 
-    fn look(&mut self) {
+    /// Opens a random drawer, view, or explanation, and checks that the run stays the same.
+    fn change_view(&mut self) {
         // Dialogs are modal.
         self.world.send(PanelMessage::CloseDialog(self.world.state.panels.dialog_generation));
-        let (state, before) = (&self.world.state, sight(&self.world.state));
+
+        let (state, before) = (&self.world.state, run_state(&self.world.state));
         // Leaving a program that was only looked at brings the user's cluster back.
         let is_preview = state.is_editor_open() && state.playground.program().is_some();
-        let is_calm =
+        let is_idle =
             !state.has_pending_user_events() && !state.is_loading() && state.startup.has_deferred;
-        let is_calm = is_calm && state.playground.progress().is_none();
+        let is_idle = is_idle && state.playground.progress().is_none();
+
         let events: Vec<Event> = match self.rng.range(0..=8) {
             8 => vec![Shortcut::Blackboard(Some(0)).into()],
             0 => vec![AppearanceMessage::Drawer(Drawer::Faults).into()],
             1 => vec![AppearanceMessage::Drawer(Drawer::Details).into()],
             2 => vec![AppearanceMessage::Sheet(Drawer::Details).into()],
             3 => vec![Shortcut::View(ViewMode::Logs).into(), Shortcut::Projector.into()],
-            4 if is_calm => {
+            4 if is_idle => {
                 vec![Event::Why(NodeId(1), Question::Role(1)), Event::Escape { has_sheet: false }]
             }
-            5 if is_calm => vec![
+            5 if is_idle => vec![
                 Event::ShortWhy(NodeId(1), Question::Role(1)),
                 Event::Escape { has_sheet: false },
             ],
             _ => vec![AppearanceMessage::Code.into()],
         };
-        let is_own = is_calm && !state.is_editor_open() && state.playground.program().is_none();
+
+        let shows_own_cluster = is_idle && !state.is_editor_open() && state.playground.program().is_none();
         events.into_iter().for_each(|event| self.world.send(event));
         if !is_preview {
-            assert_eq!(sight(&self.world.state), before, "looking has changed the run");
+            assert_eq!(run_state(&self.world.state), before, "looking has changed the run");
         }
-        if is_own && self.world.state.is_editor_open() {
+
+        // Loading the editor's engine must not replace the user's own cluster either.
+        if shows_own_cluster && self.world.state.is_editor_open() {
             self.world.tick();
             self.world.step(Part::Network);
             self.world.tick();
-            assert_eq!(sight(&self.world.state).0, before.0, "opening Code has changed the run");
+            assert_eq!(run_state(&self.world.state).0, before.0, "opening Code has changed the run");
         }
     }
 
@@ -202,31 +228,39 @@ impl Order {
     fn open_dialog(&mut self) {
         let (shortcut, dialog) = *self.rng.pick(&DIALOGS).expect("a dialog");
         let world = &mut self.world;
-        let before = sight(&world.state);
+        let before = run_state(&world.state);
+
         let closed = PanelMessage::CloseDialog(world.state.panels.dialog_generation);
         world.send(closed);
         assert_eq!(world.state.panels.dialog, None);
+
         world.send(shortcut);
         world.send(closed);
         assert_eq!(world.state.panels.dialog, Some(dialog), "the dialog does not open");
-        assert_eq!(sight(&world.state), before, "a dialog has changed the run");
+        assert_eq!(run_state(&world.state), before, "a dialog has changed the run");
     }
 
-    fn check_the_end(&mut self) {
+    fn assert_nothing_is_lost(&mut self) {
         let world = &mut self.world;
         world.settle_paused();
+
+        // The current run contains every action since it began.
         let shown = world.state.playground.archive().to_string();
-        for action in &self.actions[self.earlier..] {
+        for action in &self.actions[self.current_run_start..] {
             assert!(shown.contains(action), "`{action}` is not in the shown run");
         }
+
+        // Actions in earlier runs are still in the database.
         for action in &self.actions {
             let is_saved = world.database.values().any(|run| run.text.contains(action));
             assert!(is_saved, "`{action}` is in no saved run");
         }
+
+        // A reload restores the run and the layout.
         let shown = |state: &AppState| {
             let panels =
                 (state.appearance.screen.mode, state.main_view.view_mode, state.panels.tab);
-            (sight(state), panels, state.can_go_back())
+            (run_state(state), panels, state.can_go_back())
         };
         let before = shown(&world.state);
         world.reload();
@@ -239,11 +273,13 @@ impl Order {
 }
 
 #[test]
-fn no_order_of_events_loses_an_action_or_lets_looking_change_the_run() {
-    let orders = sweep::size(1_000, 10_000);
-    let play_half = |first: u64| (first..orders).step_by(2).for_each(Order::play);
+fn no_order_of_events_loses_an_action_or_lets_a_view_change_the_run() {
+    let seeds = sweep::size(1_000, 10_000);
+
+    // One thread runs the even seeds, and the other runs the odd ones.
+    let run_half = |first: u64| (first..seeds).step_by(2).for_each(RandomSession::run);
     std::thread::scope(|scope| {
-        scope.spawn(|| play_half(0));
-        play_half(1);
+        scope.spawn(|| run_half(0));
+        run_half(1);
     });
 }

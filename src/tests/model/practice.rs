@@ -5,7 +5,7 @@ use kvorum_playground::{Exportable, Input};
 use kvorum_practice::{Kind, Kinds, Link, Problem, ProblemSet};
 
 use super::world::World;
-use super::{action, sight};
+use super::{action, run_state};
 use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::practice::state::review::{Review, Reviewer};
 use crate::features::practice::state::round::Round;
@@ -24,7 +24,7 @@ fn round(world: &World) -> Round {
     world.state.practice.round.as_deref().expect("a round").clone()
 }
 
-/// Checks the correct answer, and returns the effects of the check.
+/// Enters the correct answer and checks it. Returns the effects of the check.
 fn solve(world: &mut World) -> Vec<Effect> {
     let key = round(world).attempt.expect("a problem").problem.key().clone();
     world.send(PracticeEvent::Edit(key));
@@ -32,27 +32,33 @@ fn solve(world: &mut World) -> Vec<Effect> {
 }
 
 #[test]
-fn the_covered_cluster_pauses_and_continues_even_after_a_reload() {
+fn practice_pauses_the_cluster_until_it_is_exited_even_across_a_reload() {
     let mut world = open("");
     world.send(Shortcut::Practice(Some(Kinds::MIXED)));
     world.settle();
     assert!(!world.state.playground.is_playing());
+
     let before = round(&world).session;
     world.reload();
     world.settle();
     assert_eq!((world.state.practice.view, round(&world).session), (PracticeView::Round, before));
+
     world.send(PracticeEvent::Exit);
     assert!(world.state.playground.is_playing());
 }
 
 #[test]
-fn a_command_for_the_cluster_uncovers_it_and_keeps_the_set() {
+fn acting_on_the_cluster_closes_practice_but_keeps_the_round() {
     let mut world = open("?practice=vote");
+
+    // A dialog isn't an action on the cluster.
     world.send(Shortcut::Lessons);
     assert!(world.state.practice.is_open());
+
     world.send(Input::Act(action("kill n2")));
     world.reload();
     assert!(!world.state.practice.is_open());
+
     world.send(PracticeEvent::Continue);
     assert_eq!(world.state.practice.view, PracticeView::Round);
 }
@@ -62,28 +68,36 @@ fn watching_any_kind_of_problem_returns_to_the_users_run() {
     let mut world = open("?nodes=2&paused");
     world.send(Input::Act(action("kill n2")));
     world.settle();
-    let own_run = sight(&world.state);
+    let own_run = run_state(&world.state);
+
     for kind in Kind::ALL {
+        // A problem can't be watched until its answer has been checked.
         world.send(PracticeEvent::Open(Link::Study(kind.into())));
         world.send(PracticeEvent::Watch);
-        assert!(world.state.practice.is_open(), "{kind:?} can be watched before it's checked");
+        assert!(world.state.practice.is_open(), "{kind:?} was watched before its check");
+
+        // Problems about a message play in the cluster, and the others on the blackboard.
         solve(&mut world);
         world.send(PracticeEvent::Watch);
         assert!(world.state.practice.is_watching() && world.state.notice().is_none(), "{kind:?}");
         let has_message = matches!(kind, Kind::Vote | Kind::Append | Kind::Leader);
         assert_eq!(world.state.can_deliver_watched_message(), has_message, "{kind:?}");
         assert_eq!(world.state.shows_blackboard(), !has_message, "{kind:?}");
+
         world.send(PracticeEvent::Deliver);
         assert!(!world.state.can_deliver_watched_message() && world.state.notice().is_none());
+
+        // Continuing returns to the feedback and restores the user's run.
         world.send(PracticeEvent::Continue);
         world.settle();
         assert!(world.state.practice.is_open() && round(&world).feedback().is_some(), "{kind:?}");
-        assert_eq!(sight(&world.state), own_run, "{kind:?}");
+        assert_eq!(run_state(&world.state), own_run, "{kind:?}");
     }
 }
 
 #[test]
 fn only_a_reply_from_the_current_term_is_drawn_as_a_new_copy() {
+    // The leader receives a reply from an old term in 7-4242, and from its own term in 0-1.
     for (problem, content) in
         [("7-4242", MessageContent::Outdated), ("0-1", MessageContent::Stored)]
     {
@@ -97,7 +111,7 @@ fn only_a_reply_from_the_current_term_is_drawn_as_a_new_copy() {
 }
 
 #[test]
-fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check() {
+fn homework_saves_only_the_first_check_and_resumes_after_the_saved_responses() {
     let set = ProblemSet::new(Kinds::MIXED, 2, 7).expect("a set");
     let saved = |effects: Vec<Effect>| {
         effects.into_iter().find_map(|effect| match effect {
@@ -105,18 +119,27 @@ fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check()
             _ => None,
         })
     };
+
     let mut world = open("");
     world.send(PracticeEvent::OpenHomework(set, Vec::new()));
+
+    // Checking without an answer saves nothing.
     assert_eq!(saved(world.state.update(PracticeEvent::Check.into())), None);
+
+    // The first answer is saved, but a second check isn't.
     let (position, first) = saved(solve(&mut world)).expect("a saved response");
     assert_eq!((position, saved(solve(&mut world))), (0, None));
+
+    // A similar problem doesn't count toward the set.
     world.send(PracticeEvent::TrySimilar);
     assert_eq!((round(&world).session.number(), round(&world).session.total()), (1, 2));
 
+    // With the first response saved, the homework resumes at the second problem.
     world.send(PracticeEvent::OpenHomework(set, vec![Some(first)]));
     assert_eq!(saved(solve(&mut world)).map(|(position, _)| position), Some(1));
     world.send(PracticeEvent::Next);
     assert_eq!((round(&world).session.solved(), round(&world).session.current()), (2, None));
+
     world.send(PracticeEvent::BackToAssignment);
     assert_eq!(world.state.panels.dialog, Some(Dialog::Homework(HomeworkDialog::Assignment)));
 }
@@ -132,11 +155,14 @@ fn a_review_survives_a_reload_and_neither_reveals_nor_records_answers() {
     world.send(PracticeEvent::OpenReview { review: review.into(), position: 0 });
     world.reload();
     world.settle();
+
+    // Try to change the saved answer, and to open the unanswered third problem.
     world.send(PracticeEvent::Edit(second.initial_response()));
     world.send(PracticeEvent::Check);
     world.send(PracticeEvent::Next);
     world.send(PracticeEvent::ReviewProblem(2));
 
+    // The review stays on the second problem, with its original answer.
     assert_eq!(round(&world).position(), 1);
     assert!(round(&world).feedback().is_some_and(|feedback| feedback.is_correct));
     let progress = world.state.practice.progress.as_ref().expect("loaded results");
@@ -151,6 +177,7 @@ fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
     let old = results(&world);
     assert_eq!(old.tally(Kind::Vote).attempted, 1);
 
+    // Another tab still has the old results and sends them after the deletion.
     world.send(PracticeEvent::DeleteProgress(Some(old.to_text())));
     world.send(PracticeEvent::MergeProgress(old.clone()));
     assert_eq!(results(&world).tally(Kind::Vote).attempted, 0);

@@ -25,6 +25,7 @@ fn finish(world: &mut World, chosen: Option<usize>) {
     panic!("the lesson doesn't end");
 }
 
+/// Completes [`LESSON`], picking the first choice for every question.
 fn after_lesson(query: &str) -> World {
     let mut world = World::open(query, false, 1);
     world.settle();
@@ -38,12 +39,17 @@ fn a_retry_continues_after_a_reload() {
     let mut world = after_lesson("");
     let first = world.state.score().unwrap();
     assert!(first.missed() > 0 && first.skipped == 0);
+
     press(&mut world, GuideRequest::RetryQuestions);
     world.reload();
     world.settle();
+
+    // The retry is still at the first of the missed questions.
     let caption = world.state.caption().unwrap();
     assert!(caption.asks());
     assert_eq!(world.state.retry_position(caption.number), Some((1, first.missed())));
+
+    // The second choice is right for some of them, but the first-try score stays the same.
     finish(&mut world, Some(1));
     let second = world.state.score().unwrap();
     assert!(second.right > first.right && second.right_on_first_try == first.right);
@@ -53,9 +59,11 @@ fn a_retry_continues_after_a_reload() {
 fn resuming_a_lesson_keeps_the_score_and_restarting_it_does_not() {
     let mut world = after_lesson("");
     let score = world.state.score();
+
     press(&mut world, GuideRequest::Leave);
     press(&mut world, GuideRequest::BeginAtStep(LESSON, 2));
     assert_eq!(world.state.score(), score);
+
     press(&mut world, GuideRequest::Begin(LESSON));
     assert_eq!(world.state.score(), None);
 }
@@ -70,9 +78,12 @@ fn the_default_raft_returns_after_a_lesson() {
     for exit in [Event::from(GuideRequest::Leave), Shortcut::StartOver.into()] {
         let mut world = World::open("", false, 1);
         world.settle();
+
+        // The lesson runs Raft as in the paper.
         press(&mut world, GuideRequest::Begin("one-write"));
         finish(&mut world, None);
         assert!(world.state.playground.is_paper());
+
         world.send(exit);
         world.settle();
         assert!(!world.state.playground.is_paper());

@@ -1,4 +1,4 @@
-//! A page that follows a store.
+//! An app that shows a store whose cluster runs on the server.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,9 @@ use crate::model::keys::Shortcut;
 use crate::model::notice::Offer;
 use crate::model::run::confirmation::Confirmation;
 
-const PAID: &str = r#"{"key":"order","value":"paid"}"#;
+const ORDER_PAID_DUMP: &str = r#"{"key":"order","value":"paid"}"#;
+
+/// Console input that the app runs on a copy, because it could damage the store.
 const EXPERIMENTS: [&str; 6] = [
     "clients 2 keys 2 writes 100% every 20ms",
     "chaos 50%",
@@ -31,7 +33,7 @@ const EXPERIMENTS: [&str; 6] = [
     "set a 1\nset order lost",
 ];
 
-/// A page whose store has `order = paid`.
+/// An app whose server has a store that contains `order = paid`.
 fn shop(query: &str) -> World {
     let mut server = StoreServer::new();
     server.ask("set?key=order&value=paid");
@@ -52,7 +54,7 @@ fn status(world: &World) -> StoreStatus {
     world.state.store_status().expect("a store").1
 }
 
-fn play(world: &mut World, frames: usize) {
+fn run_frames(world: &mut World, frames: usize) {
     for _ in 0..frames {
         world.upkeep(16.0);
         while world.step(Part::Hub) {}
@@ -60,22 +62,23 @@ fn play(world: &mut World, frames: usize) {
     }
 }
 
-/// The number of frames until the page shows the present.
+/// Runs frames until the app shows the store's present state, and returns how many it took.
 fn catch_up(world: &mut World) -> usize {
     let place = |it: &Playground| (it.saved_run().earlier_runs(), it.spot().position.done);
     let frames = (1..3_000).find(|_| {
-        play(world, 1);
+        run_frames(world, 1);
         let has_all = place(&world.state.playground) == place(&server(world).playground);
         has_all && status(world) == StoreStatus::Present && !world.state.is_loading()
     });
     frames.expect("the page catches up")
 }
 
-/// Compares both clusters after an action that makes the page meet the server.
+/// Asserts that the app and the server have the same cluster. Healing is a harmless action that
+/// synchronizes their clocks first.
 fn assert_same_cluster(world: &mut World) {
     world.send(Input::Pause);
     world.send(Shortcut::Heal);
-    play(world, 30);
+    run_frames(world, 30);
     let digest = server(world).playground.digest();
     assert_eq!((status(world), world.state.playground.digest()), (StoreStatus::Present, digest));
 }
@@ -85,101 +88,124 @@ fn caption(playground: &Playground) -> Option<String> {
 }
 
 #[test]
-fn the_four_verbs_act_on_the_store_at_the_shown_instant_and_are_told_as_without_it() {
+fn actions_on_a_store_have_the_same_effects_and_captions_as_without_a_server() {
     let mut world = World::with_hub("", Hub::of_store(StoreServer::new()));
     world.settle();
-    let mut alone = World::open("?nodes=3&seed=1", false, 1);
-    alone.settle();
+    let mut standalone = World::open("?nodes=3&seed=1", false, 1);
+    standalone.settle();
+
+    // The empty line compares the two before any action.
     for line in ["", "set city Oslo", "kill leader", "get city", "add n4", "cut n1 -> n2"] {
-        for world in [&mut world, &mut alone] {
+        for world in [&mut world, &mut standalone] {
             world.send(Input::Console(line.into()));
         }
         // The round trip to the server takes this frame.
-        play(&mut world, usize::from(!line.is_empty()));
+        run_frames(&mut world, usize::from(!line.is_empty()));
+
         for _ in 0..100 {
-            let [ours, theirs] = [&mut world, &mut alone].map(|world| {
-                play(world, 10);
+            let [ours, theirs] = [&mut world, &mut standalone].map(|world| {
+                run_frames(world, 10);
                 (world.state.playground.digest(), caption(&world.state.playground))
             });
             assert_eq!(ours, theirs, "after `{line}`");
         }
     }
-    assert_eq!(server(&mut world).playground.recording(), alone.state.playground.recording());
+
+    assert_eq!(server(&mut world).playground.recording(), standalone.state.playground.recording());
     assert_eq!(server(&mut world).ask("dump"), r#"{"key":"city","value":"Oslo"}"#);
 }
 
 #[test]
-fn a_lone_request_is_told_afterwards_and_a_stream_is_skipped_without_going_back() {
+fn a_single_request_is_animated_but_a_burst_is_skipped_in_one_step() {
     let mut world = open_shop();
-    play(&mut world, 600);
+    run_frames(&mut world, 600);
     let jumps = world.state.playground.jumps();
+
+    // Animating one request takes many frames.
     server(&mut world).ask("set?key=a&value=1");
     assert!(catch_up(&mut world) > 20);
+
+    // After each burst of ten, the only new instant shown is the server's latest.
     for _ in 0..5 {
         for _ in 0..10 {
             server(&mut world).ask("set?key=a&value=2");
         }
+
         let before = world.state.playground.instant();
-        let pictures = (0..32).map(|_| {
-            play(&mut world, 1);
+        let shown_instants = (0..32).map(|_| {
+            run_frames(&mut world, 1);
             world.state.playground.instant()
         });
-        let pictures: BTreeSet<_> = pictures.filter(|instant| *instant != before).collect();
-        assert_eq!(pictures, [server(&mut world).playground.instant()].into(), "one leap");
+        let shown_instants: BTreeSet<_> = shown_instants.filter(|instant| *instant != before).collect();
+        assert_eq!(shown_instants, [server(&mut world).playground.instant()].into(), "only the latest instant is shown");
     }
+
+    // Skipping ahead never required a seek.
     assert_eq!(world.state.playground.jumps(), jumps);
     assert_same_cluster(&mut world);
 }
 
 #[test]
-fn the_story_of_an_outage_does_not_hide_its_repair_for_long() {
+fn slow_playback_of_an_outage_catches_up_soon_after_the_repair() {
     let mut world = open_shop();
     world.send(Input::Speed(Speed::new(50)));
     world.send(Input::Console("kill n1 n2".into()));
     world.send(Event::Confirmed);
-    play(&mut world, 5);
+    run_frames(&mut world, 5);
+
+    // A client runs into the outage and then repairs the store.
     for request in ["get?key=order", "repair"] {
         server(&mut world).ask(request);
     }
+
     assert!(catch_up(&mut world) < 400);
 }
 
 #[test]
-fn a_page_begins_the_next_run_itself_unless_it_has_missed_too_many() {
-    for (runs, whole_runs) in [(1, 1), (2, 1), (4, 2)] {
+fn the_app_downloads_the_whole_run_again_only_after_missing_too_many_runs() {
+    // The first download happens when the app opens.
+    for (missed_runs, downloads) in [(1, 1), (2, 1), (4, 2)] {
         let mut world = open_shop();
         world.send(Input::Pause);
         let instant = world.state.playground.instant();
-        for run in 0..runs {
+
+        // The server starts new runs while the app stays paused.
+        for run in 0..missed_runs {
             server(&mut world).ask(&format!("set?key=k{run}&value=1"));
             server(&mut world).drop_history();
-            play(&mut world, 5);
+            run_frames(&mut world, 5);
         }
         assert_eq!(
             (status(&world), world.state.playground.instant()),
             (StoreStatus::Past, instant)
         );
+
         world.send(Shortcut::End);
         catch_up(&mut world);
         assert_same_cluster(&mut world);
-        assert_eq!(server(&mut world).whole_runs, whole_runs);
+        assert_eq!(server(&mut world).whole_runs, downloads);
     }
 }
 
 #[test]
-fn an_experiment_runs_on_a_copy_and_the_page_says_so() {
+fn an_experiment_runs_on_a_copy_and_shows_a_notice() {
     let typed = EXPERIMENTS.map(|text| vec![Event::from(Input::Console(text.into()))]);
     let in_past = vec![Input::Seek(Time::from_micros(1)).into(), Shortcut::AddNode.into()];
     let clicked = [in_past, vec![Shortcut::Undo.into()], vec![Shortcut::ByHand.into()]];
+
     for (case, events) in typed.into_iter().chain(clicked).enumerate() {
         let mut world = open_shop();
+
         events.into_iter().for_each(|event| world.send(event));
         let notice = world.state.notice();
         assert!(notice.as_ref().is_some_and(|it| it.text.contains("copy")), "{case}: {notice:?}");
+
+        // Later actions go to the copy too, so the store has only its original write.
         world.send(Input::Act(action("set order lost")));
-        play(&mut world, 10);
+        run_frames(&mut world, 10);
         assert_eq!(status(&world), StoreStatus::Detached);
         assert_eq!(server(&mut world).playground.recording().actions.len(), 1, "{case}");
+
         world.send(Shortcut::Back);
         catch_up(&mut world);
         assert_same_cluster(&mut world);
@@ -187,19 +213,22 @@ fn an_experiment_runs_on_a_copy_and_the_page_says_so() {
 }
 
 #[test]
-fn start_over_and_its_undo_ask_also_after_a_reload() {
+fn start_over_and_its_undo_both_require_confirmation_even_after_a_reload() {
     let mut world = open_shop();
-    for (key, before, after) in [(Shortcut::StartOver, PAID, ""), (Shortcut::Undo, "", PAID)] {
+
+    for (key, before, after) in [(Shortcut::StartOver, ORDER_PAID_DUMP, ""), (Shortcut::Undo, "", ORDER_PAID_DUMP)] {
         world.send(key);
         world.settle();
         assert!(world.state.pending_confirmation().is_some());
         assert_eq!(server(&mut world).ask("dump"), before);
+
         world.send(Event::Confirmed);
         world.settle();
         assert_eq!(server(&mut world).ask("dump"), after);
+
         world.reload();
         world.settle();
-        assert!(!world.state.can_go_back(), "that button never replaces the store");
+        assert!(!world.state.can_go_back(), "Back never replaces the store");
     }
 }
 
@@ -210,27 +239,32 @@ fn undo_still_restores_the_store_after_an_action_on_the_new_one() {
     world.settle();
     world.send(Event::Confirmed);
     world.settle();
+
     world.send(Input::Act(action("kill n1")));
-    play(&mut world, 10);
+    run_frames(&mut world, 10);
     assert_eq!(server(&mut world).playground.recording().actions.len(), 1);
+
     world.send(Shortcut::Undo);
     world.settle();
     world.send(Event::Confirmed);
     world.settle();
-    assert_eq!(server(&mut world).ask("dump"), PAID);
+    assert_eq!(server(&mut world).ask("dump"), ORDER_PAID_DUMP);
 }
 
 #[test]
-fn a_lesson_plays_aside_and_the_way_back_leads_to_the_store() {
+fn a_lesson_runs_apart_from_the_store_and_back_returns_to_the_store() {
     for query in ["", "?lesson=one-copy"] {
         let mut world = shop(query);
         world.settle();
         if query.is_empty() {
             world.send(GuideRequest::Begin("one-copy"));
         }
+
+        // A client writes a second key during the lesson.
         server(&mut world).ask("set?key=meanwhile&value=1");
-        play(&mut world, 5);
+        run_frames(&mut world, 5);
         assert!(status(&world) == StoreStatus::Detached && world.state.activity.is_course());
+
         world.send(GuideRequest::Leave);
         assert!(world.state.can_go_back());
         world.send(Shortcut::Back);
@@ -240,20 +274,24 @@ fn a_lesson_plays_aside_and_the_way_back_leads_to_the_store() {
 }
 
 #[test]
-fn a_page_without_its_server_refuses_a_write_and_follows_again_later() {
+fn a_disconnected_app_rejects_a_write_and_catches_up_after_reconnecting() {
     let mut world = open_shop();
+
+    // Disconnect, but keep the server so that it can come back with its data.
     let hub = world.hub.replace(Hub::default());
     world.toggle_hub();
+
     world.send(Input::Act(action("set order lost")));
     assert!(world.state.notice().is_some_and(|it| it.text.contains("didn't respond")));
     assert_eq!(status(&world), StoreStatus::Disconnected);
+
     world.hub = hub;
     catch_up(&mut world);
-    assert_eq!(server(&mut world).ask("dump"), PAID);
+    assert_eq!(server(&mut world).ask("dump"), ORDER_PAID_DUMP);
 }
 
 #[test]
-fn the_status_says_whether_an_action_goes_to_the_store_while_the_page_is_behind() {
+fn an_action_reaches_the_store_if_the_app_is_behind_but_not_if_it_is_paused_in_the_past() {
     for (is_paused, expected, actions) in
         [(false, StoreStatus::Behind, 3), (true, StoreStatus::Past, 2)]
     {
@@ -261,24 +299,32 @@ fn the_status_says_whether_an_action_goes_to_the_store_while_the_page_is_behind(
         if is_paused {
             world.send(Input::Pause);
         }
+
         server(&mut world).ask("set?key=a&value=1");
-        play(&mut world, 5);
+        run_frames(&mut world, 5);
         assert_eq!(status(&world), expected);
+
+        // The store has two writes, so `kill n1` would be its third action.
         world.send(Input::Act(action("kill n1")));
-        play(&mut world, 5);
+        run_frames(&mut world, 5);
         assert_eq!(server(&mut world).playground.recording().actions.len(), actions);
     }
 }
 
 #[test]
-fn a_page_stops_waiting_for_an_acknowledgment_that_never_comes() {
+fn the_app_reloads_the_run_if_an_action_is_never_acknowledged() {
     let mut world = open_shop();
+
+    // The action is lost on its way to the server.
     world.send(Input::Act(action("kill n1")));
     let hub = world.hub.take();
     while world.step(Part::Hub) {}
     world.hub = hub;
+
+    // Wait until the request times out.
     world.upkeep(31_000.0);
     assert!(world.state.notice().is_some_and(|it| it.text.contains("may or may not")));
+
     world.settle();
     assert_eq!(server(&mut world).whole_runs, 2);
     assert_same_cluster(&mut world);
@@ -287,14 +333,17 @@ fn a_page_stops_waiting_for_an_acknowledgment_that_never_comes() {
 #[test]
 fn an_action_that_costs_the_store_its_majority_waits_for_confirmation() {
     let mut world = open_shop();
+
+    // The store records its original write and `kill n1`, but not `kill n2` yet.
     for (line, question) in [("kill n1", None), ("kill n2", Some(Confirmation::Majority))] {
         world.send(Input::Act(action(line)));
-        play(&mut world, 5);
+        run_frames(&mut world, 5);
         assert_eq!(world.state.pending_confirmation(), question);
         assert_eq!(server(&mut world).playground.recording().actions.len(), 2);
     }
+
     world.send(Event::Confirmed);
-    play(&mut world, 5);
+    run_frames(&mut world, 5);
     assert_eq!(server(&mut world).playground.recording().actions.len(), 3);
 }
 
@@ -305,27 +354,30 @@ fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
     {
         let mut world = open_shop();
         assert!(!world.state.offers_demonstrations());
+
+        // Two of the three nodes become unavailable.
         for line in ["kill n1", fault] {
             world.send(Input::Act(action(line)));
             world.send(Event::Confirmed);
-            play(&mut world, 5);
+            run_frames(&mut world, 5);
         }
 
         world.send(Shortcut::Undo);
-        play(&mut world, 5);
+        run_frames(&mut world, 5);
         let notice = world.state.notice().expect("a notice about the copy");
         assert!(notice.text.ends_with(&format!("Kvorum can {repair}.")), "{}", notice.text);
         assert_eq!(notice.offers, [Offer::RepairStore, Offer::ReturnToStore]);
         assert!(server(&mut world).playground.check_health().is_err());
 
         world.send(Event::RepairStore);
-        play(&mut world, 30);
+        run_frames(&mut world, 30);
         assert!(server(&mut world).playground.check_health().is_ok(), "{fault}");
         assert!(world.state.server.shows_store());
     }
 }
 
-fn click(world: &mut World, choice: u64, rng: &mut Rng) {
+/// Performs the event numbered `choice`, which may switch to a copy or another run.
+fn perform_any_event(world: &mut World, choice: u64, rng: &mut Rng) {
     match choice {
         0 => world.send(Shortcut::Undo),
         1 => world.send(Shortcut::StartOver),
@@ -348,12 +400,12 @@ fn click(world: &mut World, choice: u64, rng: &mut Rng) {
         19 => world.send(Input::Console(rng.pick(&EXPERIMENTS).expect("one").to_string())),
         20 => drop(world.step(Part::Database)),
         21..26 => world.settle(),
-        _ => watch(world, choice - 26),
+        _ => perform_event_on_store(world, choice - 26),
     }
 }
 
-/// Nothing of this makes a copy.
-fn watch(world: &mut World, choice: u64) {
+/// Performs the event numbered `choice`. None of these makes the app switch to a copy.
+fn perform_event_on_store(world: &mut World, choice: u64) {
     match choice {
         0 => world.send(Shortcut::PlayOrPause),
         1 => world.send(Shortcut::Step),
@@ -365,33 +417,37 @@ fn watch(world: &mut World, choice: u64) {
         7..10 => drop(server(world).ask("get?key=order")),
         10..12 => world.tick(),
         12 => drop(world.step(Part::Hub)),
-        _ => play(world, 2),
+        _ => run_frames(world, 2),
     }
 }
 
 #[test]
-fn no_order_of_clicks_changes_a_key_unasked() {
+fn no_sequence_of_events_changes_the_stores_data_without_confirmation() {
     for seed in 0..sweep::size(150, 3_000) {
         let mut rng = Rng::new(seed, 0);
         let mut world = shop("");
+
         let choices = [(); 20].map(|()| rng.range(0..=42));
         for choice in choices {
-            click(&mut world, choice, &mut rng);
+            perform_any_event(&mut world, choice, &mut rng);
         }
-        play(&mut world, 5);
-        assert_eq!(server(&mut world).ask("dump"), PAID, "seed {seed}: {choices:?}");
+        run_frames(&mut world, 5);
+
+        assert_eq!(server(&mut world).ask("dump"), ORDER_PAID_DUMP, "seed {seed}: {choices:?}");
     }
 }
 
 #[test]
-fn after_any_order_of_pauses_requests_and_new_runs_the_page_has_the_servers_cluster() {
+fn the_app_catches_up_after_any_sequence_of_pauses_requests_and_new_runs() {
     for seed in 0..sweep::size(100, 2_000) {
         let mut rng = Rng::new(seed, 0);
         let mut world = open_shop();
+
         let choices = [(); 24].map(|()| rng.range(0..=16));
         println!("seed {seed}: {choices:?}");
-        choices.into_iter().for_each(|choice| watch(&mut world, choice));
-        play(&mut world, 20);
+        choices.into_iter().for_each(|choice| perform_event_on_store(&mut world, choice));
+        run_frames(&mut world, 20);
+
         world.send(Shortcut::End);
         catch_up(&mut world);
         assert_same_cluster(&mut world);

@@ -1,5 +1,5 @@
-//! A browser tab around a [`AppState`], with storage, a second module, an engine and a hub that all
-//! answer when the test says so.
+//! A simulated browser tab around an [`AppState`]. Its database, downloads, and server respond only
+//! when the test lets them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -18,7 +18,7 @@ use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::startup::{Role, StartupContext, StorageKey};
 use crate::model::{AppState, Effect, Event, LoadState};
 
-/// The parts of the world that answer late, each in its own order.
+/// A source of delayed responses. Each has its own queue of tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Part {
     Network,
@@ -67,6 +67,7 @@ impl Engine for IdleEngine {
 }
 
 impl World {
+    /// Opens the app with `query` in its URL. Nothing has responded yet when this returns.
     pub(super) fn open(query: &str, has_hub: bool, random: u64) -> Self {
         program::install(&IdleEngine);
         let host = Role::Host {
@@ -123,7 +124,8 @@ impl World {
         self.load_again(false);
     }
 
-    /// The socket delivers what it was given, but the database aborts its writes.
+    /// Leaves the page and loads it again. Messages already sent to the server are delivered, but
+    /// pending database writes are aborted.
     fn load_again(&mut self, is_reload: bool) {
         self.send(Visibility::Hidden);
         self.send(Visibility::Gone);
@@ -175,7 +177,7 @@ impl World {
         self.tasks.entry(part).or_default().push_back(task);
     }
 
-    /// Lets a part do its next task. Returns whether it had one.
+    /// Runs the next pending task of `part`. Returns whether there was one.
     pub(super) fn step(&mut self, part: Part) -> bool {
         if self.is_connected
             && let Some(update) = self.hub.as_mut().and_then(|hub| hub.store.as_mut()?.update())
@@ -229,7 +231,7 @@ impl World {
         world
     }
 
-    /// Ends the hub, or starts a new one.
+    /// Stops the server, or starts a new one.
     pub(super) fn toggle_hub(&mut self) {
         if self.hub.take().is_none() {
             self.hub = (self.startup.role != Role::Alone).then(Hub::default);
@@ -239,7 +241,7 @@ impl World {
         }
     }
 
-    /// A frame, in which the editor does what it does without the user.
+    /// Advances by one frame, including what the editor does automatically while it's open.
     pub(super) fn tick(&mut self) {
         self.send(Event::Tick(RealTime::from_millis(16)));
         if self.state.is_editor_open() {
@@ -257,6 +259,7 @@ impl World {
         Program { nodes: Vec::new(), source: Source::new("({})") }
     }
 
+    /// Advances the wall clock by `ms` and fires the app's upkeep timer.
     pub(super) fn upkeep(&mut self, ms: f64) {
         self.now_ms += ms;
         self.send(Event::Upkeep(self.now_ms));
@@ -267,7 +270,7 @@ impl World {
         self.settle();
     }
 
-    /// Lets everything answer, until the page has its run and has saved it.
+    /// Runs all pending tasks until the app has loaded its run and saved it.
     pub(super) fn settle(&mut self) {
         for _ in 0..100 {
             while [Part::Network, Part::Database, Part::Hub].into_iter().any(|part| self.step(part))

@@ -361,13 +361,15 @@ fn task_heading(missing: &str, is_passed: bool) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_gap_is_below_its_comment() {
+    fn a_gap_is_the_first_line_after_a_todo_comment() {
         let text = "// Fill in each TODO.\na();\n  // TODO: b\n  // c\n\n// d\ne();\n// TODO\nf();";
+
+        // The comments that start with TODO are on lines 3 to 4 and on line 8.
         assert_eq!(super::gap_lines(text).collect::<Vec<_>>(), [5, 9]);
     }
 
     #[test]
-    fn a_solved_problem_is_in_the_past() {
+    fn the_heading_of_a_solved_problem_uses_the_past_tense() {
         assert_eq!(super::task_heading("No answer.", false), "The problem: No answer.");
         assert_eq!(
             super::task_heading("No answer.", true),

@@ -75,15 +75,20 @@ mod tests {
         let mut progress = Progress::default();
         assert_eq!(next_lesson(&progress), Some(NextLesson { index: 0, step: 1 }));
 
-        let mut after = |index: usize, step, is_done| {
+        let mut next_after_progress = |index: usize, step, is_done| {
             progress.at_step(&Slug::new(LESSONS[index].id).unwrap(), step, is_done);
             next_lesson(&progress)
         };
-        assert_eq!(after(3, 4, false), Some(NextLesson { index: 3, step: 4 }));
-        assert_eq!(after(3, 9, true), Some(NextLesson { index: 4, step: 1 }));
+
+        // The student skips ahead to the fourth lesson, and then finishes it.
+        assert_eq!(next_after_progress(3, 4, false), Some(NextLesson { index: 3, step: 4 }));
+        assert_eq!(next_after_progress(3, 9, true), Some(NextLesson { index: 4, step: 1 }));
+
+        // Once the last lesson is done, the suggestion wraps around to the skipped first one.
         for index in (1..LESSONS.len()).rev() {
-            assert_eq!(after(index, 9, true), Some(NextLesson { index: 0, step: 1 }));
+            assert_eq!(next_after_progress(index, 9, true), Some(NextLesson { index: 0, step: 1 }));
         }
-        assert_eq!(after(0, 9, true), None);
+
+        assert_eq!(next_after_progress(0, 9, true), None);
     }
 }

@@ -1,5 +1,6 @@
 //! What students see of their practice sets must agree with what the teacher sees.
 
+use expect_test::expect;
 use kvorum_course::{
     AssignedSet, PracticeSubmission, Progress, Solutions, SubmissionGrader, Submissions,
 };
@@ -83,9 +84,10 @@ async fn a_set_has_a_check_mark_only_if_the_teacher_sees_a_pass() {
 }
 
 #[test]
-fn handing_in_a_set_says_whether_it_passes() {
+fn the_status_of_a_submitted_set_says_whether_it_passes() {
     let status = |correct, wrong| submission_status(&work(correct, wrong).submissions()[0]);
 
-    assert!(status(6, 2).ends_with("6 correct). This attempt passes."));
-    assert!(status(5, 3).contains("5 correct). This attempt doesn't pass. To pass, you need"));
+    // Six of the eight answers must be correct.
+    expect![""].assert_eq(&status(6, 2));
+    expect![""].assert_eq(&status(5, 3));
 }

@@ -174,7 +174,7 @@ mod tests {
     use super::with_punctuation;
 
     #[test]
-    fn punctuation_stays_on_the_line_of_its_word() {
+    fn a_terms_range_extends_over_adjacent_punctuation() {
         for (text, expected) in [
             ("the leader's log", "leader's"),
             ("It's the leader’s.", "leader’s."),
@@ -184,6 +184,7 @@ mod tests {
         ] {
             let start = text.find("leader").unwrap();
             let word = start..start + "leader".len();
+
             assert_eq!(&text[with_punctuation(text, &word)], expected);
         }
     }

@@ -148,6 +148,7 @@ mod tests {
         let mut decisions = Decisions::default();
         decisions.set_accepted(&flagged("monday/liben_12_902_a.txt", 1).fingerprint(), true);
 
+        // The same work in another folder, another attempt, and another student's file.
         let graded = reload(&decisions).with_acceptances(&[
             flagged("friday/liben_12_902_a.txt", 1),
             flagged("friday/liben_12_903_a.txt", 2),

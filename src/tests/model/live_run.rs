@@ -1,0 +1,99 @@
+//! The run that the app shares with its server.
+
+use kvorum_playground::{Archive, Input, Playground, Speed};
+
+use super::hub::Hub;
+use super::world::World;
+use super::{action, paused_after, run_state};
+use crate::model::event::Visibility;
+use crate::model::keys::Shortcut;
+use crate::model::notice::Offer;
+
+#[test]
+fn the_speed_in_the_url_applies_to_the_servers_run() {
+    let mut world = World::open("?speed=250", true, 1);
+    world.settle();
+
+    assert_eq!(world.state.playground.speed(), Speed::new(250));
+}
+
+#[test]
+fn a_second_tab_can_take_over_the_servers_run_and_saves_its_own() {
+    let mut world = paused_after(&["kill n2"], true);
+    let live = run_state(&world.state);
+    world.send(Visibility::Gone);
+
+    // The server reports that another tab is running the cluster.
+    let mut second = World::open("?nodes=3", true, 2);
+    second.hub = world.hub.take();
+    second.hub.iter_mut().for_each(|hub| hub.has_other_page = true);
+    second.settle_paused();
+    assert_eq!(second.state.notice().map(|notice| notice.offers), Some(vec![Offer::TakeOver]));
+
+    // The second tab acts on its own cluster before it takes over.
+    second.send(Input::Act(action("kill n3")));
+    second.send(Shortcut::TakeOver);
+    second.settle();
+
+    assert_eq!((run_state(&second.state), second.state.notice()), (live, None));
+    assert!(second.database.values().any(|run| run.text.contains("kill n3")));
+}
+
+/// Returns `run` with an added write from an HTTP client.
+fn with_write(run: Archive) -> Archive {
+    let mut playground = Playground::new(1, 1);
+    playground.apply_and_finish(Input::Open(Box::new(run))).expect("a run");
+    playground.apply(Input::Act(action("as c1 set city Oslo"))).expect("a write");
+    playground.archive()
+}
+
+fn is_saved(world: &World, line: &str) -> bool {
+    world.database.values().any(|run| run.text.contains(line))
+}
+
+#[test]
+fn after_reconnecting_the_app_shows_the_servers_writes_and_saves_its_offline_actions() {
+    for acts_meanwhile in [false, true] {
+        let mut world = paused_after(&["kill n2"], true);
+        let server_run = with_write(world.state.playground.archive());
+
+        // Disconnect from the server.
+        world.toggle_hub();
+        if acts_meanwhile {
+            world.send(Input::Act(action("kill n1")));
+        }
+        world.settle();
+
+        // The server comes back with a write that the app hasn't seen.
+        let entry = world.database.values().next().map(|run| run.entry());
+        world.hub = Some(Hub::with_writes(server_run.clone(), entry));
+        world.settle();
+
+        assert_eq!(*world.state.playground.recording(), server_run.branches[0].recording);
+        let has_notice = world.state.notice().is_some_and(|it| it.text.contains("under “Saved runs”"));
+        assert_eq!((is_saved(&world, "kill n1"), has_notice), (acts_meanwhile, acts_meanwhile));
+    }
+}
+
+#[test]
+fn opening_a_lesson_saves_the_servers_run_if_it_has_client_writes() {
+    let mut world = World::open("?lesson=one-copy", true, 1);
+    world.hub = Some(Hub::with_writes(with_write(Playground::new(3, 9).archive()), None));
+
+    world.settle();
+
+    assert!(world.state.activity.is_course() && is_saved(&world, "as c1 set city Oslo"));
+    assert!(world.state.notice().is_some_and(|it| it.text.contains("under “Saved runs”")));
+}
+
+#[test]
+fn a_new_tab_does_not_overwrite_the_servers_run_with_its_placeholder() {
+    let mut world = World::open("", true, 1);
+    let server_run = with_write(Playground::new(3, 9).archive());
+    world.hub = Some(Hub::with_writes(server_run.clone(), None));
+
+    world.settle();
+
+    assert_eq!(*world.state.playground.recording(), server_run.branches[0].recording);
+    assert!(world.hub.is_some_and(|hub| !hub.has_lost_writes));
+}

@@ -1,0 +1,122 @@
+//! Returning to the user's run after starting over, a detour, or a reload.
+
+use kvorum_playground::Input;
+
+use super::world::Part;
+use super::{action, paused_after, run_state};
+use crate::model::guide::request::GuideRequest;
+use crate::model::keys::Shortcut;
+
+#[test]
+fn start_over_can_be_undone_after_a_double_click() {
+    for shortcut in [Shortcut::Undo, Shortcut::Back] {
+        let mut world = paused_after(&["kill n2"], false);
+        let before = run_state(&world.state);
+
+        world.send(Shortcut::StartOver);
+        world.send(Shortcut::StartOver);
+        assert!(!world.state.has_actions() && world.state.playground.is_playing());
+        assert!(world.state.can_go_back());
+
+        world.send(shortcut);
+        world.settle();
+        assert_eq!(run_state(&world.state), before);
+        assert!(!world.state.can_go_back());
+
+        let with_actions = world.database.values().filter(|run| !run.is_idle);
+        assert_eq!(with_actions.count(), 1, "the run is saved once");
+    }
+}
+
+#[test]
+fn start_over_can_be_undone_after_reloads() {
+    for has_hub in [false, true] {
+        let mut world = paused_after(&["kill n2"], has_hub);
+        let before = run_state(&world.state);
+
+        world.send(Shortcut::StartOver);
+        world.reload();
+        world.reload();
+        world.settle();
+        assert!(!world.state.has_actions());
+
+        world.send(Shortcut::Undo);
+        world.settle();
+        assert_eq!(run_state(&world.state), before);
+
+        // The run was saved only once.
+        assert_eq!(world.database.values().filter(|run| !run.is_idle).count(), 1);
+    }
+}
+
+#[test]
+fn undo_reverts_the_latest_action_rather_than_an_earlier_start_over() {
+    let mut world = paused_after(&["kill n2"], false);
+    world.send(Shortcut::StartOver);
+    world.send(Input::Act(action("kill n3")));
+    let run = world.state.run_ids();
+
+    world.send(Shortcut::Undo);
+
+    assert_eq!((world.state.run_ids(), world.state.can_go_back()), (run, false));
+    assert_eq!(world.state.playground.recording().actions, []);
+}
+
+#[test]
+fn back_returns_to_the_users_cluster_after_several_counterexamples_and_lessons() {
+    let mut world = paused_after(&["kill n2"], false);
+    let before = run_state(&world.state);
+
+    world.send(Shortcut::Counterexample(0));
+    world.send(GuideRequest::Begin("first-election"));
+    assert!(world.state.activity.is_course());
+    world.send(GuideRequest::Leave);
+    world.send(Shortcut::Counterexample(1));
+
+    assert!(world.state.can_go_back());
+    world.send(Shortcut::Back);
+    world.settle();
+    assert_eq!(run_state(&world.state), before);
+}
+
+#[test]
+fn actions_queued_while_the_run_is_loading_survive_reloads() {
+    for has_hub in [false, true] {
+        let mut world = paused_after(&["add n4"], has_hub);
+
+        // Each action is sent before the preceding reload has finished.
+        world.reload();
+        world.send(Shortcut::AddNode);
+        world.reload();
+        world.step(Part::Database);
+        world.send(Input::Console("kill n1\nkill n2".into()));
+        world.reload();
+        world.settle();
+
+        let actions = world.state.playground.recording().actions.iter();
+        let actions: Vec<_> = actions.map(|timed| timed.action.to_string()).collect();
+        assert_eq!(actions, ["add n4", "add n5", "kill n1", "kill n2"]);
+    }
+}
+
+#[test]
+fn start_over_does_not_wait_for_the_run_to_load_and_can_be_undone() {
+    for has_hub in [false, true] {
+        let mut world = paused_after(&["kill n2"], has_hub);
+        let before = run_state(&world.state);
+
+        // Deliver every response, but run no frames, so the run is still being replayed.
+        world.reload();
+        while [Part::Network, Part::Database, Part::Hub].into_iter().any(|part| world.step(part)) {}
+        assert!(world.state.is_loading());
+
+        world.send(Shortcut::StartOver);
+        assert!(!world.state.is_loading() && !world.state.has_pending_user_events());
+        world.settle();
+        assert_eq!(world.state.playground.recording().actions, []);
+
+        world.send(Shortcut::Undo);
+        world.settle();
+        assert_eq!(run_state(&world.state), before);
+    }
+}
