@@ -100,15 +100,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_digest_is_that_of_all_parts_in_one_piece() {
+    fn hashing_parts_equals_hashing_their_length_prefixed_concatenation() {
+        // Vary the first part's length so that the later parts start at many different offsets.
         for length in 0..200 {
             let mut digester = Digester::new(7);
-            let mut whole = Vec::new();
+            let mut concatenated = Vec::new();
+
             for part in [&[1; 200][..length], &[2; 5], &[3; 40]] {
                 digester.bytes(part);
-                whole.extend((part.len() as u64).to_le_bytes());
-                whole.extend(part);
-                assert_eq!(digester.finish(), Digest(7).then(&whole), "{length}");
+                concatenated.extend((part.len() as u64).to_le_bytes());
+                concatenated.extend(part);
+
+                assert_eq!(digester.finish(), Digest(7).then(&concatenated), "{length}");
             }
         }
     }

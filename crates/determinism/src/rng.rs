@@ -81,26 +81,34 @@ impl Rng {
 mod tests {
     use super::*;
 
+    /// Recorded runs can't be replayed if these numbers change.
     #[test]
-    fn the_numbers_never_change() {
+    fn a_seed_always_produces_the_same_numbers() {
         let mut rng = Rng::new(42, 1);
         let drawn: Vec<u64> = (0..6).map(|_| rng.range(0..=999)).collect();
+
         assert_eq!(drawn, [896, 952, 417, 451, 256, 355]);
     }
 
     #[test]
-    fn a_range_is_covered_to_both_ends() {
+    fn a_range_produces_every_value_including_both_ends() {
         let mut rng = Rng::new(7, 0);
         let drawn: std::collections::BTreeSet<u64> = (0..200).map(|_| rng.range(3..=6)).collect();
+
         assert_eq!(drawn.into_iter().collect::<Vec<_>>(), [3, 4, 5, 6]);
     }
 
     #[test]
-    fn chances_print_as_they_are_written() {
+    fn a_chance_is_displayed_as_a_percentage() {
         let print = |ppm| Chance::from_ppm(ppm).map(|chance| chance.to_string());
+
         assert_eq!(print(100_000).as_deref(), Some("10%"));
         assert_eq!(print(25_000).as_deref(), Some("2.5%"));
-        assert_eq!(print(1), Some("0.0001%".to_string()));
-        assert_eq!(print(1_000_001), None);
+        assert_eq!(print(1).as_deref(), Some("0.0001%"));
+    }
+
+    #[test]
+    fn a_chance_above_100_percent_is_rejected() {
+        assert!(Chance::from_ppm(1_000_001).is_none());
     }
 }

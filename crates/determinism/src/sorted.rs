@@ -420,55 +420,61 @@ mod tests {
 
     /// Applies the same random operations to a `SortedMap` and a `BTreeMap`.
     #[test]
-    fn it_does_what_a_tree_does() {
+    fn a_sorted_map_behaves_and_serializes_like_a_btree_map() {
         for seed in 1..=200 {
             let mut rng = Rng::new(seed, 0);
-            let (mut ours, mut tree) = (SortedMap::new(), BTreeMap::new());
+            let mut map = SortedMap::new();
+            let mut tree = BTreeMap::new();
+
             for value in 0..60 {
                 let key = rng.range(0..=12);
                 match rng.range(0..=9) {
-                    0..=3 => assert_eq!(ours.insert(key, value), tree.insert(key, value)),
-                    4 => assert_eq!(ours.remove(&key), tree.remove(&key)),
-                    5 => assert_eq!(ours.pop_first(), tree.pop_first()),
+                    0..=3 => assert_eq!(map.insert(key, value), tree.insert(key, value)),
+                    4 => assert_eq!(map.remove(&key), tree.remove(&key)),
+                    5 => assert_eq!(map.pop_first(), tree.pop_first()),
                     6 => {
-                        *ours.or_insert_with(key, || 100) += 1;
+                        *map.or_insert_with(key, || 100) += 1;
                         *tree.entry(key).or_insert(100) += 1;
                     }
                     7 => {
-                        ours.retain(|_, kept| *kept % 5 != 0);
+                        map.retain(|_, kept| *kept % 5 != 0);
                         tree.retain(|_, kept| *kept % 5 != 0);
                     }
                     8 if key == 0 => {
-                        let taken: Vec<_> = ours.extract_if(|key, _| key % 3 == 0).collect();
+                        let extracted: Vec<_> = map.extract_if(|key, _| key % 3 == 0).collect();
                         assert_eq!(
-                            taken,
+                            extracted,
                             tree.extract_if(.., |key, _| key % 3 == 0).collect::<Vec<_>>()
                         );
                     }
-                    _ => assert_eq!(ours.get(&key), tree.get(&key)),
+                    _ => assert_eq!(map.get(&key), tree.get(&key)),
                 }
-                assert!(ours.iter().eq(&tree), "seed {seed}: {ours:?}, and not {tree:?}");
+
+                assert!(map.iter().eq(&tree), "seed {seed}: {map:?}, expected {tree:?}");
                 assert_eq!(
-                    (ours.first_key_value(), ours.last_key_value()),
+                    (map.first_key_value(), map.last_key_value()),
                     (tree.first_key_value(), tree.last_key_value())
                 );
             }
+
+            // Both maps have the same encoding.
             let bytes = postcard::to_allocvec(&tree).unwrap();
             assert_eq!(
-                postcard::to_allocvec(&ours).unwrap(),
+                postcard::to_allocvec(&map).unwrap(),
                 bytes,
-                "what was written by a tree is read"
+                "seed {seed}"
             );
-            assert_eq!(postcard::from_bytes::<SortedMap<u64, i32>>(&bytes).unwrap(), ours);
+            assert_eq!(postcard::from_bytes::<SortedMap<u64, i32>>(&bytes).unwrap(), map);
         }
     }
 
     #[test]
-    fn what_is_out_of_order_is_no_map() {
-        let read = serde_json::from_str::<SortedMap<String, u8>>;
-        assert_eq!(read(r#"{"a": 1, "b": 2}"#).unwrap().len(), 2);
+    fn deserializing_requires_a_map_with_sorted_unique_keys() {
+        let deserialize = serde_json::from_str::<SortedMap<String, u8>>;
+        assert_eq!(deserialize(r#"{"a": 1, "b": 2}"#).unwrap().len(), 2);
+
         for text in [r#"{"b": 1, "a": 2}"#, r#"{"a": 1, "a": 2}"#, "[]"] {
-            assert!(read(text).is_err(), "{text}");
+            assert!(deserialize(text).is_err(), "{text}");
         }
     }
 }

@@ -157,6 +157,7 @@ mod tests {
     #[test]
     fn durations_print_in_the_largest_exact_unit() {
         let print = |micros| Duration::from_micros(micros).to_string();
+
         assert_eq!(print(0), "0ms");
         assert_eq!(print(2_000_000), "2s");
         assert_eq!(print(1_500_000), "1500ms");
@@ -164,8 +165,9 @@ mod tests {
     }
 
     #[test]
-    fn time_never_wraps() {
+    fn time_arithmetic_saturates_instead_of_wrapping() {
         let end = Time::from_micros(u64::MAX);
+
         assert_eq!(end + Duration::from_secs(1), end);
         assert_eq!(Time::ZERO.since(end), Duration::ZERO);
         assert_eq!(Time::from_micros(5) - Duration::from_secs(1), Time::ZERO);
@@ -176,22 +178,25 @@ mod tests {
     fn an_instant_is_rounded_down_to_a_multiple_of_a_step() {
         let step = Duration::from_micros(100);
         let round = |micros| Time::from_micros(micros).round_down(step).as_micros();
+
         assert_eq!([round(0), round(99), round(100), round(299)], [0, 0, 100, 200]);
+
+        // A step of zero leaves the time unchanged.
         assert_eq!(Time::from_micros(7).round_down(Duration::ZERO), Time::from_micros(7));
     }
 
     #[test]
-    fn milliseconds_are_whole_and_rounded_down() {
+    fn converting_to_milliseconds_rounds_down() {
         assert_eq!(Time::from_micros(1_999).as_millis(), 1);
         assert_eq!(Duration::from_micros(999).as_millis(), 0);
         assert_eq!(Duration::from_millis(7).as_millis(), 7);
     }
 
-    /// Stored and shared runs keep their bytes.
+    /// A different encoding would break saved and shared runs.
     #[test]
-    fn times_are_written_as_their_microseconds() {
-        let micros: Vec<u64> = vec![0, 1, 127, 128, 1_234_567, u64::MAX];
-        for micros in micros {
+    fn times_and_durations_serialize_as_plain_microseconds() {
+        // 128 is the first number whose encoding takes two bytes.
+        for micros in [0, 1, 127, 128, 1_234_567, u64::MAX] {
             let bytes = postcard::to_allocvec(&micros).unwrap();
             assert_eq!(postcard::to_allocvec(&Time::from_micros(micros)).unwrap(), bytes);
             assert_eq!(postcard::to_allocvec(&Duration::from_micros(micros)).unwrap(), bytes);

@@ -364,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn the_own_vote_of_n10_is_not_a_vote_from_n1() {
+    fn a_vote_from_n10_is_not_mistaken_for_a_vote_from_n1() {
         let peers: Vec<NodeId> = (1..=9).map(NodeId).collect();
 
         for tally in tallies("n10") {

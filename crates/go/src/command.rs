@@ -81,11 +81,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_key_and_value_come_back_from_a_command() {
+    fn keys_and_values_with_special_characters_round_trip_through_a_command() {
         for text in ["a", "New York", "50% #1 | x", "line\nbreak\t", "%20", "ü €", " "] {
             let (key, value) = (Key::new(text).unwrap(), Value::new(text).unwrap());
             let write = Command::Set { key, value };
+
+            // The harness appends a suffix that starts with the request ID, which is 7 here.
             let command = format!("{} #7.0.1", encode(&ClientOp::Write(write.clone())));
+
+            // The key and the value are each escaped into a single word.
             assert_eq!(command.split(' ').count(), 4, "{command}");
             assert_eq!(parse(&command), Some((7, ProgramValue::from(&write))));
         }
@@ -93,6 +97,7 @@ mod tests {
 
     #[test]
     fn a_command_has_the_same_id_with_and_without_an_incarnation() {
+        // The request ID is 17, and `k3x09q` is the incarnation.
         for command in ["get k #17.2.5", "get k #17.2.k3x09q.5"] {
             assert_eq!(parse(command).map(|(id, _)| id), Some(17));
         }

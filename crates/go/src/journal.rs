@@ -69,13 +69,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn inputs_come_back_in_order_and_with_their_digests() {
-        let (origin, mut hidden, mut expected) = (Digest(7), Fields::default(), Vec::new());
+    fn the_journal_returns_its_inputs_and_their_digests_in_order() {
+        let origin = Digest(7);
+        let mut hidden = Fields::default();
+        let mut expected = Vec::new();
+
+        // Fill three pages, reading the whole journal back after each line.
         for number in 0..3 * PAGE_LINES {
             let line = format!("{number} - wake");
             let digest = Journal::new(origin, &hidden).digest().then(line.as_bytes());
             append(&mut hidden, &line, digest);
             expected.push((line, digest));
+
             let inputs = Journal::new(origin, &hidden).inputs();
             assert_eq!(
                 inputs.map(|(line, digest)| (line.to_owned(), digest)).collect::<Vec<_>>(),

@@ -238,7 +238,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_come_back_as_they_were_written() {
+    fn values_round_trip_through_their_json_encoding() {
+        // Small numbers, with or without a known prefix, are sent as JSON numbers. Anything else,
+        // such as `v007` or `-1`, is sent as a string.
         for text in [
             "0", "7", "v0", "v12", "k3", "2.33", "4.1", "v007", "999999", "1000000", "-1", "x",
             "v", "",

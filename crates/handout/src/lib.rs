@@ -146,7 +146,8 @@ mod tests {
     const PAGE: &str = r#"<meta content="./preview.png"><link href="./a.webmanifest">
         <link href="./a.css"><script src="./a.js"></script>"#;
 
-    fn packed(content: &Content) -> String {
+    /// Packs `content` into a standalone HTML file, along with a small fake app.
+    fn pack_with_fake_app(content: &Content) -> String {
         let read = |name: &str| match name {
             INDEX_FILE => Ok(PAGE.into()),
             "a.css" | "a.js" => Ok(format!("</script> of {name}").into()),
@@ -155,31 +156,45 @@ mod tests {
         pack(read, content).unwrap()
     }
 
-    fn unpacked(html: &str, name: &str) -> String {
+    /// Extracts the file called `name` from a standalone HTML file.
+    fn extract_file(html: &str, name: &str) -> String {
         let (_, rest) = html.split_once(&format!("data-file=\"{name}\">")).unwrap();
         let bytes = Base64::decode_vec(rest.split('<').next().unwrap()).unwrap();
         read_to_string(GzDecoder::new(&bytes[..])).unwrap()
     }
 
     #[test]
-    fn the_linked_files_and_the_content_come_back() {
-        let html = packed(&Content::from_file("", "set city Київ".into()));
-        assert_eq!(unpacked(&html, INDEX_FILE), PAGE);
-        assert_eq!(unpacked(&html, "a.js"), "</script> of a.js");
-        assert_eq!(unpacked(&html, CONTENT_FILE), "set city Київ");
-        assert!(is_handout(&html) && !is_handout(PAGE));
+    fn the_app_and_the_content_can_be_extracted_from_a_handout() {
+        let html = pack_with_fake_app(&Content::from_file("", "set city Київ".into()));
+
+        assert_eq!(extract_file(&html, INDEX_FILE), PAGE);
+        assert_eq!(extract_file(&html, "a.js"), "</script> of a.js");
+        assert_eq!(extract_file(&html, CONTENT_FILE), "set city Київ");
+        
+        assert!(is_handout(&html));
+        assert!(!is_handout(PAGE));
     }
 
     #[test]
-    fn a_title_and_a_link_stay_text() {
-        let plain = packed(&Content::default());
+    fn markup_in_the_title_and_link_is_escaped() {
+        let baseline = pack_with_fake_app(&Content::default());
+
         for text in ["</script><script>a()</script>", "\"><b>", "</title>--><!--", "週 {files}"] {
-            let html = packed(&Content::from_link(text, format!("?logs={text}")));
-            for mark in ['<', '>', '"'] {
-                assert_eq!(html.matches(mark).count(), plain.matches(mark).count(), "{text}");
+            let html = pack_with_fake_app(&Content::from_link(text, format!("?logs={text}")));
+
+            // Unescaped text would add HTML delimiters or non-ASCII characters.
+            for delimiter in ['<', '>', '"'] {
+                assert_eq!(html.matches(delimiter).count(), baseline.matches(delimiter).count(), "{text}");
             }
             assert!(html.is_ascii(), "{text}");
         }
-        assert!(!packed(&Content::from_link("answer=1.", String::new())).contains("answer="));
+    }
+
+    /// Grading searches a file for `answer=` links, so a title must not look like one.
+    #[test]
+    fn a_title_cannot_be_mistaken_for_a_submission() {
+        let html = pack_with_fake_app(&Content::from_link("answer=1.", String::new()));
+
+        assert!(!html.contains("answer="));
     }
 }

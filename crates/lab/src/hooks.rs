@@ -311,18 +311,21 @@ mod tests {
     use super::*;
     use crate::layout::go_files;
 
-    /// The body of a function with its hooks, which are written in short.
-    fn hooked(body: &str) -> String {
+    /// Adds hooks to a function body. In the result, `@` stands for the hook before a statement
+    /// and `$` for the hook after it. The body is on line 12 of the listing.
+    fn add_hooks(body: &str) -> String {
         let text = hook_statements(&format!("package p\nfunc f() {{{body}}}"), "h", 10).text;
         let body = text.strip_prefix("package p; import kvorum_ \"h\"\nfunc f() {").unwrap();
-        let short = [("kvorum_.At(12);", "@"), (";kvorum_.Done()", "$"), ("kvorum_.", "")];
-        short.iter().fold(body[..body.len() - 1].to_owned(), |text, (long, short)| {
+
+        let abbreviations = [("kvorum_.At(12);", "@"), (";kvorum_.Done()", "$"), ("kvorum_.", "")];
+        abbreviations.iter().fold(body[..body.len() - 1].to_owned(), |text, (long, short)| {
             text.replace(long, short)
         })
     }
 
     #[test]
-    fn blocks_are_told_from_literals_and_types() {
+    fn statements_are_hooked_in_blocks_but_not_in_literals_or_types() {
+        // `@` and `$` mark where the hooks before and after a statement belong.
         for expected in [
             "@x := T{a: 1, b: []int{2}}$; @return x",
             "@if x := []int{1}; x[0] > 0 { @x[0]++$ } else if y { @panic(1) } else { @y = `}`$ }",
@@ -335,38 +338,49 @@ mod tests {
             "@select { case x := <-c: @g(x)$; case c <- T{a: 1}: }",
             "@x = 1.$ /* } */; @type t struct { f func() }",
         ] {
-            assert_eq!(hooked(&expected.replace(['@', '$'], "")), expected);
+            let source = expected.replace(['@', '$'], "");
+            assert_eq!(add_hooks(&source), expected);
         }
     }
 
     #[test]
-    fn loops_locks_and_applies_get_their_own_hooks() {
-        assert_eq!(hooked("for !done() {}"), "@for !done() {Round(12);}");
-        assert_eq!(hooked("for i := 0; ; {}"), "@for i := 0; ; {Round(12);}");
+    fn a_loop_gets_a_hook_for_each_iteration() {
+        assert_eq!(add_hooks("for !done() {}"), "@for !done() {Round(12);}");
+        assert_eq!(add_hooks("for i := 0; ; {}"), "@for i := 0; ; {Round(12);}");
+    }
+
+    #[test]
+    fn taking_a_lock_gets_a_hook_unless_it_is_deferred() {
         assert_eq!(
-            hooked("rf.mu.Lock(); defer rf.mu.Lock()"),
+            add_hooks("rf.mu.Lock(); defer rf.mu.Lock()"),
             "@rf.mu.Lock();Locked(12)$; @defer rf.mu.Lock()"
         );
+    }
+
+    #[test]
+    fn sending_on_the_apply_channel_gets_a_hook_but_receiving_does_not() {
         assert_eq!(
-            hooked("rf.applyCh <- m; m = <-rf.applyCh"),
+            add_hooks("rf.applyCh <- m; m = <-rf.applyCh"),
             "@Applies(12);rf.applyCh <- m$; @m = <-rf.applyCh$"
         );
     }
 
     #[test]
-    fn a_statement_ends_with_its_line_and_before_its_comment() {
+    fn a_multiline_statement_is_hooked_once_and_before_its_trailing_comment() {
         let hooked = hook_statements(
             "package p\r\nfunc f() {\r\n\tx = a + // b\r\n\t\tc // d\r\n\tx--\r\n}\r\n",
             "h",
             0,
         );
+
+        // The assignment spans lines 3 and 4, and `x--` is on line 5.
         assert_eq!(hooked.statements, [3, 5]);
         assert!(hooked.text.contains("\t\tc;kvorum_.Done() // d\r\n"), "{}", hooked.text);
     }
 
     #[test]
-    fn a_persisters_own_ways_to_save_are_hooked() {
-        for (method, saves) in [
+    fn only_exported_persister_methods_that_save_are_hooked() {
+        for (method, is_hooked) in [
             ("Save(state, snapshot []byte)", true),
             ("OnlySaveState(state *bytes.Buffer)", true),
             ("Store(state []byte)", true),
@@ -374,18 +388,21 @@ mod tests {
             ("ReadSnapshot() []byte", false),
         ] {
             let text = hook_saves(&format!("package p\nfunc (p *Persister) {method} {{}}"), "h");
-            assert_eq!(text.contains("Saved()"), saves, "{method}");
+            assert_eq!(text.contains("Saved()"), is_hooked, "{method}");
         }
     }
 
     /// Go's own library is the most varied code that every machine with Go has.
     #[test]
     #[ignore = "needs Go"]
-    fn packages_of_gos_library_still_parse_with_their_hooks() {
+    fn go_standard_library_packages_still_parse_after_hooking() {
         let root =
             Command::new("go").args(["env", "GOROOT"]).output().expect("Go is on the PATH").stdout;
         let root = Path::new(str::from_utf8(&root).unwrap().trim()).join("src");
-        let (folder, mut statements) = (tempfile::tempdir().unwrap(), 0);
+
+        // Hook every file, which must not change its number of lines.
+        let folder = tempfile::tempdir().unwrap();
+        let mut statements = 0;
         let packages =
             ["encoding/gob", "go/types", "net/http", "reflect", "slices", "text/template"];
         for (number, file) in
@@ -397,20 +414,22 @@ mod tests {
             std::fs::write(folder.path().join(format!("{number}-{}", file.name())), hooked.text)
                 .unwrap();
         }
+
+        // gofmt reports syntax errors on stderr.
         let parsed = Command::new("gofmt").arg("-l").arg(folder.path()).output().unwrap();
         assert_eq!(String::from_utf8_lossy(&parsed.stderr), "");
         assert!(statements > 20_000, "{statements}");
     }
 
     #[test]
-    fn every_beginning_of_a_file_is_survived() {
+    fn hooking_a_truncated_file_does_not_panic_or_change_its_line_count() {
         let source = "package p\n\
             func f(a [2]é) { L: for { if x := (T{1}); 'é' { g(\"\\é\") } else { /* x */ } } }";
+
         for (end, _) in source.char_indices() {
-            assert_eq!(
-                hook_statements(&source[..end], "h", 0).text.lines().count(),
-                source[..end].lines().count()
-            );
+            let truncated = &source[..end];
+            let hooked = hook_statements(truncated, "h", 0);
+            assert_eq!(hooked.text.lines().count(), truncated.lines().count());
         }
     }
 }

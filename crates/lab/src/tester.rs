@@ -149,7 +149,9 @@ mod tests {
     fn constants_are_found_alone_and_in_blocks_but_not_in_functions() {
         let block = "const (\n\tB = iota // first\n\tC\n)";
         let source = format!("package p\nconst A = (1)\nfunc f() {{\nconst L = 2\n}}\n{block}");
+
         let found = constants(&source).into_iter().map(|group| (group.names, group.text));
+
         assert_eq!(Vec::from_iter(found), [(vec!["A"], "const A = (1)"), (vec!["B", "C"], block)]);
     }
 

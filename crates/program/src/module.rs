@@ -328,18 +328,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reference_is_read_back_and_other_texts_are_none() {
+    fn a_module_reference_round_trips_unless_code_follows_it() {
         for part in Part::OF_LAB.into_iter().chain([Part::LinKv]) {
             for (has_no_log, is_strict) in [(false, false), (true, false), (true, true)] {
                 let numbering =
                     Numbering { commit_index: Some(-1), has_no_log, ..Numbering::default() };
                 let node_count = has_no_log.then_some(3);
-                let named =
+                let reference =
                     ModuleRef { digest: Digest(0xf00), part, numbering, is_strict, node_count };
-                assert_eq!(named.source().module(), Some(named));
-                assert_eq!(ModuleRef::parse(&format!("{named}\nfunction start() {{}}")), None);
+
+                assert_eq!(reference.source().module(), Some(reference));
+                assert_eq!(ModuleRef::parse(&format!("{reference}\nfunction start() {{}}")), None);
             }
         }
+    }
+
+    #[test]
+    fn an_ordinary_comment_is_not_a_module_reference() {
         assert_eq!(ModuleRef::parse("// Go module of my own"), None);
     }
 
@@ -349,31 +354,41 @@ mod tests {
             ProgramValue::record([(HIDDEN_FIELD, ProgramValue::List(items.into()))])
         };
         let reply = ProgramValue::text("reply 7 a b");
+
         assert_eq!(loss_notice(&message(std::slice::from_ref(&reply)), CallLoss::Dropped), None);
+
+        // A `true` after the text asks for a notice.
         let (rpc, notice) =
             loss_notice(&message(&[reply, ProgramValue::Bool(true)]), CallLoss::Dropped).unwrap();
         assert_eq!((rpc, wire_text(&notice)), (Rpc::Reply(7), Some("lost 7 dropped")));
+
+        // Losing the notice doesn't produce another one.
         assert_eq!(loss_notice(&notice, CallLoss::Dropped), None);
     }
 
     #[test]
-    fn an_older_harness_never_hears_of_an_interruption() {
-        for (flags, expected) in [(1, "lost 7 unreachable"), (2, "lost 7 interrupted")] {
+    fn an_interruption_is_reported_as_unreachable_to_an_older_harness() {
+        // An older harness puts one `true` after the text, and a newer one puts two.
+        for (flag_count, expected) in [(1, "lost 7 unreachable"), (2, "lost 7 interrupted")] {
             let mut hidden = vec![ProgramValue::text("reply 7 a b")];
-            hidden.resize(1 + flags, ProgramValue::Bool(true));
+            hidden.resize(1 + flag_count, ProgramValue::Bool(true));
             let message = ProgramValue::record([(HIDDEN_FIELD, ProgramValue::List(hidden.into()))]);
+
             let (_, notice) = loss_notice(&message, CallLoss::Interrupted).unwrap();
+
             assert_eq!(wire_text(&notice), Some(expected));
         }
     }
 
     #[test]
-    fn lines_count_through_all_files() {
+    fn a_listing_numbers_lines_consecutively_across_files() {
         let files = [("a.go", "a1\na2\n"), ("empty.go", ""), ("b.go", "b1\r\nb2")];
         let listing = Listing::new(files.map(|(name, text)| (name.into(), text.into())));
+
         let found = [0, 1, 2, 3, 4].map(|line| listing.place(line).zip(listing.text_of(line)));
+
         let expected = [("a.go:1", "a1"), ("a.go:2", "a2"), ("b.go:1", "b1"), ("b.go:2", "b2")];
-        assert_eq!(found[0], None);
+        assert_eq!(found[0], None, "line numbers start at 1");
         assert_eq!(found[1..], expected.map(|(place, text)| Some((place.to_owned(), text))));
     }
 }

@@ -110,32 +110,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_data_becomes_any_other() {
-        let (a, b) = (ProgramValue::text("a"), ProgramValue::Number(f64::NAN));
-        let mut all = vec![ProgramValue::Null, a.clone()];
+    fn applying_the_patch_between_two_values_turns_one_into_the_other() {
+        // Build maps, records, lists, and sets whose items differ in number and order.
+        let a = ProgramValue::text("a");
+        let b = ProgramValue::Number(f64::NAN);
+        let mut values = vec![ProgramValue::Null, a.clone()];
         for items in [vec![], vec![a.clone()], vec![a.clone(), b.clone()], vec![b, a]] {
             let list = ProgramValue::List(items.clone().into());
-            all.push(ProgramValue::Map(
+            values.push(ProgramValue::Map(
                 items.iter().map(|key| (key.clone(), list.clone())).collect(),
             ));
-            all.push(ProgramValue::record([("log", list.clone()), ("term", ProgramValue::Null)]));
-            all.push(ProgramValue::record([("vote", ProgramValue::Null), ("log", list.clone())]));
-            all.extend([list, ProgramValue::Set(items.into())]);
+            values.push(ProgramValue::record([("log", list.clone()), ("term", ProgramValue::Null)]));
+            values.push(ProgramValue::record([("vote", ProgramValue::Null), ("log", list.clone())]));
+            values.extend([list, ProgramValue::Set(items.into())]);
         }
-        for old in &all {
-            for new in &all {
+
+        for old in &values {
+            for new in &values {
                 assert_eq!(Patch::between(old, new).apply(old).as_ref(), Some(new), "from {old}");
             }
         }
     }
 
     #[test]
-    fn one_more_entry_in_a_long_log_is_a_small_patch() {
-        let memory = |entries: u32| {
-            let log = (0..entries).map(|index| ProgramValue::Number(index.into())).collect();
+    fn appending_to_a_long_log_produces_a_small_patch() {
+        let state_with_log = |length: u32| {
+            let log = (0..length).map(|index| ProgramValue::Number(index.into())).collect();
             ProgramValue::record([("log", ProgramValue::List(log))])
         };
-        let patch = Patch::between(&memory(1_000), &memory(1_001));
+
+        let patch = Patch::between(&state_with_log(1_000), &state_with_log(1_001));
+
         assert!(postcard::to_allocvec(&patch).unwrap().len() < 20);
     }
 }

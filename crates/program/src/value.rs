@@ -231,23 +231,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_written_as_javascript_writes_it() {
+    fn values_are_displayed_as_in_a_javascript_console() {
         let votes = ProgramValue::Set([ProgramValue::text("n1")].into());
         let at = ProgramValue::Map([(ProgramValue::text("n2"), ProgramValue::Number(3.0))].into());
         let log = ProgramValue::List([].into());
-        let all = ProgramValue::record([
+        let state = ProgramValue::record([
             ("term", ProgramValue::Number(2.0)),
             ("votes", votes),
             ("at", at),
             ("log", log),
         ]);
-        let text = r#"{ term: 2, votes: Set(1) { "n1" }, at: Map(1) { "n2" => 3 }, log: [] }"#;
-        assert_eq!(all.to_string(), text);
+
+        let expected = r#"{ term: 2, votes: Set(1) { "n1" }, at: Map(1) { "n2" => 3 }, log: [] }"#;
+        assert_eq!(state.to_string(), expected);
     }
 
     #[test]
-    fn different_data_has_different_digests() {
-        let all = [
+    fn similar_values_are_unequal_and_have_different_digests() {
+        let values = [
             ProgramValue::Null,
             ProgramValue::Bool(false),
             ProgramValue::Bool(true),
@@ -263,8 +264,9 @@ mod tests {
             ProgramValue::record([("a", ProgramValue::Null)]),
             ProgramValue::Map([(ProgramValue::text("a"), ProgramValue::Null)].into()),
         ];
-        for (place, one) in all.iter().enumerate() {
-            for other in &all[place + 1..] {
+
+        for (index, one) in values.iter().enumerate() {
+            for other in &values[index + 1..] {
                 assert_ne!(one, other);
                 assert_ne!(one.digest(), other.digest(), "{one} and {other}");
             }

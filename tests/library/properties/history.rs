@@ -1,5 +1,5 @@
-//! Random histories of a few operations on one key: the judge against a brute-force search of all
-//! orders.
+//! Compares the linearizability checker with a brute-force search, using random histories of a few
+//! operations on one key.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use kvorum_sim::check::{Linearizability, conflict};
 use kvorum_sim::cluster::{Answer, CallEvent, Consistency, Operation, RequestId, YOU};
 use proptest::prelude::{Strategy, any, prop, prop_assert, prop_assert_eq, prop_oneof, proptest};
 
-/// An operation with its answer, pending from one instant to another.
+/// An operation and its response. It was invoked at time `from` and ended at time `to`.
 #[derive(Clone, Debug)]
 struct Call {
     operation: Operation,
@@ -25,10 +25,11 @@ fn value() -> impl Strategy<Value = Value> {
     prop::sample::select(vec!["a", "b"]).prop_map(|text| Value::new(text).expect("a value"))
 }
 
+/// Generates an operation with a random response, which may well be impossible.
 fn call() -> impl Strategy<Value = Call> {
     let found = prop::option::of(value());
     (0..12_u32, 1..6_u32, 0..9_u32, value(), value(), found).prop_map(
-        |(from, lasts, kind, one, other, found)| {
+        |(from, duration, kind, one, other, found)| {
             let (operation, answer) = match kind {
                 0..3 => (
                     Operation::Write(Command::Set { key: key(), value: one }),
@@ -51,27 +52,27 @@ fn call() -> impl Strategy<Value = Call> {
                     Answer::Value(found),
                 ),
             };
-            Call { operation, answer, from, to: from + lasts }
+            Call { operation, answer, from, to: from + duration }
         },
     )
 }
 
-/// Histories of a store with up to nine overlapping operations, most of them sets, in which one
-/// answer may be wrong.
-fn crowd() -> impl Strategy<Value = Vec<Call>> {
+/// Generates up to nine overlapping operations, most of them sets. The responses come from running
+/// them in order, except that one may be wrong.
+fn nearly_valid_history() -> impl Strategy<Value = Vec<Call>> {
     let timed = (call(), 0..3_u32, 0..6_u32, 0..6_u32);
     (prop::collection::vec(timed, 2..10), 0..12_usize).prop_map(|(calls, wrong)| {
-        let mut held = None;
+        let mut current = None;
         let execute = |(at, (mut call, kind, before, after)): (usize, (Call, u32, u32, u32))| {
             if kind > 0 {
                 let value = Value::new(format!("v{at}")).expect("a value");
                 call.operation = Operation::Write(Command::Set { key: key(), value });
             }
-            let (answer, then) = result(held.as_ref(), &call.operation);
+            let (answer, next_value) = run_operation(current.as_ref(), &call.operation);
             if call.answer != Answer::Unknown && (at != wrong || kind > 0) {
                 call.answer = answer;
             }
-            held = then;
+            current = next_value;
             // The wrong operation also moves in time.
             let at = if at == wrong { 9 + before * 2 } else { 6 + at as u32 };
             Call { from: at - before, to: at + after, ..call }
@@ -81,11 +82,11 @@ fn crowd() -> impl Strategy<Value = Vec<Call>> {
 }
 
 fn history() -> impl Strategy<Value = Vec<Call>> {
-    prop_oneof![prop::collection::vec(call(), 1..7), crowd()]
+    prop_oneof![prop::collection::vec(call(), 1..7), nearly_valid_history()]
 }
 
-/// The events that the judge sees, in the order of time; at the same instant, invocations come
-/// before ends.
+/// Returns the events that the checker sees, sorted by time. If there is a tie, invocations come
+/// before responses.
 fn events(calls: &[Call]) -> Vec<CallEvent> {
     let mut events = Vec::new();
     for (id, call) in calls.iter().enumerate() {
@@ -100,139 +101,164 @@ fn events(calls: &[Call]) -> Vec<CallEvent> {
     events.into_iter().map(|(_, event)| event).collect()
 }
 
-/// The value of the store after the operation, if the store gives this answer when it has the value
-/// `held`.
-fn executed(held: &Option<Value>, call: &Call) -> Option<Option<Value>> {
-    let (answer, then) = result(held.as_ref(), &call.operation);
-    (call.answer == Answer::Unknown || call.answer == answer).then_some(then)
+/// Returns the key's value after the call, or `None` if a store with the value `current` couldn't
+/// have given the call's response.
+fn value_after(current: &Option<Value>, call: &Call) -> Option<Option<Value>> {
+    let (answer, next_value) = run_operation(current.as_ref(), &call.operation);
+    (call.answer == Answer::Unknown || call.answer == answer).then_some(next_value)
 }
 
-/// The answer of a store that has the value `held`, and its value afterwards.
-fn result(held: Option<&Value>, operation: &Operation) -> (Answer, Option<Value>) {
-    let held = held.cloned();
+/// Runs an operation on the value `current`, and returns the response and the new value.
+fn run_operation(current: Option<&Value>, operation: &Operation) -> (Answer, Option<Value>) {
+    let current = current.cloned();
     match operation {
         Operation::Write(Command::Set { value, .. }) => {
             (Answer::Outcome(Outcome::Written), Some(value.clone()))
         }
         Operation::Write(Command::Delete { .. }) => {
-            let was = held.as_ref().map_or(Outcome::NotFound, |_| Outcome::Deleted);
+            let was = current.as_ref().map_or(Outcome::NotFound, |_| Outcome::Deleted);
             (Answer::Outcome(was), None)
         }
-        Operation::Write(Command::Cas { old, new, .. }) if held.as_ref() == Some(old) => {
+        Operation::Write(Command::Cas { old, new, .. }) if current.as_ref() == Some(old) => {
             (Answer::Outcome(Outcome::Written), Some(new.clone()))
         }
         Operation::Write(Command::Cas { .. }) => {
-            (Answer::Outcome(Outcome::Mismatch(held.clone())), held)
+            (Answer::Outcome(Outcome::Mismatch(current.clone())), current)
         }
-        _ => (Answer::Value(held.clone()), held),
+        _ => (Answer::Value(current.clone()), current),
     }
 }
 
-/// Tries every order of the remaining operations. An operation that was given up may also never
-/// happen.
-fn has_order(calls: &[Call], left: &BTreeSet<usize>, held: &Option<Value>) -> bool {
-    let first_end = left.iter().filter(|id| calls[**id].answer != Answer::Unknown);
-    let Some(first_end) = first_end.map(|id| calls[*id].to).min() else { return true };
-    left.iter().any(|id| {
-        let then = executed(held, &calls[*id]).filter(|_| calls[*id].from <= first_end);
-        then.is_some_and(|then| {
-            let rest = left.iter().copied().filter(|other| other != id).collect();
-            has_order(calls, &rest, &then)
+/// Whether the `remaining` calls can be linearized, starting from the value `current`. A call with
+/// an unknown outcome may take effect late or never.
+fn can_linearize(calls: &[Call], remaining: &BTreeSet<usize>, current: &Option<Value>) -> bool {
+    let completed = remaining.iter().filter(|id| calls[**id].answer != Answer::Unknown);
+    let Some(first_end) = completed.map(|id| calls[*id].to).min() else { return true };
+
+    // A call can't go next if it was invoked after another one had ended.
+    remaining.iter().filter(|id| calls[**id].from <= first_end).any(|id| {
+        value_after(current, &calls[*id]).is_some_and(|next_value| {
+            let rest = remaining.iter().copied().filter(|other| other != id).collect();
+            can_linearize(calls, &rest, &next_value)
         })
     })
 }
 
-/// The index of the first answer that makes the history non-linearizable.
-fn judged(judge: &mut Linearizability, events: &[CallEvent]) -> Option<usize> {
+fn is_linearizable_by_brute_force(calls: &[Call]) -> bool {
+    can_linearize(calls, &(0..calls.len()).collect(), &None)
+}
+
+/// Feeds events to the checker until it rejects a response, and returns that event's index.
+fn first_violation(checker: &mut Linearizability, events: &[CallEvent]) -> Option<usize> {
     events.iter().position(|event| match event {
         CallEvent::Began { id, operation, .. } => {
-            judge.began(*id, operation);
+            checker.began(*id, operation);
             false
         }
-        CallEvent::Ended { id, answer, .. } => judge.ended(*id, answer).is_err(),
+        CallEvent::Ended { id, answer, .. } => checker.ended(*id, answer).is_err(),
     })
+}
+
+/// Returns the index of the call that an event belongs to.
+fn call_index(event: &CallEvent) -> usize {
+    let (CallEvent::Began { id, .. } | CallEvent::Ended { id, .. }) = event;
+    id.0 as usize
+}
+
+/// Checks that `order`, which lists indexes into `calls`, is a linearization of them.
+fn assert_is_linearization(calls: &[Call], order: &[usize]) {
+    // Running the calls in this order produces their responses.
+    let mut current = None;
+    for id in order {
+        current = value_after(&current, &calls[*id])
+            .unwrap_or_else(|| panic!("{id} can't be next in {order:?}"));
+    }
+
+    // No call comes after one that was invoked after it had ended.
+    for (position, later) in order.iter().enumerate() {
+        if calls[*later].answer == Answer::Unknown {
+            continue;
+        }
+        for earlier in &order[..position] {
+            assert!(
+                calls[*earlier].from <= calls[*later].to,
+                "{later} ended before {earlier} began, in {order:?}"
+            );
+        }
+    }
+
+    // Only calls with an unknown outcome may be left out.
+    for (id, call) in calls.iter().enumerate() {
+        let is_unknown = call.answer == Answer::Unknown;
+        assert!(order.contains(&id) || is_unknown, "{id} is missing from {order:?}");
+    }
 }
 
 proptest! {
     #[test]
-    fn the_judge_finds_an_order_where_there_is_one(calls in history()) {
-        let all = (0..calls.len()).collect();
-        let mut judge = Linearizability::default();
-        let found = judged(&mut judge, &events(&calls));
-        prop_assert_eq!(judge.undecided(), 0);
-        prop_assert_eq!(found.is_none(), has_order(&calls, &all, &None));
+    fn the_checker_agrees_with_a_brute_force_search(calls in history()) {
+        let mut checker = Linearizability::default();
+
+        let violation = first_violation(&mut checker, &events(&calls));
+
+        prop_assert_eq!(checker.undecided(), 0);
+        prop_assert_eq!(violation.is_none(), is_linearizable_by_brute_force(&calls));
     }
 
     #[test]
-    fn an_order_is_one_that_the_answers_and_the_clock_allow(calls in history()) {
-        let mut judge = Linearizability::default().with_orders();
-        let mut sound = true;
+    fn the_order_that_the_checker_reports_is_a_valid_linearization(calls in history()) {
+        let mut checker = Linearizability::default().with_orders();
+
+        let mut is_linearizable = true;
         for event in events(&calls) {
             match event {
-                CallEvent::Began { id, operation, .. } => judge.began(id, &operation),
-                CallEvent::Ended { id, answer, .. } => sound &= judge.ended(id, &answer).is_ok(),
+                CallEvent::Began { id, operation, .. } => checker.began(id, &operation),
+                CallEvent::Ended { id, answer, .. } => {
+                    if checker.ended(id, &answer).is_err() {
+                        is_linearizable = false;
+                    }
+                }
             }
         }
-        prop_assert_eq!(judge.undecided(), 0);
-        if let (true, Some((_, order))) = (sound, judge.orders().next()) {
+        prop_assert_eq!(checker.undecided(), 0);
+
+        if let (true, Some((_, order))) = (is_linearizable, checker.orders().next()) {
             let order: Vec<usize> = order.unwrap().into_iter().map(|id| id.0 as usize).collect();
-            let mut held = None;
-            for id in &order {
-                let then = executed(&held, &calls[*id]);
-                prop_assert!(then.is_some(), "{} can't be next in {:?}", id, order);
-                held = then.unwrap();
-            }
-            for (place, later) in order.iter().enumerate() {
-                let is_over = |earlier: &&usize| {
-                    calls[*later].to < calls[**earlier].from
-                        && calls[*later].answer != Answer::Unknown
-                };
-                let too_late = order[..place].iter().find(is_over);
-                prop_assert_eq!(too_late, None, "{} was over before, in {:?}", later, order);
-            }
-            for (id, call) in calls.iter().enumerate() {
-                let is_unknown = call.answer == Answer::Unknown;
-                prop_assert!(order.contains(&id) || is_unknown, "{} lacks in {:?}", id, order);
-            }
+            assert_is_linearization(&calls, &order);
         }
     }
 
     #[test]
-    fn a_conflict_has_no_order_whatever_the_others_did(
+    fn a_reported_conflict_is_not_linearizable_whatever_the_other_calls_returned(
         calls in history(),
-        passed in any::<prop::sample::Index>()
+        split in any::<prop::sample::Index>()
     ) {
+        // Start the search for a conflict at a random point before the first violation.
         let events = events(&calls);
-        let (before, after) = events.split_at(passed.index(events.len()));
-        let mut judge = Linearizability::default();
-        if judged(&mut judge, before).is_none()
-            && let Some(last) = judged(&mut judge.clone(), after)
+        let (before, after) = events.split_at(split.index(events.len()));
+        let mut checker = Linearizability::default();
+        if first_violation(&mut checker, before).is_none()
+            && let Some(violation) = first_violation(&mut checker.clone(), after)
         {
-            let found = conflict(&judge, &after[..=last], &key());
-            let found: BTreeSet<usize> = found.into_iter().map(|id| id.0 as usize).collect();
-            let over = |id: usize| !after.iter().any(|event| {
-                matches!(
-                    event,
-                    CallEvent::Began { id: of, .. } | CallEvent::Ended { id: of, .. }
-                        if of.0 == id as u64
-                )
-            });
-            let CallEvent::Ended { id: last, .. } = &after[last] else {
-                panic!("an answer is the last")
-            };
-            let last = (calls[last.0 as usize].to, last.0 as usize);
-            // The conflict must remain if all other operations, and those that were still pending,
-            // may have any answer.
-            let end = calls.iter().map(|call| call.to).max().unwrap();
-            let mut others_free = calls.clone();
-            for (id, call) in others_free.iter_mut().enumerate() {
-                if !(found.contains(&id) || over(id)) || (call.to, id) > last {
-                    (call.answer, call.to) = (Answer::Unknown, end);
+            let conflicting = conflict(&checker, &after[..=violation], &key());
+            prop_assert!(!conflicting.is_empty());
+
+            // Forget every response except those in the conflict and those before the split.
+            // Responses after the violation are forgotten too, since the checker never saw them.
+            let rejected = call_index(&after[violation]);
+            let end_time = calls.iter().map(|call| call.to).max().unwrap();
+            let mut relaxed = calls.clone();
+            for (id, call) in relaxed.iter_mut().enumerate() {
+                let is_in_conflict = conflicting.contains(&RequestId(id as u64));
+                let ended_before_split = after.iter().all(|event| call_index(event) != id);
+                let ended_after_violation = (call.to, id) > (calls[rejected].to, rejected);
+                if !(is_in_conflict || ended_before_split) || ended_after_violation {
+                    call.answer = Answer::Unknown;
+                    call.to = end_time;
                 }
             }
-            let all = (0..calls.len()).collect();
-            prop_assert!(!found.is_empty());
-            prop_assert!(!has_order(&others_free, &all, &None), "{:?} have an order", found);
+
+            prop_assert!(!is_linearizable_by_brute_force(&relaxed), "{:?}", conflicting);
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The store, its clients' sessions and its snapshots: exactly-once execution for requests in any
-//! order.
+//! The store's sessions and snapshots, which must execute each request at most once no matter what
+//! order the requests arrive in.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ fn value(number: u64) -> Value {
     Value::new(format!("value {number}")).expect("a short value")
 }
 
-/// Each session has one request of each number, however often it arrives.
+/// Derives a command from the client and sequence number, so that a retry carries the same one.
 fn command(client: u32, seq: u64) -> Command {
     let number = u64::from(client) * 3 + seq;
     let key = key(number);
@@ -31,7 +31,7 @@ fn command(client: u32, seq: u64) -> Command {
     }
 }
 
-/// Requests of a few sessions, with retries, in any order, with stamps that go back and forth.
+/// Generates requests from a few sessions, in any order and with retries.
 fn requests() -> impl Strategy<Value = Vec<Request>> {
     let request = (1_u32..4, 0_u64..3, 1_u64..6, 0_u64..4, 1_u64..200).prop_map(
         |(client, opened, seq, known_below, at)| Request {
@@ -43,17 +43,17 @@ fn requests() -> impl Strategy<Value = Vec<Request>> {
         },
     );
     prop::collection::vec(request, 0..60).prop_map(|mut requests| {
-        // Stamps mostly increase, and the last ones may be far behind.
-        for some in requests.chunks_mut(12) {
-            some.sort_by_key(|request| request.stamp.at);
+        // Timestamps mostly increase, but can jump back after every 12 requests.
+        for chunk in requests.chunks_mut(12) {
+            chunk.sort_by_key(|request| request.stamp.at);
         }
         requests
     })
 }
 
-/// A simple model of thesis 6.3.
+/// A simple model of client sessions (thesis, section 6.3).
 #[derive(Default)]
-struct ModelStore {
+struct ModelSessions {
     clock: u64,
     sessions: BTreeMap<SessionId, Session>,
 }
@@ -65,14 +65,14 @@ struct Session {
     outcomes: BTreeMap<Seq, Outcome>,
 }
 
-impl ModelStore {
-    /// The outcome that the store must give without executing the request, if any.
-    fn owes(&mut self, request: &Request) -> Option<Outcome> {
+impl ModelSessions {
+    /// Updates the sessions, and returns the outcome if the request must not be executed.
+    fn outcome_without_executing(&mut self, request: &Request) -> Option<Outcome> {
         self.clock = self.clock.max(request.stamp.at);
-        let ended = |moment: u64| moment + SESSION_LIFETIME <= self.clock;
-        self.sessions.retain(|_, session| !ended(session.last_used));
+        let has_expired = |moment: u64| moment + SESSION_LIFETIME <= self.clock;
+        self.sessions.retain(|_, session| !has_expired(session.last_used));
         let id = request.session;
-        if ended(id.opened) && !self.sessions.contains_key(&id) {
+        if has_expired(id.opened) && !self.sessions.contains_key(&id) {
             return Some(Outcome::Expired(self.clock));
         }
         let session = self.sessions.entry(id).or_default();
@@ -84,7 +84,7 @@ impl ModelStore {
         session.outcomes.get(&request.seq).cloned()
     }
 
-    fn executed(&mut self, request: &Request, outcome: Outcome) {
+    fn record_outcome(&mut self, request: &Request, outcome: Outcome) {
         let session = self.sessions.entry(request.session).or_default();
         session.outcomes.insert(request.seq, outcome);
     }
@@ -108,53 +108,62 @@ fn execute(entries: &mut BTreeMap<Key, Value>, command: &Command) -> Outcome {
     }
 }
 
-/// A snapshot with this content and a matching checksum.
-fn sealed(content: &[u8]) -> Vec<u8> {
-    let mark = &Store::new().snapshot(true)[..8];
-    [mark, &Digest::of(content).0.to_le_bytes(), content].concat()
+/// Wraps `content` in a valid snapshot header, including a matching checksum.
+fn snapshot_containing(content: &[u8]) -> Vec<u8> {
+    let magic_and_version = &Store::new().snapshot(true)[..8];
+    [magic_and_version, &Digest::of(content).0.to_le_bytes(), content].concat()
 }
 
 proptest! {
     #[test]
-    fn a_request_is_executed_once_whatever_is_repeated(requests in requests()) {
-        let (mut store, mut plain) = (Store::new(), ModelStore::default());
+    fn each_request_is_executed_at_most_once_despite_retries(requests in requests()) {
+        let mut store = Store::new();
+        let mut model = ModelSessions::default();
         let mut entries = BTreeMap::new();
         let mut executed = BTreeMap::new();
+
         for request in &requests {
-            let (outcome, now) = store.apply(request);
-            match plain.owes(request) {
-                Some(owed) => prop_assert_eq!((&outcome, now), (&owed, false)),
+            let (outcome, was_executed) = store.apply(request);
+
+            // The model predicts the outcome, and whether the request is executed.
+            match model.outcome_without_executing(request) {
+                Some(expected) => prop_assert_eq!((&outcome, was_executed), (&expected, false)),
                 None => {
                     let expected = execute(&mut entries, &request.command);
-                    plain.executed(request, expected.clone());
-                    prop_assert_eq!((&outcome, now), (&expected, true));
+                    model.record_outcome(request, expected.clone());
+                    prop_assert_eq!((&outcome, was_executed), (&expected, true));
                 }
             }
-            let name = (request.session, request.seq);
-            if now {
-                prop_assert_eq!(executed.insert(name, outcome), None, "a second time");
+            prop_assert_eq!(store.sessions(), model.sessions.len());
+
+            // A retry is either rejected or gets the original outcome.
+            let request_id = (request.session, request.seq);
+            if was_executed {
+                prop_assert_eq!(executed.insert(request_id, outcome), None, "executed twice");
             } else if outcome.tells() {
-                prop_assert_eq!(executed.get(&name), Some(&outcome));
+                prop_assert_eq!(executed.get(&request_id), Some(&outcome));
             }
-            prop_assert_eq!(store.sessions(), plain.sessions.len());
         }
-        let held: BTreeMap<Key, Value> =
+
+        let stored: BTreeMap<Key, Value> =
             store.entries().map(|(key, value)| (key.clone(), value.clone())).collect();
-        prop_assert_eq!(held, entries);
+        prop_assert_eq!(stored, entries);
     }
 
     #[test]
-    fn a_snapshot_at_any_point_has_the_same_future(
+    fn a_restored_store_handles_later_requests_like_the_original(
         requests in requests(),
-        at in any::<prop::sample::Index>()
+        split in any::<prop::sample::Index>()
     ) {
-        let (before, after) = requests.split_at(at.index(requests.len() + 1));
+        let (before, after) = requests.split_at(split.index(requests.len() + 1));
         let mut store = Store::new();
         for request in before {
             store.apply(request);
         }
+
         let mut restored = Store::restore(&store.snapshot(true)).unwrap();
         prop_assert_eq!(&restored, &store);
+
         for request in after {
             prop_assert_eq!(restored.apply(request), store.apply(request));
             prop_assert_eq!(restored.digest(), store.digest());
@@ -163,13 +172,14 @@ proptest! {
         prop_assert_eq!(restored.snapshot(true), store.snapshot(true));
     }
 
-    /// Forgotten data doesn't affect the digest.
     #[test]
-    fn stores_of_the_same_state_have_the_same_digest(requests in requests()) {
+    fn overwritten_values_and_expired_sessions_do_not_affect_the_digest(requests in requests()) {
         let mut store = Store::new();
         for request in &requests {
             store.apply(request);
         }
+
+        // Overwrite all three keys so much later that every earlier session has expired.
         let mut fresh = Store::new();
         for number in 0..3 {
             let late = 1_000 * SESSION_LIFETIME;
@@ -182,59 +192,68 @@ proptest! {
             };
             prop_assert_eq!(store.apply(&request), fresh.apply(&request));
         }
+
         prop_assert_eq!(store.digest(), fresh.digest());
         prop_assert_eq!(store, fresh);
     }
 
     #[test]
-    fn a_damaged_snapshot_is_refused(
+    fn a_corrupted_truncated_or_extended_snapshot_is_rejected(
         requests in requests(),
-        at in any::<prop::sample::Index>(),
-        damage in 1_u8..=255,
-        tail in prop::collection::vec(any::<u8>(), 1..20),
+        offset in any::<prop::sample::Index>(),
+        flipped_bits in 1_u8..=255,
+        extra_bytes in prop::collection::vec(any::<u8>(), 1..20),
     ) {
         let mut store = Store::new();
         for request in &requests {
             store.apply(request);
         }
-        let whole = store.snapshot(true);
-        let mut damaged = whole.clone();
-        let at = at.index(whole.len());
-        damaged[at] ^= damage;
-        prop_assert!(Store::restore(&damaged).is_err());
-        prop_assert!(Store::restore(&whole[..at]).is_err());
-        let extended = [&whole[..], &tail].concat();
+        let snapshot = store.snapshot(true);
+        prop_assert_eq!(Store::restore(&snapshot), Ok(store));
+
+        let offset = offset.index(snapshot.len());
+        let mut corrupted = snapshot.clone();
+        corrupted[offset] ^= flipped_bits;
+        prop_assert!(Store::restore(&corrupted).is_err());
+
+        let truncated = &snapshot[..offset];
+        prop_assert!(Store::restore(truncated).is_err());
+
+        let extended = [&snapshot[..], &extra_bytes].concat();
         prop_assert_eq!(Store::restore(&extended), Err(SnapshotError::Checksum));
-        prop_assert_eq!(Store::restore(&whole), Ok(store));
     }
 
-    /// Also bytes that begin like a snapshot.
     #[test]
-    fn bytes_that_are_no_snapshot_break_nothing(
+    fn restoring_arbitrary_bytes_either_fails_or_gives_a_working_store(
         bytes in prop::collection::vec(any::<u8>(), 0..200),
-        request in requests(),
+        requests in requests(),
     ) {
-        for bytes in [sealed(&bytes), bytes] {
-            let Ok(mut store) = Store::restore(&bytes) else { continue };
-            for request in &request {
+        // With a valid header, the bytes get past the checksum and reach the decoder.
+        for snapshot in [snapshot_containing(&bytes), bytes] {
+            let Ok(mut store) = Store::restore(&snapshot) else { continue };
+
+            for request in &requests {
                 store.apply(request);
             }
             prop_assert_eq!(Store::restore(&store.snapshot(true)), Ok(store));
         }
     }
 
+    /// The lengths straddle the limits of 256 bytes for a key and 65,536 for a value.
     #[test]
-    fn a_snapshot_with_what_no_store_takes_is_refused(
-        key in 0_usize..300,
-        value in 65_500_usize..65_600
+    fn a_snapshot_is_restored_only_if_its_keys_and_values_are_within_the_limits(
+        key_len in 0_usize..300,
+        value_len in 65_500_usize..65_600
     ) {
-        let entries = BTreeMap::from([("k".repeat(key), "v".repeat(value))]);
-        let no_sessions = &Store::new().snapshot(true)[16..][1..];
+        // An empty store's sessions follow a 16-byte header and a 1-byte count of entries.
+        let no_sessions = &Store::new().snapshot(true)[16 + 1..];
+        let entries = BTreeMap::from([("k".repeat(key_len), "v".repeat(value_len))]);
         let content = [&postcard::to_allocvec(&entries).unwrap(), no_sessions].concat();
-        let is_legal = (1..=Key::MAX_BYTES).contains(&key) && value <= Value::MAX_BYTES;
-        match Store::restore(&sealed(&content)) {
-            Ok(store) => prop_assert!(is_legal && store.entries().len() == 1),
-            Err(why) => prop_assert_eq!((why, is_legal), (SnapshotError::Content, false)),
+
+        let is_valid = (1..=Key::MAX_BYTES).contains(&key_len) && value_len <= Value::MAX_BYTES;
+        match Store::restore(&snapshot_containing(&content)) {
+            Ok(store) => prop_assert!(is_valid && store.entries().len() == 1),
+            Err(error) => prop_assert_eq!((error, is_valid), (SnapshotError::Content, false)),
         }
     }
 }

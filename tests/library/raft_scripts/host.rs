@@ -48,8 +48,8 @@ struct Machine {
     writes: VecDeque<Write>,
     /// The state machine: all commands that were applied.
     applied: String,
-    /// How often it was started.
-    lives: u64,
+    /// How many times the node has started, which gives each start its own random numbers.
+    start_count: u64,
 }
 
 /// All nodes, and the messages between them.
@@ -58,7 +58,7 @@ pub(crate) struct Host {
     now: Time,
     settings: Settings,
     machines: BTreeMap<NodeId, Machine>,
-    mail: VecDeque<Envelope>,
+    in_flight: VecDeque<Envelope>,
     isolated: BTreeSet<NodeId>,
     /// The output of the current command so far.
     lines: Vec<String>,
@@ -72,108 +72,108 @@ impl Runner for Host {
         let keep = args.take_key("keep").map_or(Ok(0), str::parse)?;
         let mut words: VecDeque<&str> = std::iter::from_fn(|| args.next_pos()).collect();
         args.reject_next()?;
-        self.obey(&command.name, keep, &mut words)?;
+        self.run_command(&command.name, keep, &mut words)?;
         if let Some(word) = words.front() {
-            return Err(format!("`{word}` is more than the command takes").into());
+            return Err(format!("`{word}` is an extra argument").into());
         }
         Ok(std::mem::take(&mut self.lines).join("\n"))
     }
 }
 
 /// Takes the next word of a command.
-fn take<'a>(words: &mut VecDeque<&'a str>) -> Outcome<&'a str> {
+fn next_word<'a>(words: &mut VecDeque<&'a str>) -> Outcome<&'a str> {
     words.pop_front().ok_or_else(|| "the command needs another word".into())
 }
 
-fn node(words: &mut VecDeque<&str>) -> Outcome<NodeId> {
-    let word = take(words)?;
-    let digits = word.strip_prefix('n').ok_or_else(|| format!("`{word}` is no node"))?;
+fn parse_node(words: &mut VecDeque<&str>) -> Outcome<NodeId> {
+    let word = next_word(words)?;
+    let digits = word.strip_prefix('n').ok_or_else(|| format!("`{word}` isn't a node"))?;
     Ok(NodeId(digits.parse()?))
 }
 
-fn nodes(words: &mut VecDeque<&str>) -> Outcome<Vec<NodeId>> {
+fn parse_nodes(words: &mut VecDeque<&str>) -> Outcome<Vec<NodeId>> {
     let mut nodes = Vec::new();
     while !words.is_empty() {
-        nodes.push(node(words)?);
+        nodes.push(parse_node(words)?);
     }
     Ok(nodes)
 }
 
-fn change(words: &mut VecDeque<&str>) -> Outcome<Change> {
-    Ok(match take(words)? {
-        "add" => Change::Add(node(words)?),
-        "learn" => Change::Learn(node(words)?),
-        "remove" => Change::Remove(node(words)?),
-        "demote" => Change::Demote(node(words)?),
-        "members" => Change::Members(nodes(words)?),
-        other => return Err(format!("`{other}` is no change").into()),
+fn parse_change(words: &mut VecDeque<&str>) -> Outcome<Change> {
+    Ok(match next_word(words)? {
+        "add" => Change::Add(parse_node(words)?),
+        "learn" => Change::Learn(parse_node(words)?),
+        "remove" => Change::Remove(parse_node(words)?),
+        "demote" => Change::Demote(parse_node(words)?),
+        "members" => Change::Members(parse_nodes(words)?),
+        other => return Err(format!("`{other}` isn't a membership change").into()),
     })
 }
 
 impl Host {
-    fn obey(&mut self, command: &str, keep: u64, words: &mut VecDeque<&str>) -> Outcome {
+    fn run_command(&mut self, command: &str, keep: u64, words: &mut VecDeque<&str>) -> Outcome {
         match command {
             "cluster" => {
-                let voters: Vec<NodeId> = (1..=take(words)?.parse()?).map(NodeId).collect();
+                let voters: Vec<NodeId> = (1..=next_word(words)?.parse()?).map(NodeId).collect();
                 for id in &voters {
                     self.start(*id, Config::new(voters.clone()));
                 }
             }
-            "start" => self.start(node(words)?, Config::default()),
-            "rule" => self.switch_rule(take(words)?, take(words)? == "on")?,
-            "after" => self.now += Duration::from_millis(take(words)?.parse()?),
-            "tick" => self.step(node(words)?, Input::Tick)?,
+            "start" => self.start(parse_node(words)?, Config::default()),
+            "rule" => self.switch_rule(next_word(words)?, next_word(words)? == "on")?,
+            "after" => self.now += Duration::from_millis(next_word(words)?.parse()?),
+            "tick" => self.step(parse_node(words)?, Input::Tick)?,
             "timeout" => {
-                let (id, now) = (node(words)?, self.now);
+                let (id, now) = (parse_node(words)?, self.now);
                 if !self.machine(id)?.node.expire_election_timer(now) {
                     return Err(format!("{id} has no election timer").into());
                 }
                 self.step(id, Input::Tick)?;
             }
-            "deliver" | "drop" => self.handle_mail(command == "deliver", words)?,
-            "disk" => self.finish_writes(node(words)?)?,
+            "deliver" | "drop" => self.deliver_or_drop(command == "deliver", words)?,
+            "disk" => self.finish_writes(parse_node(words)?)?,
             "settle" => self.settle()?,
-            "isolate" => drop(self.isolated.insert(node(words)?)),
-            "join" => drop(self.isolated.remove(&node(words)?)),
-            "restart" => self.restart(node(words)?)?,
+            "isolate" => drop(self.isolated.insert(parse_node(words)?)),
+            "join" => drop(self.isolated.remove(&parse_node(words)?)),
+            "restart" => self.restart(parse_node(words)?)?,
             "propose" => {
-                let id = node(words)?;
-                self.step(id, Input::Propose(Data::new(take(words)?.as_bytes())))?;
+                let id = parse_node(words)?;
+                self.step(id, Input::Propose(Data::new(next_word(words)?.as_bytes())))?;
             }
             "read" => {
-                let (id, read) = (node(words)?, ReadId(take(words)?.parse()?));
+                let (id, read) = (parse_node(words)?, ReadId(next_word(words)?.parse()?));
                 let mode = match words.pop_front() {
                     None => ReadMode::ReadIndex,
                     Some("lease") => ReadMode::Lease,
                     Some("leader") => ReadMode::Leader,
-                    Some(other) => return Err(format!("`{other}` is no kind of read").into()),
+                    Some(other) => return Err(format!("`{other}` isn't a read mode").into()),
                 };
                 self.step(id, Input::Read(read, mode))?;
             }
             "change" => {
-                let id = node(words)?;
-                self.step(id, Input::Change(change(words)?))?;
+                let id = parse_node(words)?;
+                self.step(id, Input::Change(parse_change(words)?))?;
             }
             "transfer" => {
-                let id = node(words)?;
-                self.step(id, Input::Transfer(node(words)?))?;
+                let id = parse_node(words)?;
+                self.step(id, Input::Transfer(parse_node(words)?))?;
             }
             "snapshot" => {
-                let id = node(words)?;
+                let id = parse_node(words)?;
                 let data = Data::new(self.machine(id)?.applied.as_bytes());
                 self.step(id, Input::Snapshot { data, keep })?;
             }
             "state" => {
-                let id = node(words)?;
+                let id = parse_node(words)?;
                 let line = text::state(&self.machine(id)?.node);
-                self.tell("state", &format!("{id} {line}"));
+                self.print("state", &format!("{id} {line}"));
             }
-            other => return Err(format!("`{other}` is no command").into()),
+            other => return Err(format!("`{other}` isn't a command").into()),
         }
         Ok(())
     }
 
-    fn tell(&mut self, what: &str, line: &str) {
+    fn print(&mut self, what: &str, line: &str) {
         self.lines.push(format!("{what:<6}{line}"));
     }
 
@@ -186,23 +186,24 @@ impl Host {
             (self.settings, Rng::new(1, id.0.into()), DurableState::default());
         let node = Node::start(id, settings, initial.clone(), disk.clone(), rng, self.now);
         let (writes, applied) = (VecDeque::new(), String::new());
-        self.machines.insert(id, Machine { node, initial, disk, writes, applied, lives: 1 });
+        self.machines.insert(id, Machine { node, initial, disk, writes, applied, start_count: 1 });
     }
 
     fn restart(&mut self, id: NodeId) -> Outcome {
         let (settings, now) = (self.settings, self.now);
         let machine = self.machine(id)?;
         machine.writes.clear();
-        let rng = Rng::new(1, u64::from(id.0) + (machine.lives << 32));
-        machine.lives += 1;
+        let rng = Rng::new(1, u64::from(id.0) + (machine.start_count << 32));
+        machine.start_count += 1;
         let (initial, disk) = (machine.initial.clone(), machine.disk.clone());
         machine.applied = match &disk.snapshot {
             Some(snapshot) => String::from_utf8_lossy(snapshot.data.as_bytes()).into(),
             None => String::new(),
         };
+
         machine.node = Node::start(id, settings, initial, disk, rng, now);
         let line = text::state(&machine.node);
-        self.tell("state", &format!("{id} {line}"));
+        self.print("state", &format!("{id} {line}"));
         Ok(())
     }
 
@@ -216,32 +217,33 @@ impl Host {
         Ok(())
     }
 
-    /// Delivers or drops the oldest message of a link, or all that are on it now.
-    fn handle_mail(&mut self, deliver: bool, words: &mut VecDeque<&str>) -> Outcome {
-        let (from, to) = (node(words)?, node(words)?);
+    /// Delivers or drops a link's oldest message, or all of its current messages.
+    fn deliver_or_drop(&mut self, deliver: bool, words: &mut VecDeque<&str>) -> Outcome {
+        let (from, to) = (parse_node(words)?, parse_node(words)?);
         let on_link = |envelope: &&Envelope| envelope.from == from && envelope.to == to;
-        let there = self.mail.iter().filter(on_link).count();
+        let message_count = self.in_flight.iter().filter(on_link).count();
         let all = words.front() == Some(&"all");
         if all {
             words.pop_front();
         }
-        if there == 0 {
+        if message_count == 0 {
             return Err(format!("nothing is on its way from {from} to {to}").into());
         }
-        for _ in 0..if all { there } else { 1 } {
-            let at = self.mail.iter().position(|envelope| on_link(&envelope));
-            let Some(envelope) = at.and_then(|at| self.mail.remove(at)) else { break };
+
+        for _ in 0..if all { message_count } else { 1 } {
+            let at = self.in_flight.iter().position(|envelope| on_link(&envelope));
+            let Some(envelope) = at.and_then(|at| self.in_flight.remove(at)) else { break };
             if deliver {
                 self.receive(envelope)?;
             } else {
-                self.tell("lost", &line(&envelope));
+                self.print("lost", &format_envelope(&envelope));
             }
         }
         Ok(())
     }
 
     fn receive(&mut self, envelope: Envelope) -> Outcome {
-        self.tell("recv", &line(&envelope));
+        self.print("recv", &format_envelope(&envelope));
         self.step(envelope.to, Input::Receive(envelope))
     }
 
@@ -250,7 +252,7 @@ impl Host {
         while let Some(write) = self.machine(id)?.writes.pop_front() {
             let ticket: Ticket = write.ticket;
             self.machine(id)?.disk.keep(write);
-            self.tell("disk", &format!("{id} has #{}", ticket.0));
+            self.print("disk", &format!("{id} has #{}", ticket.0));
             self.step(id, Input::Durable(ticket))?;
         }
         Ok(())
@@ -262,13 +264,13 @@ impl Host {
             let writing = self.machines.iter().find(|(_, machine)| !machine.writes.is_empty());
             if let Some(id) = writing.map(|(id, _)| *id) {
                 self.finish_writes(id)?;
-            } else if let Some(envelope) = self.mail.pop_front() {
+            } else if let Some(envelope) = self.in_flight.pop_front() {
                 self.receive(envelope)?;
             } else {
                 return Ok(());
             }
         }
-        Err("the nodes do not come to rest".into())
+        Err("the nodes are still busy after 1,000 steps".into())
     }
 
     /// Steps a node, and carries out its effects.
@@ -278,61 +280,66 @@ impl Host {
         let held_before: Vec<_> = machine.node.held_back().cloned().collect();
         let mut effects = Effects::default();
         machine.node.step(now, input, &mut effects);
+
         for note in std::mem::take(&mut effects.notes) {
-            self.tell("note", &FactKind::Server(id, note).to_string());
+            self.print("note", &FactKind::Server(id, note).to_string());
         }
-        self.answer(id, &effects);
+        self.print_outcomes(id, &effects);
+
         if let Some(write) = effects.write {
-            self.tell("write", &format!("{id} {}", text::write(&write)));
+            self.print("write", &format!("{id} {}", text::write(&write)));
             self.machine(id)?.writes.push_back(write);
         }
+
         let held: Vec<String> = self
             .machine(id)?
             .node
             .held_back()
             .filter(|held| !held_before.contains(held))
-            .map(|(ticket, envelope)| format!("{} until #{}", line(envelope), ticket.0))
+            .map(|(ticket, envelope)| format!("{} until #{}", format_envelope(envelope), ticket.0))
             .collect();
-        held.iter().for_each(|line| self.tell("hold", line));
+        held.iter().for_each(|line| self.print("hold", line));
         for envelope in effects.messages {
             self.send(envelope);
         }
+
         if let Some(data) = effects.restore {
             self.machine(id)?.applied = String::from_utf8_lossy(data.as_bytes()).into();
-            self.tell("load", &format!("{id} goes on from the snapshot's bytes"));
+            self.print("load", &format!("{id} goes on from the snapshot's bytes"));
         }
         self.apply(id)?;
+
         for answer in effects.reads {
-            self.tell("read", &format!("{id} {}", text::read(answer)));
-            self.serve(id, answer)?;
+            self.print("read", &format!("{id} {}", text::read(answer)));
+            self.serve_read(id, answer)?;
         }
         Ok(())
     }
 
     /// Prints the outcome of a proposal, a membership change or a transfer.
-    fn answer(&mut self, id: NodeId, effects: &Effects) {
+    fn print_outcomes(&mut self, id: NodeId, effects: &Effects) {
         let refused = |why| format!("refused: {}", text::refusal(why));
         if let Some(proposed) = effects.proposed {
             let at = |at| format!("proposed at {}", text::position(Some(at)));
-            self.tell("answer", &format!(" {id} {}", proposed.map_or_else(refused, at)));
+            self.print("answer", &format!(" {id} {}", proposed.map_or_else(refused, at)));
         }
         if let Some(change) = effects.change {
             let line = change.map_or_else(refused, text::accepted);
-            self.tell("answer", &format!(" {id} {line}"));
+            self.print("answer", &format!(" {id} {line}"));
         }
         if let Some(transfer) = effects.transfer {
             let line = transfer.map_or_else(refused, |()| "begins to hand over".into());
-            self.tell("answer", &format!(" {id} {line}"));
+            self.print("answer", &format!(" {id} {line}"));
         }
     }
 
     fn send(&mut self, envelope: Envelope) {
-        let line = line(&envelope);
+        let line = format_envelope(&envelope);
         if [envelope.from, envelope.to].iter().any(|end| self.isolated.contains(end)) {
-            self.tell("lost", &line);
+            self.print("lost", &line);
         } else {
-            self.tell("send", &line);
-            self.mail.push_back(envelope);
+            self.print("send", &line);
+            self.in_flight.push_back(envelope);
         }
     }
 
@@ -345,26 +352,26 @@ impl Host {
             if matches!(entry.payload, Payload::Command(_)) {
                 machine.applied.push_str(&what);
             }
-            self.tell("apply", &format!("{id} {index}:{what}"));
+            self.print("apply", &format!("{id} {index}:{what}"));
         }
     }
 
-    /// A read that is ready is served once enough is applied, which here is at once.
-    fn serve(&mut self, id: NodeId, answer: ReadAnswer) -> Outcome {
+    /// Serves a read that's ready. It never has to wait, because this host applies entries at once.
+    fn serve_read(&mut self, id: NodeId, answer: ReadAnswer) -> Outcome {
         if let ReadAnswer::Ready { read_index, .. } = answer {
             let machine = self.machine(id)?;
             if machine.node.last_applied() < read_index {
                 return Err("the read has to wait for its entry".into());
             }
             let line = format!("{id} sees `{}`", machine.applied);
-            self.tell("read", &line);
+            self.print("read", &line);
         }
         Ok(())
     }
 }
 
 /// Formats a message with its sender, its receiver and its term.
-fn line(envelope: &Envelope) -> String {
+fn format_envelope(envelope: &Envelope) -> String {
     let Envelope { from, to, term, message } = envelope;
     format!("{from} -> {to} term={term} {}", text::message(message))
 }

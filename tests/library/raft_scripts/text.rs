@@ -1,11 +1,11 @@
-//! How messages, writes and states are written in a golden script: one line each.
+//! Formats messages, disk writes, and node states for the golden scripts, on one line each.
 
 use kvorum_raft::{
     AppendResult, ChangeProgress, Entry, Index, Message, Node, Payload, Position, ProgressState,
     ReadAnswer, Refusal, Role, Write, count,
 };
 
-/// `3@2` for the entry 3 of term 2; `none`.
+/// Formats index 3 in term 2 as `3@2`.
 pub(crate) fn position(position: Option<Position>) -> String {
     position.map_or("none".into(), |Position { term, index }| format!("{index}@{term}"))
 }
@@ -23,7 +23,7 @@ pub(crate) fn payload(payload: &Payload) -> String {
     }
 }
 
-/// `2@1:noop 3@1:a` for entries from this index on.
+/// Formats entries that start at index `first`, as in `2@1:noop 3@1:a`.
 pub(crate) fn entries(first: Index, entries: &[Entry]) -> String {
     let mut at = first;
     let mut words = Vec::new();
@@ -53,7 +53,7 @@ pub(crate) fn message(message: &Message) -> String {
             format!("{kind} prev={prev} [{sent}] commit={} round={round}", index(*leader_commit))
         }
         Message::AppendEntriesResponse { result, round } => {
-            format!("{kind} {} round={round}", appended(*result))
+            format!("{kind} {} round={round}", append_result(*result))
         }
         Message::InstallSnapshot { about, offset, part, done, round } => {
             let (last, config) = (position(Some(about.last)), &about.config);
@@ -69,7 +69,7 @@ pub(crate) fn message(message: &Message) -> String {
     }
 }
 
-fn appended(result: AppendResult) -> String {
+fn append_result(result: AppendResult) -> String {
     match result {
         AppendResult::Matched { match_index } => format!("matched={}", index(match_index)),
         AppendResult::Conflict { rejected, conflict_term, first } => {
@@ -136,26 +136,29 @@ pub(crate) fn state(node: &Node) -> String {
         Role::Leader(_) => "leads".into(),
     };
     let voted_for = node.voted_for().map_or("none".into(), |id| id.to_string());
+
     let log = node.log();
     let base = log.base().map_or(String::new(), |base| format!("..{} ", position(Some(base))));
     let mut at = log.first_index();
-    let mut held = Vec::new();
+    let mut log_entries = Vec::new();
     for entry in log.entries() {
         let is_config = matches!(entry.payload, Payload::Config(_));
         let what = if is_config { "config".into() } else { payload(&entry.payload) };
-        held.push(format!("{at}@{}:{what}", entry.term));
+        log_entries.push(format!("{at}@{}:{what}", entry.term));
         at = at.next();
     }
-    let held = held.join(" ");
+    let log_entries = log_entries.join(" ");
+
     let mut line = format!(
         "{role} term={} vote={voted_for} log=[{}] disk={} commit={} applied={} config({})",
         node.current_term(),
-        format!("{base}{held}").trim_end(),
+        format!("{base}{log_entries}").trim_end(),
         count(node.durable_index()),
         count(node.commit_index()),
         count(node.last_applied()),
         node.config(),
     );
+
     if let Role::Leader(leader) = node.role() {
         for (id, progress) in leader.followers() {
             let how = match progress.state() {

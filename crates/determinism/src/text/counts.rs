@@ -31,8 +31,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_of_something_has_the_other_noun() {
+    fn only_a_count_of_one_uses_the_singular() {
         let entries = |number| counted(number, "entry", "entries");
+
         assert_eq!(entries(0), "0 entries");
         assert_eq!(entries(1), "1 entry");
         assert_eq!(entries(12_345), "12,345 entries");

@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn colors_are_removed_also_if_the_print_is_cut_inside_one() {
+    fn ansi_color_codes_are_removed_even_if_they_are_cut_off() {
         for (colored, plain) in [
             ("\u{1b}[32mpeer 1\u{1b}[0m [ok]\n", "peer 1 [ok]"),
             ("a\u{1b}[1;38;5;208mé\u{1b}[K \u{1b}[m", "aé"),

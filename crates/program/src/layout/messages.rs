@@ -240,22 +240,27 @@ mod tests {
     #[test]
     fn only_a_dummy_at_index_0_is_left_out_of_the_entries() {
         let entry = |term| ProgramValue::record([("term", ProgramValue::Number(term))]);
-        for (offset, previous, first_term, length) in [
-            (0, -1.0, 0.0, 1),
-            (0, -1.0, -1.0, 1),
-            (0, -1.0, 1.0, 2),
-            (1, -1.0, 0.0, 2),
-            (0, 0.0, 0.0, 2),
-        ] {
-            let numbering = Numbering { prev_log_index: Some(offset), ..Numbering::default() };
+
+        // Counts the entries that are found in an AppendEntries message that carries two.
+        let count_entries = |index_offset, prev_log_index, first_term| {
+            let numbering = Numbering { prev_log_index: Some(index_offset), ..Numbering::default() };
             let layout = MessageLayout::for_module(numbering);
             let message = ProgramValue::record([
                 ("type", ProgramValue::text("AppendEntries")),
-                ("prevLogIndex", ProgramValue::Number(previous)),
+                ("prevLogIndex", ProgramValue::Number(prev_log_index)),
                 ("entries", ProgramValue::List([entry(first_term), entry(1.0)].into())),
             ]);
             assert_eq!(layout.number(&message, MessageField::PrevLogIndex), Some(0));
-            assert_eq!(layout.entries(&message).map(<[_]>::len), Some(length));
-        }
+            layout.entries(&message).map(<[_]>::len)
+        };
+
+        // An entry that follows index -1 is a dummy if its term is below 1.
+        assert_eq!(count_entries(0, -1.0, 0.0), Some(1));
+        assert_eq!(count_entries(0, -1.0, -1.0), Some(1));
+        assert_eq!(count_entries(0, -1.0, 1.0), Some(2));
+
+        // An entry that follows index 0, once the offset is added, is real even in term 0.
+        assert_eq!(count_entries(1, -1.0, 0.0), Some(2));
+        assert_eq!(count_entries(0, 0.0, 0.0), Some(2));
     }
 }

@@ -203,25 +203,31 @@ mod tests {
 
     /// With a safety rule off, a leader may have a different entry where this node's snapshot ends.
     #[test]
-    fn the_disk_has_what_the_log_has_whatever_is_broken() {
+    fn the_disk_matches_the_log_after_an_append_that_conflicts_with_the_snapshot() {
+        // n1's snapshot ends at index 5 in term 2.
         let position = |number| Index::new(number).map(|index| Position { term: Term(2), index });
         let log = Log::new(position(5), Vec::new());
         let mut disk = DurableState { current_term: Term(2), log, ..DurableState::default() };
+
         let mut settings = Settings::default();
         settings.rules.set(Rule::MajorityQuorum, false);
         settings.lapses.add_rules(settings.rules);
         let (id, config) = (NodeId(1), Config::new([1, 2, 3].map(NodeId)));
         let mut node = Node::start(id, settings, config, disk.clone(), Rng::new(7, 1), Time::ZERO);
-        for prev in [4, 5] {
+
+        // n2 sends an entry from term 3 for index 5, and then one for index 6.
+        for prev_index in [4, 5] {
             let entries = vec![Entry { term: Term(3), payload: Payload::Noop }];
-            let prev = position(prev);
+            let prev = position(prev_index);
             let message = Message::AppendEntries { prev, entries, leader_commit: None, round: 1 };
             let envelope = Envelope { from: NodeId(2), to: id, term: Term(3), message };
+
             let mut effects = Effects::default();
             node.step(Time::ZERO, Input::Receive(envelope), &mut effects);
             if let Some(write) = effects.write {
                 disk.keep(write);
             }
+
             assert_eq!(&disk.log, node.log());
         }
     }

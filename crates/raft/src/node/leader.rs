@@ -256,23 +256,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_counts_for_the_round_it_answers_as_long_as_that_is_remembered() {
+    fn a_response_is_dated_to_the_start_of_its_round_for_up_to_64_rounds() {
         let at = Time::from_micros;
         let follower = NodeId(2);
         let mut leader = Leader::new(at(0), at(0));
         leader.track_members(at(0), NodeId(1), &Config::new([NodeId(1), follower]), Index::FIRST);
-        let answered = |leader: &Leader, round| {
+
+        let acked_start_after_response = |leader: &Leader, round| {
             let mut leader = leader.clone();
             leader.record_response(at(999), follower, round);
             leader.followers[&follower].acked_round_start
         };
+
+        // Round n starts at time n, so round 0 is now 64 rounds old.
         for round in 1..=64 {
             leader.begin_round(at(round));
         }
-        assert_eq!(answered(&leader, 64), Some(at(64)), "the present one");
-        assert_eq!(answered(&leader, 0), Some(at(0)), "64 rounds ago");
+        assert_eq!(acked_start_after_response(&leader, 64), Some(at(64)));
+        assert_eq!(acked_start_after_response(&leader, 0), Some(at(0)));
+
+        // After one more round, the leader forgets when round 0 started.
         leader.begin_round(at(65));
-        assert_eq!(answered(&leader, 0), None, "forgotten");
-        assert_eq!(answered(&leader, 1), Some(at(1)));
+        assert_eq!(acked_start_after_response(&leader, 0), None);
+        assert_eq!(acked_start_after_response(&leader, 1), Some(at(1)));
     }
 }
