@@ -8,13 +8,14 @@ mod week_5;
 
 use std::path::Path;
 
+use expect_test::expect;
 use kvorum_course::{Assignment, Part, Slug};
 use kvorum_render::format::columns::columns;
 use serde_json::{Value, json};
 
 use crate::binary;
 
-/// The exit status, stdout and stderr.
+/// Runs `kvorum grade` in `downloads`, and returns its exit status, stdout, and stderr.
 fn grade(arguments: &[&str]) -> (Option<i32>, String, String) {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/downloads");
     grade_in(Path::new(folder), arguments)
@@ -24,171 +25,210 @@ fn grade_in(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) 
     binary::status_and_streams(binary::run_in(folder, &[&["grade"], arguments].concat()))
 }
 
-/// These fields of each row of `--json`.
-fn fields(arguments: &[&str], pointers: &[&str]) -> Value {
+/// Grades with `--json`, and returns the values at these JSON pointers for each row.
+fn json_fields(arguments: &[&str], pointers: &[&str]) -> Value {
     let rows: Vec<Value> =
         serde_json::from_str(&grade(&[&["--json"], arguments].concat()).1).expect("JSON");
     let field = |row: &Value, pointer: &str| row.pointer(pointer).cloned().unwrap_or_default();
     rows.iter().map(|row| pointers.iter().map(|it| field(row, it)).collect::<Value>()).collect()
 }
 
-fn temporary(name: &str, text: &str) -> String {
+/// Removes the byte order mark from a CSV file, because it would be invisible in a snapshot.
+fn without_bom(csv: &str) -> &str {
+    csv.trim_start_matches('\u{feff}')
+}
+
+fn write_temporary_file(name: &str, text: &str) -> String {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     std::fs::write(&path, text).expect("the folder for tests can be written to");
     path.to_string_lossy().into_owned()
 }
 
-/// A correct answer to `quiet-election`.
-fn answer() -> &'static str {
+/// Returns a submission that passes `quiet-election`.
+fn passing_link() -> &'static str {
     let mut cells = include_str!("downloads/google-quiz.csv").split('"');
     cells.find(|cell| cell.contains("#answer=")).expect("a link")
 }
 
 #[test]
-fn anonymous_participants_of_moodle_have_a_row_each_and_none_is_a_copier() {
+fn anonymous_moodle_participants_get_a_row_each_and_are_not_flagged_as_copies() {
     let (status, table, _) = grade(&["moodle-anonymous.zip", "--students", "--csv"]);
+
     let expected = "\u{feff}name,passed,minutes,hints,A quiet election,email,id\n\
         Participant 101,1,,0,passed,,101\nParticipant 102,1,,0,passed,,102\n\
         Participant 103,1,,0,passed,,103\n";
     assert_eq!((status, &*table), (Some(0), expected));
-    assert_eq!(fields(&["moodle-anonymous.zip"], &["/same_as"]), json!([[""], [""], [""]]));
+    assert_eq!(json_fields(&["moodle-anonymous.zip"], &["/same_as"]), json!([[""], [""], [""]]));
 }
 
 #[test]
 fn canvas_files_are_listed_under_the_platforms_names() {
     assert_eq!(
-        fields(&["canvas-flat.zip"], &["/name", "/id", "/passed", "/same_as"]),
+        json_fields(&["canvas-flat.zip"], &["/name", "/id", "/passed", "/same_as"]),
         json!([
             ["okaforada", "11", true, ""],
             ["lindbo", "12", true, "canvas-flat.zip/okaforada_11_901_answer.txt"],
             ["ruizcam", "13", false, ""],
         ])
     );
-    let table = grade(&["canvas-flat.zip", "--csv"]).1;
-    let ends = [",minutes,email,id,late", ",,11,false", ",,12,true", ",,13,false"];
-    assert!(table.lines().zip(ends).all(|(line, end)| line.ends_with(end)), "{table}");
-    assert_eq!(
-        grade(&["canvas-flat.zip", "--students"]).1,
-        "student    id  passed  hints  not counted  late\n\
-         lindbo     12  1 of 1  0                   yes\n    quiet-election: \
-         the same run as canvas-flat.zip/okaforada_11_901_answer.txt\nokaforada  11  1 of 1  0\n\
-         ruizcam    13  0 of 1  0      1\n    can't be read: \
-         canvas-flat.zip/ruizcam_13_903_screen.png: this file isn't text, so ask for the\n    link\n"
-    );
 }
 
 #[test]
-fn a_google_quiz_gives_plain_names() {
+fn the_csv_for_canvas_files_includes_ids_and_late_marks() {
+    let (_, csv, _) = grade(&["canvas-flat.zip", "--csv"]);
+
+    expect![""].assert_eq(without_bom(&csv));
+}
+
+#[test]
+fn the_student_table_points_out_late_copied_and_unreadable_canvas_files() {
+    let (_, table, _) = grade(&["canvas-flat.zip", "--students"]);
+
+    expect![""].assert_eq(&table);
+}
+
+#[test]
+fn a_google_quiz_is_graded_under_the_students_names() {
     assert_eq!(
-        fields(&["google-quiz.csv", "--students"], &["/name", "/tasks/quiet-election"]),
+        json_fields(&["google-quiz.csv", "--students"], &["/name", "/tasks/quiet-election"]),
         json!([["Ada Okafor", "passed"], ["Bo Lind", null]])
     );
 }
 
 #[test]
-fn microsoft_forms_has_dates_and_a_student_for_each_anonymous_row() {
+fn dates_from_microsoft_forms_are_formatted() {
     assert_eq!(
-        fields(&["microsoft-forms.xlsx"], &["/columns/Start time", "/columns/Completion time"]),
+        json_fields(
+            &["microsoft-forms.xlsx"],
+            &["/columns/Start time", "/columns/Completion time"]
+        ),
         json!([
             ["2031-03-14 19:40:48", "2031-03-14 22:04:48"],
             ["2031-03-14 19:55:12", "2031-03-14 22:19:12"],
         ])
     );
+}
+
+#[test]
+fn each_anonymous_row_from_microsoft_forms_is_a_separate_student() {
     assert_eq!(
-        fields(&["microsoft-forms.xlsx", "--students"], &["/name", "/passed"]),
+        json_fields(&["microsoft-forms.xlsx", "--students"], &["/name", "/passed"]),
         json!([["microsoft-forms.xlsx:2", 1], ["microsoft-forms.xlsx:3", 1]])
     );
 }
 
 #[test]
-fn a_column_of_uploads_says_once_to_download_them() {
-    let (status, table, errors) = grade(&["google-upload.csv"]);
-    let advice = "google-upload.csv: the column “Your answer file” contains file URLs, not \
-        submissions; download the files and grade them together with this table\n";
-    assert_eq!((status, &*errors), (Some(1), advice));
+fn a_column_of_upload_urls_gets_a_single_warning() {
+    let (status, table, warnings) = grade(&["google-upload.csv"]);
+
+    assert_eq!(status, Some(1));
+    expect![""].assert_eq(&warnings);
     assert!(!table.contains("nothing was handed in"), "{table}");
 }
 
 #[test]
-fn the_tables_fit_a_hundred_columns_whatever_the_names() {
-    let (long, wide) = ("Wolfeschlegelstein ".repeat(9), "山田".repeat(40));
-    let link = answer();
+fn tables_fit_100_columns_and_drop_escape_codes_whatever_the_names() {
+    // The second student has double-width characters, an escape code, and a truncated link.
+    let long = "Wolfeschlegelstein ".repeat(9);
+    let wide = "山田".repeat(40);
+    let link = passing_link();
     let table = format!(
         "Name,Email,Student ID,Link\n{long},{}@x.org,{},{link}\n{wide}\u{1b}[2J,a@x.org,2,{}\n",
         "a".repeat(90),
         "1".repeat(70),
         &link[..80],
     );
-    let file = temporary(&format!("{}.csv", "responses-".repeat(9)), &table);
+    let file = write_temporary_file(&format!("{}.csv", "responses-".repeat(9)), &table);
+
     let (_, table, _) =
         grade(&[&file, "moodle-anonymous.zip", "canvas-flat.zip", "google-upload.csv"]);
+
     assert!(table.lines().all(|line| columns(line) <= 100) && !table.contains('\u{1b}'), "{table}");
+
+    // Shortening keeps the row number and the reason for the failure.
     assert!(table.contains("responses-.csv:3") && table.contains("link is damaged"), "{table}");
 }
 
-#[test]
-fn gradescope_gets_a_test_for_each_task_also_for_an_empty_submission() {
-    let parts =
-        ["quiet-election", "one-copy", "two-believe"].map(|id| Part::Known(Slug::new(id).unwrap()));
+/// Returns the Gradescope results for an assignment of two challenges and an ungraded lesson.
+fn gradescope_results(submissions: &[&str]) -> Value {
+    let parts = ["quiet-election", "one-copy", "two-believe"]
+        .map(|id| Part::Known(Slug::new(id).expect("a valid ID")));
     let assignment = Assignment { parts: parts.into(), ..Assignment::default() }.to_fragment();
-    let results = |files: &[&str]| {
-        let (status, text, _) =
-            grade(&[&["--gradescope", "--assignment", &assignment], files].concat());
-        assert_eq!(status, Some(0), "{text}");
-        serde_json::from_str::<Value>(&text).expect("JSON")
-    };
-    let test = |name, score, status, output| {
-        json!({
-            "name": name,
-            "score": score,
-            "max_score": 1,
-            "status": status,
-            "output": output,
-        })
-    };
-    let unread = "no submission for this task could be read\n\
-        link 3: this link is damaged: some of it is missing or was changed";
-    assert_eq!(
-        results(&[answer(), answer(), &answer()[..80]]),
-        json!({
-            "score": 1,
-            "output": "link 3 doesn't count: this link is damaged: some of it is missing or was \
-                changed\n",
-            "output_format": "text",
-            "tests": [
-                test("A quiet election", 1, "passed", "link 2: passed"),
-                test("Two nodes believe they lead", 0, "failed", unread),
-            ],
-        })
-    );
-    let empty = results(&[&temporary(".DS_Store", "")]);
-    assert_eq!((&empty["score"], &empty["tests"][1]["status"]), (&json!(0), &json!("failed")));
 
-    // Without an assignment, a student could bring challenges of their own and get points for them.
-    let (status, _, errors) = grade(&["--gradescope", answer()]);
-    assert!(status == Some(2) && errors.contains("--assignment"), "{errors}");
+    let (status, text, _) =
+        grade(&[&["--gradescope", "--assignment", &assignment], submissions].concat());
+    assert_eq!(status, Some(0), "{text}");
+    serde_json::from_str(&text).expect("JSON")
 }
 
 #[test]
-fn an_answer_that_cannot_be_read_is_marked_in_each_table_of_students_and_counted() {
-    let (_, table, warning) = grade(&["damaged-link.csv", "--students", "--csv"]);
-    assert_eq!(warning, "1 submission from 1 student couldn't be read and earned no points.\n");
-    let rows: Vec<&str> = table.lines().collect();
-    assert!(
-        rows[0].ends_with(",unreadable") && rows[1].contains("damaged-link.csv:3: "),
-        "{table}"
+fn gradescope_gets_one_test_for_each_graded_task() {
+    let damaged_link = &passing_link()[..80];
+
+    let results = gradescope_results(&[passing_link(), passing_link(), damaged_link]);
+
+    let damage = "this link is damaged: some of it is missing or was changed";
+    assert_eq!(
+        results,
+        json!({
+            "score": 1,
+            "output": format!("link 3 doesn't count: {damage}\n"),
+            "output_format": "text",
+            "tests": [
+                {
+                    "name": "A quiet election",
+                    "score": 1,
+                    "max_score": 1,
+                    "status": "passed",
+                    "output": "link 2: passed",
+                },
+                {
+                    "name": "Two nodes believe they lead",
+                    "score": 0,
+                    "max_score": 1,
+                    "status": "failed",
+                    "output": format!("no submission for this task could be read\nlink 3: {damage}"),
+                },
+            ],
+        })
     );
-    assert_eq!(rows[2], "Nils Absent,0,,0,,");
-    assert!(
-        grade(&["damaged-link.csv", "--students"]).1.contains("can't be read: damaged-link.csv:3")
-    );
-    let reasons = fields(&["damaged-link.csv", "--students"], &["/unreadable/0"]);
+}
+
+#[test]
+fn gradescope_gets_failed_tests_for_an_empty_submission() {
+    let results = gradescope_results(&[&write_temporary_file(".DS_Store", "")]);
+
+    assert_eq!(results["score"], 0);
+    assert_eq!(results["tests"][1]["status"], "failed");
+}
+
+/// Otherwise, students could submit challenges of their own and get points for them.
+#[test]
+fn gradescope_requires_an_assignment() {
+    let (status, _, error) = grade(&["--gradescope", passing_link()]);
+
+    assert_eq!(status, Some(2));
+    assert!(error.contains("--assignment"), "{error}");
+}
+
+#[test]
+fn an_unreadable_submission_is_reported_in_every_output_format() {
+    let (_, csv, warning) = grade(&["damaged-link.csv", "--students", "--csv"]);
+    expect![""].assert_eq(without_bom(&csv));
+    expect![""].assert_eq(&warning);
+
+    let (_, table, _) = grade(&["damaged-link.csv", "--students"]);
+    expect![""].assert_eq(&table);
+
+    // The first student's link is damaged, whereas the second student submitted nothing.
+    let reasons = json_fields(&["damaged-link.csv", "--students"], &["/unreadable/0"]);
     assert!(reasons[0][0].is_string() && reasons[1][0].is_null(), "{reasons}");
 }
 
 #[test]
 fn each_student_of_an_untidy_download_has_one_row() {
     let zoe = |id: &str, passed: u32| json!(["Zoë Müller", id, passed]);
+
     for (files, expected) in [
         (&["reply-quotes-assignment.eml"][..], json!([zoe("", 1)])),
         (&["one-pasted-the-assignment.csv"], json!([["Bo Wrong", "", 0], zoe("", 1)])),
@@ -197,42 +237,59 @@ fn each_student_of_an_untidy_download_has_one_row() {
         (&["student-number.csv"], json!([["Ming Wang", "0043", 1], zoe("0042", 1)])),
     ] {
         let arguments = [files, &["--students"]].concat();
-        assert_eq!(fields(&arguments, &["/name", "/id", "/passed"]), expected, "{files:?}");
+        assert_eq!(json_fields(&arguments, &["/name", "/id", "/passed"]), expected, "{files:?}");
     }
 }
 
 #[test]
 fn the_hyperlinks_behind_the_cells_of_a_spreadsheet_are_read() {
-    let table = grade(&["hyperlinks.xlsx"]).1;
-    assert!(table.ends_with("\n4 of 5 submissions passed\n"), "{table}");
+    let passed = json_fields(&["hyperlinks.xlsx"], &["/passed"]);
+
+    assert_eq!(passed, json!([[true], [true], [true], [false], [true]]));
 }
 
 #[test]
-fn a_sheet_is_read_as_it_is_shown() {
-    let files = ["--students", "ids/id-with-zeros.xlsx", "ids/roster.csv"];
-    let expected = json!([["0044", 1], ["0045", 0], ["0042", 1], ["0043", 1]]);
-    assert_eq!((fields(&files, &["/id", "/passed"]), grade(&files).2), (expected, String::new()));
-    let passed = fields(&["link-in-two-parts.xlsx"], &["/passed"]);
+fn ids_in_a_spreadsheet_keep_their_leading_zeros_and_match_the_roster() {
+    let arguments = ["--students", "ids/id-with-zeros.xlsx", "ids/roster.csv"];
+
+    let students = json_fields(&arguments, &["/id", "/passed"]);
+    let (_, _, warnings) = grade(&arguments);
+
+    assert_eq!(students, json!([["0044", 1], ["0045", 0], ["0042", 1], ["0043", 1]]));
+    assert_eq!(warnings, "");
+}
+
+#[test]
+fn a_link_that_a_spreadsheet_stores_in_two_parts_is_joined() {
+    let passed = json_fields(&["link-in-two-parts.xlsx"], &["/passed"]);
+
     assert_eq!(passed, json!([[true], [true], [true], [false]]));
 }
 
 #[test]
-fn the_name_of_somebody_else_is_no_part_of_a_student() {
-    assert_eq!(fields(&["ta-name.csv"], &["/name"])[0], json!(["Zoë Müller"]));
-    for (heads, cells) in [
+fn columns_that_name_other_people_are_left_out_of_the_students_name() {
+    assert_eq!(json_fields(&["ta-name.csv"], &["/name"])[0], json!(["Zoë Müller"]));
+
+    for (header, cells) in [
         ("Name of your lab helper,Your name", "Tom Tutor,Ann Lee"),
         ("First name,Last name,Coach's name", "Ann,Lee,Tom Tutor"),
         ("Name,Name as on your card", ",Ann Lee"),
     ] {
-        let table = temporary("names.csv", &format!("{heads},Link\n{cells},{}\n", answer()));
-        assert_eq!(fields(&[&table], &["/name"]), json!([["Ann Lee"]]), "{heads}");
+        let table = write_temporary_file(
+            "names.csv",
+            &format!("{header},Link\n{cells},{}\n", passing_link()),
+        );
+        assert_eq!(json_fields(&[&table], &["/name"]), json!([["Ann Lee"]]), "{header}");
     }
 }
 
 #[test]
-fn a_name_with_and_without_an_answer_gets_a_warning() {
-    let table =
-        temporary("mistyped.csv", &format!("Name,Student ID,Link\n\"Lee, Ann\",54,{}\n", answer()));
-    let warning = grade(&["--students", &table, "ids/roster.csv"]).2;
-    assert!(warning.contains("both with and without a submission: Ann Lee."), "{warning}");
+fn a_mistyped_id_that_splits_a_student_in_two_gets_a_warning() {
+    // The roster lists Ann Lee under a different ID.
+    let responses = format!("Name,Student ID,Link\n\"Lee, Ann\",54,{}\n", passing_link());
+    let file = write_temporary_file("mistyped.csv", &responses);
+
+    let (_, _, warning) = grade(&["--students", &file, "ids/roster.csv"]);
+
+    expect![""].assert_eq(&warning);
 }

@@ -6,9 +6,10 @@
 use std::fs;
 use std::path::Path;
 
+use expect_test::expect;
 use serde_json::{Value, json};
 
-use super::grade_in;
+use super::{grade_in, without_bom};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/week-3");
 
@@ -55,6 +56,7 @@ fn accents_capitals_and_anonymous_marking_cost_no_points() {
 
 #[test]
 fn the_teacher_can_accept_one_group_or_all_of_them() {
+    // A group's practice set is flagged, and earns its 0.75 points only once it's accepted.
     assert_eq!(points("moodle-groups.zip"), json!([1, 1]));
     assert_eq!(points("moodle-groups.zip --accept 18"), json!([1, 1.75]));
     assert_eq!(points("moodle-groups.zip --accept group-3"), json!([1.75, 1]));
@@ -62,60 +64,66 @@ fn the_teacher_can_accept_one_group_or_all_of_them() {
 }
 
 #[test]
-fn a_copy_is_flagged_even_if_the_name_is_part_of_the_copiers() {
+fn a_copy_is_flagged_even_if_the_copiers_name_contains_the_authors() {
     let report = grade("--students --json moodle-copy.zip");
+
     assert_eq!(report.column("points"), json!([1.75, 1, 1]));
-    assert!(report.stderr.contains("2 practice submissions were flagged"));
+    expect![""].assert_eq(&report.stderr);
 }
 
 #[test]
 fn a_retake_of_the_same_problems_is_reported() {
     let report = grade("--students --csv first-try.txt second-try.txt");
-    for text in [report.stdout, report.stderr] {
-        assert!(text.contains("the first answers differ from those in first-try.txt"), "{text}");
-    }
+
+    expect![""].assert_eq(without_bom(&report.stdout));
+    expect![""].assert_eq(&report.stderr);
 }
 
 #[test]
 fn late_work_is_marked_and_keeps_its_points() {
     let csv = grade("--students --csv canvas.zip").stdout;
-    for ending in [",points,email,id,late\n", ",1.5,,12,true\n", ",1.75,,11,false\n"] {
-        assert!(csv.contains(ending), "{csv}");
-    }
+
+    expect![""].assert_eq(without_bom(&csv));
 }
 
 #[test]
-fn decimal_commas_are_optional() {
-    assert!(grade("--students --csv semicolons.csv").stdout.contains(";1.75;"));
+fn points_are_written_with_a_decimal_comma_only_on_request() {
+    let default_csv = grade("--students --csv semicolons.csv").stdout;
+    expect![""].assert_eq(without_bom(&default_csv));
 
-    let csv = grade("--students --csv --decimal-comma semicolons.csv").stdout;
-    assert!(csv.contains(";1,75;ada@example.org") && csv.contains(";1,5;"), "{csv}");
+    let comma_csv = grade("--students --csv --decimal-comma semicolons.csv").stdout;
+    expect![""].assert_eq(without_bom(&comma_csv));
 }
 
 #[test]
-fn a_challenge_has_its_point_in_the_table_of_submissions() {
+fn the_table_of_submissions_gives_points_for_challenges_and_practice_sets() {
     let csv = grade("--csv first-try.txt").stdout;
+
     let last_column: Vec<_> = csv.lines().filter_map(|line| line.rsplit(',').next()).collect();
     assert_eq!(last_column, ["points", "1", "0.75"]);
 }
 
 #[test]
-fn the_assignments_link_isnt_a_student() {
+fn the_assignment_file_is_not_graded_as_a_student() {
     let arguments = "--students --json assignment.txt first-try.txt";
+
+    // The file is skipped with a warning, whether or not `--assignment` names it too.
     for report in [grade(arguments), run_in(FOLDER, arguments)] {
         assert_eq!(report.column("name"), json!(["Ada Okafor"]));
         assert!(report.stderr.contains("assignment.txt"));
     }
 
+    // It's also skipped when its whole folder is graded.
     assert!(!grade("--students --csv .").stdout.contains("assignment.txt"));
 }
 
 #[test]
-fn canvas_gets_its_own_sheet_back() {
+fn a_canvas_gradebook_is_filled_in_from_any_source_of_submissions() {
     let expected = "Student,ID,SIS User ID,SIS Login ID,Section,Week 3 (77)\n    \
         Points Possible,,,,,2\n\
         \"Okafor, Ada\",11,,ada@example.org,A,1.75\n\
         \"Li, Ben\",12,,ben@example.org,A,1.5\n";
+
     for files in ["canvas.zip", "canvas.zip canvas-gradebook.csv", "semicolons.csv"] {
         assert_eq!(grade(&format!("--sheet canvas-gradebook.csv {files}")).stdout, expected);
     }
@@ -123,25 +131,26 @@ fn canvas_gets_its_own_sheet_back() {
 
 #[test]
 fn tasks_can_be_weighted_in_order_or_by_id() {
+    // Ada earns the full weight of the challenge and 75% of the weight of the practice set.
     assert_eq!(points("first-try.txt --points 40,60"), json!([85]));
     assert_eq!(points("first-try.txt --points quiet-election=2.5"), json!([3.25]));
 }
 
 #[test]
 fn a_mistyped_option_is_explained_instead_of_ignored() {
-    for (options, advice) in [
-        ("--points 40", "one number for each task"),
-        ("--points 1,quiet-election=2", "one number for each task"),
-        ("--points quiet=2", "The tasks are: quiet-election, practice-"),
-        ("--points 40,lots", "Enter a number"),
-        ("--accept Group", "no submission from “Group”"),
-        ("--sheet canvas-gradebook.csv --column Section", "--column:\n  Week 3 (77)"),
-        ("--sheet semicolons.csv", "isn't a Canvas gradebook"),
-    ] {
+    let error_for = |options: &str| {
         let report = grade(&format!("moodle-groups.zip {options}"));
         assert_eq!((report.status, &*report.stdout), (Some(2), ""), "{options}");
-        assert!(report.stderr.contains(advice), "{}", report.stderr);
-    }
+        report.stderr
+    };
+
+    expect![""].assert_eq(&error_for("--points 40"));
+    expect![""].assert_eq(&error_for("--points 1,quiet-election=2"));
+    expect![""].assert_eq(&error_for("--points quiet=2"));
+    expect![""].assert_eq(&error_for("--points 40,lots"));
+    expect![""].assert_eq(&error_for("--accept Group"));
+    expect![""].assert_eq(&error_for("--sheet canvas-gradebook.csv --column Section"));
+    expect![""].assert_eq(&error_for("--sheet semicolons.csv"));
 }
 
 #[test]
@@ -151,6 +160,7 @@ fn gradescope_flags_a_set_that_someone_else_uploaded() {
         run_in(format!("{FOLDER}/gradescope/submission"), &arguments).json()["tests"][1].clone()
     };
 
+    // Tom uploaded Ada's practice set, so it counts only if the teacher accepts Tom.
     assert_eq!(set_result(".")["score"], 0);
     assert_eq!(set_result("work.txt --accept Ada-Okafor")["score"], 0);
 
@@ -166,6 +176,8 @@ fn gradescope_trusts_only_its_own_metadata() {
     fs::create_dir_all(root.join("submission/submission")).unwrap();
     fs::copy(format!("{FOLDER}/first-try.txt"), root.join(upload)).unwrap();
     fs::copy(format!("{FOLDER}/assignment.txt"), root.join("assignment.txt")).unwrap();
+
+    // The upload includes forged metadata that claims to be from Ada, who solved the practice set.
     let forged = r#"{"users": [{"name": "Ada Okafor"}]}"#;
     fs::write(root.join("submission/submission_metadata.json"), forged).unwrap();
 
@@ -173,6 +185,8 @@ fn gradescope_trusts_only_its_own_metadata() {
         fs::write(root.join("submission_metadata.json"), metadata).unwrap();
         run_in(root, &format!("--gradescope --assignment assignment.txt {upload}"))
     };
+
+    // The practice set's 0.75 points count only if Gradescope's own file lists Ada.
     let group = r#"{"users": [{"name": "Tom Park"}, {"name": "Adá OKAFOR"}]}"#;
     assert_eq!(grade_with(group).json()["score"], 1.75);
     assert_eq!(grade_with(r#"{"users": [{"name": "Tom Park"}]}"#).json()["score"], 1);
@@ -180,7 +194,7 @@ fn gradescope_trusts_only_its_own_metadata() {
 }
 
 #[test]
-fn submissions_from_23269a36_keep_their_grades() {
+fn submissions_from_release_0_6_0_keep_their_grades() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/0.6.0");
     let recorded = |name: &str| fs::read_to_string(folder.join(name)).unwrap();
     let regrade = |options: &str| {

@@ -5,6 +5,8 @@
 
 use std::path::Path;
 
+use expect_test::expect;
+
 use super::grade_in;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/week-5");
@@ -22,14 +24,12 @@ struct Report {
 }
 
 impl Report {
-    #[track_caller]
-    fn assert_sheet_has(&self, text: &str) {
-        assert!(self.sheet.contains(text), "{}", self.sheet);
-    }
-
-    #[track_caller]
-    fn assert_reports(&self, text: &str) {
-        assert!(self.messages.contains(text), "{}", self.messages);
+    /// Returns the cells under a heading of the sheet.
+    fn column(&self, heading: &str) -> Vec<String> {
+        let mut reader = csv::Reader::from_reader(self.sheet.as_bytes());
+        let header = reader.headers().expect("a header");
+        let index = header.iter().position(|cell| cell == heading).expect(heading);
+        reader.records().map(|row| row.expect("a CSV row")[index].to_string()).collect()
     }
 }
 
@@ -44,26 +44,21 @@ fn grade(arguments: &str) -> Report {
 fn the_decimal_comma_option_does_not_apply_to_a_platforms_sheet() {
     let report = grade("--sheet moodle-english.csv --decimal-comma moodle.zip");
 
-    report.assert_sheet_has("Dvořák,Submitted for grading,1.88,2.00,");
-    report.assert_sheet_has("Sample,Submitted for grading,1.63,2.00,");
-    report.assert_reports("--decimal-comma doesn't apply to --sheet");
+    assert_eq!(report.column("Full name"), ["Inés Åkesson-Dvořák", "Sam Sample"]);
+    assert_eq!(report.column("Status"), ["Submitted for grading"; 2]);
+    assert_eq!(report.column("Grade"), ["1.88", "1.63"]);
+    assert_eq!(report.column("Maximum grade"), ["2.00"; 2]);
+    expect![""].assert_eq(&report.messages);
 }
 
 #[test]
 fn a_regrade_explains_how_to_make_moodle_accept_it() {
-    for (sheet, change) in [
-        ("moodle-regrade.csv", "in row 2 was changed from 1.00 to 1.88."),
-        ("moodle-regrade-german.csv", "in row 2 was changed from 1,00 to 1,88."),
-    ] {
-        let report = grade(&format!("--sheet {sheet} moodle.zip"));
+    let english = grade("--sheet moodle-regrade.csv moodle.zip");
+    expect![""].assert_eq(&english.messages);
 
-        report.assert_reports(change);
-        report.assert_reports("Download a fresh worksheet");
-        report.assert_reports(
-            "“Allow updating records that have been modified more recently in Moodle than in the \
-             spreadsheet”",
-        );
-    }
+    // The grades in a German sheet are reported with decimal commas.
+    let german = grade("--sheet moodle-regrade-german.csv moodle.zip");
+    expect![""].assert_eq(&german.messages);
 }
 
 #[test]
@@ -78,15 +73,15 @@ fn a_canvas_groups_grade_goes_to_the_member_whose_id_is_in_the_file_name() {
     let report = grade("--sheet canvas-gradebook.csv --accept-all canvas-groups.zip");
 
     assert_eq!(report.sheet, CANVAS_UPLOAD);
-    report.assert_reports("projectgroup1 (11) was matched to “Åkesson-Dvořák, Inés” in row 3");
-    report.assert_reports("the names differ");
+    expect![""].assert_eq(&report.messages);
 }
 
 #[test]
 fn a_moodle_group_does_not_get_the_grade_of_one_with_a_similar_name() {
     let report = grade("--sheet moodle-groups.csv --accept-all moodle-groups.zip");
 
-    report.assert_sheet_has(",Team C++,1.88,2.00,");
-    report.assert_sheet_has(",Team C#,,2.00,");
-    report.assert_reports("Entered 1 grade under");
+    assert_eq!(report.column("Group"), ["Team C++", "Team C#"]);
+    assert_eq!(report.column("Grade"), ["1.88", ""]);
+    assert_eq!(report.column("Maximum grade"), ["2.00"; 2]);
+    expect![""].assert_eq(&report.messages);
 }

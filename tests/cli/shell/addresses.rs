@@ -1,21 +1,30 @@
 //! How `dump` and `load` reach the store at an address.
 
+use serde_json::Value;
 use test_server::ReverseProxy;
 
 use super::{DUMP, start_store};
 use crate::binary;
 use crate::folder::{Folder, assert_has, expect_status};
 
+/// Compares the dump with `DUMP` as JSON, because non-ASCII text is escaped on Windows.
+#[track_caller]
+fn assert_dumps_sample_data(folder: &Folder, url: &str) {
+    let parse = |text: &str| serde_json::from_str::<Value>(text).expect(text);
+    assert_eq!(parse(&folder.text(&format!("dump {url}"), 0)), parse(DUMP), "{url}");
+}
+
 #[test]
-fn a_path_prefix_is_kept() {
+fn dump_and_load_keep_the_path_prefix_of_a_url() {
     let folder = Folder::with(&[("data", DUMP)]);
     let (_server, address) = start_store(&folder);
     let gateway = ReverseProxy::forwarding_to(&address);
     let host = gateway.address;
 
+    // The gateway serves the store under `/kv`.
     for url in [format!("http://{host}/kv"), format!("http://{host}/kv/"), format!("{host}/kv")] {
         assert_eq!(folder.text(&format!("load {url} data"), 0), "Loaded 1 key.\n");
-        assert_has(&folder.text(&format!("dump {url}"), 0), &["city"]);
+        assert_dumps_sample_data(&folder, &url);
     }
 
     let (_, error) = folder.output(&format!("dump http://{host}/other"), 2);
@@ -29,7 +38,7 @@ fn an_address_copied_from_the_app_or_from_curl_has_no_prefix() {
     folder.text(&format!("load {address} data"), 0);
 
     for ending in ["/", "/?seed=1", "/#host=ab", "/index.html", "/dump", "/get?key=city"] {
-        assert_has(&folder.text(&format!("dump http://{address}{ending}"), 0), &["city"]);
+        assert_dumps_sample_data(&folder, &format!("http://{address}{ending}"));
     }
 }
 

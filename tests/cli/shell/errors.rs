@@ -2,6 +2,8 @@
 
 use std::net::TcpListener;
 
+use expect_test::expect;
+
 use super::{APP, SCRIPT};
 use crate::folder::{Folder, assert_has, expect_status};
 
@@ -64,6 +66,8 @@ fn the_advice_for_a_busy_port_keeps_every_other_argument() {
     ] {
         let mut command = folder.command(&template.replace("PORT", &port.to_string()));
         let (_, error) = expect_status(command.env("ETCD", "./etcd").output().unwrap(), 2);
+
+        // The error ends with the same command on another port.
         assert!(error.trim_end().ends_with(&template.replace("PORT", "8090")), "{error}");
     }
 }
@@ -81,35 +85,77 @@ fn the_advice_for_a_busy_port_does_not_reveal_a_password() {
     }
 }
 
-#[test]
-fn a_common_mistake_says_what_to_type_instead() {
-    let folder = Folder::with(&[("notes.txt", "notes"), ("s.kvorum", SCRIPT), ("shop/lock", "")]);
+fn folder_with_user_files() -> Folder {
+    Folder::with(&[("notes.txt", "notes"), ("s.kvorum", SCRIPT), ("shop/lock", "")])
+}
 
-    for (arguments, advice) in [
-        ("--data notes.txt", "`--data my-store`"),
-        ("class --data notes.txt", "`--data my-store`"),
-        ("nodes cat --data notes.txt", "`--data my-store`"),
-        ("set a 1", "curl \"http://localhost:8080/set?key=a&value=1\""),
-        ("get a&b", "/get?key=a%26b\""),
-        ("--port 9000 set a 1", "http://localhost:9000/set?key=a&value=1\""),
-        ("delete a --port=9000", "http://localhost:9000/delete?key=a\""),
-        ("--listen 127.0.0.1:9000 get a", "http://127.0.0.1:9000/get?key=a\""),
-        ("cas a 1 2", "/set?key=a&expected=1&value=2\""),
-        ("backup shop", "`kvorum dump FOLDER --output FILE`"),
-        ("restore notes.txt", "`kvorum load URL FILE`"),
-        ("serve", "`kvorum`"),
-        ("serve --data shop", "`kvorum --data shop`"),
-        ("--data shop start", "`kvorum --data shop`"),
-        ("s.kvorum", "`kvorum run s.kvorum`"),
-        ("shop --port 9000", "`kvorum --port 9000 --data shop`"),
-        ("explain 1 2 / 1 / 1", "`kvorum explain '1 2 / 1 / 1'`"),
-        ("explain --json - / 1", "`kvorum explain '- / 1' --json`"),
-        ("--port 9000 open s.kvorum", "`kvorum open --port 9000 s.kvorum`"),
-        ("--port 9000 dump shop", "`kvorum dump --help`"),
-        ("swram", "'swarm'"),
-    ] {
-        assert_has(&error_of(&folder, arguments), &[advice]);
+#[test]
+fn a_file_given_as_the_data_folder_gets_an_example_of_a_folder() {
+    let folder = folder_with_user_files();
+
+    for arguments in ["--data notes.txt", "class --data notes.txt", "nodes cat --data notes.txt"] {
+        assert_has(&error_of(&folder, arguments), &["`--data my-store`"]);
     }
+}
+
+#[test]
+fn a_store_operation_typed_as_a_command_gets_the_equivalent_curl_command() {
+    let folder = folder_with_user_files();
+
+    expect![""].assert_eq(&error_of(&folder, "set a 1"));
+    expect![""].assert_eq(&error_of(&folder, "get a&b"));
+    expect![""].assert_eq(&error_of(&folder, "cas a 1 2"));
+}
+
+#[test]
+fn the_suggested_curl_command_uses_the_given_address() {
+    let folder = folder_with_user_files();
+
+    expect![""].assert_eq(&error_of(&folder, "--port 9000 set a 1"));
+    expect![""].assert_eq(&error_of(&folder, "delete a --port=9000"));
+    expect![""].assert_eq(&error_of(&folder, "--listen 127.0.0.1:9000 get a"));
+}
+
+#[test]
+fn a_guessed_command_name_gets_the_real_command() {
+    let folder = folder_with_user_files();
+
+    expect![""].assert_eq(&error_of(&folder, "backup shop"));
+    expect![""].assert_eq(&error_of(&folder, "restore notes.txt"));
+    expect![""].assert_eq(&error_of(&folder, "serve"));
+    expect![""].assert_eq(&error_of(&folder, "serve --data shop"));
+    expect![""].assert_eq(&error_of(&folder, "--data shop start"));
+}
+
+#[test]
+fn a_path_without_a_command_gets_the_command_that_opens_it() {
+    let folder = folder_with_user_files();
+
+    expect![""].assert_eq(&error_of(&folder, "s.kvorum"));
+    expect![""].assert_eq(&error_of(&folder, "shop --port 9000"));
+}
+
+#[test]
+fn unquoted_logs_get_the_quoted_explain_command() {
+    let folder = folder_with_user_files();
+
+    expect![""].assert_eq(&error_of(&folder, "explain 1 2 / 1 / 1"));
+    expect![""].assert_eq(&error_of(&folder, "explain --json - / 1"));
+}
+
+#[test]
+fn an_option_before_its_command_gets_a_correction() {
+    let folder = folder_with_user_files();
+
+    expect![""].assert_eq(&error_of(&folder, "--port 9000 open s.kvorum"));
+    expect![""].assert_eq(&error_of(&folder, "--port 9000 dump shop"));
+}
+
+#[test]
+fn a_misspelled_command_gets_the_closest_match() {
+    let error = error_of(&folder_with_user_files(), "swram");
+
+    assert_has(&error, &["'swarm'"]);
 }
 
 #[test]

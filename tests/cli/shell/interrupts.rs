@@ -77,7 +77,7 @@ fn is_ready_for_ctrl_c(process: &Child) -> bool {
 }
 
 #[test]
-fn a_store_finishes_its_open_requests() {
+fn a_store_finishes_its_open_requests_after_ctrl_c() {
     let folder = Folder::with(&[]);
     let (server, address) = start_store(&folder);
 
@@ -85,7 +85,7 @@ fn a_store_finishes_its_open_requests() {
 }
 
 #[test]
-fn a_class_finishes_its_open_requests() {
+fn a_class_server_finishes_its_open_requests_after_ctrl_c() {
     let folder = Folder::with(&[APP]);
     let arguments = "class --data store --listen 127.0.0.1:0 --no-open --with-parent --page .";
     let mut server = Server::start(&mut folder.command(arguments));
@@ -113,17 +113,19 @@ fn assert_finishes_open_write(folder: &Folder, mut server: Server, address: &str
 fn a_second_ctrl_c_stops_a_store_immediately() {
     let folder = Folder::with(&[]);
     let (mut server, address) = start_store(&folder);
+    // This unfinished request keeps the store running after the first Ctrl-C.
     let _request = begin_write(&address);
 
     send_interrupt(server.child.id()).unwrap();
     wait_until(|| TcpStream::connect(&address).is_err());
     send_interrupt(server.child.id()).unwrap();
 
+    // By convention, 130 means that SIGINT ended the process.
     assert_eq!(server.child.wait().unwrap().code(), Some(130));
 }
 
 #[test]
-fn swarm_saves_its_run_and_says_which_seeds_remain() {
+fn an_interrupted_swarm_saves_its_run_and_says_which_seeds_remain() {
     let folder = Folder::with(&[]);
     let swarm = spawn(&folder, "swarm --seeds 0..50000 --save saved");
     wait_until(|| is_ready_for_ctrl_c(&swarm));
@@ -138,7 +140,7 @@ fn swarm_saves_its_run_and_says_which_seeds_remain() {
 }
 
 #[test]
-fn load_reports_exactly_how_many_keys_it_stored() {
+fn an_interrupted_load_reports_exactly_how_many_keys_it_stored() {
     let dump: String = (0..30_000).map(|key| format!("{{\"key\":{key},\"value\":1}}\n")).collect();
     let folder = Folder::with(&[("data", &dump)]);
     let (_server, address) = start_store(&folder);
@@ -154,7 +156,7 @@ fn load_reports_exactly_how_many_keys_it_stored() {
 }
 
 #[test]
-fn run_stops_within_a_script_and_counts_the_finished_ones() {
+fn an_interrupted_run_stops_within_a_script_and_counts_the_finished_ones() {
     let endless = format!("cluster 9\n{}", "wait 3600s\n".repeat(100));
     let failing = "cluster 3\nkill n9\n";
     let folder = Folder::with(&[("good", SCRIPT), ("bad", failing), ("endless", &endless)]);
@@ -162,12 +164,13 @@ fn run_stops_within_a_script_and_counts_the_finished_ones() {
     let report = interrupt_after(spawn(&folder, "run good endless good"), "ok: ended", 2);
     assert_has(&report, &["Interrupted during endless (script 2 of 3): 1 passed, 0 failed"]);
 
+    // An earlier failure decides the exit status.
     let report = interrupt_after(spawn(&folder, "run bad endless"), "FAILED", 1);
     assert_has(&report, &["Interrupted during endless (script 2 of 2): 0 passed, 1 failed"]);
 }
 
 #[test]
-fn run_on_processes_saves_the_recording_so_far() {
+fn an_interrupted_run_on_processes_saves_a_replayable_recording() {
     let folder = Folder::with(&[IDLE_NODE, ("slow", "cluster 2\nwait 600s\n")]);
     let mut command = folder.command("run slow --save saved --on");
     command.arg("sh node.sh").stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -179,7 +182,7 @@ fn run_on_processes_saves_the_recording_so_far() {
 }
 
 #[test]
-fn run_reports_the_faults_injected_so_far() {
+fn an_interrupted_fault_injection_run_is_inconclusive() {
     let folder = Folder::with(&[IDLE_NODE]);
     let mut command = folder.command("run --storm 600s --on");
     command.arg("sh node.sh").stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -190,7 +193,7 @@ fn run_reports_the_faults_injected_so_far() {
 }
 
 #[test]
-fn nodes_reports_its_faults_and_that_its_processes_have_stopped() {
+fn interrupting_nodes_stops_its_processes_and_reports_an_inconclusive_result() {
     let folder = Folder::with(&[APP, IDLE_NODE]);
     let arguments = "nodes --storm 600s --port 0 --no-open --with-parent --page . sh node.sh";
 
@@ -201,7 +204,7 @@ fn nodes_reports_its_faults_and_that_its_processes_have_stopped() {
 }
 
 #[test]
-fn grade_says_how_far_it_got_and_writes_no_grades() {
+fn interrupted_grading_reports_its_progress_and_writes_no_grades() {
     let folder = Folder::with(&[]);
     let mut command = folder.command("grade /dev/stdin --csv --output grades.csv");
     let mut grade = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -213,5 +216,5 @@ fn grade_says_how_far_it_got_and_writes_no_grades() {
     let (_, error) = expect_status(grade.wait_with_output().unwrap(), 2);
 
     assert_has(&error, &["Grading was interrupted after 0 of ", "No grades were written."]);
-    assert_eq!(folder.names(), [""; 0]);
+    assert_eq!(folder.names(), Vec::<String>::new());
 }

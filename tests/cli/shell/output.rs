@@ -2,12 +2,15 @@
 
 use std::fs;
 
+use expect_test::expect;
+
 use super::{DUMP, SCRIPT, SUBMISSIONS, start_store};
 use crate::folder::{Folder, assert_has};
 
 const LINKS: &str = include_str!("../platforms/week-3/first-try.txt");
 
-const COMMANDS: [(&str, i32); 10] = [
+/// Commands that accept `--output`, with their exit statuses.
+const COMMANDS_WITH_OUTPUT: [(&str, i32); 10] = [
     ("completions bash", 0),
     ("export csv story", 0),
     ("export space-time story", 0),
@@ -21,8 +24,8 @@ const COMMANDS: [(&str, i32); 10] = [
 ];
 
 #[test]
-fn the_file_gets_exactly_what_would_have_been_printed() {
-    for (command, status) in COMMANDS {
+fn the_output_file_gets_exactly_what_would_have_been_printed() {
+    for (command, status) in COMMANDS_WITH_OUTPUT {
         let folder = Folder::with(&[("story", SCRIPT), SUBMISSIONS]);
         let printed = folder.text(&format!("{command} -o -"), status);
         assert!(!printed.is_empty(), "{command}");
@@ -43,6 +46,7 @@ fn earlier_output_is_replaced_when_the_input_has_changed() {
     for command in exports.iter().map(String::as_str).chain(["dump", "trace"]) {
         let folder = Folder::with(&[("story", SCRIPT), ("other", other)]);
         folder.text(&format!("{command} story -o result"), 0);
+
         folder.text(&format!("{command} other -o result"), 0);
         assert_eq!(folder.read("result"), folder.text(&format!("{command} other"), 0));
     }
@@ -58,6 +62,7 @@ fn an_unrelated_file_is_kept_even_if_it_has_the_same_format() {
         ("completions bash", "export EDITOR=vi\n"),
     ] {
         let folder = Folder::with(&[("story", SCRIPT), SUBMISSIONS, ("mine", contents)]);
+
         let (_, error) = folder.output(&format!("{command} -o mine"), 2);
         assert_has(&error, &["mine won't be overwritten"]);
         assert_eq!(folder.read("mine"), contents);
@@ -67,6 +72,7 @@ fn an_unrelated_file_is_kept_even_if_it_has_the_same_format() {
 #[test]
 fn a_backup_survives_a_failed_or_empty_dump() {
     let folder = Folder::with(&[("backup", DUMP), ("store/lock", "")]);
+
     for source in ["missing", "store"] {
         folder.output(&format!("dump {source} -o backup"), 2);
         assert_eq!(folder.read("backup"), DUMP);
@@ -76,6 +82,7 @@ fn a_backup_survives_a_failed_or_empty_dump() {
 #[test]
 fn a_backup_survives_an_incomplete_salvage() {
     let journal = include_str!("../../recorded/journals/0.3.0-small.journal");
+    // Changing one character damages a record in the journal.
     let damaged = journal.replace('❤', "❥");
     let folder = Folder::with(&[
         ("backup", DUMP),
@@ -83,12 +90,15 @@ fn a_backup_survives_an_incomplete_salvage() {
         ("damaged/run.journal", &damaged),
     ]);
 
+    // A partial dump can't replace the backup...
     folder.output("dump --salvage damaged -o backup", 2);
     assert_eq!(folder.read("backup"), DUMP);
 
+    // ...but it can go to a new file.
     folder.output("dump --salvage damaged -o salvaged", 1);
     assert_has(&folder.read("salvaged"), &["\"key\""]);
 
+    // A complete dump does replace the backup.
     folder.output("dump --salvage intact -o backup", 0);
     assert_has(&folder.read("backup"), &["❤"]);
 }
@@ -96,22 +106,24 @@ fn a_backup_survives_an_incomplete_salvage() {
 #[test]
 fn dump_warns_when_the_journal_is_missing() {
     let (dump, warning) = Folder::with(&[("store/lock", "")]).output("dump store", 0);
+
     assert_eq!(dump, "");
-    assert_has(&warning, &["warning: store has no run.journal"]);
+    expect![""].assert_eq(&warning);
 }
 
 #[test]
 fn output_never_takes_the_place_of_a_journal_or_lock() {
     let folder = Folder::with(&[("story", SCRIPT), ("store/lock", "")]);
-    for command in ["dump story -o", "run story --save"] {
-        for file in ["store/lock", "store/run.journal"] {
-            let (_, error) = folder.output(&format!("{command} {file}"), 2);
-            assert_has(&error, &["belongs to a store"]);
-        }
-    }
+    let error_for = |arguments: &str| folder.output(arguments, 2).1;
+
+    expect![""].assert_eq(&error_for("dump story -o store/lock"));
+    expect![""].assert_eq(&error_for("dump story -o store/run.journal"));
+    expect![""].assert_eq(&error_for("run story --save store/lock"));
+    expect![""].assert_eq(&error_for("run story --save store/run.journal"));
     assert_eq!(folder.read("store/lock"), "");
     assert!(!folder.0.path().join("store/run.journal").exists());
 
+    // Other names in the store's folder are allowed.
     folder.text("dump story -o store/backup", 0);
     assert_eq!(folder.read("store/backup"), DUMP);
 }
@@ -138,6 +150,7 @@ fn grades_are_replaced_after_a_roster_adds_columns() {
 
     folder.text("grade --csv ada.txt -o grades.csv", 0);
     folder.text("grade --csv ada.txt roster.csv -o grades.csv", 1);
+
     assert_has(&folder.read("grades.csv"), &["SIS User ID"]);
 }
 
@@ -147,6 +160,7 @@ fn regrading_a_folder_ignores_the_previous_results_in_it() {
         let folder = Folder::with(&[("class/ada.txt", LINKS)]);
         let expected = folder.text(&format!("grade {format} class"), 0);
 
+        // The second run finds the output of the first in the folder.
         for _ in 0..2 {
             folder.text(&format!("grade {format} class -o ./class/grades.txt"), 0);
             assert_eq!(folder.read("class/grades.txt"), expected, "{format}");
@@ -158,6 +172,8 @@ fn regrading_a_folder_ignores_the_previous_results_in_it() {
 fn a_store_dumps_nothing_at_first_and_then_keeps_non_ascii_text() {
     let folder = Folder::with(&[("data", DUMP)]);
     let (_server, address) = start_store(&folder);
+
+    // The store is empty, whether it is read from its folder or over HTTP.
     for source in ["store", &address] {
         assert_eq!(folder.text(&format!("dump {source}"), 0), "");
     }
@@ -165,6 +181,7 @@ fn a_store_dumps_nothing_at_first_and_then_keeps_non_ascii_text() {
     let (_, warnings) = folder.output(&format!("load {address} data"), 0);
     assert_eq!(warnings, "");
 
+    // A file always gets UTF-8, but on Windows, standard output is escaped to ASCII.
     for (number, source) in ["store", "--salvage store", &address].iter().enumerate() {
         folder.text(&format!("dump {source} --output backup-{number}"), 0);
         assert_eq!(folder.read(&format!("backup-{number}")), DUMP);
@@ -183,10 +200,12 @@ fn load_warns_about_a_dump_that_powershell_garbled() {
         folder.output(&format!("load {address} data"), 0).1
     };
 
+    // This is how UTF-8 looks after being decoded as code page 437 or 1252.
     for garbled in ["Z├╝rich", "ZÃ¼rich"] {
         assert_has(&load_utf16(garbled), &["PowerShell", garbled, "Zürich", "--output"]);
     }
 
+    // A JSON escape survives any code page.
     assert_eq!(load_utf16(r"Z\u00fcrich"), "");
     folder.text("dump store -o backup", 0);
     assert_eq!(folder.read("backup"), DUMP);

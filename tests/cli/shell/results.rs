@@ -6,6 +6,7 @@ use std::process::Stdio;
 use super::{SCRIPT, SUBMISSIONS};
 use crate::folder::{Folder, assert_has};
 
+/// Violates leader completeness by electing n3, which lacks a committed entry.
 const LOST_ENTRY: &str = "logs 1 / 1 / -
 rule election-restriction off
 timeout n3
@@ -19,6 +20,7 @@ fn closed_pipe() -> Stdio {
 
 #[test]
 fn a_closed_pipe_changes_neither_the_status_nor_the_saved_file() {
+    // This script prints many lines before it fails.
     let failing = format!("{}expect leader n9", "wait 1ms\n".repeat(600));
     let journal = include_str!("../../recorded/journals/0.3.0-small.journal").replace('❤', "❥");
 
@@ -85,7 +87,11 @@ fn run_reports_violations_but_only_expectations_decide_its_status() {
         let report = folder.json("run story", status);
         assert_eq!(report["violations"][0]["property"], "leader-completeness");
     }
+}
 
+#[test]
+fn run_mentions_no_violation_if_there_is_none() {
     let report = Folder::with(&[("story", SCRIPT)]).text("run story", 0);
+
     assert!(!report.contains("violation"), "{report}");
 }

@@ -1,16 +1,18 @@
 //! Prepared questions, and how classes answered.
 
+use expect_test::expect;
 use kvorum_course::Tallies;
 use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, PreparedQuestion};
 use kvorum_script::text::decode;
 use proptest::prelude::proptest;
 
-use crate::teacher_tools::cells;
+use crate::teacher_tools::parse_csv;
 
-const PLAIN: &str =
+const TWO_QUESTIONS: &str =
     "Who leads?\n- n1\n* The first to ask\nBecause: It’s quick.\n\nMore?\n- Yes\n- No\n";
 
-fn expected() -> Vec<PreparedQuestion> {
+/// Returns what `TWO_QUESTIONS` should parse to.
+fn parsed_questions() -> Vec<PreparedQuestion> {
     let question = |text: &str, choices: [&str; 2]| PreparedQuestion {
         text: text.to_string(),
         choices: choices.map(str::to_string).into(),
@@ -22,9 +24,9 @@ fn expected() -> Vec<PreparedQuestion> {
 }
 
 #[test]
-fn questions_are_read_as_people_write_them() {
+fn common_list_styles_parse_to_the_same_questions() {
     for text in [
-        PLAIN,
+        TWO_QUESTIONS,
         "# Week 3\n\n1. Who leads?\n  a) n1\n  *b) The first to ask\n  Why: It’s quick.\n\
          2. More?\n  a) Yes\n  b) No",
         "Who leads?\nA. n1\nB. The first to ask\nANSWER: B\nExplanation: It’s quick.\nMore?\n\
@@ -38,78 +40,103 @@ fn questions_are_read_as_people_write_them() {
         "Who leads?\n– n1\n– The first to ask\nAnswer: the first to ask\nBecause: It’s quick.\n\n\
          More?\n- Yes\n- No\n",
     ] {
-        assert_eq!(PreparedQuestion::read_all(text), Ok(expected()), "{text}");
+        assert_eq!(PreparedQuestion::read_all(text), Ok(parsed_questions()), "{text}");
     }
 }
 
 #[test]
-fn questions_are_read_as_editors_save_them() {
-    let windows = PLAIN.replace('\n', "\r\n");
+fn questions_parse_in_any_common_encoding_and_line_ending() {
+    let windows = TWO_QUESTIONS.replace('\n', "\r\n");
     let utf16 = format!("\u{feff}{windows}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let legacy = windows.chars().map(|it| u8::try_from(it).unwrap_or(0x92)).collect();
-    let marked = format!("\u{feff}{windows}").into_bytes();
-    for bytes in [utf16, legacy, marked, PLAIN.replace('\n', "\r").into_bytes()] {
-        assert_eq!(PreparedQuestion::read_all(&decode(&bytes).0), Ok(expected()), "{bytes:?}");
+    // The only non-ASCII character is the apostrophe, which is 0x92 in Windows-1252.
+    let windows_1252 = windows.chars().map(|it| u8::try_from(it).unwrap_or(0x92)).collect();
+    let utf8_with_bom = format!("\u{feff}{windows}").into_bytes();
+
+    for bytes in
+        [utf16, windows_1252, utf8_with_bom, TWO_QUESTIONS.replace('\n', "\r").into_bytes()]
+    {
+        assert_eq!(
+            PreparedQuestion::read_all(&decode(&bytes).0),
+            Ok(parsed_questions()),
+            "{bytes:?}"
+        );
     }
 }
 
 #[test]
-fn what_only_looks_like_a_mark_stays_in_the_answer() {
-    let read =
-        PreparedQuestion::read_all("Why: is 2 * 3 six?\n- -1\n- a. b. c\n* 2 * 3\n- B\n").unwrap();
-    assert_eq!(read[0].text, "Why: is 2 * 3 six?");
-    assert_eq!(
-        (&read[0].choices[0], &read[0].choices[2..]),
-        (&"-1".into(), &["2 * 3".to_string(), "B".into()][..])
-    );
-    assert_eq!(read[0].right, Some(2));
+fn text_that_resembles_a_list_marker_or_keyword_is_kept() {
+    let text = "Why: is 2 * 3 six?\n- -1\n- a. b. c\n* 2 * 3\n- B\n";
+
+    let question = &PreparedQuestion::read_all(text).unwrap()[0];
+
+    assert_eq!(question.text, "Why: is 2 * 3 six?");
+    assert_eq!(question.choices[0], "-1");
+    assert_eq!(question.choices[2..], ["2 * 3", "B"]);
+    assert_eq!(question.right, Some(2));
+}
+
+#[track_caller]
+fn parse_error(text: &str) -> String {
+    PreparedQuestion::read_all(text).expect_err("the text is invalid").to_string()
 }
 
 #[test]
-fn a_question_that_cannot_be_asked_is_refused_with_its_line() {
-    let nine: String = (1..=9).map(|number| format!("- n{number}\n")).collect();
-    for (text, why) in [
-        (
-            "Quiz\n\nWho?\n- n1\n- n2".to_string(),
-            "line 1: this question needs at least two answers",
-        ),
-        ("- n1\n- n2".to_string(), "line 1: this answer appears before"),
-        (
-            format!("{PLAIN}\nWho?\n* n1\n* n2\n- n3"),
-            "line 10: this question has more than one correct",
-        ),
-        (
-            "Who?\n* n1\n- n2\nAnswer: B".to_string(),
-            "line 1: this question has more than one correct",
-        ),
-        ("Who?\n- n1\n- n2\nAnswer: C".to_string(), "line 1: “C” isn't one of"),
-        ("Who?\n- n1\n- n1".to_string(), "line 1: this question has an empty or duplicate answer"),
-        (
-            "Who?\n- n1\n- n2\nWhy: So.".to_string(),
-            "line 1: this question has an explanation but no correct",
-        ),
-        (format!("Who?\n{nine}"), "line 1: this question has more than 8"),
-        (
-            format!("{}?\n- n1\n- n2", "é".repeat(400)),
-            "line 1: this question, one of its answers, or its explanation is longer than 400",
-        ),
-        (PLAIN.repeat(1_000), "the questions exceed the limit of 20000"),
-        ("{\\rtf1\\ansi Who?}".to_string(), "this isn't plain text"),
-        ("PK\u{3}\u{4}\u{14}\0".to_string(), "this isn't plain text"),
-    ] {
-        let said = PreparedQuestion::read_all(&text).expect_err(why).to_string();
-        assert!(said.starts_with(why), "{said}");
-    }
+fn a_malformed_list_of_answers_is_rejected_with_its_line_number() {
+    let title_without_answers = "Quiz\n\nWho?\n- n1\n- n2";
+    expect![""].assert_eq(&parse_error(title_without_answers));
+
+    let answers_without_question = "- n1\n- n2";
+    expect![""].assert_eq(&parse_error(answers_without_question));
+
+    let duplicate_answers = "Who?\n- n1\n- n1";
+    expect![""].assert_eq(&parse_error(duplicate_answers));
+}
+
+#[test]
+fn an_ambiguous_or_missing_correct_answer_is_rejected_with_its_line_number() {
+    let two_starred = format!("{TWO_QUESTIONS}\nWho?\n* n1\n* n2\n- n3");
+    expect![""].assert_eq(&parse_error(&two_starred));
+
+    let star_contradicts_letter = "Who?\n* n1\n- n2\nAnswer: B";
+    expect![""].assert_eq(&parse_error(star_contradicts_letter));
+
+    let unknown_letter = "Who?\n- n1\n- n2\nAnswer: C";
+    expect![""].assert_eq(&parse_error(unknown_letter));
+
+    let explanation_only = "Who?\n- n1\n- n2\nWhy: So.";
+    expect![""].assert_eq(&parse_error(explanation_only));
+}
+
+#[test]
+fn questions_that_exceed_a_size_limit_are_rejected() {
+    let nine_answers: String = (1..=9).map(|number| format!("- n{number}\n")).collect();
+    expect![""].assert_eq(&parse_error(&format!("Who?\n{nine_answers}")));
+
+    let long_question = format!("{}?\n- n1\n- n2", "é".repeat(400));
+    expect![""].assert_eq(&parse_error(&long_question));
+
+    let long_file = TWO_QUESTIONS.repeat(1_000);
+    expect![""].assert_eq(&parse_error(&long_file));
+}
+
+#[test]
+fn word_processor_files_are_rejected() {
+    let rtf = "{\\rtf1\\ansi Who?}";
+    expect![""].assert_eq(&parse_error(rtf));
+
+    let docx = "PK\u{3}\u{4}\u{14}\0";
+    expect![""].assert_eq(&parse_error(docx));
 }
 
 proptest! {
     #[test]
-    fn whatever_is_read_reaches_the_class_unchanged(
+    fn any_parsed_question_converts_to_commands_without_changes(
         text in "Q\n([-*•] ?[a-cé(). *✓]{0,5}\n|Answer: .\n|Why: é\n|Q\n|\n){2,5}"
     ) {
         for question in PreparedQuestion::read_all(&text).unwrap_or_default() {
             let PreparedQuestion { text, choices, right, because } = question.clone();
             assert!(right.is_none_or(|right| usize::from(right) < choices.len()));
+
             let put = Command::Put { text, choices, is_of_lesson: false };
             let right = right.map(|choice| Command::Right { choice, because });
             assert_eq!(question.commands(), [put].into_iter().chain(right).collect::<Vec<_>>());
@@ -117,8 +144,9 @@ proptest! {
     }
 }
 
-/// The host's view of a question with this many answers.
-fn view(number: u32, answered: usize, tally: Option<[u32; 2]>) -> HostView {
+/// Returns the host's view of question `number` after `answered` people have responded. Its text
+/// and choices look like spreadsheet formulas.
+fn host_view(number: u32, answered: usize, tally: Option<[u32; 2]>) -> HostView {
     let person = Person { client: None, name: "Ada".into(), is_here: true, has_answered: true };
     let mut view = HostView { people: vec![person; answered], ..HostView::default() };
     view.class.question = Some(ClassQuestion {
@@ -133,17 +161,25 @@ fn view(number: u32, answered: usize, tally: Option<[u32; 2]>) -> HostView {
     view
 }
 
-#[test]
-fn each_answered_question_has_one_tally_and_no_formula_in_its_table() {
+/// Records two classes, with the IDs 7 and 8, that each answered one question.
+fn sample_tallies() -> Tallies {
     let mut tallies = Tallies::default();
-    tallies.note(7, &view(1, 1, None), "first");
-    tallies.note(7, &view(1, 3, Some([1, 2])), "later");
+    tallies.note(7, &host_view(1, 1, None), "first");
+    tallies.note(7, &host_view(1, 3, Some([1, 2])), "later");
     tallies.note(7, &HostView::default(), "withdrawn");
-    tallies.note(7, &view(2, 0, None), "nobody answers");
-    tallies.note(8, &view(1, 2, None), "another class");
+    tallies.note(7, &host_view(2, 0, None), "nobody answers");
+    tallies.note(8, &host_view(1, 2, None), "another class");
+    tallies
+}
+
+#[test]
+fn the_csv_has_the_latest_tally_of_each_answered_question_with_formulas_escaped() {
+    let tallies = sample_tallies();
+
+    // A leading apostrophe stops a spreadsheet from evaluating the cell.
     let text = "'=1+1, or \"what\"?";
     assert_eq!(
-        cells(&tallies.to_csv(), b','),
+        parse_csv(&tallies.to_csv(), b','),
         [
             ["asked", "number", "question", "answer", "right", "votes", "answered"],
             ["first", "1", text, "'@n1", "false", "1", "3"],
@@ -152,9 +188,31 @@ fn each_answered_question_has_one_tally_and_no_formula_in_its_table() {
             ["another class", "1", text, "-1", "", "", "2"],
         ]
     );
-    let kept = tallies.to_text();
-    assert!(!kept.contains("Ada"), "no names are kept");
-    assert_eq!((Tallies::parse(&kept), Tallies::parse(&kept[1..])), (Some(tallies.clone()), None));
-    (2..600).for_each(|number| tallies.note(8, &view(number, 1, None), ""));
-    assert_eq!((tallies.count(), tallies.of_class(7).count()), (500, 0));
+}
+
+#[test]
+fn saved_tallies_contain_no_names() {
+    assert!(!sample_tallies().to_text().contains("Ada"));
+}
+
+#[test]
+fn saved_tallies_are_restored_unless_they_are_damaged() {
+    let tallies = sample_tallies();
+
+    let saved = tallies.to_text();
+
+    assert_eq!(Tallies::parse(&saved), Some(tallies));
+    assert_eq!(Tallies::parse(&saved[1..]), None);
+}
+
+#[test]
+fn only_the_latest_500_tallies_are_kept() {
+    let mut tallies = sample_tallies();
+
+    for number in 2..600 {
+        tallies.note(8, &host_view(number, 1, None), "");
+    }
+
+    assert_eq!(tallies.count(), 500);
+    assert_eq!(tallies.of_class(7).count(), 0, "the oldest tally was dropped");
 }

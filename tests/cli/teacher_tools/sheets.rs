@@ -1,10 +1,11 @@
 //! The sheets of lessons, and their answer keys.
 
+use expect_test::expect;
 use kvorum_course::{Entry, Feedback, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::escaped;
 use kvorum_render::drawing::lesson::sheet::{Reader, sheet, sheet_with_feedback};
 
-fn sheet_of(text: &str) -> Result<Worksheet, String> {
+fn worksheet_for(text: &str) -> Result<Worksheet, String> {
     Worksheet::of(&Lesson::parse(text).expect("a lesson"))
 }
 
@@ -12,14 +13,21 @@ fn sheet_of(text: &str) -> Result<Worksheet, String> {
 fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers() {
     kvorum_sim::program::install(&kvorum_js::JavaScript);
     for entry in LESSONS {
-        let made = sheet_of(entry.text).unwrap_or_else(|why| panic!("{}: {why}", entry.id));
-        let asked = entry.text.matches("\n#predict ").count();
-        let (student, teacher) = (sheet(&made, Reader::Student), sheet(&made, Reader::Teacher));
-        assert_eq!(student.matches("<svg").count(), asked, "{}", entry.id);
-        assert_eq!(teacher.matches("class=\"right\"").count(), asked, "{}", entry.id);
+        let worksheet =
+            worksheet_for(entry.text).unwrap_or_else(|why| panic!("{}: {why}", entry.id));
+        let question_count = entry.text.matches("\n#predict ").count();
+        let student = sheet(&worksheet, Reader::Student);
+        let teacher = sheet(&worksheet, Reader::Teacher);
+
+        // Each question has a picture, and only the teacher's copy marks its answer.
+        assert_eq!(student.matches("<svg").count(), question_count, "{}", entry.id);
+        assert_eq!(teacher.matches("class=\"right\"").count(), question_count, "{}", entry.id);
         assert!(!student.contains("class=\"right\""), "{}", entry.id);
+
+        // The summary and the explanations would give the answers away.
         assert!(!student.contains(&escaped(entry.about())), "{}", entry.id);
-        for because in made.questions.iter().filter_map(|it| it.because.as_deref()) {
+        for because in worksheet.questions.iter().filter_map(|it| it.because.as_deref()) {
+            // Code spans become HTML, so compare only the text before the first one.
             let because = escaped(because.split('`').next().unwrap());
             assert!(teacher.contains(&because) && !student.contains(&because), "{because}");
         }
@@ -30,27 +38,32 @@ fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers(
 fn only_the_key_explains_the_wrong_choices() {
     let text = "# T\n#\n#id t\n#chapter t\ncluster 3\n#: Intro.\nwait 0s\n#predict How many?\n\
         #choice Two :: right\n#feedback Unused.\n#choice One :: wrong\n#feedback Too few.\n";
-    let (made, feedback) = (sheet_of(text).unwrap(), Feedback::parse(text));
-    let key = sheet_with_feedback(&made, &feedback, Reader::Teacher);
+    let worksheet = worksheet_for(text).unwrap();
+    let feedback = Feedback::parse(text);
+
+    let key = sheet_with_feedback(&worksheet, &feedback, Reader::Teacher);
     assert!(key.contains("<b>Why not B?</b> Too few.") && !key.contains("Unused."));
-    assert!(!sheet_with_feedback(&made, &feedback, Reader::Student).contains("Too few."));
+    assert!(!sheet_with_feedback(&worksheet, &feedback, Reader::Student).contains("Too few."));
 }
 
 #[test]
-fn the_key_has_what_came_true_and_the_picture_shows_the_instant_before() {
-    let made = sheet_of(Entry::named("one-copy").unwrap().text).unwrap();
-    let told: Vec<_> = made.questions.iter().map(|it| (it.right, it.view.nodes.len())).collect();
-    assert_eq!(told, [(0, 1), (2, 2), (1, 3)]);
-    let student = sheet(&made, Reader::Student);
+fn a_worksheet_shows_the_cluster_before_each_question_and_the_key_gives_the_outcome() {
+    let worksheet = worksheet_for(Entry::named("one-copy").unwrap().text).unwrap();
+
+    let answers_and_cluster_sizes: Vec<_> =
+        worksheet.questions.iter().map(|it| (it.right, it.view.nodes.len())).collect();
+    assert_eq!(answers_and_cluster_sizes, [(0, 1), (2, 2), (1, 3)]);
+
+    let student = sheet(&worksheet, Reader::Student);
     assert!(student.contains("add a third node") && !student.contains("To prevent conflicts"));
-    assert!(sheet(&made, Reader::Teacher).contains("B: It will succeed"));
+    assert!(sheet(&worksheet, Reader::Teacher).contains("B: It will succeed"));
 }
 
 /// The engine decides which answer comes true, so a wrong claim would mark another one as right.
 #[test]
-fn the_right_answers_on_other_protocols_are_those_that_their_lessons_explain() {
+fn lessons_on_other_protocols_mark_the_intended_answers_as_correct() {
     kvorum_sim::program::install(&kvorum_js::JavaScript);
-    for (id, wanted) in [
+    for (id, expected) in [
         ("primary-backup", ["Yes, n3 takes over", "Two", "Lima, the write that n1 accepted"]),
         (
             "quorum",
@@ -69,23 +82,35 @@ fn the_right_answers_on_other_protocols_are_those_that_their_lessons_explain() {
             ["70, the same amount as before", "No result until n1 is back", "40/30"],
         ),
     ] {
-        let made = sheet_of(Entry::named(id).unwrap().text).unwrap();
-        let right: Vec<&str> = made.questions.iter().map(|it| &*it.choices[it.right]).collect();
-        assert_eq!(right, wanted, "{id}");
+        let worksheet = worksheet_for(Entry::named(id).unwrap().text).unwrap();
+        let right: Vec<&str> =
+            worksheet.questions.iter().map(|it| &*it.choices[it.right]).collect();
+        assert_eq!(right, expected, "{id}");
     }
 }
 
+/// Returns a lesson that kills n1 and is full of HTML. Its choice "Yes" is correct if `claim` holds.
+fn custom_lesson(claim: &str) -> String {
+    format!(
+        "# <script>\n# A & B\n#id own\n#chapter own\ncluster 3 seed 1\n#: Wait.\nwait leader\n\
+         #predict Is <b>n1</b> down?\n#choice `<no>` :: n2 is down\n#choice Yes :: {claim}\n\
+         kill n1\n"
+    )
+}
+
 #[test]
-fn a_teachers_own_lesson_stays_text_and_one_without_a_right_answer_is_refused() {
-    let lesson = |claim: &str| {
-        format!(
-            "# <script>\n# A & B\n#id own\n#chapter own\ncluster 3 seed 1\n#: Wait.\nwait leader\n\
-             #predict Is <b>n1</b> down?\n#choice `<no>` :: n2 is down\n#choice Yes :: {claim}\n\
-             kill n1\n"
-        )
-    };
-    let file = sheet(&sheet_of(&lesson("n1 is down")).unwrap(), Reader::Teacher);
-    assert!(file.contains("<code>&lt;no&gt;</code>") && file.contains("B: Yes"), "{file}");
-    assert!(!file.contains("<script>") && !file.contains("<b>n1"));
-    assert_eq!(sheet_of(&lesson("n3 is down")).unwrap_err(), "no answer to step 2 comes true");
+fn html_in_a_custom_lesson_is_escaped_in_its_answer_key() {
+    let worksheet = worksheet_for(&custom_lesson("n1 is down")).unwrap();
+
+    let key = sheet(&worksheet, Reader::Teacher);
+
+    assert!(key.contains("<code>&lt;no&gt;</code>") && key.contains("B: Yes"), "{key}");
+    assert!(!key.contains("<script>") && !key.contains("<b>n1"));
+}
+
+#[test]
+fn a_lesson_whose_question_has_no_correct_answer_gets_no_worksheet() {
+    let error = worksheet_for(&custom_lesson("n3 is down")).unwrap_err();
+
+    expect![""].assert_eq(&error);
 }
