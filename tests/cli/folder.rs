@@ -17,13 +17,13 @@ impl Folder {
         for (name, text) in files {
             let file = folder.path().join(name);
             fs::create_dir_all(file.parent().expect("a parent")).expect("a subfolder");
-            fs::write(file, text).expect("the folder takes files");
+            fs::write(file, text).expect("the folder is writable");
         }
         Self(folder)
     }
 
-    /// A shell writes the file: a child that another test forks while we have it open would make it
-    /// "busy".
+    /// Uses a shell to write the file. If this process had it open while another test forked,
+    /// running it would fail with "text file busy".
     #[cfg(unix)]
     pub(crate) fn add_executable(&self, name: &str, text: &str) {
         let mut shell = Command::new("sh");
@@ -42,7 +42,7 @@ impl Folder {
         names
     }
 
-    /// The command with these arguments, which are separated by single spaces.
+    /// Builds a `kvorum` command from arguments that are separated by single spaces.
     pub(crate) fn command(&self, arguments: &str) -> Command {
         let mut command = binary::command(&[]);
         command.args(arguments.split(' ')).current_dir(self.0.path()).stdin(Stdio::null());
@@ -50,7 +50,7 @@ impl Folder {
         command
     }
 
-    /// Runs a command that must end with this status, and returns its stdout and stderr.
+    /// Runs a command that must exit with `status`, and returns its stdout and stderr.
     pub(crate) fn output(&self, arguments: &str, status: i32) -> (String, String) {
         expect_status(binary::output_of(&mut self.command(arguments)), status)
     }
@@ -65,12 +65,17 @@ impl Folder {
     }
 }
 
+/// Asserts that a command exited with `status`, and returns its stdout and stderr.
+#[track_caller]
 pub(crate) fn expect_status(output: Output, status: i32) -> (String, String) {
     let (code, stdout, stderr) = binary::status_and_streams(output);
     assert_eq!(code, Some(status), "{stdout}{stderr}");
     (stdout, stderr)
 }
 
+#[track_caller]
 pub(crate) fn assert_has(text: &str, parts: &[&str]) {
-    parts.iter().for_each(|part| assert!(text.contains(part), "no `{part}` in:\n{text}"));
+    for part in parts {
+        assert!(text.contains(part), "no `{part}` in:\n{text}");
+    }
 }

@@ -1,11 +1,12 @@
-//! `kvorum import`: the changes of leader, what it has left out, and what it refuses.
+//! `kvorum import`, which reads the logs of a real cluster and reports its leader changes.
 
 use std::fs::{self, File};
 use std::path::Path;
 
-use serde_json::json;
+use serde_json::Value;
 
-use super::judgments::{assert_has, kvorum, kvorum_json};
+use crate::folder::{Folder, assert_has};
+use crate::scratch::{json_with_status, run_with_status};
 
 fn excerpt(name: &str) -> String {
     format!("{}/tests/library/readers/samples/excerpts/{name}", env!("CARGO_MANIFEST_DIR"))
@@ -14,7 +15,7 @@ fn excerpt(name: &str) -> String {
 #[test]
 fn each_change_of_leader_is_listed_with_its_causes() {
     let import = ["import", &excerpt("slow-disk.log"), "--save", "slow-disk.trace"];
-    let said = kvorum(&import, 0);
+    let output = run_with_status(&import, 0);
     let lines = [
         "7 of 7 lines understood\n",
         "2025-03-01 10:00:00.000  n1 becomes the leader in term 7.\n  Unknown: Kvorum can't \
@@ -23,93 +24,138 @@ fn each_change_of_leader_is_listed_with_its_causes() {
          known leader for at least 0.897 s.\n  2025-03-01 10:05:00.000  n1: its disk is slow: slow \
          fdatasync, took 2.4s (slow-disk.log, line 2)\n",
     ];
-    assert_has(&said, &lines);
-    assert!(said.ends_with(&kvorum(&["replay", "slow-disk.trace"], 0)), "{said}");
-    let change = &kvorum_json(&import, 0)["leader_changes"][1];
-    let found = json!([
-        change["from"],
-        change["to"],
-        change["leaderless_us"],
-        change["causes"][0]["kind"],
-        change["unknown"]
-    ]);
-    assert_eq!(found, json!(["n1", "n2", 897_000, "slow-disk", null]));
+
+    assert_has(&output, &lines);
+
+    // Replaying the saved trace prints the same report.
+    assert!(output.ends_with(&run_with_status(&["replay", "slow-disk.trace"], 0)), "{output}");
+
+    let change = &json_with_status(&import, 0)["leader_changes"][1];
+    assert_eq!(change["from"], "n1");
+    assert_eq!(change["to"], "n2");
+    assert_eq!(change["leaderless_us"], 897_000);
+    assert_eq!(change["causes"][0]["kind"], "slow-disk");
+    assert_eq!(change["unknown"], Value::Null);
 }
 
 #[test]
-fn other_runs_and_unused_lines_are_named() {
-    let said = kvorum(&["import", &excerpt("consul-and-nomad.log"), "--save", "products.trace"], 0);
-    assert_has(&said, &["The report covers only this run.", "line 1: the cluster of Consul\n"]);
-    let said = kvorum(&["import", &excerpt("overlapping-paste.log"), "--save", "paste.trace"], 0);
+fn a_log_with_two_clusters_is_reported_as_covering_only_one() {
+    let output = run_with_status(
+        &["import", &excerpt("consul-and-nomad.log"), "--save", "products.trace"],
+        0,
+    );
+
+    assert_has(&output, &["The report covers only this run.", "line 1: the cluster of Consul\n"]);
+}
+
+#[test]
+fn repeated_and_unused_lines_are_reported() {
+    let output =
+        run_with_status(&["import", &excerpt("overlapping-paste.log"), "--save", "paste.trace"], 0);
+
     assert_has(
-        &said,
+        &output,
         &[
             "Skipped 2 lines that had already appeared",
             "didn't produce an event:\n",
             "line 5: ...\n",
         ],
     );
-    assert!(!said.contains("off by a second"), "its times have milliseconds: {said}");
-    let said = kvorum(&["import", &excerpt("cut-first-line.log"), "--save", "cut.trace"], 0);
-    assert_has(&said, &["off by a second"]);
+
+    // This log has milliseconds, so there is no warning about precision.
+    assert!(!output.contains("off by a second"), "{output}");
 }
 
 #[test]
-fn the_notes_reach_the_json_and_a_replay_of_the_log() {
-    let (log, note) = (excerpt("newest-first.log"), "has its newest line first");
+fn timestamps_in_whole_seconds_come_with_a_warning() {
+    let output =
+        run_with_status(&["import", &excerpt("cut-first-line.log"), "--save", "cut.trace"], 0);
+
+    assert_has(&output, &["off by a second"]);
+}
+
+#[test]
+fn a_note_about_line_order_appears_in_the_text_the_json_and_a_replay() {
+    let log = excerpt("newest-first.log");
+    let note = "has its newest line first";
     let import = ["import", &log, "--save", "reversed.trace"];
-    assert_eq!(kvorum(&import, 0).matches(note).count(), 1);
-    assert_has(&kvorum_json(&import, 0)["notes"].to_string(), &[note]);
-    assert_has(&kvorum(&["replay", &log], 0), &[note]);
+
+    assert_eq!(run_with_status(&import, 0).matches(note).count(), 1);
+    assert_has(&json_with_status(&import, 0)["notes"].to_string(), &[note]);
+    assert_has(&run_with_status(&["replay", &log], 0), &[note]);
 }
 
 #[test]
-fn a_journal_without_years_has_its_times() {
-    let (first, second) = (excerpt("time-zone-a.log"), excerpt("time-zone-b.log"));
-    let said = kvorum(&["import", &first, &second, "--save", "journal.trace"], 0);
-    assert_has(&said, &["\nMar 01 14:00:00  n2", "why n1 had a higher term"]);
+fn timestamps_without_a_year_are_shown_as_they_were_logged() {
+    let first = excerpt("time-zone-a.log");
+    let second = excerpt("time-zone-b.log");
+    let output = run_with_status(&["import", &first, &second, "--save", "journal.trace"], 0);
+
+    assert_has(&output, &["\nMar 01 14:00:00  n2", "why n1 had a higher term"]);
 }
 
 #[test]
-fn a_refusal_names_its_cause() {
-    let said = kvorum(&["import", &excerpt("array.json"), "--save", "refused.trace"], 2);
-    assert_has(&said, &["array.json: Kvorum reads JSON with one object per line", "jq -c"]);
+fn a_json_array_is_rejected_with_a_command_that_converts_it() {
+    let output = run_with_status(&["import", &excerpt("array.json"), "--save", "refused.trace"], 2);
+
+    assert_has(&output, &["array.json: Kvorum reads JSON with one object per line", "jq -c"]);
+}
+
+#[test]
+fn logs_over_the_total_size_limit_are_rejected() {
+    // The file is under the limit, but importing it twice is not.
     let huge = Path::new(env!("CARGO_TARGET_TMPDIR")).join("huge.log");
     File::create(&huge).and_then(|file| file.set_len(300 << 20)).expect("a sparse file");
-    let said = kvorum(&["import", "huge.log", "huge.log", "--save", "refused.trace"], 2);
+
+    let output = run_with_status(&["import", "huge.log", "huge.log", "--save", "refused.trace"], 2);
     fs::remove_file(huge).expect("it exists");
-    assert_has(&said, &["The logs total 600 MB, but Kvorum can import at most 512 MB."]);
+
+    assert_has(&output, &["The logs total 600 MB, but Kvorum can import at most 512 MB."]);
 }
 
 #[test]
-fn a_leader_without_a_card_is_named_and_missing_times_are_not_made_up() {
+fn a_leader_that_is_not_a_known_node_is_reported_by_name() {
     let import = ["import", &excerpt("announced-leader.log"), "--save", "announced.trace"];
-    assert_has(&kvorum(&import, 0), &["09:00:02.300  birch has taken over from n1"]);
-    let change = &kvorum_json(&import, 0)["leader_changes"][0];
-    assert_eq!(json!([change["to"], change["to_name"]]), json!([null, "birch"]));
-    kvorum(&["import", &excerpt("no-times.log"), "--save", "no-times.trace"], 0);
-    let said = kvorum(&["replay", "no-times.trace"], 0);
+    assert_has(&run_with_status(&import, 0), &["09:00:02.300  birch has taken over from n1"]);
+
+    let change = &json_with_status(&import, 0)["leader_changes"][0];
+    assert_eq!(change["to"], Value::Null);
+    assert_eq!(change["to_name"], "birch");
+}
+
+#[test]
+fn a_log_without_timestamps_is_reported_without_times() {
+    run_with_status(&["import", &excerpt("no-times.log"), "--save", "no-times.trace"], 0);
+    let output = run_with_status(&["replay", "no-times.trace"], 0);
+
     assert_has(
-        &said,
+        &output,
         &["(no timestamps available):\nn1 takes over from n2 in term 6; the time without"],
     );
 }
 
 #[test]
-fn each_nodes_knowledge_is_told_and_a_known_log_needs_no_patterns() {
+fn the_time_that_a_node_spent_without_a_leader_is_reported() {
     let import = ["import", &excerpt("unreachable-voters.log"), "--save", "voters.trace"];
     let lines =
         ["10:00:00.000  n1 had no known leader for at least 10.000 s", "connection refused"];
-    assert_has(&kvorum(&import, 0), &lines);
-    let report = kvorum_json(&import, 0);
+    assert_has(&run_with_status(&import, 0), &lines);
+
+    let report = json_with_status(&import, 0);
     assert_eq!(report["knowledge"]["n1"][0]["leaderless_us"], 10_000_000);
     assert_eq!(report["leader_changes"][0]["leaderless_node"], "n1");
-    let said = kvorum(&["import", &excerpt("late-heartbeat.log"), "--save", "late.trace"], 0);
+}
+
+#[test]
+fn a_recognized_log_without_leader_changes_does_not_suggest_patterns() {
+    let output =
+        run_with_status(&["import", &excerpt("late-heartbeat.log"), "--save", "late.trace"], 0);
+
     assert_has(
-        &said,
+        &output,
         &["etcd logs", "don't show any leader changes", "n1: its heartbeats are late"],
     );
-    assert!(!said.contains("--patterns"), "{said}");
+    assert!(!output.contains("--patterns"), "{output}");
 }
 
 #[test]
@@ -118,10 +164,62 @@ fn a_period_is_listed_once_when_etcd_reports_its_new_leader_in_two_lines() {
         ("../etcd-text-2.log", "n1 followed n2 in term 7.\n"),
         ("../etcd-json-2.log", "n1 followed n3 in term 6.\n"),
     ] {
-        let report = kvorum(&["import", &excerpt(name), "--save", "periods.trace"], 0);
+        let report = run_with_status(&["import", &excerpt(name), "--save", "periods.trace"], 0);
         assert_eq!(report.matches(period).count(), 1, "{report}");
 
+        // The line after the period quotes the log line that it came from.
         let (_, evidence) = report.split_once(period).unwrap();
         assert_has(evidence.lines().next().unwrap(), &["changed leader from"]);
+    }
+}
+
+/// Creates two logs in a custom format, in which `a` and `b` both win term 2. The file `table` has
+/// the patterns for them, and `wrong` is neither valid patterns nor a valid mapping.
+fn folder_with_custom_logs() -> Folder {
+    Folder::with(&[
+        ("logs/a.log", "hello\n10:00:01 a wins 2"),
+        ("logs/b.log", "10:00:02 b wins 2"),
+        ("logs/table", "leader {node} wins {term}"),
+        ("logs/wrong", "\nwins"),
+    ])
+}
+
+/// Runs `kvorum` in `folder`, asserts its exit status, and returns stdout followed by stderr.
+fn run_in(folder: &Folder, arguments: &str, status: i32) -> String {
+    let (stdout, stderr) = folder.output(arguments, status);
+    format!("{stdout}{stderr}")
+}
+
+#[test]
+fn custom_logs_are_read_with_patterns_and_checked() {
+    let folder = folder_with_custom_logs();
+
+    // One log alone shows nothing wrong.
+    let output = run_in(&folder, "import --save logs/saved --patterns logs/table logs/a.log", 0);
+    assert_has(&output, &["logs/a.log: 1 of 2 lines understood\nn1 is a\n"]);
+
+    // Together, the logs show two leaders in one term, and so does the saved trace.
+    let output =
+        run_in(&folder, "import --save logs/saved --patterns logs/table logs/a.log logs/b.log", 1);
+    let replayed = run_in(&folder, "replay logs/saved", 1);
+    assert_has(&replayed, &["n1 and n2 both became leader in term 2"]);
+    assert!(output.ends_with(&replayed), "{output}");
+}
+
+#[test]
+fn invalid_import_arguments_are_rejected_with_a_reason() {
+    let folder = folder_with_custom_logs();
+    run_in(&folder, "import --save logs/saved --patterns logs/table logs/a.log logs/b.log", 1);
+
+    for (arguments, reason) in [
+        ("logs/a.log", "write a patterns file and pass it to --patterns"),
+        ("logs/none.log", "logs/none.log: can't be read"),
+        ("logs/saved", "logs/saved won't be overwritten"),
+        ("--patterns logs/wrong logs/a.log", "logs/wrong: line 2: `wins` is not a keyword"),
+        ("--mapping logs/wrong logs/a.log", "logs/wrong: the mapping is not valid JSON"),
+        ("--patterns logs/table logs/a.log --run 2", "only one run"),
+    ] {
+        let error = run_in(&folder, &format!("import --save logs/saved {arguments}"), 2);
+        assert_has(&error, &[reason]);
     }
 }

@@ -1,42 +1,67 @@
-//! `kvorum run` accepts and refuses a lesson as the page does.
+//! `kvorum run` accepts and rejects the same lessons as the app does.
 
-use std::fs;
-use std::path::Path;
+use expect_test::expect;
 
-use super::judgments::{assert_has, kvorum};
+use crate::folder::assert_has;
+use crate::scratch::{run_with_status, write_file};
 
-const HEAD: &str = "# A talk\n#\n#id talk\n#chapter mine\ncluster 3 seed 7\n";
+/// The first five lines of a valid lesson.
+const HEADER: &str = "# A talk\n#\n#id talk\n#chapter mine\ncluster 3 seed 7\n";
 
-fn run(name: &str, text: &str, status: i32) -> String {
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("lesson-{name}.kvorum"));
-    fs::write(&file, text).expect("a file can be written");
-    kvorum(&["run", &file.to_string_lossy()], status)
+/// Runs a lesson by its relative path, so that the output doesn't mention the temporary folder.
+fn run_lesson(name: &str, lesson: &str, status: i32) -> String {
+    let file = format!("lesson-{name}.kvorum");
+    write_file(&file, lesson);
+    run_with_status(&["run", &file], status)
 }
 
 #[test]
-fn a_lesson_that_the_page_refuses_fails() {
-    let questions =
+fn a_lesson_without_a_title_fails() {
+    let output = run_lesson("title", "cluster 3\n#: A caption.\nwait leader\n", 1);
+
+    expect![""].assert_eq(&output);
+}
+
+#[test]
+fn a_lesson_with_an_unknown_directive_fails() {
+    let output = run_lesson("directive", &format!("{HEADER}#caption a\n"), 1);
+
+    expect![""].assert_eq(&output);
+}
+
+#[test]
+fn a_lesson_with_a_timed_command_fails() {
+    let output = run_lesson("command", &format!("{HEADER}#: a\nat 1s heal\n"), 1);
+
+    expect![""].assert_eq(&output);
+}
+
+#[test]
+fn a_lesson_fails_if_a_prediction_has_no_correct_choice() {
+    // The cluster reaches neither term 8 nor term 9.
+    let steps =
         "#: a\nwait leader\n#predict Who?\n#choice n8 :: term 8\n#choice n9 :: term 9\nheal\n";
-    for (name, text, why) in [
-        ("title", "cluster 3\n#: A caption.\nwait leader\n".to_string(), "it has no title"),
-        ("directive", format!("{HEAD}#caption a\n"), "#:, #id, #chapter"),
-        ("command", format!("{HEAD}#: a\nat 1s heal\n"), "line 7, column 1"),
-        ("answers", format!("{HEAD}{questions}"), "no answer to step 2 comes true"),
-    ] {
-        assert_has(&run(name, &text, 1), &[why]);
-    }
+
+    let output = run_lesson("answers", &format!("{HEADER}{steps}"), 1);
+
+    expect![""].assert_eq(&output);
 }
 
 #[test]
-fn in_a_lesson_an_expectation_waits() {
-    let text = format!(
-        "{HEAD}#: Time passes.\nwait 50ms\n#: A write.\nset a 1 &\nexpect value a 1 on all\n"
-    );
-    assert_has(&run("waits", &text, 0), &["set a 1", "1 passed"]);
+fn an_expectation_in_a_lesson_waits_until_it_holds() {
+    // `&` doesn't wait for the write, so the expectation is false at first.
+    let steps = "#: Time passes.\nwait 50ms\n#: A write.\nset a 1 &\nexpect value a 1 on all\n";
+
+    let output = run_lesson("waits", &format!("{HEADER}{steps}"), 0);
+
+    assert_has(&output, &["set a 1", "1 passed"]);
 }
 
 #[test]
-fn a_lesson_that_was_edited_in_c54103bf_plays_to_the_same_end() {
+fn a_lesson_edited_in_version_0_5_0_still_ends_at_the_same_time() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/0.5.0/edited-lesson.kvorum");
-    assert_has(&kvorum(&["run", file], 0), &["ended at 3.367s", "1 passed"]);
+
+    let output = run_with_status(&["run", file], 0);
+
+    assert_has(&output, &["ended at 3.367s", "1 passed"]);
 }

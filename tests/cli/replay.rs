@@ -1,24 +1,23 @@
-//! `kvorum replay`: plays what the page shares and saves, and refuses damaged input with a
-//! reason.
-
-use std::path::{Path, PathBuf};
-use std::process::Output;
+//! `kvorum replay`, which replays the links, saved runs, and traces that the app produces.
 
 use kvorum_course::COUNTEREXAMPLES;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::Behavior;
 use kvorum_trace::Observation;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::binary;
+use crate::folder::{Folder, assert_has, expect_status};
+use crate::scratch::{json_with_status, run_with_status, write_file};
 
-fn replay(arguments: &[&str]) -> Output {
-    binary::run(&[&["replay"], arguments].concat())
+/// Runs `kvorum replay`, asserts that it exits with `status`, and returns its stdout.
+fn replay_stdout(arguments: &[&str], status: i32) -> String {
+    expect_status(binary::run(&[&["replay"], arguments].concat()), status).0
 }
 
-/// Half a second, a killed node, a write, and half a second more.
-fn a_run() -> Playground {
+/// Runs five nodes for one second. Halfway through, it kills n2 and sets `color` to `blue`.
+fn run_with_kill_and_write() -> Playground {
     let mut playground = Playground::new(5, 42);
     let mut inputs = vec![Input::Speed(Speed::new(1_000))];
     inputs.extend(vec![Input::Advance(RealTime::from_millis(1)); 500]);
@@ -26,87 +25,110 @@ fn a_run() -> Playground {
     inputs.push(Input::Console("set color blue".to_string()));
     inputs.extend(vec![Input::Advance(RealTime::from_millis(1)); 500]);
     for input in inputs {
-        playground.apply(input).expect("all of it can be done");
+        playground.apply(input).expect("the input is valid");
     }
     playground
 }
 
-fn file(name: &str, text: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    std::fs::write(&path, text).expect("the folder for tests can be written to");
-    path
-}
-
-fn digest(output: &Output) -> String {
-    let object: Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
-    assert_eq!(object["verdicts"]["linearizability"], "holds");
-    object["digest"].as_str().expect("a digest").to_string()
-}
-
 #[test]
-fn a_link_and_a_file_are_played_to_the_same_digest() {
-    let playground = a_run();
+fn a_link_and_a_saved_file_replay_to_the_digest_of_the_original_run() {
+    let playground = run_with_kill_and_write();
     let link = format!("http://localhost:8080/#{}", playground.bookmark().to_fragment());
-    let kept = file("kept.kvorum", &playground.archive().to_string());
-    let linked = file("link.txt", &link);
-    for run in [link.as_str(), &kept.to_string_lossy(), &linked.to_string_lossy()] {
-        let output = replay(&[run, "--json"]);
-        assert_eq!(output.status.code(), Some(0), "{run}");
-        assert_eq!(digest(&output), playground.digest().to_string(), "{run}");
-    }
-    let text = String::from_utf8(replay(&[&link]).stdout).expect("text");
-    for words in ["at 1.000000 s", "n2: down", "color = blue", "election-safety: holds"] {
-        assert!(text.contains(words), "{words} is not in:\n{text}");
+    let saved_file = write_file("kept.kvorum", &playground.archive().to_string());
+    let file_with_link = write_file("link.txt", &link);
+
+    for run in [&link, &saved_file, &file_with_link] {
+        let report = json_with_status(&["replay", run], 0);
+        assert_eq!(report["digest"], playground.digest().to_string(), "{run}");
+        assert_eq!(report["verdicts"]["linearizability"], "holds", "{run}");
     }
 }
 
-/// A counterexample ends where its property breaks.
 #[test]
-fn a_broken_run_is_told_with_the_microsecond_at_which_it_broke() {
-    let archive = COUNTEREXAMPLES[0].archive().expect("it is a famous run's script");
-    let (at, property) =
-        (archive.branches[0].played.at.as_micros(), COUNTEREXAMPLES[0].rule.about().falls);
-    let kept = file("broken.kvorum", &archive.to_string());
-    let output = replay(&[&kept.to_string_lossy(), "--end"]);
-    assert_eq!(output.status.code(), Some(1));
-    let text = String::from_utf8(output.stdout).expect("text");
-    let line = format!("{property}: VIOLATED at {}.{:06} s: ", at / 1_000_000, at % 1_000_000);
-    assert!(text.contains(&line), "{line} is not in:\n{text}");
-    let output = replay(&[&kept.to_string_lossy(), "--end", "--json"]);
-    let object: Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
-    assert_eq!(object["verdicts"][property]["broken_at_us"], at);
-    assert_eq!(object["at_us"], at);
+fn a_replay_prints_the_final_state_and_the_verdicts() {
+    let link =
+        format!("http://localhost:8080/#{}", run_with_kill_and_write().bookmark().to_fragment());
+
+    let text = replay_stdout(&[&link], 0);
+
+    assert_has(&text, &["at 1.000000 s", "n2: down", "color = blue", "election-safety: holds"]);
 }
 
-/// A file saved by the page is a script too.
+#[test]
+fn a_violation_is_reported_with_the_microsecond_at_which_it_happened() {
+    // A counterexample ends at the moment when its property is violated.
+    let archive = COUNTEREXAMPLES[0].archive().expect("the counterexample runs");
+    let end_us = archive.branches[0].played.at.as_micros();
+    let property = COUNTEREXAMPLES[0].rule.about().falls;
+    let file = write_file("broken.kvorum", &archive.to_string());
+
+    let text = replay_stdout(&[&file, "--end"], 1);
+    let seconds = format!("{}.{:06}", end_us / 1_000_000, end_us % 1_000_000);
+    assert_has(&text, &[&format!("{property}: VIOLATED at {seconds} s: ")]);
+
+    let report = json_with_status(&["replay", &file, "--end"], 1);
+    assert_eq!(report["verdicts"][property]["broken_at_us"], end_us);
+    assert_eq!(report["at_us"], end_us);
+}
+
 #[test]
 fn a_saved_run_can_be_run_as_a_script() {
-    let kept = file("script.kvorum", &a_run().archive().to_string());
-    let output = binary::output_of(binary::command(&["run"]).arg(kept));
-    assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stdout));
+    let file = write_file("script.kvorum", &run_with_kill_and_write().archive().to_string());
+
+    run_with_status(&["run", &file], 0);
+}
+
+/// This is how someone would investigate a script that failed in CI.
+#[test]
+fn a_failing_script_can_be_linked_saved_replayed_and_exported() {
+    let script = "cluster 3 seed 7\r\nwait leader\r\nset color “dark blue”\r\n\
+        expect value color red on all\r\n";
+    let folder = Folder::with(&[("a.kvorum", script)]);
+
+    let output = folder.text("run a.kvorum --link --save run.kvorum", 1);
+    let link = output.lines().map(str::trim).find(|line| line.starts_with("http")).expect("a link");
+    assert!(folder.0.path().join("run.kvorum").exists());
+
+    // The link, the script, and the saved run all replay to the same value.
+    for run in [link, "a.kvorum", "run.kvorum"] {
+        let output = binary::run_in(folder.0.path(), &["replay", run]);
+        assert_has(&String::from_utf8_lossy(&output.stdout), &["color = dark blue"]);
+    }
+
+    folder.text("export jepsen a.kvorum --into histories", 0);
+    assert!(folder.0.path().join("histories/color.edn").exists());
+}
+
+#[track_caller]
+fn assert_replay_is_rejected(run: &str, reason: &str) {
+    let (_, stderr) = expect_status(binary::run(&["replay", run]), 2);
+    assert_has(&stderr, &[reason]);
 }
 
 #[test]
-fn what_is_no_run_is_refused_with_a_reason() {
-    let playground = a_run();
+fn a_truncated_link_or_file_is_rejected_as_damaged() {
+    let playground = run_with_kill_and_write();
+
     let link = playground.bookmark().to_fragment();
+    assert_replay_is_rejected(&link[..link.len() - 9], "damaged");
+
     let text = playground.archive().to_string();
-    let cut = file("cut.kvorum", &text[..text.len() - 30]);
-    let newer = text_without_checksum(&text)
-        .replace(&format!("behavior {}", Behavior::NEWEST), "behavior 900");
-    let newer = file("newer.kvorum", &newer);
-    let cases = [
-        (link[..link.len() - 9].to_string(), "damaged"),
-        (cut.to_string_lossy().into_owned(), "damaged"),
-        (newer.to_string_lossy().into_owned(), "needs a newer version of Kvorum"),
-        ("no/such/file".to_string(), "no/such/file"),
-    ];
-    for (run, reason) in cases {
-        let output = replay(&[&run]);
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{run}: {said}");
-        assert!(said.contains(reason), "{run}: {said}");
-    }
+    assert_replay_is_rejected(&write_file("cut.kvorum", &text[..text.len() - 30]), "damaged");
+}
+
+#[test]
+fn a_run_from_a_newer_simulation_version_is_rejected() {
+    // With its checksum, the edited file would be rejected as damaged instead.
+    let text = text_without_checksum(&run_with_kill_and_write().archive().to_string());
+    let text = text.replace(&format!("behavior {}", Behavior::NEWEST), "behavior 900");
+    let file = write_file("newer.kvorum", &text);
+
+    assert_replay_is_rejected(&file, "needs a newer version of Kvorum");
+}
+
+#[test]
+fn a_missing_file_is_rejected_with_its_path() {
+    assert_replay_is_rejected("no/such/file", "no/such/file");
 }
 
 fn text_without_checksum(text: &str) -> String {
@@ -114,100 +136,110 @@ fn text_without_checksum(text: &str) -> String {
     lines.map(|line| format!("{line}\n")).collect()
 }
 
-/// Version 0.1.0 answered a removal later. The page opens such a run, too.
 #[test]
-fn a_run_that_plays_differently_now_is_played_by_its_times_and_says_so() {
+fn an_old_run_that_diverges_is_replayed_to_its_end_with_a_warning() {
+    // Version 0.1.0 responded later to a request to remove a node.
     let run = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/tests/recorded/0.1.0/two-branches-that-differ.kvorum"
     );
-    let output = replay(&[run, "--json"]);
-    assert_eq!(output.status.code(), Some(0));
-    let object: Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
-    let event = object["differs_from_event"].as_u64().expect("an event");
-    assert_eq!((object["at_us"].as_u64(), event > 493), (Some(9_400_000), true), "{event}");
-    let text = String::from_utf8(replay(&[run]).stdout).expect("text");
-    assert!(text.contains("replays the run differently starting at event"), "{text}");
-    assert!(text.contains("shape = round"), "the last action was done, too: {text}");
+    let warning = "replays the run differently starting at event";
 
-    let output = binary::run(&["export", "text", run]);
-    assert!(output.status.success() && !output.stdout.is_empty());
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains("replays the run differently starting at event"), "{said}");
+    // The first 493 events, at least, are still the same.
+    let report: Value = serde_json::from_str(&replay_stdout(&[run, "--json"], 0)).expect("JSON");
+    let first_difference = report["differs_from_event"].as_u64().expect("an event number");
+    assert!(first_difference > 493, "{first_difference}");
+    assert_eq!(report["at_us"], 9_400_000);
+
+    // The run's last action sets `shape`.
+    assert_has(&replay_stdout(&[run], 0), &[warning, "shape = round"]);
+
+    // An export warns on stderr.
+    let (stdout, stderr) = expect_status(binary::run(&["export", "text", run]), 0);
+    assert!(!stdout.is_empty());
+    assert_has(&stderr, &[warning]);
 }
 
-const KILLED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/observed/leader_killed.trace");
+const LEADER_KILLED: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/observed/leader_killed.trace");
 const TWO_LEADERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/observed/two_leaders.trace");
 
-/// The exit status, and what was printed.
-fn printed(output: Output) -> (Option<i32>, String) {
-    let said = [output.stdout, output.stderr].concat();
-    (output.status.code(), String::from_utf8(said).expect("text"))
+#[test]
+fn a_trace_without_violations_passes_and_shows_the_final_state() {
+    let text = run_with_status(&["replay", LEADER_KILLED], 0);
+
+    assert_has(&text, &["n1: leader, term 3, 12 entries, 12 committed; color = green\n"]);
 }
 
 #[test]
-fn a_trace_is_judged_with_the_facts_that_contradict_each_other() {
-    let (status, text) = printed(replay(&[KILLED]));
-    assert_eq!(status, Some(0), "{text}");
-    assert!(
-        text.contains("n1: leader, term 3, 12 entries, 12 committed; color = green\n"),
-        "{text}"
-    );
+fn the_report_for_a_trace_with_two_leaders_matches_the_manual() {
+    let text = run_with_status(&["replay", TWO_LEADERS], 1);
 
-    // The document shows the whole report.
-    let (status, text) = printed(replay(&[TWO_LEADERS]));
-    assert_eq!(status, Some(1), "{text}");
-    let document = include_str!("../../docs/test-your-system/logs.md");
-    assert!(document.contains(&format!("```text\n{text}```")), "{text}");
-
-    let (status, text) = printed(replay(&[TWO_LEADERS, "--json"]));
-    let object: Value = serde_json::from_str(&text).expect("one JSON object");
-    assert_eq!((status, &object["nodes"][0]["store"]), (Some(1), &Value::Null));
-    let second = &object["verdicts"]["one-vote"]["facts"][1];
-    assert_eq!(
-        (&second["fact"], &second["at_us"]),
-        (&json!("n2 votes for n3 in term 1"), &json!(135_000))
-    );
-    let operations = object["without_order"].as_array().expect("a list").iter();
-    assert_eq!(
-        operations.map(|it| &it["operation"]).collect::<Vec<_>>(),
-        ["set color blue", "get color"]
-    );
+    let manual = include_str!("../../docs/test-your-system/logs.md");
+    assert!(manual.contains(&format!("```text\n{text}```")), "{text}");
 }
 
 #[test]
-fn a_link_to_a_trace_is_judged_up_to_its_instant() {
-    let text = std::fs::read_to_string(TWO_LEADERS).expect("the trace");
-    let mut trace = Observation::of_file(&text).expect("a trace");
-    trace.apply(Input::Seek(Time::from_micros(120_000))).expect("an instant");
-    let link = format!("http://localhost:8080/#{}", trace.to_fragment().expect("a link"));
-    let mail = file("trace-in-mail.txt", &format!("Look at this:\n{link}\n"));
-    for run in [link.as_str(), &mail.to_string_lossy()] {
-        let (status, text) = printed(replay(&[run]));
-        assert!(
-            status == Some(0)
-                && text.contains("at 0.120000 s")
-                && !text.contains("is the leader of term"),
-            "{text}"
-        );
-        assert_eq!(printed(replay(&[run, "--end"])), printed(replay(&[TWO_LEADERS])));
+fn the_json_for_a_trace_with_violations_lists_the_conflicting_facts() {
+    let report = json_with_status(&["replay", TWO_LEADERS], 1);
+    assert_eq!(report["nodes"][0]["store"], Value::Null);
+
+    let second_vote = &report["verdicts"]["one-vote"]["facts"][1];
+    assert_eq!(second_vote["fact"], "n2 votes for n3 in term 1");
+    assert_eq!(second_vote["at_us"], 135_000);
+
+    // These are the operations that can't be linearized.
+    let unordered = report["without_order"].as_array().expect("a list");
+    let operations: Vec<_> = unordered.iter().map(|item| &item["operation"]).collect();
+    assert_eq!(operations, ["set color blue", "get color"]);
+}
+
+/// Returns a link to the trace with two leaders, positioned before the second vote at 135 ms.
+fn link_to_trace_at_120_ms() -> String {
+    let text = std::fs::read_to_string(TWO_LEADERS).expect("the trace is readable");
+    let mut trace = Observation::of_file(&text).expect("a valid trace");
+    trace.apply(Input::Seek(Time::from_micros(120_000))).expect("a time within the trace");
+    format!("http://localhost:8080/#{}", trace.to_fragment().expect("a link"))
+}
+
+#[test]
+fn a_link_to_a_trace_is_checked_only_up_to_its_position() {
+    let link = link_to_trace_at_120_ms();
+    let email = write_file("trace-in-mail.txt", &format!("Look at this:\n{link}\n"));
+    let full_report = run_with_status(&["replay", TWO_LEADERS], 1);
+
+    for run in [&link, &email] {
+        let text = run_with_status(&["replay", run], 0);
+        assert!(text.contains("at 0.120000 s"), "{text}");
+        assert!(!text.contains("is the leader of term"), "{text}");
+
+        // `--end` checks the rest of the trace too.
+        assert_eq!(run_with_status(&["replay", run, "--end"], 1), full_report);
     }
-    let (status, text) = printed(replay(&[&link[..link.len() - 9]]));
-    assert!(status == Some(2) && text.contains("damaged"), "{text}");
 }
 
 #[test]
-fn a_trace_is_exported_unless_the_format_compares() {
-    let export = |format| printed(binary::run(&["export", format, KILLED]));
-    let cases = [
-        ("text", 0, "Saved: `color = green`."),
-        ("storyboard", 0, "n2 is killed"),
-        ("stage", 0, "green"),
-        ("states", 2, "can't compare states"),
-        ("branches", 2, "no branches"),
-    ];
-    for (format, expected, words) in cases {
-        let (status, text) = export(format);
-        assert!(status == Some(expected) && text.contains(words), "{format}: {text}");
-    }
+fn a_truncated_link_to_a_trace_is_rejected_as_damaged() {
+    let link = link_to_trace_at_120_ms();
+
+    let error = run_with_status(&["replay", &link[..link.len() - 9]], 2);
+
+    assert_has(&error, &["damaged"]);
+}
+
+#[test]
+fn a_trace_can_be_exported_in_formats_that_show_one_run() {
+    let export = |format: &str| run_with_status(&["export", format, LEADER_KILLED], 0);
+
+    assert_has(&export("text"), &["Saved: `color = green`."]);
+    assert_has(&export("storyboard"), &["n2 is killed"]);
+    assert_has(&export("stage"), &["green"]);
+}
+
+#[test]
+fn a_trace_cannot_be_exported_in_formats_that_compare() {
+    let export_error = |format: &str| run_with_status(&["export", format, LEADER_KILLED], 2);
+
+    assert_has(&export_error("states"), &["can't compare states"]);
+    assert_has(&export_error("branches"), &["no branches"]);
 }

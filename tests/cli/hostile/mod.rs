@@ -1,28 +1,27 @@
-//! Programs that hang, or exhaust the memory or the stack. Kvorum ends them, and says why.
+//! Programs that hang, exhaust memory, or overflow the stack in ways that the JavaScript engine may
+//! not notice. Kvorum must stop them and say why.
 
-use std::fs;
 use std::io::{BufRead, BufReader};
-use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use expect_test::expect;
 use kvorum_course::{Answer, EXERCISES, ExerciseProgram};
 use kvorum_process::worker;
 use kvorum_sim::program::Source;
 use serde_json::Value;
 
-use crate::binary;
+use crate::{binary, scratch};
 
-/// No guard of the engine notices these three. A built-in iterates without end, and runs no
-/// instruction.
+/// Loops forever inside a built-in function, where the engine counts no instructions.
 const HANGS: &str = "({ start() { new Set({ [Symbol.iterator]: () => ({ next: Object }) }) } })";
 
-/// A text plus a number is not measured.
-const HOARDS: &str = "({ start() { const s = 'x'.padEnd(4e6), all = []; for (let i = 0; i < 500; \
-    i++) all.push(s + 1) } })";
+/// Allocates 2 GB by adding numbers to a string, which the engine doesn't measure.
+const EXHAUSTS_MEMORY: &str = "({ start() { const s = 'x'.padEnd(4e6), all = []; for (let i = 0; \
+    i < 500; i++) all.push(s + 1) } })";
 
-/// The parser calls itself for each operator.
-fn overflows() -> String {
+/// Returns a program that overflows the stack of the parser, which recurses for each `!`.
+fn stack_overflow_program() -> String {
     format!("({{ start() {{ {}1 }} }})", "!".repeat(190_000))
 }
 
@@ -30,28 +29,29 @@ const LOW_STEP_LIMIT: (&str, &str) = ("KVORUM_STEP_SECONDS", "1");
 const LOW_MEMORY_LIMIT: (&str, &str) = ("KVORUM_MEMORY_MB", "200");
 
 /// Returns the exit status, stdout and stderr.
-fn kvorum(arguments: &[&str], limits: &[(&str, &str)]) -> (Option<i32>, String, String) {
+fn run_with_limits(arguments: &[&str], limits: &[(&str, &str)]) -> (Option<i32>, String, String) {
     let mut command = binary::command(arguments);
     // On a busy machine, filling the memory can take longer than a step may.
     command.env("KVORUM_STEP_SECONDS", "60").envs(limits.iter().copied());
     binary::status_and_streams(binary::output_of(&mut command))
 }
 
-fn file(name: &str, text: &str) -> String {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("hostile-{name}"));
-    fs::write(&path, text).expect("the folder for tests can be written to");
-    path.display().to_string()
+fn write_input(name: &str, text: &str) -> String {
+    scratch::write_file(&format!("hostile-{name}"), text)
 }
 
-/// A file with an answer to the first exercise.
-fn answer(name: &str, program: &str) -> String {
+/// Writes `program` as a submission for the first exercise, and returns the file's path.
+fn write_submission(name: &str, program: &str) -> String {
     let program = ExerciseProgram { stage: &EXERCISES[0], source: Source::new(program) };
-    file(name, &format!("http://localhost:8080/#{}", Answer::for_stage(&program).to_fragment()))
+    write_input(
+        name,
+        &format!("http://localhost:8080/#{}", Answer::for_stage(&program).to_fragment()),
+    )
 }
 
-/// Why each answer failed, or `passed`.
-fn results(answers: &[&str], limits: &[(&str, &str)]) -> Vec<String> {
-    let (status, rows, errors) = kvorum(&[&["grade", "--json"], answers].concat(), limits);
+/// Grades the submissions, and returns `passed` or the reason for failing for each one.
+fn grade_results(answers: &[&str], limits: &[(&str, &str)]) -> Vec<String> {
+    let (status, rows, errors) = run_with_limits(&[&["grade", "--json"], answers].concat(), limits);
     assert_eq!((status, &*errors), (Some(1), ""), "{rows}");
     let rows: Vec<Value> = serde_json::from_str(&rows).expect("JSON");
     let result = |row: &Value| {
@@ -65,90 +65,119 @@ fn results(answers: &[&str], limits: &[(&str, &str)]) -> Vec<String> {
 }
 
 #[test]
-fn a_guard_fails_one_answer_of_a_class() {
+fn a_submission_that_hits_an_engine_limit_does_not_affect_the_others() {
     let class = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/hostile/class");
-    let [ada, max, zoe] = &results(&[class], &[])[..] else { panic!("three answers") };
+
+    // Max's program builds arrays or strings that are too long. The other two are correct.
+    let [ada, max, zoe] = &grade_results(&[class], &[])[..] else { panic!("three answers") };
+
     assert_eq!([ada, zoe], ["passed"; 2]);
     assert!(max.contains("the arrays or strings are too long for one step"), "{max}");
 }
 
 #[test]
-fn answers_that_exhaust_memory_or_stack_fail_alone() {
+fn submissions_that_exhaust_memory_or_the_stack_do_not_affect_the_others() {
     let answers = [
-        answer("hoards.txt", HOARDS),
-        answer("overflows.txt", &overflows()),
-        answer("correct.txt", &EXERCISES[0].solution()),
+        write_submission("hoards.txt", EXHAUSTS_MEMORY),
+        write_submission("overflows.txt", &stack_overflow_program()),
+        write_submission("correct.txt", &EXERCISES[0].solution()),
     ];
+
     assert_eq!(
-        results(&answers.each_ref().map(String::as_str), &[LOW_MEMORY_LIMIT]),
+        grade_results(&answers.each_ref().map(String::as_str), &[LOW_MEMORY_LIMIT]),
         ["the program needs too much memory", "the program is nested too deeply", "passed"]
     );
 }
 
-/// It has no correct answer beside it, which a busy machine could fail under so low a limit.
+/// There's no correct submission for comparison, since it might exceed this limit on a busy
+/// machine.
 #[test]
-fn an_answer_that_hangs_fails() {
-    let results = results(&[&answer("hangs.txt", HANGS)], &[LOW_STEP_LIMIT]);
+fn a_submission_that_hangs_fails_as_too_slow() {
+    let results = grade_results(&[&write_submission("hangs.txt", HANGS)], &[LOW_STEP_LIMIT]);
+
     assert_eq!(results, ["the program is too slow to be graded"]);
 }
 
-/// The last line on stderr of a command that could not be carried out.
-fn refusal(arguments: &[&str], limits: &[(&str, &str)]) -> String {
-    let (status, _, errors) = kvorum(arguments, limits);
+/// Asserts that the command exits with status 2, and returns the last line of its stderr.
+fn last_error_line(arguments: &[&str], limits: &[(&str, &str)]) -> String {
+    let (status, _, errors) = run_with_limits(arguments, limits);
     assert_eq!(status, Some(2), "{errors}");
     errors.lines().last().unwrap_or_default().to_owned()
 }
 
-#[test]
-fn a_search_ends_with_a_sentence() {
-    let swarm = |name, program, limits| {
-        refusal(&["swarm", "--seeds", "0..1", "--program", &file(name, program)], limits)
-    };
-    let said = swarm("hangs.js", HANGS, &[LOW_STEP_LIMIT]);
-    assert!(said.contains("took more than 1 s") && said.contains("KVORUM_STEP_SECONDS"), "{said}");
-    let said = swarm("hoards.js", HOARDS, &[LOW_MEMORY_LIMIT]);
-    assert!(said.contains("more than 200 MB") && said.contains("KVORUM_MEMORY_MB"), "{said}");
-    let program = overflows();
-    let said = swarm("overflows.js", &program, &[]);
-    assert!(said.starts_with("error: The simulation crashed"), "{said}");
+/// Searches one seed with a program that must abort the search, and returns the error.
+fn search_error(name: &str, program: &str, limits: &[(&str, &str)]) -> String {
+    last_error_line(&["swarm", "--seeds", "0..1", "--program", &write_input(name, program)], limits)
 }
 
 #[test]
-fn a_program_inside_a_script_is_limited_too() {
-    let script = file("hoards.kvorum", &format!("cluster 1\nprogram \"{HOARDS}\"\nwait 1s\n"));
+fn a_search_stops_a_hanging_program_and_names_the_time_limit() {
+    let error = search_error("hangs.js", HANGS, &[LOW_STEP_LIMIT]);
+
+    assert!(error.contains("took more than 1 s"), "{error}");
+    assert!(error.contains("KVORUM_STEP_SECONDS"), "{error}");
+}
+
+#[test]
+fn a_search_stops_a_program_that_exhausts_memory_and_names_the_limit() {
+    let error = search_error("hoards.js", EXHAUSTS_MEMORY, &[LOW_MEMORY_LIMIT]);
+
+    expect![""].assert_eq(&error);
+}
+
+#[test]
+fn a_search_reports_a_stack_overflow_as_a_crash() {
+    let error = search_error("overflows.js", &stack_overflow_program(), &[]);
+
+    assert!(error.starts_with("error: The simulation crashed"), "{error}");
+}
+
+#[test]
+fn the_memory_limit_applies_to_a_program_inside_a_script() {
+    let script = write_input(
+        "hoards.kvorum",
+        &format!("cluster 1\nprogram \"{EXHAUSTS_MEMORY}\"\nwait 1s\n"),
+    );
+
     for command in [&["run"][..], &["trace"], &["replay"], &["export", "text"]] {
-        let said = refusal(&[command, &[&script]].concat(), &[LOW_MEMORY_LIMIT]);
-        assert!(said.contains("more than 200 MB"), "{command:?}: {said}");
+        let error = last_error_line(&[command, &[&script]].concat(), &[LOW_MEMORY_LIMIT]);
+        assert!(error.contains("more than 200 MB"), "{command:?}: {error}");
     }
 }
 
 #[test]
-fn the_built_in_raft_has_no_limit() {
-    let script = file("plain.kvorum", "cluster 5\nwait 60s\n");
-    let (status, _, errors) = kvorum(&["run", &script], &[("KVORUM_MEMORY_MB", "1")]);
+fn the_memory_limit_does_not_apply_to_the_built_in_raft() {
+    let script = write_input("plain.kvorum", "cluster 5\nwait 60s\n");
+
+    let (status, _, errors) = run_with_limits(&["run", &script], &[("KVORUM_MEMORY_MB", "1")]);
     assert_eq!(status, Some(0), "{errors}");
 }
 
 #[test]
-fn a_wrong_limit_fails_no_student() {
-    let answer = answer("unlimited.txt", &EXERCISES[0].solution());
-    let said = refusal(&["grade", &answer], &[("KVORUM_MEMORY_MB", "2GB")]);
-    assert_eq!(said, "error: KVORUM_MEMORY_MB must be a whole number above 0, not `2GB`.");
+fn an_invalid_limit_is_a_usage_error_rather_than_a_failing_grade() {
+    let answer = write_submission("unlimited.txt", &EXERCISES[0].solution());
+
+    let error = last_error_line(&["grade", &answer], &[("KVORUM_MEMORY_MB", "2GB")]);
+
+    expect![""].assert_eq(&error);
 }
 
 #[test]
-fn a_program_that_hangs_ends_with_a_killed_kvorum() {
-    let first = file("first.kvorum", "cluster 1\n");
-    let second = file("hangs.kvorum", &format!("cluster 1\nprogram \"{HANGS}\"\nwait 1s\n"));
+fn killing_kvorum_also_stops_a_worker_that_hangs() {
+    let first = write_input("first.kvorum", "cluster 1\n");
+    let second = write_input("hangs.kvorum", &format!("cluster 1\nprogram \"{HANGS}\"\nwait 1s\n"));
     let mut command = binary::command(&["run", "--json", &first, &second]);
     command.env("KVORUM_STEP_SECONDS", "60");
     let mut kvorum =
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+
+    // Once the first script has printed its result, the worker moves on to the one that hangs.
     let mut lines = BufReader::new(kvorum.stdout.take().expect("its output")).lines();
     assert!(lines.next().is_some(), "the first script has run");
     kvorum.kill().expect("it runs");
-    // This waits until the worker has closed stderr. One that ran into its limit would say so
-    // there.
+
+    // This waits until the worker has closed stderr. A worker that outlived Kvorum would
+    // eventually report its time limit there.
     let output = kvorum.wait_with_output().expect("it ends");
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
 }
@@ -157,6 +186,7 @@ fn a_program_that_hangs_ends_with_a_killed_kvorum() {
 fn a_worker_that_never_answers_is_killed() {
     let mut command = Command::new("sleep");
     command.arg("600");
+
     let output = worker::run_job(command, String::new(), Duration::from_millis(10));
     assert_eq!(output.expect("it starts"), None);
 }

@@ -1,42 +1,47 @@
-//! The judge of linearizability decides the histories of busy keys, and judges the answers that the
-//! documents name.
+//! Tests the linearizability checker on histories in which many requests overlap.
 
-use crate::judgments::{assert_has, kvorum, kvorum_json};
+use crate::folder::assert_has;
+use crate::scratch::{json_with_status, run_with_status};
 
-const READ_INDEX: &str =
+const CORRECT_RAFT: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/crates/js/tests/programs/raft/data/read-index.js");
 
-fn input(name: &str) -> String {
+fn fixture(name: &str) -> String {
     format!("{}/tests/cli/linearizability/{name}", env!("CARGO_MANIFEST_DIR"))
 }
 
 #[test]
-fn many_clients_on_one_key_are_judged() {
+fn the_checker_reaches_a_verdict_with_many_clients_on_one_key() {
     for script in ["six-clients-one-key.kvorum", "24-clients-one-key.kvorum"] {
-        let run = kvorum_json(&["run", &input(script)], 0);
+        let run = json_with_status(&["run", &fixture(script)], 0);
+
         assert_eq!(run["judgments"]["linearizability"]["outcome"], "holds", "{script}");
     }
 }
 
 #[test]
-fn every_run_of_a_correct_program_is_judged() {
-    let said = kvorum(&["test", READ_INDEX, "--seed", "1", "--runs", "100"], 0);
-    assert_has(&said, &["linearizability: holds ("]);
-    assert!(!said.contains("too many requests overlapped"), "{said}");
+fn the_checker_gives_up_on_no_run_of_a_correct_program() {
+    let output = run_with_status(&["test", CORRECT_RAFT, "--seed", "1", "--runs", "100"], 0);
+
+    assert_has(&output, &["linearizability: holds ("]);
+    assert!(!output.contains("too many requests overlapped"), "{output}");
 }
 
 #[test]
-fn a_wrong_answer_after_a_busy_stretch_is_found() {
-    let program = input("garbage-when-busy.js");
-    let run = kvorum_json(&["run", "--program", &program, &input("garbage-when-busy.kvorum")], 1);
+fn a_wrong_read_after_many_overlapping_writes_is_a_violation() {
+    // This program answers reads with garbage once ten writes to the key have overlapped.
+    let program = fixture("garbage-when-busy.js");
+    let run =
+        json_with_status(&["run", "--program", &program, &fixture("garbage-when-busy.kvorum")], 1);
+
     assert_eq!(run["judgments"]["linearizability"]["outcome"], "broken");
 }
 
 #[test]
-fn the_answer_to_a_set_only_acknowledges_it() {
-    let program = input("set-result.js");
-    let run = kvorum_json(&["run", "--program", &program, &input("set-result.kvorum")], 0);
+fn the_value_in_the_response_to_a_set_is_ignored() {
+    // This program responds to each `set` with "nonsense" instead of the previous value.
+    let program = fixture("set-result.js");
+    let run = json_with_status(&["run", "--program", &program, &fixture("set-result.kvorum")], 0);
+
     assert_eq!(run["judgments"]["linearizability"]["outcome"], "holds");
-    let reference = include_str!("../../../docs/reference/programs.md");
-    assert_has(reference, &["For a `set`, `before` is ignored"]);
 }

@@ -1,0 +1,97 @@
+//! `kvorum swarm`, which searches many seeds for a violation.
+
+use std::collections::BTreeSet;
+
+use crate::binary;
+use crate::folder::{assert_has, expect_status};
+use crate::scratch::{isolated_command, run_isolated, run_with_status, write_file};
+
+#[test]
+fn each_choice_of_faults_leads_to_a_different_search() {
+    let summaries = ["none", "drop", "delay", "kill", "kill,no-drop"]
+        .map(|faults| run_with_status(&["swarm", "--seeds", "0..4", "--faults", faults], 0));
+
+    let distinct = BTreeSet::from(summaries.clone());
+    assert_eq!(distinct.len(), summaries.len(), "{summaries:?}");
+}
+
+#[test]
+fn a_search_on_real_processes_rejects_the_ask_fault() {
+    let mut search = isolated_command(&["swarm", "--on", "true", "--faults", "ask"]);
+
+    let (_, stderr) = expect_status(binary::output_of(&mut search), 2);
+
+    assert_has(&stderr, &["The `ask` fault deletes keys"]);
+}
+
+#[test]
+fn deeply_nested_arrays_do_not_overflow_the_stack_of_a_search_thread() {
+    let list = format!("{}{}", "[".repeat(96), "]".repeat(96));
+    let path =
+        write_file("deep.js", &format!("({{ start() {{ {list}; }} }})")).display().to_string();
+
+    let (status, output) = run_isolated(&["swarm", "--program", &path, "--seeds", "0..2"]);
+
+    // The search may pass or find a violation, as long as it doesn't crash.
+    assert!(matches!(status, Some(0 | 1)), "{status:?}: {output}");
+}
+
+#[test]
+fn a_search_reports_which_program_fields_it_treats_as_raft_state() {
+    let program = include_str!("../../crates/js/tests/programs/raft/data/own-names.js");
+    let path = write_file("own-names.js", program);
+
+    let (_, output) = run_isolated(&["swarm", "--program", &path, "--seeds", "2..3"]);
+    assert!(output.contains("Kvorum uses `persistent.term` as the term, "), "{output}");
+
+    let (_, output) = run_isolated(&["swarm", "--program", &path, "--seeds", "2..3", "--json"]);
+    assert!(output.contains(r#""commitIndex":"committed""#), "{output}");
+}
+
+const CORRECT_RAFT: &str = include_str!("../../content/programs/raft.js");
+
+/// Writes a Raft program that can vote twice in a term, and returns its path.
+fn write_raft_that_votes_twice(name: &str) -> String {
+    let check = CORRECT_RAFT.lines().find(|line| line.contains("// one vote a term"));
+    write_file(name, &CORRECT_RAFT.replace(check.expect("the check for an earlier vote"), ""))
+}
+
+#[test]
+fn a_search_and_its_link_both_point_to_the_line_that_casts_a_second_vote() {
+    let program = write_raft_that_votes_twice("my raft.js");
+    let diagnosis = [
+        "but has already voted for",
+        "(paper 5.2, Figure 2)\n  line",
+        ":  this.votedFor = from;\n",
+        "it handled RequestVote from n",
+        " votedFor: \"n",
+    ];
+
+    let output =
+        run_with_status(&["swarm", "--program", &program, "--seeds", "0..40", "--link"], 1);
+    assert_has(&output, &diagnosis);
+    assert_has(&output, &["because   82:  let voteGranted = "]);
+
+    // The command for repeating the search quotes the path, which has a space in it.
+    assert_has(&output, &[&format!("--program '{program}'")]);
+
+    // The link can be replayed and exported without the program's file.
+    let link = output.lines().find(|line| line.starts_with("http://")).expect("a link");
+    assert_has(&run_with_status(&["replay", link], 1), &diagnosis);
+    run_with_status(&["export", "csv", link], 0);
+}
+
+#[test]
+fn a_shrunk_counterexample_is_a_script_that_passes_once_the_program_is_fixed() {
+    let buggy = write_raft_that_votes_twice("my shrunk raft.js");
+    let fixed = write_file("fixed.js", CORRECT_RAFT);
+
+    let (_, output) = run_isolated(&["swarm", "--program", &buggy, "--seeds", "0..40", "--shrink"]);
+    let start = output.find("\ncluster ").expect("the start of the script");
+    let (script, _) =
+        output[start..].split_once("\nfirst wrong step").expect("the end of the script");
+    let script = write_file("small.kvorum", script);
+
+    run_with_status(&["run", "--program", &buggy, &script], 1);
+    run_with_status(&["run", "--program", &fixed, &script], 0);
+}
