@@ -10,259 +10,324 @@ use super::mounted::{MountedApp, text};
 use crate::model::layout::main_view::Highlight;
 use crate::ui::highlight::HighlightMarker;
 
-/// Twice real time.
-const FAST: &str = "seed=42&speed=2000";
+/// The URL query for a cluster that plays twice as fast as real time.
+const DOUBLE_SPEED: &str = "seed=42&speed=2000";
 const SUMMARY: &str = "[aria-label='The cluster now']";
-const ALL: [u32; 5] = [1, 2, 3, 4, 5];
+const ALL_NODES: [u32; 5] = [1, 2, 3, 4, 5];
 
+/// Clicks the node's *Kill* button, and waits until its card shows that it's down.
 async fn kill(app: &MountedApp, node: u32) {
     app.click(&format!("Kill n{node}")).await;
     app.find(&format!("#card-{node}[data-status=down]")).await;
 }
 
 #[wasm_bindgen_test]
-async fn a_double_click_kills_and_does_not_restart() {
-    let app = MountedApp::with("seed=42&paused").await;
+async fn double_clicking_kill_does_not_restart_the_node() {
+    let app = MountedApp::mount("seed=42&paused").await;
     kill(&app, 1).await;
-    let second = MouseEvent::new("click").expect("an event");
-    second.init_ui_event_with_a_can_bubble_and_a_cancelable_and_a_view_and_a_detail(
+
+    // The button now says Restart. The last argument is the click count.
+    let second_click = MouseEvent::new("click").expect("an event");
+    second_click.init_ui_event_with_a_can_bubble_and_a_cancelable_and_a_view_and_a_detail(
         "click", true, true, None, 2,
     );
-    app.find("#card-1 .power").await.dispatch_event(&second).expect("a click");
+    app.find("#card-1 .power").await.dispatch_event(&second_click).expect("a click");
+
+    // Once n2 is shown as down, the app must have handled the earlier click too.
     kill(&app, 2).await;
     assert_eq!(app.all(".card[data-status=down]").len(), 2);
 }
 
 #[wasm_bindgen_test]
-async fn the_client_keeps_its_answer_and_the_cards_show_its_key() {
-    let app = with_full_cards().await;
-    app.gets("c", "c").await;
-    app.shows("[data-client=you]", "get c").await;
-    app.shows("[data-client=you] [data-tone=success]", "c").await;
+async fn a_read_shows_its_response_on_the_client_and_its_key_on_every_card() {
+    let app = app_with_full_cards().await;
+
+    // Each key's value is the same as its name.
+    app.assert_get_returns("c", "c").await;
+
+    app.wait_for_text_in("[data-client=you]", "get c").await;
+    app.wait_for_text_in("[data-client=you] [data-tone=success]", "c").await;
+
     let keys = app.all(".card [data-latest] .pair-key");
     assert_eq!(keys.iter().map(|key| text(key)).collect::<Vec<_>>(), ["c"; 5]);
 }
 
 #[wasm_bindgen_test]
-async fn five_followers_are_laid_out_side_by_side() {
-    let app = MountedApp::with("seed=42&paused").await;
+async fn a_new_cluster_has_five_follower_cards_that_do_not_overlap() {
+    let app = MountedApp::mount("seed=42&paused").await;
     assert_eq!(app.all(".card[data-role=follower]").len(), 5);
-    let are_apart = || {
-        let boxes: Vec<_> =
-            app.all(".card").iter().map(|it| it.get_bounding_client_rect()).collect();
-        let overlaps = |one: usize, other: usize| {
-            let (a, b) = (&boxes[one], &boxes[other]);
+
+    let are_laid_out = || {
+        let rects: Vec<_> =
+            app.all(".card").iter().map(|card| card.get_bounding_client_rect()).collect();
+        let overlaps = |card: usize, other: usize| {
+            let (a, b) = (&rects[card], &rects[other]);
             a.left() < b.right()
                 && b.left() < a.right()
                 && a.top() < b.bottom()
                 && b.top() < a.bottom()
         };
-        let is_alone =
-            |one: usize| boxes[one].width() > 0.0 && !(0..one).any(|other| overlaps(one, other));
-        (0..5).all(is_alone).then_some(())
+        let has_own_space = |card: usize| {
+            rects[card].width() > 0.0 && !(0..card).any(|other| overlaps(card, other))
+        };
+        (0..5).all(has_own_space).then_some(())
     };
-    app.until("five cards that don't overlap", are_apart).await;
+    app.wait_for("five cards that don't overlap", are_laid_out).await;
 }
 
 #[wasm_bindgen_test]
-async fn the_address_chooses_the_number_of_nodes() {
-    let app = MountedApp::with("seed=42&nodes=3&paused").await;
+async fn the_url_sets_the_number_of_nodes() {
+    let app = MountedApp::mount("seed=42&nodes=3&paused").await;
+
     assert_eq!(app.all(".card").len(), 3);
 }
 
 #[wasm_bindgen_test]
-async fn the_timers_of_the_browser_elect_one_leader() {
-    let app = MountedApp::with(FAST).await;
-    let leader = app.leader(None).await;
-    app.shows(SUMMARY, &format!("Leader n{leader}")).await;
-    app.until("four followers", || (app.all(".card[data-role=follower]").len() == 4).then_some(()))
-        .await;
+async fn a_playing_cluster_elects_one_leader() {
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+
+    let leader = app.wait_for_leader().await;
+
+    app.wait_for_text_in(SUMMARY, &format!("Leader n{leader}")).await;
+    app.wait_for("four followers", || {
+        (app.all(".card[data-role=follower]").len() == 4).then_some(())
+    })
+    .await;
 }
 
 #[wasm_bindgen_test]
 async fn a_paused_cluster_waits_for_play() {
-    let app = MountedApp::with(&format!("{FAST}&paused")).await;
+    let app = MountedApp::mount(&format!("{DOUBLE_SPEED}&paused")).await;
     let clock = app.find("#clock").await;
-    let start = text(&clock);
+    let start_time = text(&clock);
+
     // At this speed, a playing cluster would have passed every election timeout.
     TimeoutFuture::new(500).await;
-    assert_eq!(text(&clock), start);
+    assert_eq!(text(&clock), start_time);
     assert!(app.all(".card[data-role=leader]").is_empty());
+
     app.click("Play").await;
-    app.leader(None).await;
-    app.until("a clock that moves", || (text(&clock) != start).then_some(())).await;
+    app.wait_for_leader().await;
+    app.wait_for("a clock that moves", || (text(&clock) != start_time).then_some(())).await;
 }
 
 #[wasm_bindgen_test]
-async fn a_key_that_is_set_is_read_back_and_reaches_every_node() {
-    let app = MountedApp::with(FAST).await;
-    app.leader(None).await;
-    let empty = app.digest(&ALL).await;
+async fn a_write_can_be_read_back_and_reaches_every_node() {
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    app.wait_for_leader().await;
+    let empty_digest = app.wait_for_matching_digests(&ALL_NODES).await;
+
     app.set("color", "blue").await;
-    app.gets("color", "blue").await;
-    assert_ne!(app.digest(&ALL).await, empty);
-    for node in ALL {
-        app.shows(&format!("#card-{node} [data-state=applied]"), "blue").await;
+
+    app.assert_get_returns("color", "blue").await;
+    assert_ne!(app.wait_for_matching_digests(&ALL_NODES).await, empty_digest);
+    for node in ALL_NODES {
+        app.wait_for_text_in(&format!("#card-{node} [data-state=applied]"), "blue").await;
     }
 }
 
 #[wasm_bindgen_test]
-async fn a_key_that_nobody_has_set_is_not_found() {
-    let app = MountedApp::with(FAST).await;
-    app.leader(None).await;
-    app.gets("nothing", "not found").await;
+async fn reading_a_missing_key_reports_not_found() {
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    app.wait_for_leader().await;
+
+    app.assert_get_returns("nothing", "not found").await;
 }
 
 #[wasm_bindgen_test]
-async fn a_value_with_markup_stays_text() {
-    let app = MountedApp::with(FAST).await;
-    app.leader(None).await;
+async fn html_in_a_value_is_shown_as_text() {
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    app.wait_for_leader().await;
+
     app.set("tag", "<marquee>").await;
-    app.gets("tag", "<marquee>").await;
+    app.assert_get_returns("tag", "<marquee>").await;
+
     assert!(app.all("marquee").is_empty());
 }
 
 #[wasm_bindgen_test]
 async fn an_added_node_gets_a_card_and_the_data() {
-    let app = MountedApp::with(FAST).await;
-    let leader = app.leader(None).await;
-    let empty = app.digest(&ALL).await;
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    let leader = app.wait_for_leader().await;
+    let empty_digest = app.wait_for_matching_digests(&ALL_NODES).await;
     app.set("color", "blue").await;
+
     app.click("Add node").await;
+
     app.find("#card-6[data-role=follower]").await;
-    assert_ne!(app.digest(&[leader, 6]).await, empty);
-    app.shows(SUMMARY, "of 6").await;
+    assert_ne!(app.wait_for_matching_digests(&[leader, 6]).await, empty_digest);
+    app.wait_for_text_in(SUMMARY, "of 6").await;
 }
 
 #[wasm_bindgen_test]
 async fn a_killed_follower_catches_up_after_its_restart() {
-    let app = MountedApp::with(FAST).await;
-    let leader = app.leader(None).await;
-    let (follower, empty) = (leader % 5 + 1, app.digest(&ALL).await);
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    let leader = app.wait_for_leader().await;
+    let follower = leader % 5 + 1;
+    let empty_digest = app.wait_for_matching_digests(&ALL_NODES).await;
+
+    // The follower misses a write.
     kill(&app, follower).await;
     app.set("color", "blue").await;
+
+    // After the restart, all five nodes agree on a store that is no longer empty.
     app.click(&format!("Restart n{follower}")).await;
-    assert_ne!(app.digest(&ALL).await, empty);
+    assert_ne!(app.wait_for_matching_digests(&ALL_NODES).await, empty_digest);
 }
 
 #[wasm_bindgen_test]
-async fn the_data_survives_the_death_of_the_leader() {
-    let app = MountedApp::with(FAST).await;
-    let first = app.leader(None).await;
+async fn the_cluster_keeps_its_data_and_accepts_writes_after_the_leader_is_killed() {
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    let old_leader = app.wait_for_leader().await;
     app.set("color", "blue").await;
-    kill(&app, first).await;
-    app.leader(Some(first)).await;
-    app.gets("color", "blue").await;
+
+    kill(&app, old_leader).await;
+    app.wait_for_new_leader(old_leader).await;
+
+    app.assert_get_returns("color", "blue").await;
     app.set("shape", "round").await;
-    app.shows(SUMMARY, "No violations seen").await;
+    app.wait_for_text_in(SUMMARY, "No violations seen").await;
 }
 
 #[wasm_bindgen_test]
 async fn an_isolated_leader_is_replaced_and_follows_after_healing() {
-    let app = MountedApp::with(FAST).await;
-    let first = app.leader(None).await;
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    let old_leader = app.wait_for_leader().await;
+
     app.click("Isolate leader").await;
-    app.leader(Some(first)).await;
+    app.wait_for_new_leader(old_leader).await;
+
     app.click("Heal").await;
-    app.find(&format!("#card-{first}[data-role=follower]")).await;
+    app.find(&format!("#card-{old_leader}[data-role=follower]")).await;
 }
 
 #[wasm_bindgen_test]
-async fn the_keyboard_finds_a_card_and_kills_its_node() {
-    let app = MountedApp::with("seed=42&paused").await;
+async fn a_digit_key_focuses_a_card_and_k_kills_its_node() {
+    let app = MountedApp::mount("seed=42&paused").await;
+
     app.press("2");
     app.find("#card-2:focus").await;
+
     app.press("k");
     app.find("#card-2[data-status=down]").await;
     assert_eq!(app.all(".card[data-status=running]").len(), 4);
 }
 
+/// The browser sends `close` asynchronously, so the event can arrive after the dialog has reopened.
 #[wasm_bindgen_test]
-async fn a_late_close_event_leaves_a_dialog_open_that_was_opened_again() {
-    let app = MountedApp::with("seed=42&paused").await;
+async fn a_stale_close_event_does_not_close_an_open_dialog() {
+    let app = MountedApp::mount("seed=42&paused").await;
+
+    // Each of these keys opens a different dialog.
     for key in ["?", "S"] {
         app.press(key);
         let dialog = app.find("dialog[open]").await;
+
+        // Give the app time to react to the event, although it should ignore it.
         dialog.dispatch_event(&Event::new("close").expect("an event")).expect("is sent");
         TimeoutFuture::new(50).await;
         assert!(dialog.has_attribute("open"), "the dialog of the key {key}");
+
+        // The close button still works.
         app.find("dialog[open] .dialog-head > button:last-child").await.click();
-        app.until("no dialog", || app.all("dialog[open]").is_empty().then_some(())).await;
+        app.wait_until_gone("dialog[open]").await;
     }
 }
 
 /// An app whose cards have no room for more keys or entries.
-async fn with_full_cards() -> MountedApp {
-    let app = MountedApp::with(FAST).await;
-    app.leader(None).await;
+async fn app_with_full_cards() -> MountedApp {
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    app.wait_for_leader().await;
     for key in ["a", "b", "c", "d", "e", "f", "g", "h", "x", "y", "z"] {
-        set_on_first_card(&app, key).await;
+        set_and_wait_for_n1(&app, key).await;
     }
     app
 }
 
-async fn set_on_first_card(app: &MountedApp, key: &str) {
+/// Sets `key` to its own name, and waits until n1's card shows the value as applied.
+async fn set_and_wait_for_n1(app: &MountedApp, key: &str) {
     app.set(key, key).await;
-    app.shows("#card-1 [data-state=applied]", key).await;
+    app.wait_for_text_in("#card-1 [data-state=applied]", key).await;
 }
 
 #[wasm_bindgen_test]
-async fn a_new_key_and_its_entry_reuse_the_elements_of_a_full_card() {
-    let app = with_full_cards().await;
+async fn a_full_card_reuses_its_dom_elements_for_a_new_key_and_entry() {
+    let app = app_with_full_cards().await;
     let elements = || app.all("#card-1 :is(.pairs > li, .block)");
     let before = elements();
-    set_on_first_card(&app, "i").await;
+
+    set_and_wait_for_n1(&app, "i").await;
+
     let after = elements();
-    assert!(after.len() > 2 && after.iter().all(|element| before.contains(element)));
+    assert!(after.len() > 2);
+    assert!(after.iter().all(|element| before.contains(element)));
 }
 
 #[wasm_bindgen_test]
-async fn the_mark_on_an_entry_follows_it_into_another_block() {
-    let app = with_full_cards().await;
-    let block = app.find("#card-1 .block:last-child").await;
+async fn a_highlight_follows_its_entry_when_the_log_scrolls() {
+    let app = app_with_full_cards().await;
     let index_of = |block: &HtmlElement| block.get_attribute("data-entry").expect("an index");
-    let index = index_of(&block);
-    let (mut marker, entry) =
-        (HighlightMarker::default(), index.parse().ok().map(Highlight::Entry));
-    let marked = || app.all("#card-1 [data-lit]").iter().map(index_of).collect::<Vec<_>>();
-    marker.mark(entry);
-    set_on_first_card(&app, "i").await;
-    assert_ne!(index_of(&block), index);
-    marker.mark(entry);
-    assert_eq!(marked(), [index]);
+    let highlighted = || app.all("#card-1 [data-lit]").iter().map(index_of).collect::<Vec<_>>();
+
+    // Highlight n1's newest entry.
+    let last_block = app.find("#card-1 .block:last-child").await;
+    let index = index_of(&last_block);
+    let highlight = index.parse().ok().map(Highlight::Entry);
+    let mut marker = HighlightMarker::default();
+    marker.mark(highlight);
+
+    // The card is full, so after another write, the same element shows a different entry.
+    set_and_wait_for_n1(&app, "i").await;
+    assert_ne!(index_of(&last_block), index);
+
+    // Marking again moves the highlight to the element that now shows the original entry.
+    marker.mark(highlight);
+    assert_eq!(highlighted(), [index]);
+
     marker.mark(None);
-    assert!(marked().is_empty());
+    assert!(highlighted().is_empty());
 }
 
+/// While a busy cluster is playing, its cards take turns updating, so some of them lag behind.
 #[wasm_bindgen_test]
-async fn cards_that_take_turns_are_all_up_to_date_at_a_pause() {
-    let app = MountedApp::with(FAST).await;
-    app.leader(None).await;
-    let empty = app.digest(&ALL).await;
+async fn pausing_a_busy_cluster_leaves_no_card_out_of_date() {
+    let app = MountedApp::mount(DOUBLE_SPEED).await;
+    app.wait_for_leader().await;
+    let empty_digest = app.wait_for_matching_digests(&ALL_NODES).await;
+
+    // Keep writing until every card shows a new digest.
     app.enter_line("clients 3 keys 5 writes 100% every 20ms").await;
-    let cards = || app.all(".card").iter().map(|card| text(card)).collect::<Vec<_>>();
-    let is_busy = || cards().iter().all(|card| !card.contains(&format!("#{empty}")));
-    app.until("values on all cards", || is_busy().then_some(())).await;
+    let card_texts = || app.all(".card").iter().map(|card| text(card)).collect::<Vec<_>>();
+    let all_have_data =
+        || card_texts().iter().all(|card| !card.contains(&format!("#{empty_digest}")));
+    app.wait_for("values on all cards", || all_have_data().then_some(())).await;
+
     app.click("Pause").await;
-    app.shows("button.play", "Play").await;
-    let paused = cards();
-    // Cards that were behind would catch up in this time.
+    app.wait_for_text_in("button.play", "Play").await;
+    let text_at_pause = card_texts();
+
+    // A card that was still behind would catch up after 600 ms, which would change its text.
     TimeoutFuture::new(900).await;
-    assert_eq!(cards(), paused);
+    assert_eq!(card_texts(), text_at_pause);
 }
 
-/// The browser closes a dialog at once, and reports that twice. The next key may come before the
-/// page has rendered.
+/// On Escape, the browser closes a dialog immediately and sends both `cancel` and `close`. The next
+/// key can arrive before the app has rendered.
 #[wasm_bindgen_test]
 async fn a_dialog_opens_again_right_after_escape() {
-    let app = MountedApp::with("seed=42&paused").await;
+    let app = MountedApp::mount("seed=42&paused").await;
     app.press("?");
+
     for _ in 0..5 {
         let dialog: HtmlDialogElement = app.find("dialog[open]").await.unchecked_into();
+
+        // Do what Escape does, and press the key for help again without letting the app render.
         dialog.dispatch_event(&Event::new("cancel").expect("an event")).expect("it is delivered");
         dialog.close();
         app.press("?");
         TimeoutFuture::new(50).await;
     }
+
+    // The dialog has reopened after the last round too.
     app.find("dialog[open]").await.unchecked_into::<HtmlDialogElement>().close();
 }

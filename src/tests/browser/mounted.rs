@@ -60,51 +60,60 @@ fn document() -> Document {
 
 impl MountedApp {
     /// Mounts the app with all its panels, and waits for its cards. `query` holds further
-    /// parameters of the address.
-    pub(crate) async fn with(query: &str) -> Self {
+    /// URL parameters.
+    pub(crate) async fn mount(query: &str) -> Self {
         if let Some((app, root)) = MOUNTED.take() {
             app.destroy();
             root.remove();
-            // Let the tasks that it has queued run out, or they would draw into the next app.
+            // Let its queued tasks finish, or they would draw into the next app.
             let last = Self(root);
-            last.until("the end of the last app", || last.all(".card").is_empty().then_some(()))
+            last.wait_for("the end of the last app", || last.all(".card").is_empty().then_some(()))
                 .await;
             TimeoutFuture::new(0).await;
         }
+
         let history =
             web_sys::window().and_then(|window| window.history().ok()).expect("a history");
         let address = format!("?mode=study&{query}");
         history.replace_state_with_url(&JsValue::NULL, "", Some(&address)).expect("an address");
+
         let holder = document().create_element("div").expect("an element");
         holder.set_inner_html(&format!("<style>{STYLES}</style><div id=\"app\"></div>"));
         document().body().expect("a body").prepend_with_node_1(&holder).expect("room for it");
         let root = holder.last_element_child().expect("the app's element");
         MOUNTED.set(Some((Renderer::<App>::with_root(root.clone()).render(), holder)));
+
         let mounted = Self(root);
         mounted.find(".card").await;
         mounted
     }
 
-    /// Waits until the condition has a value. `what` names it for a failure.
-    pub(crate) async fn until<T>(&self, what: &str, condition: impl Fn() -> Option<T>) -> T {
+    /// Polls `condition` until it returns a value. `what` describes it in the timeout message.
+    pub(crate) async fn wait_for<T>(&self, what: &str, condition: impl Fn() -> Option<T>) -> T {
         let deadline = now_ms() + DEADLINE_MS;
         loop {
             finish_rendering();
             if let Some(value) = condition() {
                 return value;
             }
-            assert!(now_ms() < deadline, "{what} did not come; the page shows: {}", text(&self.0));
+            assert!(
+                now_ms() < deadline,
+                "timed out waiting for {what}; the app shows: {}",
+                text(&self.0)
+            );
             TimeoutFuture::new(10).await;
         }
     }
 
+    /// Returns the elements that match `selector` right now.
     pub(crate) fn all(&self, selector: &str) -> Vec<HtmlElement> {
         let found = self.0.query_selector_all(selector).expect("a valid selector");
         (0..found.length()).filter_map(|index| found.item(index)?.dyn_into().ok()).collect()
     }
 
+    /// Waits until an element matches `selector`, and returns it.
     pub(crate) async fn find(&self, selector: &str) -> HtmlElement {
-        self.until(selector, || self.all(selector).into_iter().next()).await
+        self.wait_for(selector, || self.all(selector).into_iter().next()).await
     }
 
     /// The position and size of the stage and of each card, once a few frames have not changed
@@ -129,10 +138,10 @@ impl MountedApp {
         }
     }
 
-    /// Waits until an element with this selector contains the words.
-    pub(crate) async fn shows(&self, selector: &str, words: &str) {
-        let shown = || self.all(selector).into_iter().find(|it| text(it).contains(words));
-        self.until(&format!("{words:?} in {selector}"), shown).await;
+    /// Waits until an element with this selector contains `expected`.
+    pub(crate) async fn wait_for_text_in(&self, selector: &str, expected: &str) {
+        let shown = || self.all(selector).into_iter().find(|it| text(it).contains(expected));
+        self.wait_for(&format!("{expected:?} in {selector}"), shown).await;
     }
 
     /// Clicks the enabled button with this label or text.
@@ -141,7 +150,7 @@ impl MountedApp {
             button.get_attribute("aria-label").unwrap_or_else(|| text(button)) == name
         };
         let button = || self.all("button:enabled").into_iter().find(is_named);
-        self.until(&format!("the button {name:?}"), button).await.click();
+        self.wait_for(&format!("the button {name:?}"), button).await.click();
     }
 
     /// Types into a field, and lets the app render.
@@ -163,13 +172,13 @@ impl MountedApp {
         target.dispatch_event(&event.expect("an event")).expect("it is delivered");
     }
 
-    /// Waits until the page has these words anywhere.
-    pub(crate) async fn sees(&self, words: &str) {
-        self.until(words, || text(&self.0).contains(words).then_some(())).await;
+    /// Waits until `expected` appears anywhere in the app.
+    pub(crate) async fn wait_for_text(&self, expected: &str) {
+        self.wait_for(expected, || text(&self.0).contains(expected).then_some(())).await;
     }
 
-    pub(crate) async fn is_gone(&self, selector: &str) {
-        self.until(&format!("the end of {selector}"), || {
+    pub(crate) async fn wait_until_gone(&self, selector: &str) {
+        self.wait_for(&format!("the end of {selector}"), || {
             self.all(selector).is_empty().then_some(())
         })
         .await;
@@ -178,10 +187,11 @@ impl MountedApp {
     /// Chooses the option with this text in the list with this label.
     pub(crate) async fn choose(&self, label: &str, option: &str) {
         let list = format!("select[aria-label='{label}']");
-        let place = || self.all(&format!("{list} option")).iter().position(|it| text(it) == option);
-        let place = self.until(&format!("{option:?} in {list}"), place).await;
+        let position =
+            || self.all(&format!("{list} option")).iter().position(|it| text(it) == option);
+        let position = self.wait_for(&format!("{option:?} in {list}"), position).await;
         let list: HtmlSelectElement = self.find(&list).await.unchecked_into();
-        list.set_selected_index(place.try_into().expect("a short list"));
+        list.set_selected_index(position.try_into().expect("a short list"));
         send(&list, "change").await;
     }
 
@@ -190,6 +200,7 @@ impl MountedApp {
         send(&self.find(form).await, "submit").await;
     }
 
+    /// Opens the console, and submits `line` in it.
     pub(crate) async fn enter_line(&self, line: &str) {
         self.click("Console").await;
         self.fill("#console", line).await;
@@ -203,46 +214,56 @@ impl MountedApp {
         lines.iter().rposition(|it| it == line).map_or(Vec::new(), |at| lines[at + 1..].to_vec())
     }
 
-    /// Enters a line, and waits for these lines in a row.
-    pub(crate) async fn answers(&self, line: &str, answer: &[&str]) {
+    /// Enters `line` in the console, and waits until it prints the `expected` lines consecutively.
+    pub(crate) async fn assert_console_prints(&self, line: &str, expected: &[&str]) {
         self.enter_line(line).await;
-        let has_answer = || self.output_since(line).windows(answer.len()).any(|it| it == answer);
-        self.until(&format!("{answer:?} after {line:?}"), || has_answer().then_some(())).await;
+        let is_printed =
+            || self.output_since(line).windows(expected.len()).any(|lines| lines == expected);
+        self.wait_for(&format!("{expected:?} after {line:?}"), || is_printed().then_some(())).await;
     }
 
-    /// Waits for a card that leads and is not that of `former`, and returns its node.
-    pub(crate) async fn leader(&self, former: Option<u32>) -> u32 {
+    /// Waits until a card shows a leader, and returns its node's number.
+    pub(crate) async fn wait_for_leader(&self) -> u32 {
+        self.wait_for_leader_except(None).await
+    }
+
+    /// Waits for a leader other than `old_leader`, which may still believe that it's the leader.
+    pub(crate) async fn wait_for_new_leader(&self, old_leader: u32) -> u32 {
+        self.wait_for_leader_except(Some(old_leader)).await
+    }
+
+    async fn wait_for_leader_except(&self, excluded: Option<u32>) -> u32 {
         let node = |card: HtmlElement| card.get_attribute("data-node")?.parse().ok();
         let leaders = || self.all(".card[data-role=leader]").into_iter().filter_map(node);
-        self.until("a leader", || leaders().find(|node| Some(*node) != former)).await
+        self.wait_for("a leader", || leaders().find(|node| Some(*node) != excluded)).await
     }
 
     /// Waits until the cards of these nodes show the same digest of their stores, and returns it.
-    pub(crate) async fn digest(&self, nodes: &[u32]) -> String {
+    pub(crate) async fn wait_for_matching_digests(&self, nodes: &[u32]) -> String {
         let digest = |node: &u32| {
             let card = self.all(&format!("#card-{node}")).pop()?;
             Some(text(&card).split_once('#')?.1.chars().take(4).collect::<String>())
         };
-        let same = || {
+        let common_digest = || {
             let first = digest(&nodes[0])?;
             nodes.iter().all(|node| digest(node).as_ref() == Some(&first)).then_some(first)
         };
-        self.until(&format!("the same store on {nodes:?}"), same).await
+        self.wait_for(&format!("the same store on {nodes:?}"), common_digest).await
     }
 
-    /// Sets a key with the form, and waits for the answer.
+    /// Sets a key with the form, and waits until the write succeeds.
     pub(crate) async fn set(&self, key: &str, value: &str) {
         self.fill("#key", key).await;
         self.fill("#value", value).await;
         self.click("Set").await;
-        self.shows(&answer(&format!("set {key} {value}")), "success").await;
+        self.wait_for_text_in(&response_selector(&format!("set {key} {value}")), "success").await;
     }
 
-    /// Gets a key with the form, and waits for this answer.
-    pub(crate) async fn gets(&self, key: &str, expected: &str) {
+    /// Gets a key with the form, and waits until the response contains `expected`.
+    pub(crate) async fn assert_get_returns(&self, key: &str, expected: &str) {
         self.fill("#key", key).await;
         self.click("Get").await;
-        self.shows(&answer(&format!("get {key}")), expected).await;
+        self.wait_for_text_in(&response_selector(&format!("get {key}")), expected).await;
     }
 }
 
@@ -271,8 +292,8 @@ async fn send(target: &HtmlElement, name: &str) {
     TimeoutFuture::new(0).await;
 }
 
-/// The selector of the answer to a request of the form.
-fn answer(request: &str) -> String {
+/// The selector of the response to a request that was sent with the form.
+fn response_selector(request: &str) -> String {
     format!("[aria-label='Request {request}'] .journey-answer")
 }
 

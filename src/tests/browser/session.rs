@@ -1,4 +1,4 @@
-//! The events that a session postpones, which takes the browser's event loop.
+//! Events that a `Session` postpones. These tests need the browser's event loop.
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_playground::Input;
@@ -11,15 +11,19 @@ use crate::model::startup::StartupContext;
 use crate::ui::session::Session;
 
 #[wasm_bindgen_test]
-async fn an_input_sent_while_the_page_is_read_is_refused_in_a_notice() {
+async fn an_invalid_input_sent_while_the_state_is_borrowed_is_rejected_later_in_a_notice() {
     let session = Session::new(AppState::new(StartupContext::default()));
-    let input = Input::Act(Action::Kill(NodeId(9)));
-    let why = session.apply(input.clone()).expect_err("there is no n9");
+    let kill_n9 = Input::Act(Action::Kill(NodeId(9)));
+    let reason = session.apply(kill_n9.clone()).expect_err("there is no n9");
+
+    // While the state is borrowed, the session can only postpone the input.
     {
         let state = session.state();
-        assert_eq!(session.apply(input), Ok(()));
+        assert_eq!(session.apply(kill_n9), Ok(()));
         assert_eq!(state.notice(), None);
     }
+
+    // The event loop delivers it.
     TimeoutFuture::new(0).await;
-    assert_eq!(session.state().notice().map(|notice| notice.text), Some(why));
+    assert_eq!(session.state().notice().map(|notice| notice.text), Some(reason));
 }

@@ -1,59 +1,94 @@
-//! The three outcomes in the verdicts panel and in the header.
+//! How the verdicts panel and the header report whether each property has been checked.
 
-use super::header_markup;
+use expect_test::expect;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
 
+use super::header_markup;
 use crate::features::details::checks::{evidence_text, summary_text, verdict_rows};
 
-/// The panel's heading, and the evidence of all rows.
-fn panel(playground: &Playground) -> (String, Vec<String>) {
+/// Returns the panel's heading and each row's evidence. Unchecked properties come last.
+fn panel_text(playground: &Playground) -> (String, Vec<String>) {
     let rows = verdict_rows(playground.verdicts(), &playground.judgments(), &[]);
     (summary_text(&rows, false), rows.iter().map(evidence_text).collect())
 }
 
-async fn header(playground: &Playground) -> String {
+async fn header_html(playground: &Playground) -> String {
     header_markup(playground.view().summary).await
 }
 
-fn play_a_second(playground: &mut Playground) {
+fn play_one_second(playground: &mut Playground) {
     playground.apply(Input::Speed(Speed::new(1_000))).expect("a speed");
     for _ in 0..1_000 {
         playground.apply(Input::Advance(RealTime::from_millis(1))).expect("it plays");
     }
 }
 
-#[tokio::test]
-async fn a_property_holds_only_with_evidence() {
-    let mut playground = Playground::new(3, 1);
-    assert_eq!(panel(&playground).0, "No properties have been checked yet.");
-    assert!(header(&playground).await.contains("No violations seen"));
-
-    play_a_second(&mut playground);
-    let (words, rows) = panel(&playground);
-    assert_eq!(words, "10 properties hold at this point. 7 were not checked.");
-    assert_eq!(rows[0], "Evidence: 1 election.");
-    assert_eq!(rows[16], "No leadership transfer was seen. Transfer leadership to another node.");
-
-    // The deposed leader n3 reads a replaced value. To refute that, the judge would have to try all
-    // subsets of the pairs.
-    let pairs = (1..=20)
-        .flat_map(|id| [format!("c{id} set k v{id}"), format!("c{} cas k v{id} w{id}", id + 20)]);
-    let setup = ["network latency 10ms", "rule read-confirmation off", "rule check-quorum off"];
-    let seconds: [Vec<String>; 5] = [
-        setup.into_iter().chain(["set k v1 &"]).map(String::from).collect(),
-        vec!["partition n3".into()],
-        vec!["set k other via n1 &".into()],
-        pairs.map(|request| format!("as {request} via n1 &")).collect(),
-        vec!["get k from n3 &".into()],
-    ];
-    for lines in seconds {
-        for line in lines {
-            playground.apply(Input::Console(line)).expect("a command");
-        }
-        play_a_second(&mut playground);
+/// Enters `lines` in the console, and then plays for one second.
+fn run_lines(playground: &mut Playground, lines: &[&str]) {
+    for &line in lines {
+        playground.apply(Input::Console(line.to_string())).expect("a command");
     }
-    let (_, rows) = panel(&playground);
-    assert!(rows.len() == 17 && rows[16].starts_with("The checker gave up on 1 key"), "{rows:?}");
-    assert!(header(&playground).await.contains("Responses not checked"));
+    play_one_second(playground);
+}
+
+#[tokio::test]
+async fn a_new_cluster_has_no_checked_properties_and_no_violations() {
+    let playground = Playground::new(3, 1);
+
+    let (heading, _) = panel_text(&playground);
+    expect!["No properties have been checked yet."].assert_eq(&heading);
+    assert!(header_html(&playground).await.contains("No violations seen"));
+}
+
+#[test]
+fn a_property_holds_only_if_the_run_has_evidence_for_it() {
+    let mut playground = Playground::new(3, 1);
+
+    // That's long enough for an election, but nobody transfers leadership.
+    play_one_second(&mut playground);
+
+    let (heading, evidence) = panel_text(&playground);
+    expect!["10 properties hold at this point. 7 were not checked."].assert_eq(&heading);
+    expect!["Evidence: 1 election."].assert_eq(&evidence[0]);
+    expect!["No leadership transfer was seen. Transfer leadership to another node."]
+        .assert_eq(&evidence[16]);
+}
+
+#[tokio::test]
+async fn responses_are_reported_as_unchecked_when_the_checker_gives_up() {
+    // n3 becomes the leader, and is allowed to serve reads without hearing from a majority.
+    let mut playground = Playground::new(3, 1);
+    play_one_second(&mut playground);
+    run_lines(
+        &mut playground,
+        &[
+            "network latency 10ms",
+            "rule read-confirmation off",
+            "rule check-quorum off",
+            "set k v1 &",
+        ],
+    );
+
+    // The other nodes replace both the leader and the value.
+    run_lines(&mut playground, &["partition n3"]);
+    run_lines(&mut playground, &["set k other via n1 &"]);
+
+    // Forty clients send 20 pairs of concurrent requests.
+    for id in 1..=20 {
+        let set = format!("as c{id} set k v{id} via n1 &");
+        let cas = format!("as c{} cas k v{id} w{id} via n1 &", id + 20);
+        playground.apply(Input::Console(set)).expect("a command");
+        playground.apply(Input::Console(cas)).expect("a command");
+    }
+    play_one_second(&mut playground);
+
+    // n3 returns the old value. To prove that it's stale, the checker would have to try every
+    // subset of the pairs.
+    run_lines(&mut playground, &["get k from n3 &"]);
+
+    let (_, evidence) = panel_text(&playground);
+    assert_eq!(evidence.len(), 17, "{evidence:?}");
+    assert!(evidence[16].starts_with("The checker gave up on 1 key"), "{evidence:?}");
+    assert!(header_html(&playground).await.contains("Responses not checked"));
 }

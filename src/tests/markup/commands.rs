@@ -1,4 +1,4 @@
-//! What the palette finds for a student's question.
+//! Searching the command palette for answers to a student's questions.
 
 use std::rc::Rc;
 
@@ -10,59 +10,69 @@ use crate::model::keys::keymap::Keymap;
 use crate::model::startup::StartupContext;
 use crate::model::{AppState, Event};
 
-fn state() -> AppState {
+fn started_app() -> AppState {
     let mut state =
         AppState::new(StartupContext { has_deferred: true, ..StartupContext::default() });
     state.update(Event::Start);
     state
 }
 
-fn find(text: &str) -> Result<Vec<Command>, String> {
-    let state = state();
+/// Returns the rows for `query`, or the message that the palette shows instead.
+fn search_palette(query: &str) -> Result<Vec<Command>, String> {
+    let state = started_app();
     let nodes: Vec<_> = state.shown().view().nodes.into_iter().map(Rc::new).collect();
-    search(&state, &nodes, &Keymap::default(), text)
+    search(&state, &nodes, &Keymap::default(), query)
 }
 
-fn titles(text: &str, count: usize) -> String {
-    let rows = find(text).unwrap_or_else(|why| panic!("{text}: {why}"));
+/// Returns the labels of the first `count` rows, each followed by a newline.
+fn top_labels(query: &str, count: usize) -> String {
+    let rows = search_palette(query).unwrap_or_else(|error| panic!("{query}: {error}"));
     rows.into_iter().take(count).map(|row| row.label + "\n").collect()
 }
 
 #[test]
-fn each_common_question_is_found_and_opens_its_step() {
+fn each_common_question_is_found_and_opens_its_lesson_step() {
     for CommonQuestion { question, step, .. } in CommonQuestion::all() {
-        let row = find(question).unwrap().into_iter().take(3).find(|row| row.label == question);
-        let row = row.unwrap_or_else(|| panic!("{question} finds {}", titles(question, 3)));
+        // The question is among the first three results for its own text.
+        let row =
+            search_palette(question).unwrap().into_iter().take(3).find(|row| row.label == question);
+        let row = row.unwrap_or_else(|| panic!("{question} finds {}", top_labels(question, 3)));
         assert_eq!(row.hint, if step.is_some() { "Show me" } else { "" }, "{question}");
+
+        // If a lesson step demonstrates the answer, choosing the row opens that step.
         let Some((id, step)) = step else { continue };
         let CommandAction::Shortcut(show) = row.action else { panic!("{question} opens nothing") };
-        let mut state = state();
+        let mut state = started_app();
         state.update(show.into());
+
         let lesson = Lesson::parse(Entry::named(id).expect(id).text).unwrap();
         if lesson.has_program() {
-            // It waits for the JavaScript engine, whose own tests play all its steps.
+            // This lesson waits for the JavaScript engine, so the engine's tests cover its steps.
             assert!(state.has_or_resumes_course() && step <= lesson.steps.len(), "{question}");
         } else {
             let caption = state.caption().expect(question);
-            assert_eq!((caption.id.as_str(), caption.number, caption.trouble), (id, step, None));
+            assert_eq!(caption.id.as_str(), id);
+            assert_eq!(caption.number, step);
+            assert_eq!(caption.trouble, None);
         }
     }
 }
 
 #[test]
 fn the_palette_opens_with_example_questions_that_have_answers() {
-    for example in find("").unwrap().into_iter().take(3) {
+    for example in search_palette("").unwrap().into_iter().take(3) {
         assert_eq!(example.action, CommandAction::Complete(example.label.clone()));
 
-        let best_match = find(&example.label).unwrap().remove(0);
+        let best_match = search_palette(&example.label).unwrap().remove(0);
         assert_eq!(best_match.label, example.label);
         assert!(best_match.answer.is_some(), "{}", example.label);
     }
 }
 
 #[test]
-fn one_of_the_first_three_rows_answers() {
-    for (text, title) in [
+fn a_relevant_answer_is_among_the_first_three_results() {
+    // Each query is paired with part of the expected label. A newline marks the end of a label.
+    for (query, expected) in [
         ("odd number of nodes", "an odd number"),
         ("split brain two leaders", "two leaders at once"),
         ("split brain", "split brain\n"),
@@ -94,40 +104,59 @@ fn one_of_the_first_three_rows_answers() {
         ("5.4.2", "counting copies"),
         ("what is the thesis", "thesis\n"),
     ] {
-        let found = titles(text, 3);
-        assert!(found.contains(title), "“{text}” finds:\n{found}");
+        let found = top_labels(query, 3);
+        assert!(found.contains(expected), "“{query}” finds:\n{found}");
     }
 }
 
 #[test]
-fn commands_and_lines_come_before_answers() {
-    assert_eq!(titles("crash n2", 1), "Kill n2\n");
-    assert_eq!(titles("set city Rome", 3), "set city Rome\n");
-    assert!(titles("cut n1 -> n", 2).lines().all(|row| row.starts_with("cut n1 -> n")));
+fn a_matching_command_ranks_above_answers() {
+    assert_eq!(top_labels("crash n2", 1), "Kill n2\n");
+}
+
+#[test]
+fn a_complete_console_line_is_the_only_result() {
+    assert_eq!(top_labels("set city Rome", 3), "set city Rome\n");
+}
+
+#[test]
+fn completions_of_a_partial_console_line_rank_above_answers() {
+    let labels = top_labels("cut n1 -> n", 2);
+
+    assert!(!labels.is_empty());
+    assert!(labels.lines().all(|label| label.starts_with("cut n1 -> n")), "{labels}");
+}
+
+#[test]
+fn a_misspelled_console_line_gets_a_suggestion() {
     for line in ["kil n2 n3", "netwrk latency 5ms"] {
-        assert!(find(line).unwrap_err().contains("did you mean"), "{line}");
+        assert!(search_palette(line).unwrap_err().contains("did you mean"), "{line}");
     }
 }
 
 #[test]
-fn a_question_about_something_else_gets_no_results() {
-    for text in [
+fn a_question_unrelated_to_raft_gets_no_results() {
+    for query in [
         "how long should I let my sourdough starter rise?",
         "who won the election in 1960?",
         "best way to split logs for a fire",
         "why is the sky blue",
     ] {
-        assert!(find(text).unwrap_err().starts_with("No results found."), "{text}");
+        assert!(search_palette(query).unwrap_err().starts_with("No results found."), "{query}");
     }
 }
 
 #[test]
-fn any_text_gets_rows_or_a_friendly_sentence() {
-    for text in ["", " ", "???", "<b>leader</b>", &"leader éé ".repeat(1_200)] {
-        assert!(!titles(text, 1).is_empty());
+fn blank_or_noisy_queries_still_get_results() {
+    for query in ["", " ", "???", "<b>leader</b>", &"leader éé ".repeat(1_200)] {
+        assert!(!top_labels(query, 1).is_empty(), "{query}");
     }
-    for text in ["<img>", "кто лидер", "领导者\u{3000}选举", "🦀", &"x".repeat(10_000)]
+}
+
+#[test]
+fn unusual_queries_without_a_known_word_get_no_results() {
+    for query in ["<img>", "кто лидер", "领导者\u{3000}选举", "🦀", &"x".repeat(10_000)]
     {
-        assert!(find(text).unwrap_err().starts_with("No results found."), "{text}");
+        assert!(search_palette(query).unwrap_err().starts_with("No results found."), "{query}");
     }
 }

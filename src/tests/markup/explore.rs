@@ -1,4 +1,4 @@
-//! The contents of the dialog *Explore*.
+//! The contents of the *Explore* dialog.
 
 use kvorum_course::{
     CHALLENGES, COUNTEREXAMPLES, Entry, Exercise, LESSONS, Lesson, LessonTranscript,
@@ -13,13 +13,14 @@ use crate::model::explore::{TERMINAL_COMMANDS, Topic};
 use crate::model::keys::Shortcut;
 use crate::model::keys::keymap::Keymap;
 
-fn finds(words: &str, shortcut: Shortcut) -> bool {
-    let rows = matching_commands(commands(&[], &Keymap::default()), words);
+/// Whether searching the command palette for `query` finds a command that triggers `shortcut`.
+fn palette_finds(query: &str, shortcut: Shortcut) -> bool {
+    let rows = matching_commands(commands(&[], &Keymap::default()), query);
     rows.iter().any(|row| row.action == CommandAction::Shortcut(shortcut))
 }
 
 /// Opens a run, and goes to its end.
-fn play(archive: Archive) -> Playground {
+fn replay_to_end(archive: Archive) -> Playground {
     let mut playground = Playground::new(1, 1);
     for input in [Input::Open(Box::new(Archive { playing: false, ..archive })), Input::SeekEnd] {
         playground.apply(input).expect("the run opens");
@@ -31,68 +32,119 @@ fn play(archive: Archive) -> Playground {
     playground
 }
 
-fn views(scene: ThumbnailScene) -> Vec<View> {
-    let mut player = ThumbnailRunner::new(scene, false);
+/// Runs a scene, and returns the clusters that its thumbnail shows, from left to right.
+fn thumbnail_views(scene: ThumbnailScene) -> Vec<View> {
+    let mut runner = ThumbnailRunner::new(scene, false);
     loop {
-        if let Some(views) = player.advance() {
+        if let Some(views) = runner.advance() {
             return views.to_vec();
         }
     }
 }
 
 #[test]
-fn every_item_of_explore_is_found_by_its_name_and_opens() {
+fn the_palette_finds_every_item_by_its_title() {
     for item in Topic::ALL.into_iter().flat_map(Topic::items) {
-        assert!(finds(item.title, item.shortcut), "{}", item.title);
-        match item.scene {
-            ThumbnailScene::Counterexample(rule) => {
-                let archive = COUNTEREXAMPLES[rule as usize].archive().expect("a run");
-                assert!(play(archive).view().summary.violation.is_some(), "{}", item.title);
-                assert!(finds(rule.about().name, item.shortcut), "{}", item.title);
-            }
-            ThumbnailScene::Incident(incident) => {
-                let mut playground = Playground::new(1, 1);
-                let story = Lesson::parse(Entry::named(incident.id).expect("a story").text)
-                    .expect("a talk");
-                LessonTranscript::run_in(&story, &mut playground);
-                assert_eq!(story.heading.title, item.title);
-                let picture = &views(item.scene)[0];
-                assert_eq!(
-                    playground.view().summary.violation.is_some(),
-                    picture.summary.violation.is_some(),
-                    "{}",
-                    item.title
-                );
-                assert!(finds("incident", item.shortcut) && finds(&item.label, item.shortcut));
-            }
-            ThumbnailScene::Course(_) | ThumbnailScene::Exercise(_) => {}
-        }
+        assert!(palette_finds(item.title, item.shortcut), "{}", item.title);
+    }
+}
+
+#[test]
+fn the_palette_finds_every_topic_by_its_title() {
+    for topic in Topic::ALL {
+        assert!(palette_finds(topic.title(), Shortcut::Topic(topic)), "{}", topic.title());
+    }
+}
+
+#[test]
+fn searching_for_a_terminal_command_finds_the_topic_that_lists_it() {
+    for (title, ..) in TERMINAL_COMMANDS {
+        assert!(palette_finds(title, Shortcut::Topic(Topic::OwnProgram)), "{title}");
+    }
+}
+
+#[test]
+fn the_palette_finds_a_counterexample_by_the_name_of_its_rule() {
+    for item in Topic::ALL.into_iter().flat_map(Topic::items) {
+        let ThumbnailScene::Counterexample(rule) = item.scene else { continue };
+
+        assert!(palette_finds(rule.about().name, item.shortcut), "{}", item.title);
+    }
+}
+
+#[test]
+fn the_palette_finds_an_incident_by_its_label_or_the_word_incident() {
+    for item in Topic::ALL.into_iter().flat_map(Topic::items) {
+        let ThumbnailScene::Incident(_) = item.scene else { continue };
+
+        assert!(palette_finds(&item.label, item.shortcut), "{}", item.title);
+        assert!(palette_finds("incident", item.shortcut), "{}", item.title);
+    }
+}
+
+#[test]
+fn every_item_links_to_content_that_exists() {
+    for item in Topic::ALL.into_iter().flat_map(Topic::items) {
         match item.shortcut {
-            Shortcut::Course(id) => assert!(Entry::named(id).is_some()),
-            Shortcut::Exercise(id) => assert!(Exercise::named(id).is_some()),
+            Shortcut::Course(id) => assert!(Entry::named(id).is_some(), "{}", item.title),
+            Shortcut::Exercise(id) => assert!(Exercise::named(id).is_some(), "{}", item.title),
             other => assert_eq!(other, Shortcut::CompareProtocols),
         }
     }
-    assert!(Topic::ALL.into_iter().all(|topic| finds(topic.title(), Shortcut::Topic(topic))));
-    for (title, ..) in TERMINAL_COMMANDS {
-        assert!(finds(title, Shortcut::Topic(Topic::OwnProgram)), "{title}");
+}
+
+#[test]
+fn every_counterexample_ends_in_a_violation() {
+    for item in Topic::ALL.into_iter().flat_map(Topic::items) {
+        let ThumbnailScene::Counterexample(rule) = item.scene else { continue };
+
+        let playground = replay_to_end(COUNTEREXAMPLES[rule as usize].archive().expect("a run"));
+
+        assert!(playground.view().summary.violation.is_some(), "{}", item.title);
     }
 }
 
 #[test]
-fn the_picture_of_a_counterexample_breaks_on_the_left_only() {
+fn the_title_and_thumbnail_of_an_incident_match_its_lesson() {
+    for item in Topic::ALL.into_iter().flat_map(Topic::items) {
+        let ThumbnailScene::Incident(incident) = item.scene else { continue };
+        let entry = Entry::named(incident.id).expect("the incident's lesson");
+        let lesson = Lesson::parse(entry.text).expect("a valid lesson");
+        assert_eq!(lesson.heading.title, item.title);
+
+        // The thumbnail shows a violation if and only if the lesson ends with one.
+        let mut playground = Playground::new(1, 1);
+        LessonTranscript::run_in(&lesson, &mut playground);
+        let thumbnail = &thumbnail_views(item.scene)[0];
+        assert_eq!(
+            playground.view().summary.violation.is_some(),
+            thumbnail.summary.violation.is_some(),
+            "{}",
+            item.title
+        );
+    }
+}
+
+/// The thumbnail shows two clusters side by side, first without the rule and then with it.
+#[test]
+fn the_thumbnail_of_a_counterexample_shows_a_violation_only_on_the_left() {
     for item in Topic::Counterexamples.items() {
-        let is_broken = views(item.scene).into_iter().map(|view| view.summary.violation.is_some());
-        assert!(is_broken.eq([true, false]), "{}", item.title);
+        let has_violation =
+            thumbnail_views(item.scene).into_iter().map(|view| view.summary.violation.is_some());
+        assert!(has_violation.eq([true, false]), "{}", item.title);
     }
 }
 
 #[test]
-fn every_item_of_the_course_has_a_picture_without_the_engine() {
+fn every_lesson_and_challenge_has_a_thumbnail_without_the_javascript_engine() {
     for entry in LESSONS.iter().chain(CHALLENGES) {
-        assert_eq!(views(ThumbnailScene::Course(entry)).len(), 1, "{}", entry.id);
+        assert_eq!(thumbnail_views(ThumbnailScene::Course(entry)).len(), 1, "{}", entry.id);
     }
+}
+
+#[test]
+fn every_exercise_has_a_thumbnail_of_a_started_run_without_the_javascript_engine() {
     for item in Topic::BuildIt.items() {
-        assert!(views(item.scene)[0].clock.events > 0, "{}", item.title);
+        assert!(thumbnail_views(item.scene)[0].clock.events > 0, "{}", item.title);
     }
 }

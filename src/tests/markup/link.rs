@@ -1,11 +1,11 @@
-//! A link that is too long for the place where it goes.
+//! The widget for sharing a link, which offers a file instead when the link is too long.
 
 use kvorum_course::MAX_FORM_FIELD_CHARS;
 use yew::LocalServerRenderer;
 
 use crate::ui::widgets::link::{Audience, Link, MAX_LINK_BYTES, Props};
 
-async fn markup(length: usize) -> String {
+async fn render_link(length: usize) -> String {
     let props = Props {
         id: "link",
         label: "Link",
@@ -17,20 +17,34 @@ async fn markup(length: usize) -> String {
     LocalServerRenderer::<Link>::with_props(props).hydratable(false).render().await
 }
 
+fn has_primary_button(html: &str, label: &str) -> bool {
+    html.split("<button").any(|button| button.contains("primary") && button.contains(label))
+}
+
 #[tokio::test]
-async fn a_link_that_a_form_would_cut_offers_its_file() {
-    let is_primary = |markup: &str, label: &str| {
-        markup.split("<button").any(|button| button.contains("primary") && button.contains(label))
-    };
-    let short = markup(MAX_FORM_FIELD_CHARS).await;
-    assert!(is_primary(&short, "Copy link") && !is_primary(&short, "Save as file"), "{short}");
-    assert!(!short.contains("the file instead"));
+async fn copying_is_recommended_for_a_link_that_fits_in_a_form_field() {
+    let html = render_link(MAX_FORM_FIELD_CHARS).await;
 
-    let long = markup(MAX_FORM_FIELD_CHARS + 1).await;
-    assert!(is_primary(&long, "Save as file") && !is_primary(&long, "Copy link"), "{long}");
-    assert!(long.contains("Submit the file instead.") && long.contains("<textarea"), "{long}");
+    assert!(has_primary_button(&html, "Copy link"), "{html}");
+    assert!(!has_primary_button(&html, "Save as file"), "{html}");
+    assert!(!html.contains("the file instead"), "{html}");
+}
 
-    let huge = markup(MAX_LINK_BYTES + 1).await;
-    assert_eq!(huge.matches("the file instead").count(), 1, "{huge}");
-    assert!(is_primary(&huge, "Save as file") && !huge.contains("Copy link"), "{huge}");
+#[tokio::test]
+async fn a_file_is_recommended_for_a_link_that_a_form_field_would_truncate() {
+    let html = render_link(MAX_FORM_FIELD_CHARS + 1).await;
+
+    assert!(has_primary_button(&html, "Save as file"), "{html}");
+    assert!(!has_primary_button(&html, "Copy link"), "{html}");
+    assert!(html.contains("Submit the file instead."), "{html}");
+    assert!(html.contains("<textarea"), "the link should still be shown: {html}");
+}
+
+#[tokio::test]
+async fn only_a_file_is_offered_for_a_link_over_the_size_limit() {
+    let html = render_link(MAX_LINK_BYTES + 1).await;
+
+    assert!(has_primary_button(&html, "Save as file"), "{html}");
+    assert!(!html.contains("Copy link"), "{html}");
+    assert_eq!(html.matches("the file instead").count(), 1, "{html}");
 }

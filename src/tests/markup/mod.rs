@@ -1,22 +1,36 @@
-//! The page's logic and markup, without a browser.
+//! The app's logic and markup, without a browser.
 
+mod announcements;
 mod cards;
 mod checks;
+mod command_list;
 mod commands;
+mod completion;
 mod explore;
 mod faults;
+mod frames;
+mod keys;
 mod link;
-mod logic;
 mod picture;
+mod session;
+mod url;
 
-use crate::model::AppState;
-use crate::model::startup::StartupContext;
-use crate::ui::session::Session;
-use kvorum_playground::view::Summary;
+use kvorum_playground::Playground;
+use kvorum_playground::view::{NodeView, Summary};
 use yew::LocalServerRenderer;
 
 use crate::app::header::bar;
+use crate::model::AppState;
+use crate::model::startup::StartupContext;
+use crate::ui::session::Session;
 
+/// A running follower from a new cluster of three nodes.
+fn follower(id: u32) -> NodeView {
+    let nodes = Playground::new(3, 1).view().nodes;
+    nodes.into_iter().find(|node| node.id == id).expect("an ID from 1 to 3")
+}
+
+/// Renders the app's header for a cluster with this summary.
 async fn header_markup(summary: Summary) -> String {
     let props = bar::Props {
         heading: None,

@@ -30,33 +30,45 @@ const GENERATED_NOTE: &str =
 #[tokio::test]
 async fn the_first_picture_is_up_to_date() {
     deferred::pretend_not_loaded();
+
+    // Render the app once for each card density.
+    let five_nodes = (1..=5).map(NodeId).collect::<Vec<_>>();
     let mut pages = Vec::new();
-    for (density, stage) in STAGES {
-        let five = (1..=5).map(NodeId).collect::<Vec<_>>();
-        let layout = Layout::new(f64::from(stage.0), f64::from(stage.1), &five);
-        assert_eq!(layout.density, density, "{stage:?}");
-        let props = Props { saves_runs: true, initial_cluster_size: stage };
+    for (density, (width, height)) in STAGES {
+        let layout = Layout::new(f64::from(width), f64::from(height), &five_nodes);
+        assert_eq!(layout.density, density, "{width} by {height}");
+        let props = Props { saves_runs: true, initial_cluster_size: (width, height) };
         pages.push(LocalServerRenderer::<App>::with_props(props).hydratable(false).render().await);
     }
-    let (before, rest) = pages[0].split_once("<main").expect("a stage");
-    let (_, rest) = rest.split_once("</main>").expect("its end");
-    let (rest, _) = rest.split_once("</footer>").expect("a footer");
-    let stages: String = pages.iter().map(|page| stage_of(page)).collect();
-    let (rest, after) = rest.split_once(STRIP).expect("a strip of history");
-    let rest = format!("{rest}{STRIP}{}{after}", axis());
-    let page = without_hidden(format!("{before}{stages}{rest}</footer></div>"));
-    let picture = UNUSED.into_iter().fold(page, without_attribute);
-    // One element a line makes changes readable. A release removes the line breaks again.
+
+    // Combine them, and remove what a visitor can't see while the app loads.
+    let page = without_hidden(combine_pages(&pages));
+    let picture = UNUSED_ATTRIBUTES.into_iter().fold(page, without_attribute);
+
+    // One element per line makes changes readable. A release removes the line breaks again.
     assert!(!picture.contains('\n'), "{picture}");
     let picture = format!("{GENERATED_NOTE}{picture}");
     expect_file!["../../../assets/startup/picture.html"]
         .assert_eq(&(picture.replace("><", ">\n<") + "\n"));
 }
 
-const STRIP: &str = "<canvas id=\"timeline-canvas\" aria-hidden=\"true\"></canvas>";
+/// Returns the first page up to the end of its footer, with the stages of all pages in place of its
+/// own. The timeline gets an SVG stand-in, since nothing draws on its canvas yet.
+fn combine_pages(pages: &[String]) -> String {
+    let (header, rest) = pages[0].split_once("<main").expect("a stage");
+    let (_, rest) = rest.split_once("</main>").expect("its end");
+    let (footer, _) = rest.split_once("</footer>").expect("a footer");
+    let (before_canvas, after_canvas) = footer.split_once(TIMELINE_CANVAS).expect("a timeline");
+
+    let stages: String = pages.iter().map(|page| stage_of(page)).collect();
+    let svg = timeline_svg();
+    format!("{header}{stages}{before_canvas}{TIMELINE_CANVAS}{svg}{after_canvas}</footer></div>")
+}
+
+const TIMELINE_CANVAS: &str = "<canvas id=\"timeline-canvas\" aria-hidden=\"true\"></canvas>";
 
 /// The timeline's empty strip as SVG, as its canvas first draws it.
-fn axis() -> String {
+fn timeline_svg() -> String {
     format!(
         "<svg class=\"axis\" aria-hidden=\"true\"><rect y=\"{BAR_TOP}\" width=\"100%\" \
          height=\"{BAR_HEIGHT}\" rx=\"{}\"/><rect y=\"{}\" width=\"2\" height=\"{}\"/></svg>",
@@ -73,11 +85,11 @@ fn stage_of(page: &str) -> &str {
 }
 
 /// The tags of empty, hidden placeholder elements.
-const EMPTY: [&str; 3] = ["li", "div", "span"];
+const PLACEHOLDER_TAGS: [&str; 3] = ["li", "div", "span"];
 
 /// The beginnings and ends of the parts that the styles hide where there is only the stage to
 /// watch.
-const HIDDEN: [(&str, &str); 3] = [
+const HIDDEN_PARTS: [(&str, &str); 3] = [
     ("<aside", "</aside>"),
     ("<nav aria-label=\"Views\"", "</nav>"),
     ("<div class=\"side\"", "</div>"),
@@ -86,8 +98,8 @@ const HIDDEN: [(&str, &str); 3] = [
 fn without_hidden(page: String) -> String {
     let without_empty =
         |page: String, tag: &&str| page.replace(&format!("<{tag} hidden=\"hidden\"></{tag}>"), "");
-    let page = EMPTY.iter().fold(page, without_empty);
-    HIDDEN.iter().fold(page, |page, (begins, ends)| {
+    let page = PLACEHOLDER_TAGS.iter().fold(page, without_empty);
+    HIDDEN_PARTS.iter().fold(page, |page, (begins, ends)| {
         let (before, rest) = page.split_once(begins).expect("a hidden part");
         let (_, after) = rest.split_once(ends).expect("its end");
         format!("{before}{after}")
@@ -96,7 +108,7 @@ fn without_hidden(page: String) -> String {
 
 /// The beginnings of attributes that the picture does not need: tooltips, and positions that its
 /// script computes.
-const UNUSED: [&str; 7] =
+const UNUSED_ATTRIBUTES: [&str; 7] =
     [" title=\"", " data-ring=\"", " style=\"left", " x1=\"", " y1=\"", " x2=\"", " y2=\""];
 
 fn without_attribute(html: String, beginning: &str) -> String {
