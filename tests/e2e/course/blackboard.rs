@@ -1,10 +1,10 @@
-//! A teacher types logs, shows Figure 8 with its endings, and runs an election by hand.
+//! A teacher types logs, shows the endings of Figure 8, and runs an election by hand.
 
 use driver::{Outcome, Window};
 use thirtyfour::Key;
 
 #[tokio::test]
-async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outcome {
+async fn figure_8_opens_from_explore_and_its_ending_survives_a_reload() -> Outcome {
     Window::LAPTOP
         .open("?seed=5&speed=300", async |page| {
             page.click("button", "Explore").await?;
@@ -15,10 +15,14 @@ async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outco
                 "(a majority), but S5 could win without it",
             )
             .await?;
+
+            // Run the ending in which S5 wins, and reload in the middle of it.
             page.click("button", "Show me").await?;
             page.wait_for_text_in("region", "Guide", "Term 5: S5 is elected by").await?;
             page.reload().await?;
             page.wait_for_text_in("region", "Guide", "Term 5: S5 is elected by").await?;
+
+            // Run the other ending, in which the entry becomes safe.
             page.click("button", "Back to the blackboard").await?;
             page.click("button", "Show how it becomes safe").await?;
             page.wait_for_text_in("region", "Guide", "Term 4 continues").await?;
@@ -28,16 +32,20 @@ async fn figure_8_is_two_clicks_away_and_its_ending_survives_a_reload() -> Outco
 }
 
 #[tokio::test]
-async fn typed_logs_are_answered_staged_and_continued_by_hand() -> Outcome {
+async fn typed_logs_are_analyzed_and_loaded_into_a_cluster_for_a_manual_election() -> Outcome {
     Window::LAPTOP
         .open("?logs=5+6+7/5+8/567", async |page| {
+            // n3's log, "567", lacks spaces. Correct it to "5 8", which is as up to date as n2's.
             page.wait_for_text("put spaces between the terms").await?;
             page.fill("n3, entry 1", "5").await?;
             page.press_keys(Key::Right + "8").await?;
             page.wait_for_text_in("region", "Who can win?", "n2 and n3.").await?;
+
             page.click("button", "Load into a cluster").await?;
             page.wait_for_text("Basic Raft (as in Figure 2)").await?;
             page.click_menu_item("Manual mode").await?;
+
+            // n1's vote is enough to make n3 the leader, even though n2 never gets the request.
             page.click("button", "n3 times out").await?;
             page.click("button", "Drop: n3 → n2 requests a vote, term 9").await?;
             page.click("button", "Deliver: n3 → n1 requests a vote, term 9").await?;

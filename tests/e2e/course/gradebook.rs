@@ -16,16 +16,17 @@ Student,ID,SIS User ID,SIS Login ID,Section,Quiz (76),Homework (77)
 ";
 
 /// Eight RequestVote problems.
-fn set() -> AssignedSet {
+fn practice_set() -> AssignedSet {
     let id = Slug::new("practice-1-1-8-7").expect("a valid ID");
     AssignedSet::from_part(&Part::Known(id)).expect("a practice set")
 }
 
+/// Returns the link fragment for a student who answers every problem with `respond`.
 fn submission(name: &str, respond: fn(&Problem) -> Response) -> String {
-    let ids = set().problems().variant_for(name).problem_ids();
+    let ids = practice_set().problems().variant_for(name).problem_ids();
     let problems = ids.into_iter().map(|id| Problem::generate(id).expect("a problem"));
     let responses = problems.map(|problem| Some(respond(&problem))).collect();
-    PracticeSubmission::new(set(), name, responses).to_answer().to_fragment()
+    PracticeSubmission::new(practice_set(), name, responses).to_answer().to_fragment()
 }
 
 fn deny_and_change_nothing(problem: &Problem) -> Response {
@@ -35,8 +36,8 @@ fn deny_and_change_nothing(problem: &Problem) -> Response {
 }
 
 /// Ada denies every vote. Ben gets everything right, but he's late and uses a nickname.
-async fn drop_class(page: &Page) -> Outcome {
-    let assignment = Assignment { parts: vec![set().to_part()], ..Assignment::default() };
+async fn drop_submissions(page: &Page) -> Outcome {
+    let assignment = Assignment { parts: vec![practice_set().to_part()], ..Assignment::default() };
     page.drop_files(&[
         ("assignment.txt", &format!("kvorum.html#{}", assignment.to_fragment())),
         ("okaforada_11_901_answer.txt", &submission("Ada Okafor", deny_and_change_nothing)),
@@ -47,7 +48,7 @@ async fn drop_class(page: &Page) -> Outcome {
     Ok(())
 }
 
-async fn open_sheet(page: &Page, name: &str, text: &str) -> Outcome {
+async fn choose_grade_sheet(page: &Page, name: &str, text: &str) -> Outcome {
     let path = files::output_path(name);
     std::fs::write(&path, text)?;
     let input = page.driver().find(By::Css(".desk-export input[type=file]")).await?;
@@ -60,40 +61,47 @@ async fn click_first(page: &Page, selector: &str) -> Outcome {
 }
 
 #[tokio::test]
-async fn a_teacher_opens_answers_from_a_result_or_a_common_misconception() -> Outcome {
-    let story = async |page: &Page| {
-        drop_class(page).await?;
+async fn a_students_answers_open_from_a_common_misconception_or_from_their_result() -> Outcome {
+    let scenario = async |page: &Page| {
+        drop_submissions(page).await?;
+
+        // Open Ada's answers as an example of a misconception.
         let misconception = Misconception::DenialKeepsTheTerm;
         page.click("button", &format!("Show an example: {}", misconception.belief())).await?;
         page.wait_for_text("Answers by Ada Okafor").await?;
         page.wait_for_text_in("region", "Feedback", misconception.description()).await?;
 
+        // Open a student's answers by clicking their result in the table.
         page.click("button", "Back to the gradebook").await?;
         page.find("group", "Students").await?;
         click_first(page, "button.desk-mark").await?;
         Ok(page.wait_for_text("problem 1 of 8").await?)
     };
-    Window::LAPTOP.open("?seed=42&paused", story).await
+    Window::LAPTOP.open("?seed=42&paused", scenario).await
 }
 
 #[tokio::test]
 async fn an_accepted_late_submission_gets_its_points_in_the_teachers_sheet() -> Outcome {
-    let story = async |page: &Page| {
-        drop_class(page).await?;
+    let scenario = async |page: &Page| {
+        drop_submissions(page).await?;
         page.wait_for_text_in("group", "Students", "Late").await?;
-        page.wait_for_text_in("group", "Grades", &set().title()).await?;
-        page.fill(&set().title(), "many").await?;
+        page.wait_for_text_in("group", "Grades", &practice_set().title()).await?;
+
+        // The points must be a number. Ben gets none as long as his submission is flagged.
+        page.fill(&practice_set().title(), "many").await?;
         assert!(!page.find("button", "Save gradebook as CSV").await?.is_enabled().await?);
-        page.fill(&set().title(), "60").await?;
+        page.fill(&practice_set().title(), "60").await?;
         page.wait_for_text_in("group", "Students", "Points: 0 of 60").await?;
 
+        // Accepting the submission gives him full points.
         click_first(page, "[aria-label^='Accept:']").await?;
         page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
-        let remark = format!("{}: accepted by the teacher", set().title());
+        let remark = format!("{}: accepted by the teacher", practice_set().title());
         page.wait_for_text_in("group", "Students", &remark).await?;
         assert!(!page.text_of("group", "Students").await?.contains("answer.txt"));
 
-        open_sheet(page, "canvas-sheet.csv", CANVAS_SHEET).await?;
+        // The Canvas sheet has two grade columns, so the teacher has to choose one.
+        choose_grade_sheet(page, "canvas-sheet.csv", CANVAS_SHEET).await?;
         page.wait_for_text_in("group", "Your sheet", "can't tell which column").await?;
         page.select_option("Column for the grades", "Homework (77)").await?;
         page.run_js(CAPTURE_DOWNLOADS).await?;
@@ -102,31 +110,34 @@ async fn an_accepted_late_submission_gets_its_points_in_the_teachers_sheet() -> 
         assert_eq!(sheet.lines().last(), Some("\"Li, Ben\",12,,ben@example.org,A,60"));
         Axe::new().judge_both(page, "a gradebook with a sheet").await?;
 
+        // Undoing the acceptance takes the points away again.
         click_first(page, "[aria-label^='Undo:']").await?;
         Ok(page.wait_for_text_in("group", "Students", "Points: 0 of 60").await?)
     };
-    Window::LAPTOP.open("?seed=42&paused", story).await
+    Window::LAPTOP.open("?seed=42&paused", scenario).await
 }
 
 #[tokio::test]
 async fn points_and_acceptances_survive_a_reload_without_storing_students_work() -> Outcome {
-    let story = async |page: &Page| {
-        drop_class(page).await?;
-        page.fill(&set().title(), "60").await?;
+    let scenario = async |page: &Page| {
+        drop_submissions(page).await?;
+        page.fill(&practice_set().title(), "60").await?;
         page.wait_for_text_in("group", "Students", "Points: 0 of 60").await?;
         click_first(page, "[aria-label^='Accept:']").await?;
         page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
 
+        // The browser has stored neither the students' names nor their submissions.
         let storage = page.run_js("return JSON.stringify([localStorage, sessionStorage])").await?;
         for students_text in ["okafor", "liben", "sparky", "answer="] {
             assert!(!storage.to_string().to_lowercase().contains(students_text), "{storage}");
         }
 
+        // When the same files are dropped again, the teacher's decisions still apply.
         page.reload().await?;
         page.find("button", "Lessons").await?;
-        drop_class(page).await?;
+        drop_submissions(page).await?;
         page.wait_for_text_in("group", "Students", "Points: 60 of 60").await?;
         Ok(page.wait_for_text("You accepted this submission.").await?)
     };
-    Window::LAPTOP.open("?seed=42&paused", story).await
+    Window::LAPTOP.open("?seed=42&paused", scenario).await
 }

@@ -1,34 +1,30 @@
-//! Homework: a teacher makes a challenge and an assignment, a student solves it and hands it in,
-//! and it is graded.
+//! Homework: building a challenge, assigning it, handing it in, and saving progress. Other tests
+//! share the helpers for the homework dialogs.
 
 use std::path::Path;
-use std::rc::Rc;
 
 use driver::{Outcome, Page, Site, Window};
-use kvorum_course::{
-    Answer, Assignment, CHALLENGES, Challenge, Entry, LESSONS, Part, task_title, try_solution,
-};
-use serde_json::{Value, json};
-use test_support::sweep;
+use kvorum_course::{Answer, Assignment, LESSONS, Part};
+use serde_json::Value;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-use crate::binary;
+use super::grading::cli_grades;
 use crate::looks::axe::Axe;
 
-/// Opens a dialog of homework from the contents of the course.
+/// Opens the *Lessons* dialog and clicks `item` in it.
 pub(crate) async fn open(page: &Page, item: &str) -> WebDriverResult<()> {
     page.click("button", "Lessons").await?;
     page.click("button", item).await
 }
 
-/// The link in a field, once it is there.
+/// Waits until the field called `name` holds a link that contains `mark`, and returns the link.
 pub(crate) async fn link(page: &Page, name: &str, mark: &str) -> WebDriverResult<String> {
-    link_where(page, name, |link| link.contains(mark)).await
+    wait_for_link_where(page, name, |link| link.contains(mark)).await
 }
 
-/// The link in a field, once it has followed a change of its form.
-pub(crate) async fn link_where(
+/// Waits until the link in the field called `name` satisfies `is_ready`, and returns it.
+pub(crate) async fn wait_for_link_where(
     page: &Page,
     name: &str,
     is_ready: impl Fn(&str) -> bool,
@@ -51,8 +47,9 @@ pub(crate) async fn choose_file(page: &Page, name: &str, text: &str) -> WebDrive
     input.send_keys(file.to_string_lossy()).await
 }
 
-/// A challenge in which another node than this leader must lead, made by playing it.
-async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
+/// Builds a challenge that is solved by killing the leader. Returns that leader and the link to an
+/// assignment with the challenge.
+async fn build_challenge(page: &Page) -> WebDriverResult<(u32, String)> {
     const IS_RESULT_VISIBLE: &str = "() => {
         const box = selector => document.querySelector(selector).getBoundingClientRect();
         return box('#builder-result').bottom <= box('[open] .dialog-foot').top;
@@ -60,7 +57,9 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
 
     page.find("button", "Play").await?;
     page.press_keys("]").await?;
-    let old = page.wait_for_leader_except(&[]).await?;
+    let old_leader = page.wait_for_leader_except(&[]).await?;
+
+    // A challenge without a start is rejected, and the reason is in view.
     open(page, "Build a challenge").await?;
     page.click("button", "Check and finish").await?;
     page.wait_for_text_in(
@@ -70,18 +69,22 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
     )
     .await?;
     page.wait_for_js("the result above the dialog's buttons", IS_RESULT_VISIBLE, &[]).await?;
+
+    // Record the start, replace the leader, and record the goal.
     page.click("button", "Use this moment as the start").await?;
     page.wait_for_text_in("dialog", "Build a challenge", "Starts with 5 nodes").await?;
     page.press_keys(Key::Escape + "").await?;
-    page.click_node_button(old, "Kill").await?;
+    page.click_node_button(old_leader, "Kill").await?;
     page.click("button", "Play").await?;
-    let new = page.fast_forward(page.wait_for_leader_except(&[old])).await?;
+    let new = page.fast_forward(page.wait_for_leader_except(&[old_leader])).await?;
     page.click("button", "Pause").await?;
     open(page, "Build a challenge").await?;
     page.click("button", "Use this moment as the goal").await?;
     page.set_checked(&format!("n{new} is the leader (new since the start)"), true).await?;
     page.fill("Title", "Somebody else").await?;
     page.fill("Task", &format!("Make n{new} lead.")).await?;
+
+    // The draft survives a reload and passes the check.
     page.reload().await?;
     open(page, "Build a challenge").await?;
     page.wait_for_text_in("dialog", "Build a challenge", "Starts with 5 nodes").await?;
@@ -93,32 +96,36 @@ async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
     )
     .await?;
     let link = link(page, "Link to an assignment with this challenge", "#assignment=").await?;
-    Ok((old, link))
+    Ok((old_leader, link))
 }
 
 #[tokio::test]
-async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome {
+async fn a_custom_challenge_is_built_assigned_solved_handed_in_and_graded() -> Outcome {
     let site = Site::start().await;
-    let (mut old, mut assignment) = (0, String::new());
+    let (mut old_leader, mut assignment) = (0, String::new());
+
+    // The teacher builds a challenge and assigns it together with a lesson.
     Window::LAPTOP
         .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
-            let (leader, link_of_one) = build(page).await?;
+            let (leader, challenge_link) = build_challenge(page).await?;
             page.press_keys(Key::Escape + "").await?;
-            let Part::Own(text) = Assignment::parse(&link_of_one)?.parts.remove(0) else {
+            let Part::Own(text) = Assignment::parse(&challenge_link)?.parts.remove(0) else {
                 panic!("the file of the challenge is in the link");
             };
+
             open(page, "Make an assignment").await?;
             page.fill("Assignment title", "Week 1").await?;
             page.fill("Note", "Until Friday").await?;
             page.set_checked(LESSONS[0].title(), true).await?;
             choose_file(page, "own.kvorum", &text).await?;
             page.wait_for_text_in("list", "Your own files", "Somebody else").await?;
-            (old, assignment) =
+            (old_leader, assignment) =
                 (leader, link(page, "Link to the assignment", "#assignment=").await?);
             Ok(())
         })
         .await?;
 
+    // A student solves the challenge by killing the leader, and hands it in.
     let mut answer = String::new();
     Window::LAPTOP
         .open_at(&assignment, async |page| {
@@ -126,7 +133,7 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
             page.wait_for_text_in("dialog", "Week 1", "0 of 2 parts done").await?;
             page.click("button", "Start: Somebody else").await?;
             page.wait_for_text_in("region", "Challenge", "lead.").await?;
-            page.click_node_button(old, "Kill").await?;
+            page.click_node_button(old_leader, "Kill").await?;
             page.click("button", "Play").await?;
             page.fast_forward(page.wait_for_text_in("region", "Challenge", "Solved in 1 action"))
                 .await?;
@@ -136,7 +143,9 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
                 link.contains("#answer=")
                     && Answer::parse(link).is_ok_and(|answer| answer.name == "Ada")
             };
-            answer = link_where(page, "Link to your submission", is_adas).await?;
+            answer = wait_for_link_where(page, "Link to your submission", is_adas).await?;
+
+            // After a reload, the app offers the same submission.
             page.reload().await?;
             page.wait_for_text_in("dialog", "Week 1", "Solved in 1 action, without hints").await?;
             page.click("button", "Hand in a solution").await?;
@@ -147,192 +156,32 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
         })
         .await?;
 
+    // The teacher opens the submission and watches its run.
     Window::LAPTOP
         .open_at(&answer, async |page| {
             page.wait_for_text_in("dialog", "Grade submissions", "Passed").await?;
             page.wait_for_text_in("dialog", "Grade submissions", "Ada").await?;
             page.click("button", "Watch it").await?;
-            page.wait_for_text_in("group", &format!("n{old}"), "Down").await?;
+            page.wait_for_text_in("group", &format!("n{old_leader}"), "Down").await?;
             Ok(())
         })
         .await?;
 
-    let row = grade(&answer);
+    // `kvorum grade` passes it too.
+    let row = cli_grades(&answer).remove(0);
     assert_eq!((&row["passed"], &row["name"]), (&Value::Bool(true), &Value::from("Ada")));
     assert_eq!((&row["actions"], &row["par"]), (&Value::from(1), &Value::from(1)));
     Ok(())
 }
 
-/// A table as a school's online form exports it: two hundred people, of whom some sent half a link,
-/// a wrong one, or nothing.
-fn table() -> String {
-    let link = |entry: &Entry| {
-        let challenge = Rc::new(Challenge::parse(entry.text).expect("a challenge"));
-        let (grade, recording, _) = try_solution(&challenge).expect("it can be played");
-        let solved = grade.solved.expect("its solution solves it");
-        let answer = Answer::new(&challenge, &recording, solved, 0);
-        format!("http://localhost:8080/#{}", answer.to_fragment())
-    };
-    let links: Vec<String> = CHALLENGES.iter().take(4).map(link).collect();
-    let row = |place: usize| {
-        let link = &links[place % links.len()];
-        let link = match place % 10 {
-            3 => &link[..link.len() / 2],
-            5 => "https://school.example",
-            7 => "",
-            _ => link,
-        };
-        format!("\"Person {place}\";{link};\"3,5\"\r\n")
-    };
-    format!("Week 3\r\n\r\nName;Link;Points\r\n{}", (0..200).map(row).collect::<String>())
-}
-
 #[tokio::test]
-async fn a_table_of_a_class_is_graded_as_in_the_terminal_and_each_answer_can_be_watched() -> Outcome
-{
-    let mut rows = Value::Null;
-    Window::LAPTOP
-        .open("?seed=42&paused", async |page| {
-            open(page, "Grade submissions").await?;
-            choose_file(page, "class.csv", &table()).await?;
-            page.wait_for_text_in("dialog", "Grade submissions", "140 of 200 submissions passed")
-                .await?;
-            let read = "return [...document.querySelectorAll('.class-grades tbody tr')]
-                .map(row => [row.cells[0].firstChild.data, row.cells[1].innerText,
-                    row.cells[2].firstChild.data])";
-            rows = page.run_js(read).await?;
-            Axe::new().judge_both(page, "the grades of a class").await?;
-            page.click("button", "Watch Person 1").await?;
-            page.wait_until_gone("dialog", "Grade submissions").await?;
-            page.wait_for_text("You're viewing the end of the submitted run").await?;
-            Ok(())
-        })
-        .await?;
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("class.csv");
-    let told = |row: &Value| {
-        let why = row["why"].as_str().unwrap_or_default();
-        let result = match (row["passed"] == true, row["actions"].is_null()) {
-            (true, _) => "Passed".to_owned(),
-            (false, true) => format!("Not graded: {why}"),
-            (false, false) => format!("Not passed: {why}"),
-        };
-        let task = task_title(row["challenge"].as_str().unwrap_or_default());
-        json!([row["name"], task, result])
-    };
-    let expected: Vec<Value> = grades(&file.to_string_lossy()).iter().map(told).collect();
-    assert_eq!(expected.len(), 200);
-    assert_eq!(rows, Value::from(expected));
-    Ok(())
-}
-
-#[tokio::test]
-async fn the_files_of_a_class_are_dropped_on_the_page() -> Outcome {
-    let (_, first) =
-        table().split_once("Points").map(|(a, b)| (a.to_owned(), b.to_owned())).expect("a head");
-    let mut links = first.split(';').filter(|cell| cell.starts_with("http:"));
-    let mut link = || links.next().expect("a link");
-    let files = [("Ada.txt", link()), ("Bob.txt", link()), ("empty.txt", "")];
-    Window::LAPTOP
-        .open("?seed=42&paused", async |page| {
-            page.drop_files(&files).await?;
-            page.wait_for_text_in("dialog", "Grade submissions", "2 of 3 submissions passed")
-                .await?;
-            page.wait_for_text_in("dialog", "Grade submissions", "this file is empty").await?;
-            page.click("button", "Close").await?;
-            page.drop_files(&[("class.xlsx", "PK\u{3}\u{4}")]).await?;
-            page.wait_for_text("class.xlsx: this archive is damaged").await?;
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
-async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chosen() -> Outcome {
-    const DOWNLOADS: [&[&str]; 8] = [
-        &["damaged-link.csv"],
-        &["one-pasted-the-assignment.csv"],
-        &["reply-quotes-assignment.eml"],
-        &["hyperlinks.xlsx"],
-        &["microsoft-forms.xlsx"],
-        &["canvas/mullerzoe_7100_99001_answer.txt", "canvas-gradebook.csv"],
-        &["moodle-quiz.csv"],
-        &["student-number.csv"],
-    ];
-    const PICKER: &str = "document.querySelector('dialog[open] input[type=file]').id = 'file'";
-    // WebDriver can give files only to a field, so this one drops them.
-    const DROPPER: &str = "const field = Object.assign(document.createElement('input'),
-            { type: 'file', multiple: true, id: 'file' });
-        field.onchange = () => {
-            const dataTransfer = new DataTransfer();
-            for (const file of field.files) dataTransfer.items.add(file);
-            document.body.dispatchEvent(
-                new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true })
-            );
-            field.remove();
-        };
-        document.body.append(field);";
-    const STUDENTS: &str = "return [...document.querySelectorAll('.desk-students tbody tr')]
-        .map(row => [
-            row.cells[0].firstChild.data,
-            parseInt(row.cells[1].innerText),
-            row.cells[0].innerText.includes(\"can't be read\")
-        ])";
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/platforms/downloads");
-    Window::LAPTOP
-        .open("?seed=42&paused", async |page| {
-            for (place, names) in DOWNLOADS.into_iter().enumerate() {
-                let files: Vec<_> =
-                    names.iter().map(|it| folder.join(it).display().to_string()).collect();
-                let output = binary::command(&["grade", "--json", "--students"])
-                    .args(names)
-                    .current_dir(&folder)
-                    .output()?;
-                let row =
-                    |it: &Value| json!([it["name"], it["passed"], it["unreadable"][0].is_string()]);
-                let expected: Value =
-                    serde_json::from_slice::<Vec<Value>>(&output.stdout)?.iter().map(row).collect();
-                // In the small sweep, the two ways take turns.
-                let ways = if place % 2 == 0 { [PICKER, DROPPER] } else { [DROPPER, PICKER] };
-                for way in sweep::sample(2, ways) {
-                    if way == PICKER {
-                        open(page, "Grade submissions").await?;
-                        page.find("dialog", "Grade submissions").await?;
-                    }
-                    page.run_js(way).await?;
-                    page.driver()
-                        .find(thirtyfour::By::Id("file"))
-                        .await?
-                        .send_keys(files.join("\n"))
-                        .await?;
-                    page.find("group", "Students").await?;
-                    assert_eq!(page.run_js(STUDENTS).await?, expected, "{names:?}");
-                    page.click("button", "Clear gradebook").await?;
-                    page.click("button", "Close").await?;
-                    page.wait_until_gone("dialog", "Grade submissions").await?;
-                }
-            }
-            Ok(())
-        })
-        .await
-}
-
-/// The grade that `kvorum grade` gives an answer.
-fn grade(link: &str) -> Value {
-    grades(link).remove(0)
-}
-
-pub(super) fn grades(of: &str) -> Vec<Value> {
-    let output = binary::command(&["grade", "--json", of]).output().expect("kvorum runs");
-    serde_json::from_slice(&output.stdout).expect("it prints JSON")
-}
-
-#[tokio::test]
-async fn what_is_damaged_is_refused_and_the_cluster_stays() -> Outcome {
+async fn invalid_homework_links_are_rejected_without_replacing_the_cluster() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.find("button", "Play").await?;
             page.press_keys("]").await?;
             let leader = page.wait_for_leader_except(&[]).await?;
+
             for (fragment, why) in [
                 ("assignment=1.AAAA", "This link is damaged"),
                 ("assignment=9.AAAA", "This link has version 9"),
@@ -342,6 +191,7 @@ async fn what_is_damaged_is_refused_and_the_cluster_stays() -> Outcome {
                 page.wait_for_text(why).await?;
                 page.press_keys(Key::Escape + "").await?;
             }
+
             assert_eq!(page.wait_for_leader_except(&[]).await?, leader);
             Ok(())
         })
@@ -349,17 +199,21 @@ async fn what_is_damaged_is_refused_and_the_cluster_stays() -> Outcome {
 }
 
 #[tokio::test]
-async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_question() -> Outcome {
-    const DONE: &str =
+async fn progress_can_be_imported_exported_and_deleted_after_confirmation() -> Outcome {
+    const ONE_LESSON_DONE: &str =
         r#"{"kvorum_progress":1,"lessons":{"split-vote":{"step":3,"done":true}},"challenges":{}}"#;
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             open(page, "Progress as a file").await?;
             page.wait_for_text_in("dialog", "Your progress", "You've finished 0 lessons").await?;
-            choose_file(page, "bad.json", &DONE[..40]).await?;
+
+            // A truncated file is rejected.
+            choose_file(page, "bad.json", &ONE_LESSON_DONE[..40]).await?;
             page.wait_for_text_in("dialog", "Your progress", "This file isn't a progress file")
                 .await?;
-            choose_file(page, "progress.json", DONE).await?;
+
+            // A valid file is loaded, and the progress survives a reload.
+            choose_file(page, "progress.json", ONE_LESSON_DONE).await?;
             page.wait_for_text_in(
                 "dialog",
                 "Your progress",
@@ -369,6 +223,8 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
             page.reload().await?;
             open(page, "Progress as a file").await?;
             page.wait_for_text_in("dialog", "Your progress", "You've finished 1 lesson").await?;
+
+            // The exported file is identical to the imported one.
             page.run_js(
                 "const make = URL.createObjectURL;
                 URL.createObjectURL = blob => {
@@ -380,9 +236,11 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
             page.click("button", "Save progress as a file").await?;
             page.wait_until("the file", async || {
                 let saved = page.run_js("return window.saved").await?;
-                Ok((saved.as_str() == Some(DONE)).then_some(()))
+                Ok((saved.as_str() == Some(ONE_LESSON_DONE)).then_some(()))
             })
             .await?;
+
+            // Progress is deleted only if the user confirms.
             page.click("button", "Start over…").await?;
             page.click("button", "Keep it").await?;
             page.wait_for_text_in("dialog", "Your progress", "You've finished 1 lesson").await?;
@@ -395,13 +253,14 @@ async fn progress_goes_from_one_browser_to_another_and_is_forgotten_after_a_ques
 }
 
 #[tokio::test]
-async fn axe_finds_nothing_in_the_dialogs_of_homework() -> Outcome {
+async fn the_homework_dialogs_have_no_accessibility_violations() -> Outcome {
     let axe = Axe::new();
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            let (_, assignment) = build(page).await?;
+            let (_, assignment) = build_challenge(page).await?;
             axe.judge_both(page, "a challenge that is built").await?;
             page.press_keys(Key::Escape + "").await?;
+
             for (item, dialog) in [
                 ("Hand in a solution", "Hand in a solution"),
                 ("Make an assignment", "Make an assignment"),
@@ -414,6 +273,7 @@ async fn axe_finds_nothing_in_the_dialogs_of_homework() -> Outcome {
                 page.press_keys(Key::Escape + "").await?;
                 page.wait_until_gone("dialog", dialog).await?;
             }
+
             page.open_app_at(&assignment).await?;
             page.find("dialog", "Somebody else").await?;
             axe.judge_both(page, "an assignment").await

@@ -24,7 +24,7 @@ async fn wait_until_guide_fits(page: &Page) -> WebDriverResult<()> {
 
 #[tokio::test]
 async fn a_question_is_beside_the_cluster_and_above_the_log_table() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         let answers = page.bounds_of("group", "Answers").await?;
         let guide = page.bounds_of("region", "Guide").await?;
         let cluster = page.bounds_of("main", "Cluster view").await?;
@@ -59,50 +59,53 @@ async fn a_question_is_beside_the_cluster_and_above_the_log_table() -> Outcome {
         );
         Ok(())
     };
-    Window::LAPTOP.open(QUESTION, story).await
+    Window::LAPTOP.open(QUESTION, scenario).await
 }
 
 #[tokio::test]
-async fn a_short_window_keeps_the_table_only_for_steps_about_the_logs() -> Outcome {
-    let story = async |page: &Page| {
+async fn a_short_window_shows_the_log_table_only_for_steps_about_the_logs() -> Outcome {
+    let scenario = async |page: &Page| {
+        // This step of *log-repair* is about the logs.
         page.find("group", "Answers").await?;
         page.find("table", "Logs of all nodes").await?;
         wait_until_guide_fits(page).await?;
 
+        // This step of *first-election* isn't.
         page.resize(1280, 640).await?;
         page.open_app("?lesson=first-election&step=8&projector&speed=2000&mode=watch").await?;
         page.find("group", "Answers").await?;
         page.wait_until_gone("table", "Logs of all nodes").await?;
         Ok(wait_until_guide_fits(page).await?)
     };
-    SMALL_LAPTOP.open("?lesson=log-repair&step=7&projector&speed=2000&mode=watch", story).await
+    SMALL_LAPTOP.open("?lesson=log-repair&step=7&projector&speed=2000&mode=watch", scenario).await
 }
 
 #[tokio::test]
 async fn a_phone_shows_the_callout_in_the_panel() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         page.wait_for_text_in("region", "Guide", "lastLogIndex").await?;
         assert_eq!(count_visible(page, ".message-callout").await?, json!(0));
         Ok(wait_until_guide_fits(page).await?)
     };
-    SHORT_PHONE.open(QUESTION, story).await
+    SHORT_PHONE.open(QUESTION, scenario).await
 }
 
 #[tokio::test]
-async fn a_phone_lists_the_first_lesson_in_the_upper_half() -> Outcome {
-    let story = async |page: &Page| {
+async fn a_phone_lists_the_first_lesson_in_the_upper_half_of_the_screen() -> Outcome {
+    let scenario = async |page: &Page| {
         page.click("button", "Lessons").await?;
 
         let first_lesson = page.bounds_of("button", kvorum_course::LESSONS[0].title()).await?;
         assert!(first_lesson.y < 664.0 / 2.0, "{first_lesson:?}");
         Ok(())
     };
-    SHORT_PHONE.open("?seed=1&paused&mode=watch", story).await
+    SHORT_PHONE.open("?seed=1&paused&mode=watch", scenario).await
 }
 
 #[tokio::test]
 async fn a_solved_challenge_states_its_result_once() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
+        // Solve the challenge with the L key, which makes the focused node the leader.
         page.find("region", "Challenge").await?;
         page.find("group", "n2").await?.focus().await?;
         page.press_keys("l").await?;
@@ -113,24 +116,24 @@ async fn a_solved_challenge_states_its_result_once() -> Outcome {
         page.wait_for_text_in("region", "Challenge", "§5.2").await?;
         Ok(())
     };
-    Window::LAPTOP.open("?challenge=quiet-election&speed=2000&mode=watch", story).await
+    Window::LAPTOP.open("?challenge=quiet-election&speed=2000&mode=watch", scenario).await
 }
 
 #[tokio::test]
-async fn the_question_about_the_solution_takes_and_returns_the_focus() -> Outcome {
-    let story = async |page: &Page| {
+async fn the_prompt_before_showing_a_solution_takes_and_returns_the_focus() -> Outcome {
+    let scenario = async |page: &Page| {
         page.click("button", "Show the solution").await?;
         page.wait_for_focus("button", "No, keep trying").await?;
 
         page.press_keys(Key::Enter + "").await?;
         Ok(page.wait_for_focus("button", "Show the solution").await?)
     };
-    Window::LAPTOP.open("?challenge=quiet-election&mode=watch", story).await
+    Window::LAPTOP.open("?challenge=quiet-election&mode=watch", scenario).await
 }
 
 #[tokio::test]
 async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         page.click("button", "Glossary").await?;
         let glossary = page.bounds_of("region", "Glossary").await?;
         let guide = page.bounds_of("region", "Guide").await?;
@@ -139,12 +142,13 @@ async fn the_glossary_leaves_the_guide_uncovered_and_can_be_closed() -> Outcome 
         page.click("button", "Close").await?;
         Ok(page.wait_until_gone("region", "Glossary").await?)
     };
-    SMALL_LAPTOP.open(QUESTION, story).await
+    SMALL_LAPTOP.open(QUESTION, scenario).await
 }
 
 #[tokio::test]
-async fn keys_leave_the_lesson_alone_while_the_glossary_is_open() -> Outcome {
-    let story = async |page: &Page| {
+async fn lesson_shortcuts_are_ignored_while_the_glossary_is_open() -> Outcome {
+    let scenario = async |page: &Page| {
+        // Pressing 1 would normally choose the first answer.
         page.find("group", "Answers").await?;
         page.click("button", "Glossary").await?;
         page.find("region", "Glossary").await?;
@@ -164,29 +168,32 @@ async fn keys_leave_the_lesson_alone_while_the_glossary_is_open() -> Outcome {
         page.wait_until_gone("region", "Glossary").await?;
         page.wait_for_text_in("region", "Guide", "Step 2 of").await?;
 
+        // With the glossary closed, both keys work again.
         page.press_keys(Key::PageDown + "").await?;
         page.find("group", "Answers").await?;
         page.press_keys("1").await?;
         Ok(page.wait_until_gone("group", "Answers").await?)
     };
-    SMALL_LAPTOP.open(QUESTION, story).await
+    SMALL_LAPTOP.open(QUESTION, scenario).await
 }
 
 #[tokio::test]
 async fn a_tap_on_the_dimmed_page_only_closes_the_glossary() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         let show_me = page.bounds_of("button", "Show me").await?;
-        let place = (show_me.x + show_me.width / 2.0, show_me.y + show_me.height / 2.0);
+        let button_center = (show_me.x + show_me.width / 2.0, show_me.y + show_me.height / 2.0);
         page.tap("button", "Glossary").await?;
         page.find("region", "Glossary").await?;
 
-        page.send_touch_event("touchStart", Some(place)).await?;
+        // Tap the dimmed *Show me* button. The question stays open.
+        page.send_touch_event("touchStart", Some(button_center)).await?;
         page.send_touch_event("touchEnd", None).await?;
         page.wait_until_gone("region", "Glossary").await?;
         page.find("group", "Answers").await?;
 
+        // With the glossary closed, the same tap reveals the answer.
         page.tap("button", "Show me").await?;
         Ok(page.wait_until_gone("group", "Answers").await?)
     };
-    SHORT_PHONE.open(QUESTION, story).await
+    SHORT_PHONE.open(QUESTION, scenario).await
 }

@@ -8,14 +8,16 @@ use thirtyfour::error::WebDriverResult;
 
 const FAST: &str = "?seed=1&speed=2000";
 
-/// One after the other in one page. `crates/course/src/tests` plays all of them, without a page.
+/// Two lessons run back to back here. `crates/course/src/tests` runs all of them without a browser.
 #[tokio::test]
-async fn lessons_end_in_the_state_of_their_scripts() -> Outcome {
+async fn lessons_end_in_the_same_state_as_their_scripts() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
             for id in ["split-vote", "stale-read"] {
                 stories::check_lesson(page, Entry::named(id).ok_or("no such lesson")?.text).await?;
             }
+
+            // The cluster keeps running after the last lesson.
             page.click("button", "Play").await?;
             page.wait_for_leader_except(&[]).await?;
             Ok(())
@@ -24,14 +26,15 @@ async fn lessons_end_in_the_state_of_their_scripts() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_lesson_is_stepped_back_by_keyboard_and_goes_on_the_same_way() -> Outcome {
+async fn stepping_back_and_forward_in_a_lesson_reaches_the_same_state() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
-            let lesson = named("leader-lost")?;
+            let lesson = builtin_lesson("leader-lost")?;
             open_lesson(page, &lesson.heading.title).await?;
             finish_lesson_step(page, 1, &lesson).await?;
             page.wait_for_text_in("group", "n1", "Leader").await?;
-            // The bar has the focus, so the arrow keys are its own.
+
+            // The guide has the focus, so Enter and the right arrow key both advance the lesson.
             page.wait_for_focus("button", "Next").await?;
             page.press_keys(Key::Enter + "").await?;
             finish_lesson_step(page, 2, &lesson).await?;
@@ -40,19 +43,22 @@ async fn a_lesson_is_stepped_back_by_keyboard_and_goes_on_the_same_way() -> Outc
             finish_lesson_step(page, 3, &lesson).await?;
             let (_, digest, time) = read_share_dialog(page).await?;
 
+            // Going back to step 2 and forward again reproduces the digest and the time.
             page.press_keys(Key::PageUp + "").await?;
             finish_lesson_step(page, 2, &lesson).await?;
             page.wait_for_text_in("group", "n1", "Down").await?;
             page.press_keys(Key::PageDown + "").await?;
             finish_lesson_step(page, 3, &lesson).await?;
-            let (_, same, also) = read_share_dialog(page).await?;
-            assert_eq!((same, also), (digest, time));
+            let (_, replayed_digest, replayed_time) = read_share_dialog(page).await?;
+            assert_eq!((replayed_digest, replayed_time), (digest, time));
+
+            // The *Back* button and the left arrow key also go back.
             page.click("button", "Back").await?;
             finish_lesson_step(page, 2, &lesson).await?;
             page.press_keys(Key::Left + "").await?;
             finish_lesson_step(page, 1, &lesson).await?;
 
-            // Left in the middle, by Escape: the cluster stays under the user's control.
+            // Escape leaves the lesson, and the user can keep working with its cluster.
             page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.click_node_button(1, "Kill").await?;
@@ -64,18 +70,24 @@ async fn a_lesson_is_stepped_back_by_keyboard_and_goes_on_the_same_way() -> Outc
 }
 
 #[tokio::test]
-async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
+async fn changing_the_cluster_interrupts_a_lesson_until_it_is_resumed_or_left() -> Outcome {
     Window::LAPTOP
         .open(FAST, async |page| {
-            let lesson = named("leader-lost")?;
+            let lesson = builtin_lesson("leader-lost")?;
             open_lesson(page, &lesson.heading.title).await?;
             finish_lesson_step(page, 1, &lesson).await?;
+
+            // Killing a node interrupts the lesson.
             page.click_node_button(1, "Kill").await?;
             page.wait_for_text_in("region", "Guide", "You changed this run").await?;
             page.wait_until_gone("button", "Next").await?;
+
+            // Resuming undoes the change.
             page.click("button", "Resume lesson").await?;
             finish_lesson_step(page, 1, &lesson).await?;
             page.wait_for_text_in("group", "n1", "Leader").await?;
+
+            // Choosing to keep exploring ends the lesson and keeps the change.
             page.click("button", "Next").await?;
             finish_lesson_step(page, 2, &lesson).await?;
             page.click_node_button(2, "Kill").await?;
@@ -88,8 +100,8 @@ async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_lesson_that_is_disturbed_at_a_question_can_be_resumed() -> Outcome {
-    let story = async |page: &Page| {
+async fn a_lesson_that_is_interrupted_at_a_question_can_be_resumed() -> Outcome {
+    let scenario = async |page: &Page| {
         page.find("group", "Answers").await?;
         page.click_node_button(2, "Kill").await?;
         page.wait_for_text_in("region", "Guide", "You changed this run").await?;
@@ -102,25 +114,26 @@ async fn a_lesson_that_is_disturbed_at_a_question_can_be_resumed() -> Outcome {
         page.click("button", "None, since no log has everything").await?;
         Ok(page.fast_forward(page.wait_for_text_in("region", "Guide", "Not quite.")).await?)
     };
-    Window::LAPTOP.open("?lesson=log-repair&step=5&speed=2000&mode=watch", story).await
+    Window::LAPTOP.open("?lesson=log-repair&step=5&speed=2000&mode=watch", scenario).await
 }
 
-/// By keyboard alone, from the button to what to remember; one answer is wrong and one is right.
 #[tokio::test]
-async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
+async fn a_lesson_is_completed_by_keyboard_and_progress_is_saved() -> Outcome {
     Window::LAPTOP
         .open("?seed=1&speed=2000&mode=watch", async |page| {
-            let lesson = named("one-copy")?;
+            let lesson = builtin_lesson("one-copy")?;
             page.press_keys("L").await?;
             page.tab_to("button", &lesson.heading.title).await?;
             page.press_keys(Key::Enter + "").await?;
             page.wait_until_gone("complementary", "Faults").await?;
-            let played = LessonTranscript::run(&lesson).into_all_steps()?;
+
+            // Go through every step, and choose the first answer to each question.
+            let transcript = LessonTranscript::run(&lesson).into_all_steps()?;
             let mut answered = 0;
-            for (place, wanted) in lesson.steps.iter().enumerate() {
-                page.wait_for_text_in("region", "Guide", &wanted.sentence.replace('`', "")).await?;
+            for (index, step) in lesson.steps.iter().enumerate() {
+                page.wait_for_text_in("region", "Guide", &step.sentence.replace('`', "")).await?;
                 if let Some((choices, right)) =
-                    wanted.choices.as_ref().zip(played[place].right_choice)
+                    step.choices.as_ref().zip(transcript[index].right_choice)
                 {
                     page.wait_for_text_in("region", "Guide", "time is paused").await?;
                     page.press_keys("1").await?;
@@ -134,19 +147,21 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                 }
                 page.fast_forward(page.find("button", "Play")).await?;
                 page.wait_for_focus("button", "Next").await?;
-                if answered == 1 && wanted.choices.is_some() {
-                    // “What happened” lists the events, and leads to their instants and back.
+                if answered == 1 && step.choices.is_some() {
+                    // After the first question, *What happened* lists the events.
                     page.click("button", "What happened").await?;
                     page.wait_for_text_in("group", "What happened since the question", "n1")
                         .await?;
                     page.press_keys(Key::Escape + "").await?;
                     page.wait_until_gone("group", "What happened since the question").await?;
                 }
-                assert!(place < lesson.steps.len());
+
                 page.find("button", "Next").await?.focus().await?;
                 page.press_keys(Key::Enter + "").await?;
             }
             assert_eq!(answered, 3);
+
+            // The summary leads to the next lesson.
             page.wait_for_text_in("region", "Guide", "What to remember").await?;
             page.tab_to("button", "Next lesson: Who leads?").await?;
             page.press_keys(Key::Enter + "").await?;
@@ -170,17 +185,17 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
         .await
 }
 
-/// The link out of an embedded frame opens the whole page at the lesson's current step.
 #[tokio::test]
-async fn out_of_a_frame_a_lesson_goes_on_at_its_present_step() -> Outcome {
+async fn opening_an_embedded_lesson_in_the_full_app_keeps_its_step() -> Outcome {
     Window::LAPTOP
         .open("?embed&lesson=leader-lost&step=1&speed=2000", async |page| {
-            let lesson = named("leader-lost")?;
+            let lesson = builtin_lesson("leader-lost")?;
             finish_lesson_step(page, 1, &lesson).await?;
             page.click("button", "Next").await?;
             finish_lesson_step(page, 2, &lesson).await?;
-            let way_out = page.find("link", "Open in Kvorum").await?.prop("href").await?;
-            page.open_app_at(&way_out.ok_or("it leads somewhere")?).await?;
+
+            let full_app_link = page.find("link", "Open in Kvorum").await?.prop("href").await?;
+            page.open_app_at(&full_app_link.ok_or("it leads somewhere")?).await?;
             finish_lesson_step(page, 2, &lesson).await?;
             page.find("button", "Lessons").await?;
             Ok(())
@@ -189,32 +204,38 @@ async fn out_of_a_frame_a_lesson_goes_on_at_its_present_step() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_challenge_is_solved_with_a_hint_and_kept() -> Outcome {
+async fn a_challenge_restricts_actions_and_remembers_the_best_solution() -> Outcome {
     Window::LAPTOP
         .open("?challenge=quiet-election&mode=watch&speed=2000", async |page| {
-            let challenge = ("region", "Challenge");
-            page.wait_for_text_in(challenge.0, challenge.1, "Another node is elected").await?;
-            page.wait_for_text_in(challenge.0, challenge.1, "0 of 4 actions").await?;
-            // A forbidden action's button is disabled and says why; its key is refused with a
-            // message.
-            can_kill(page, false).await?;
+            page.wait_for_text_in("region", "Challenge", "Another node is elected").await?;
+            page.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
+
+            // Killing isn't allowed, so its button is disabled and its key shows the reason.
+            wait_for_kill_enabled(page, false).await?;
             let why = page.run_js("return document.querySelector('.card .not-permitted').title");
             let why = why.await?.to_string();
             assert!(why.contains("Only these actions are allowed here: timeout, "), "{why}");
             page.find("group", "n1").await?.focus().await?;
             page.press_keys("k").await?;
             page.wait_for_text("Only these actions are allowed here").await?;
+
+            // Take a hint, and solve the challenge with the L key, which makes n2 the leader.
             page.click("button", "Hint (2 left)").await?;
-            page.wait_for_text_in(challenge.0, challenge.1, "Hint: ").await?;
+            page.wait_for_text_in("region", "Challenge", "Hint: ").await?;
             page.find("group", "n2").await?.focus().await?;
             page.press_keys("l").await?;
             page.click("button", "Play").await?;
-            page.wait_for_text_in(challenge.0, challenge.1, "Solved in 1 action").await?;
+            page.wait_for_text_in("region", "Challenge", "Solved in 1 action").await?;
             page.find("button", "Hand in…").await?;
+
+            // Exiting lifts the restrictions. After a reload, only the best result remains.
             page.click("button", "Exit").await?;
-            can_kill(page, true).await?;
+            wait_for_kill_enabled(page, true).await?;
             page.reload().await?;
-            assert!(page.find_all(challenge.0, challenge.1).await?.is_empty(), "It began again.");
+            assert!(
+                page.find_all("region", "Challenge").await?.is_empty(),
+                "the challenge restarted"
+            );
             page.click("button", "Lessons").await?;
             page.wait_for_text_in("dialog", "Lessons and challenges", "best: 1").await?;
             Ok(())
@@ -222,32 +243,36 @@ async fn a_challenge_is_solved_with_a_hint_and_kept() -> Outcome {
         .await
 }
 
-/// Reloads and goes back in the browser, at a question and with half a solution.
 #[tokio::test]
-async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt() -> Outcome {
+async fn a_lesson_step_and_a_challenge_attempt_survive_page_navigation() -> Outcome {
     Window::LAPTOP
         .open("?speed=2000&paused", async |page| {
-            let lesson = named("who-leads")?;
+            // Go to the question in step 4.
+            let lesson = builtin_lesson("who-leads")?;
             open_lesson(page, &lesson.heading.title).await?;
             for number in 1..4 {
                 finish_lesson_step(page, number, &lesson).await?;
                 page.click("button", "Next").await?;
             }
-            let asked = &lesson.steps[3].sentence;
-            page.wait_for_text_in("region", "Guide", asked).await?;
+            let question = &lesson.steps[3].sentence;
+            page.wait_for_text_in("region", "Guide", question).await?;
+
+            // The question returns after a reload, and after leaving the app and going back.
             page.reload().await?;
-            page.wait_for_text_in("region", "Guide", asked).await?;
+            page.wait_for_text_in("region", "Guide", question).await?;
             page.press_keys("1").await?;
             page.fast_forward(page.wait_for_text_in("region", "Guide", "Not quite")).await?;
             page.open_blank_page().await?;
             page.go_back().await?;
-            page.wait_for_text_in("region", "Guide", asked).await?;
+            page.wait_for_text_in("region", "Guide", question).await?;
+
             page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             // Leaving restores the rule that the lesson switched, so a leader is elected.
             page.click("button", "Play").await?;
             page.wait_for_leader_except(&[]).await?;
 
+            // In a challenge, a reload keeps the actions and the hints that were used.
             open_lesson(page, "A quiet election").await?;
             page.wait_for_text_in("region", "Challenge", "0 of 4 actions").await?;
             page.click("button", "Hint (2 left)").await?;
@@ -262,21 +287,22 @@ async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt
         .await
 }
 
-/// Whether the button that kills n1 can be pressed.
-async fn can_kill(page: &Page, wanted: bool) -> WebDriverResult<()> {
-    page.wait_until("the button as it should be", async || {
+/// Waits until the *Kill n1* button is enabled, or until it's disabled if `expected` is false.
+async fn wait_for_kill_enabled(page: &Page, expected: bool) -> WebDriverResult<()> {
+    page.wait_until("the Kill button's state", async || {
         let is_enabled = page.find("button", "Kill n1").await?.is_enabled().await?;
-        Ok((is_enabled == wanted).then_some(()))
+        Ok((is_enabled == expected).then_some(()))
     })
     .await
 }
 
 #[tokio::test]
-async fn a_damaged_storage_costs_a_notice_and_not_the_lesson() -> Outcome {
+async fn corrupt_saved_progress_is_reported_and_the_lesson_still_starts() -> Outcome {
     Window::LAPTOP
         .open("?seed=1&speed=2000", async |page| {
             page.run_js("localStorage.setItem('kvorum-progress', '{')").await?;
-            let lesson = named("one-copy")?;
+
+            let lesson = builtin_lesson("one-copy")?;
             open_lesson(page, &lesson.heading.title).await?;
             page.wait_for_text("Your saved progress couldn't be read").await?;
             finish_lesson_step(page, 1, &lesson).await?;
@@ -285,16 +311,16 @@ async fn a_damaged_storage_costs_a_notice_and_not_the_lesson() -> Outcome {
         .await
 }
 
-fn named(id: &str) -> Result<Lesson, Box<dyn std::error::Error + Send + Sync>> {
+fn builtin_lesson(id: &str) -> Result<Lesson, Box<dyn std::error::Error + Send + Sync>> {
     Ok(Lesson::parse(Entry::named(id).ok_or("no such lesson")?.text)?)
 }
 
 #[tokio::test]
-async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> Outcome {
+async fn a_new_user_completes_the_tour_and_is_not_offered_it_again() -> Outcome {
     Window::LAPTOP
         .open("?mode=watch&speed=1000", async |page| {
             page.click("button", "Take the tour").await?;
-            let act = async |number: usize| {
+            let wait_for_act = async |number: usize| {
                 page.wait_for_text_in(
                     "region",
                     "Guide",
@@ -303,22 +329,30 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
                 .await?;
                 page.wait_for_text_in("region", "Guide", ACTS[number - 1].title).await
             };
-            act(1).await?;
+
+            // Act 1: watch an election.
+            wait_for_act(1).await?;
             page.wait_for_text_in("region", "Guide", ACTS[0].answer).await?;
             page.click("button", "Next").await?;
-            act(2).await?;
+
+            // Act 2: write a value.
+            wait_for_act(2).await?;
             page.wait_for_text_in("region", "Guide", ACTS[1].ask).await?;
             page.click("button", "Set").await?;
             page.wait_for_text_in("region", "Guide", ACTS[1].answer).await?;
             page.wait_for_stored_value(page.wait_for_leader_except(&[]).await?, "city = Oslo")
                 .await?;
             page.click("button", "Next").await?;
-            act(3).await?;
+
+            // Act 3: kill the leader.
+            wait_for_act(3).await?;
             page.wait_for_text_in("region", "Guide", ACTS[2].ask).await?;
             page.click_node_button(page.wait_for_leader_except(&[]).await?, "Kill").await?;
             page.wait_for_text_in("region", "Guide", ACTS[2].answer).await?;
             page.click("button", "Next").await?;
-            act(4).await?;
+
+            // Act 4: split the network and heal it.
+            wait_for_act(4).await?;
             page.wait_for_text_in("region", "Guide", ACTS[3].ask).await?;
             // The partition also works without a pointer.
             page.wait_for_leader_except(&[]).await?;
@@ -327,15 +361,18 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.wait_for_text_in("region", "Guide", ACTS[3].meanwhile).await?;
             page.click("button", "Heal").await?;
             page.wait_for_text_in("region", "Guide", ACTS[3].answer).await?;
+
+            // The tour leads to the first lesson.
             page.click("button", "First lesson").await?;
             page.wait_for_text_in("region", "Guide", "Step 1 of").await?;
-            // A lesson that is left in the middle of a step goes on playing.
+
+            // Leave the lesson once its first step has paused, and reload.
             page.wait_for_text_in("group", "n1", "Leader").await?;
             page.find("button", "Play").await?;
             page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.reload().await?;
-            // The lesson's run is kept, as it was left.
+            // The run is still paused, and the tour isn't offered again.
             page.find("button", "Play").await?;
             page.wait_until_gone("region", "Guide").await?;
             page.wait_until_gone("button", "Take the tour").await?;
@@ -343,10 +380,10 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             // The tour is still available, in a cluster of its own, and can be left at any act.
             page.press_keys("?").await?;
             page.click("button", "Take the tour").await?;
-            act(1).await?;
+            wait_for_act(1).await?;
             page.wait_for_text_in("region", "Guide", ACTS[0].answer).await?;
             page.click("button", "Next").await?;
-            act(2).await?;
+            wait_for_act(2).await?;
             page.press_keys(Key::Escape + "").await?;
             page.wait_until_gone("region", "Guide").await?;
             Ok(())
@@ -358,11 +395,14 @@ const NO_STORAGE: &str = "Object.defineProperty(window, 'localStorage', { get() 
     DOMException('no', 'SecurityError') } })";
 
 #[tokio::test]
-async fn no_tour_is_offered_with_a_query_or_without_storage() -> Outcome {
+async fn the_guide_stays_closed_on_a_first_visit_with_a_query_or_without_storage() -> Outcome {
     Window::LAPTOP
         .open("?seed=1", async |page| {
+            // The address has a query.
             page.fast_forward(page.wait_for_leader_except(&[])).await?;
             page.wait_until_gone("region", "Guide").await?;
+
+            // The address has no query, but `localStorage` is unavailable.
             page.add_init_script(NO_STORAGE).await?;
             page.open_app("").await?;
             page.fast_forward(page.wait_for_leader_except(&[])).await?;

@@ -1,8 +1,10 @@
-//! Lessons, challenges and homework.
+//! Lessons, challenges, and homework.
 
+mod assignments;
 mod blackboard;
-mod desk;
+mod exercises;
 mod gradebook;
+mod grading;
 pub(crate) mod homework;
 mod lesson_layout;
 mod lessons;
@@ -10,6 +12,5 @@ mod practice;
 mod practice_homework;
 mod protocols;
 mod quiz;
-mod stages;
-mod student_route;
-mod talks;
+mod teacher_tools;
+mod walkthroughs;

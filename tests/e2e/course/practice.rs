@@ -11,8 +11,8 @@ use thirtyfour::error::WebDriverResult;
 
 const PROGRESS_KEY: &str = "kvorum-practice-progress";
 
-/// The link to a fixed set, and its problems.
-fn set(kinds: impl Into<Kinds>, count: u32) -> (String, Vec<Problem>) {
+/// Returns the link to a set with a fixed seed, and the problems in that set.
+fn practice_set(kinds: impl Into<Kinds>, count: u32) -> (String, Vec<Problem>) {
     let set = ProblemSet::new(kinds.into(), count, 7).expect("a valid set");
     let generate = |id| Problem::generate(id).expect("a problem");
     (Link::Set(set).to_query(), set.problem_ids().into_iter().map(generate).collect())
@@ -22,7 +22,11 @@ async fn fill_number(page: &Page, name: &str, value: Option<u32>) -> WebDriverRe
     page.fill(name, &value.map(|value| value.to_string()).unwrap_or_default()).await
 }
 
-async fn choose(page: &Page, value: Option<bool>, [yes, no]: [&str; 2]) -> WebDriverResult<()> {
+async fn choose_yes_or_no(
+    page: &Page,
+    value: Option<bool>,
+    [yes, no]: [&str; 2],
+) -> WebDriverResult<()> {
     let Some(value) = value else { return Ok(()) };
     page.click("radio", if value { yes } else { no }).await
 }
@@ -36,7 +40,8 @@ async fn choose_role(page: &Page, role: Role) -> WebDriverResult<()> {
     page.click("radio", name).await
 }
 
-async fn mark(page: &Page, names: Option<Vec<String>>) -> WebDriverResult<()> {
+/// Checks the named boxes, or *None of them* if the list is empty.
+async fn check_boxes(page: &Page, names: Option<Vec<String>>) -> WebDriverResult<()> {
     let Some(mut names) = names else { return Ok(()) };
     if names.is_empty() {
         names.push("None of them".to_string());
@@ -63,7 +68,7 @@ async fn edit_log(
 }
 
 /// Fills in a response to the problem on the screen, without checking it.
-pub(super) async fn enter(
+pub(super) async fn enter_response(
     page: &Page,
     problem: &Problem,
     response: &Response,
@@ -71,7 +76,7 @@ pub(super) async fn enter(
     page.find("button", "Check answer").await?;
     match (problem.question(), response) {
         (Question::Vote(_), Response::Vote(vote)) => {
-            choose(page, vote.vote_granted, ["Grant the vote", "Deny the vote"]).await?;
+            choose_yes_or_no(page, vote.vote_granted, ["Grant the vote", "Deny the vote"]).await?;
             let voted_for = vote.voted_for.map_or("Nobody".to_string(), |id| id.to_string());
             page.click("radio", &voted_for).await?;
             choose_role(page, vote.role).await?;
@@ -79,7 +84,7 @@ pub(super) async fn enter(
         }
         (Question::Append(question), Response::Append(append)) => {
             edit_log(page, question, append).await?;
-            choose(page, append.success, ["Success", "Reject"]).await?;
+            choose_yes_or_no(page, append.success, ["Success", "Reject"]).await?;
             fill_number(page, "currentTerm", append.current_term).await?;
             fill_number(page, "commitIndex", append.commit_index).await
         }
@@ -100,7 +105,7 @@ pub(super) async fn enter(
                 let marked = rows.iter().filter(|row| nodes.contains(&row.id));
                 marked.map(|row| format!("{}{}", row.id, if row.is_down { " down" } else { "" }))
             });
-            mark(page, names.map(Iterator::collect)).await
+            check_boxes(page, names.map(Iterator::collect)).await
         }
         (Question::Safe(Logs { rows }), Response::Safe(safe)) => {
             let names = safe.entries.as_ref().map(|entries| {
@@ -110,10 +115,10 @@ pub(super) async fn enter(
                     format!("Entry {} from term {} on {holder}", entry.index, entry.term)
                 })
             });
-            mark(page, names.map(Iterator::collect)).await
+            check_boxes(page, names.map(Iterator::collect)).await
         }
         (Question::Possible(_), Response::Possible(verdict)) => {
-            choose(page, verdict.possible, ["Possible", "Impossible"]).await?;
+            choose_yes_or_no(page, verdict.possible, ["Possible", "Impossible"]).await?;
             let Some(violation) = verdict.violation else { return Ok(()) };
             page.click("radio", violation.label()).await
         }
@@ -129,54 +134,63 @@ fn headline(problem: &Problem, response: &Response) -> String {
 }
 
 /// Enters a response, checks it with Enter, and waits until its feedback has the focus.
-async fn answer(page: &Page, problem: &Problem, response: &Response) -> WebDriverResult<()> {
-    enter(page, problem, response).await?;
+async fn submit_response(
+    page: &Page,
+    problem: &Problem,
+    response: &Response,
+) -> WebDriverResult<()> {
+    enter_response(page, problem, response).await?;
     page.press_keys(Key::Enter).await?;
     page.wait_for_focus("heading", &headline(problem, response)).await
 }
 
-async fn shows_progress(page: &Page, kind: Kind, text: &str) -> WebDriverResult<()> {
+async fn wait_for_progress(page: &Page, kind: Kind, text: &str) -> WebDriverResult<()> {
     page.wait_for_text_in("button", kind.title(), text).await
 }
 
 #[tokio::test]
-async fn every_kind_can_be_solved_and_ends_with_a_summary() -> Outcome {
-    let story = async |page: &Page| {
+async fn every_kind_of_problem_can_be_solved_and_ends_with_a_summary() -> Outcome {
+    let scenario = async |page: &Page| {
         for kind in Kind::ALL {
-            let (link, problems) = set(kind, 3);
+            let (link, problems) = practice_set(kind, 3);
             page.open_app(&link).await?;
             for (number, problem) in (1..).zip(&problems) {
                 page.wait_for_text(&format!("{} · problem {number} of 3", kind.title())).await?;
-                answer(page, problem, problem.key()).await?;
+                submit_response(page, problem, problem.key()).await?;
                 page.click("button", if number < 3 { "Next problem" } else { "See results" })
                     .await?;
             }
             page.wait_for_focus("heading", "You solved 3 of 3 problems.").await?;
         }
+
+        // The menu adds up three problems from each of the six kinds.
         page.click("button", "Practice menu").await?;
         page.wait_for_text_in("button", "Mixed problems", "18 of 18 solved").await?;
         Ok(())
     };
-    Window::LAPTOP.with_site(story).await
+    Window::LAPTOP.with_site(scenario).await
 }
 
 #[tokio::test]
 async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Outcome {
-    let (link, problems) = set(Kind::Vote, 2);
+    let (link, problems) = practice_set(Kind::Vote, 2);
     let problem = &problems[0];
     let Response::Vote(mut wrong) = problem.key().clone() else { panic!("a vote") };
     wrong.vote_granted = wrong.vote_granted.map(|granted| !granted);
     let Ok(Checked::Incomplete(prompt)) = problem.check(&problem.initial_response()) else {
         panic!("the initial response is incomplete");
     };
-    let story = async |page: &Page| {
+
+    let scenario = async |page: &Page| {
+        // Checking the unfilled form only prompts for what's missing.
         page.click("button", "Check answer").await?;
         page.wait_for_text(&prompt).await?;
         page.click("button", "Practice menu").await?;
-        shows_progress(page, Kind::Vote, "In progress").await?;
+        wait_for_progress(page, Kind::Vote, "In progress").await?;
         page.click("button", "Continue").await?;
 
-        answer(page, problem, &Response::Vote(wrong)).await?;
+        // The wrong vote is marked and counted, and a similar problem is added to the set.
+        submit_response(page, problem, &Response::Vote(wrong)).await?;
         page.wait_for_text_in("region", "Feedback", "Correct answer:").await?;
         let marked = "return [...document.querySelectorAll('.practice-wrong')]
             .map(tag => tag.parentElement.querySelector('legend').textContent).join()";
@@ -186,20 +200,20 @@ async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Out
         page.wait_for_text("problem 2 of 3").await?;
         Ok(())
     };
-    Window::PHONE.open(&link, story).await
+    Window::PHONE.open(&link, scenario).await
 }
 
 #[tokio::test]
 async fn a_correct_answer_keeps_its_steps_folded_until_they_are_opened() -> Outcome {
-    let (link, problems) = set(Kind::Vote, 1);
+    let (link, problems) = practice_set(Kind::Vote, 1);
     let problem = &problems[0];
     let Ok(Checked::Checked(feedback)) = problem.check(problem.key()) else {
         panic!("the key is a complete response");
     };
     let first_step = &feedback.steps[0].text;
 
-    let story = async |page: &Page| {
-        answer(page, problem, problem.key()).await?;
+    let scenario = async |page: &Page| {
+        submit_response(page, problem, problem.key()).await?;
         assert!(!page.text_of("region", "Feedback").await?.contains(first_step));
 
         page.tab_to("summary", feedback.steps_title).await?;
@@ -207,24 +221,27 @@ async fn a_correct_answer_keeps_its_steps_folded_until_they_are_opened() -> Outc
         page.wait_for_text_in("region", "Feedback", first_step).await?;
         Ok(())
     };
-    Window::LAPTOP.open(&link, story).await
+    Window::LAPTOP.open(&link, scenario).await
 }
 
 #[tokio::test]
 async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Outcome {
-    let (link, problems) = set(Kind::Append, 1);
+    let (link, problems) = practice_set(Kind::Append, 1);
     let problem = &problems[0];
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
+        // Kill n2, so that the user's cluster can be recognized later.
         page.click("button", "Exit practice").await?;
         page.click_node_button(2, "Kill").await?;
+
         page.click("button", "Lessons").await?;
         page.click("button", "Practice").await?;
         page.wait_for_focus("heading", "Practice being a Raft node").await?;
         // This shortcut would restart n2 if it reached the hidden cluster.
         page.press_keys("u").await?;
         page.click("button", "Continue").await?;
-        answer(page, problem, problem.key()).await?;
+        submit_response(page, problem, problem.key()).await?;
 
+        // Watch the problem by keyboard, and return to its feedback.
         page.tab_to("button", "Watch it in the cluster").await?;
         page.press_keys(" ").await?;
         page.wait_for_focus("button", "Deliver the message").await?;
@@ -234,84 +251,97 @@ async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Out
         page.press_keys(Key::Enter).await?;
         page.wait_for_focus("heading", &headline(problem, problem.key())).await?;
 
+        // The user's cluster still has seven nodes, and n2 is still down.
         page.click("button", "Exit practice").await?;
         page.find("button", "Restart n2").await?;
         page.find("group", "n7").await?;
         Ok(())
     };
-    Window::LAPTOP.open(&format!("{link}&nodes=7&seed=1"), story).await
+    Window::LAPTOP.open(&format!("{link}&nodes=7&seed=1"), scenario).await
 }
 
 #[tokio::test]
 async fn watching_an_outdated_reply_shows_that_the_leader_ignores_it() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
+        // In this problem, the leader receives a reply from an earlier term.
         page.click("button", "Check answer").await?;
         page.click("button", "Watch it in the cluster").await?;
         page.wait_for_text("reply from term").await?;
+
         page.click("button", "Deliver the message").await?;
         page.wait_for_text("so it ignored").await?;
         page.wait_for_text_in("region", "Practice problem", "matchIndex").await?;
         Ok(())
     };
-    Window::LAPTOP.open("?practice=leader&problem=7-4242&generator=1", story).await
+    Window::LAPTOP.open("?practice=leader&problem=7-4242&generator=1", scenario).await
 }
 
 #[tokio::test]
 async fn a_problem_about_whole_logs_opens_on_the_blackboard() -> Outcome {
-    let (link, problems) = set(Kind::Winners, 1);
-    let story = async |page: &Page| {
-        answer(page, &problems[0], problems[0].key()).await?;
+    let (link, problems) = practice_set(Kind::Winners, 1);
+    let scenario = async |page: &Page| {
+        submit_response(page, &problems[0], problems[0].key()).await?;
+
         page.click("button", "See it on the blackboard").await?;
         page.find("region", "Who can win?").await?;
+
         page.click("button", "Back to the problem").await?;
         page.find("region", "Feedback").await?;
         Ok(())
     };
-    Window::LAPTOP.open(&link, story).await
+    Window::LAPTOP.open(&link, scenario).await
 }
 
 #[tokio::test]
 async fn the_set_survives_a_reload_and_two_tabs_share_their_progress() -> Outcome {
-    let ((vote_link, votes), (safe_link, safes)) = (set(Kind::Vote, 2), set(Kind::Safe, 1));
-    let story = async |page: &Page| {
-        answer(page, &votes[0], votes[0].key()).await?;
+    let ((vote_link, votes), (safe_link, safes)) =
+        (practice_set(Kind::Vote, 2), practice_set(Kind::Safe, 1));
+    let scenario = async |page: &Page| {
+        // The feedback on the first problem survives a reload.
+        submit_response(page, &votes[0], votes[0].key()).await?;
         page.reload().await?;
         page.wait_for_text_in("region", "Feedback", &headline(&votes[0], votes[0].key())).await?;
         page.click("button", "Next problem").await?;
 
+        // Solve a different kind of problem in a second tab.
         let first = page.driver().window().await?;
         let second = page.driver().new_window().await?;
         page.switch_to_tab(second.clone()).await?;
         page.open_app(&safe_link).await?;
-        answer(page, &safes[0], safes[0].key()).await?;
+        submit_response(page, &safes[0], safes[0].key()).await?;
         page.click("button", "Practice menu").await?;
 
+        // Finish the first set. Both tabs then show the progress in both kinds.
         page.switch_to_tab(first.clone()).await?;
-        answer(page, &votes[1], votes[1].key()).await?;
+        submit_response(page, &votes[1], votes[1].key()).await?;
         page.click("button", "Practice menu").await?;
         for tab in [second, first] {
             page.switch_to_tab(tab).await?;
-            shows_progress(page, Kind::Vote, "2 of 2").await?;
-            shows_progress(page, Kind::Safe, "1 of 1").await?;
+            wait_for_progress(page, Kind::Vote, "2 of 2").await?;
+            wait_for_progress(page, Kind::Safe, "1 of 1").await?;
         }
         Ok(())
     };
-    Window::LAPTOP.open(&vote_link, story).await
+    Window::LAPTOP.open(&vote_link, scenario).await
 }
 
 #[tokio::test]
-async fn damaged_links_and_damaged_progress_are_reported_and_lose_nothing() -> Outcome {
-    let (link, problems) = set(Kind::Vote, 1);
-    let story = async |page: &Page| {
-        answer(page, &problems[0], problems[0].key()).await?;
+async fn damaged_links_and_corrupt_progress_are_reported_without_losing_data() -> Outcome {
+    let (link, problems) = practice_set(Kind::Vote, 1);
+    let scenario = async |page: &Page| {
+        submit_response(page, &problems[0], problems[0].key()).await?;
+
+        // An invalid link leaves the progress intact.
         for (link, error) in [
             ("?practice=vote&problem=3-", "This practice link is damaged"),
             ("?practice=mixed&set=1&count=99999999", "must have between 1 and"),
         ] {
             page.open_app(link).await?;
             page.wait_for_text(error).await?;
-            shows_progress(page, Kind::Vote, "1 of 1").await?;
+            wait_for_progress(page, Kind::Vote, "1 of 1").await?;
         }
+
+        // Progress that can't be parsed is backed up under another key.
         page.run_js(&format!("localStorage.setItem('{PROGRESS_KEY}', 'garbage')")).await?;
         page.open_app("?practice").await?;
         page.wait_for_text("couldn't be read").await?;
@@ -319,15 +349,17 @@ async fn damaged_links_and_damaged_progress_are_reported_and_lose_nothing() -> O
         assert_eq!(page.run_js(&backup).await?, "garbage");
         Ok(())
     };
-    Window::LAPTOP.open(&link, story).await
+    Window::LAPTOP.open(&link, scenario).await
 }
 
 #[tokio::test]
 async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         page.wait_for_text_in("region", "Guide", "The cluster is yours now.").await?;
         page.click("button", "Next").await?;
         page.click("button", "Solve problems").await?;
+
+        // The problem's link opens the same problem.
         page.click("button", "Get a link…").await?;
         page.find("button", "Copy link").await?;
         let statement = "return document.querySelector('#practice-form').innerText";
@@ -338,15 +370,17 @@ async fn a_lesson_leads_to_practice_and_a_link_reproduces_the_problem() -> Outco
         assert_eq!(page.run_js(statement).await?, shown);
         Ok(())
     };
-    Window::LAPTOP.open("?lesson=split-vote&step=99&speed=2000", story).await
+    Window::LAPTOP.open("?lesson=split-vote&step=99&speed=2000", scenario).await
 }
 
 #[tokio::test]
 async fn practice_works_in_the_standalone_file() -> Outcome {
-    let (link, problems) = set(Kind::Leader, 1);
+    let (link, problems) = practice_set(Kind::Leader, 1);
     let address = format!("{}{link}", save_html("practice.html", &PLAIN_HTML));
-    let story = async |page: &Page| {
-        answer(page, &problems[0], problems[0].key()).await?;
+    let scenario = async |page: &Page| {
+        submit_response(page, &problems[0], problems[0].key()).await?;
+
+        // The answer survives a reload, and the problem can be watched.
         page.reload().await?;
         page.click("button", "Watch it in the cluster").await?;
         page.click("button", "Deliver the message").await?;
@@ -354,5 +388,5 @@ async fn practice_works_in_the_standalone_file() -> Outcome {
         page.wait_for_text("1 of 1 problem solved").await?;
         Ok(())
     };
-    Window::LAPTOP.open_at(&address, story).await
+    Window::LAPTOP.open_at(&address, scenario).await
 }

@@ -8,8 +8,8 @@ use kvorum_course::{AssignedSet, Assignment};
 use kvorum_practice::Kind;
 use thirtyfour::Key;
 
+use super::assignments::answer_votes;
 use super::homework::open;
-use super::student_route::answer_votes;
 use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
@@ -21,7 +21,8 @@ const SET: &str = "Practice: Handle RequestVote (4 problems)";
 
 #[tokio::test]
 async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
-    let story = async |teacher: &Page| {
+    let scenario = async |teacher: &Page| {
+        // The teacher assigns four RequestVote problems, after trying a number that's too large.
         open(teacher, "Make an assignment").await?;
         teacher.fill("Assignment title", "Week 3").await?;
         teacher.set_checked("Add a practice set", true).await?;
@@ -33,6 +34,8 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         teacher.wait_for_text("Enter a number of practice problems between 1 and 50.").await?;
         teacher.fill("Number of problems", "4").await?;
         teacher.wait_for_text("1 part selected").await?;
+
+        // The assignment is saved as a standalone file, with version 2 of the problem generator.
         teacher.run_js(CAPTURE_DOWNLOADS).await?;
         teacher.click("button", "Save as a web page").await?;
         teacher.wait_for_text("You can now upload it or send it to others.").await?;
@@ -42,7 +45,9 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
 
         let set = AssignedSet::from_part(&Assignment::parse(handout)?.parts[0]).ok_or("no set")?;
         assert_eq!(set.problems().version(), 2);
-        let submission = solve(&save_html("practice-homework.html", handout)).await?;
+
+        // A student works on that file, and the teacher grades the submission against it.
+        let submission = solve_as_student(&save_html("practice-homework.html", handout)).await?;
         teacher.drop_files(&[("ada.txt", &submission), ("week-3.html", handout)]).await?;
         teacher.wait_for_text("week-3.html: this file was used as your assignment").await?;
         teacher.wait_for_text_in("group", "Students", "2 of 4 correct").await?;
@@ -52,14 +57,15 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         Ok(())
     };
     NEW_PROFILE
-        .open_at(&format!("{}?paused", save_html("practice-teacher.html", &PLAIN_HTML)), story)
+        .open_at(&format!("{}?paused", save_html("practice-teacher.html", &PLAIN_HTML)), scenario)
         .await
 }
 
 /// A student answers two problems correctly and one incorrectly, and hands in the unfinished set.
-async fn solve(address: &str) -> Result<String, Box<dyn Error + Send + Sync>> {
+async fn solve_as_student(address: &str) -> Result<String, Box<dyn Error + Send + Sync>> {
     let mut submission = String::new();
-    let story = async |student: &Page| {
+    let scenario = async |student: &Page| {
+        // The set can't be started without a name.
         student.click("button", &format!("Start: {SET}")).await?;
         student.wait_for_text("Enter your name before you start").await?;
         student.fill("Your name", NAME).await?;
@@ -69,12 +75,14 @@ async fn solve(address: &str) -> Result<String, Box<dyn Error + Send + Sync>> {
         student.click("button", "Back to the assignment").await?;
         student.wait_for_text_in("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
 
+        // Under a different name, the app offers to switch back to the earlier work.
         student.fill("Your name", "Ada").await?;
         student.wait_for_text("This browser also has work by “Ada Okafor”").await?;
         Axe::new().judge_both(student, "an assignment with a practice set").await?;
         student.click("button", "Switch to that name").await?;
         student.wait_for_text_in("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
 
+        // The hand-in dialog lets the student claim that work too.
         student.click("button", "Hand in a solution").await?;
         student.wait_for_text("Your best attempt at the practice set is included").await?;
         student.fill("Your name", "Ada").await?;
@@ -84,6 +92,6 @@ async fn solve(address: &str) -> Result<String, Box<dyn Error + Send + Sync>> {
         submission = saved(student, "Save as file").await?;
         Ok(())
     };
-    NEW_PROFILE.open_at(address, story).await?;
+    NEW_PROFILE.open_at(address, scenario).await?;
     Ok(submission)
 }

@@ -7,13 +7,20 @@ use thirtyfour::error::WebDriverResult;
 
 use super::homework::link;
 
+/// Two questions. The second answer to each is the correct one.
 const QUIZ: &str = "# Majorities\n#\n#id majorities\n#chapter mine\ncluster 3 seed 7\n\
     #predict How many of three nodes are a majority?\n#choice One :: wrong\n\
     #feedback One node could be cut off.\n#choice Two :: right\n#because Two is more than half.\n\
     #predict How many of five nodes are a majority?\n#choice Two :: wrong\n#choice Three :: right\n\
     #: That was all.\nwait 0s\n#after A majority is more than half.\n";
 
-async fn answer(page: &Page, question: &str, key: &str, verdict: &str) -> WebDriverResult<()> {
+/// Waits for `question`, presses the number key of an answer, and waits for `verdict`.
+async fn answer_question(
+    page: &Page,
+    question: &str,
+    key: &str,
+    verdict: &str,
+) -> WebDriverResult<()> {
     page.wait_for_text_in("region", "Guide", question).await?;
     page.find("group", "Answers").await?;
     page.press_keys(key).await?;
@@ -24,7 +31,8 @@ async fn answer(page: &Page, question: &str, key: &str, verdict: &str) -> WebDri
 async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outcome {
     Window::LAPTOP
         .open(&format!("?speed=2000#{}", walkthrough_fragment(QUIZ)), async |page| {
-            answer(page, "How many of three", "1", "One node could be cut off.").await?;
+            // A wrong answer gets its own feedback. The explanation is under *What happened*.
+            answer_question(page, "How many of three", "1", "One node could be cut off.").await?;
             assert!(!page.text_of("region", "Guide").await?.contains("Two is more than half."));
             page.click("button", "What happened").await?;
             let popover = "What happened since the question";
@@ -36,16 +44,17 @@ async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outco
             // The first result survives a reload.
             page.wait_for_text_in("region", "Guide", "How many of five").await?;
             page.reload().await?;
-            answer(page, "How many of five", "2", "Correct").await?;
+            answer_question(page, "How many of five", "2", "Correct").await?;
             page.click("button", "Next").await?;
             page.wait_for_text_in("region", "Guide", "The cluster is yours now.").await?;
             page.click("button", "Next").await?;
             page.wait_for_text_in("region", "Guide", "You answered 1 of 2 questions correctly.")
                 .await?;
 
+            // Retrying asks only the missed question, and updates the score.
             page.click("button", "Retry missed question").await?;
             page.wait_for_text_in("region", "Guide", "Question 1 of 1").await?;
-            answer(page, "How many of three", "2", "Two is more than half.").await?;
+            answer_question(page, "How many of three", "2", "Two is more than half.").await?;
             page.click("button", "Next").await?;
             let score = "You answered 2 of 2 questions correctly (1 on the first try).";
             page.wait_for_text_in("region", "Guide", score).await?;
@@ -55,7 +64,7 @@ async fn a_student_reads_the_feedback_and_retries_the_missed_question() -> Outco
         .await
 }
 
-async fn begin_part(page: &Page, part: usize) -> WebDriverResult<()> {
+async fn start_plan_part(page: &Page, part: usize) -> WebDriverResult<()> {
     let part = &LECTURE_PLANS[0].parts[part];
     page.click("button", "Lessons").await?;
     page.find("dialog", "Lessons and challenges").await?;
@@ -68,7 +77,8 @@ async fn a_lecture_plan_offers_projector_mode() -> Outcome {
     const IS_PROJECTOR: &str = "() => document.querySelector('.page[data-projector]') !== null";
     Window::LAPTOP
         .open("?seed=1&speed=2000", async |page| {
-            begin_part(page, 0).await?;
+            start_plan_part(page, 0).await?;
+
             page.click("button", "Use projector mode").await?;
             page.wait_for_js("projector mode", IS_PROJECTOR, &[]).await?;
             page.wait_until_gone("button", "Use projector mode").await?;
@@ -80,24 +90,26 @@ async fn a_lecture_plan_offers_projector_mode() -> Outcome {
 
 #[tokio::test]
 async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
-    const CODE: &str = "QR code for this link";
+    const QR_CODE: &str = "QR code for this link";
     Window::LAPTOP
         .open("?seed=1&speed=2000", async |page| {
             let plan = &LECTURE_PLANS[0];
-            begin_part(page, plan.parts.len() - 1).await?;
+            start_plan_part(page, plan.parts.len() - 1).await?;
             page.click("button", "Show the link").await?;
+
+            // The app is served locally, so there's a warning instead of a QR code.
             page.wait_for_text_in("dialog", "Homework", "This link works only on this computer.")
                 .await?;
-            assert!(page.find_all("img", CODE).await?.is_empty());
+            assert!(page.find_all("img", QR_CODE).await?.is_empty());
             let local = link(page, "Link to the homework", "#assignment=").await?;
             assert_eq!(Assignment::parse(&local).ok(), Some(plan.assignment()));
 
-            // A remote closes the dialog, and the end of the plan opens it again.
+            // Page Down closes the dialog and reopens it. With a public address, it has a QR code.
             page.press_keys(Key::PageDown + "").await?;
             page.wait_until_gone("dialog", "Homework").await?;
             page.run_js("localStorage.setItem('kvorum-home', 'example.org/k/')").await?;
             page.press_keys(Key::PageDown + "").await?;
-            page.find("img", CODE).await?;
+            page.find("img", QR_CODE).await?;
             let public = link(page, "Link to the homework", "#assignment=").await?;
             assert!(public.starts_with("https://example.org/k/#assignment="), "{public}");
             Ok(())
@@ -106,7 +118,7 @@ async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
 }
 
 #[tokio::test]
-async fn a_story_waits_for_a_prediction_and_lets_the_student_go_back_first() -> Outcome {
+async fn a_student_can_go_back_a_step_before_answering_a_question() -> Outcome {
     Window::LAPTOP
         .open("?lesson=log-on-disk&step=4&speed=2000", async |page| {
             page.find("group", "Answers").await?;
@@ -115,7 +127,7 @@ async fn a_story_waits_for_a_prediction_and_lets_the_student_go_back_first() -> 
             page.wait_for_focus("button", "Next").await?;
 
             page.click("button", "Next").await?;
-            answer(page, "Which property", "3", "lost your write in the crash").await?;
+            answer_question(page, "Which property", "3", "lost your write in the crash").await?;
             Ok(())
         })
         .await
@@ -126,8 +138,9 @@ async fn a_lesson_shows_the_history_only_during_the_steps_that_discuss_it() -> O
     const CHART: &str = "Scrollable chart of operations";
     Window::LAPTOP
         .open("?lesson=linearizability&step=6&speed=2000", async |page| {
+            // Step 6 discusses the history, so its chart replaces the cluster view.
             page.find("group", CHART).await?;
-            answer(page, "still in progress", "2", "Correct").await?;
+            answer_question(page, "still in progress", "2", "Correct").await?;
             page.wait_for_text("Not linearizable").await?;
 
             page.click("button", "Next").await?;

@@ -8,8 +8,8 @@ use kvorum_practice::{Kind, Problem, ProblemSet, Response};
 use serde_json::Value;
 use thirtyfour::{By, Key};
 
-use super::homework::{link, link_where, open};
-use super::practice::enter;
+use super::homework::{link, open, wait_for_link_where};
+use super::practice::enter_response;
 use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
@@ -30,7 +30,7 @@ fn assignment(generator: u32) -> Assignment {
     Assignment { title: "Week 3".to_string(), parts, ..Assignment::default() }
 }
 
-fn query(assignment: &Assignment) -> String {
+fn assignment_query(assignment: &Assignment) -> String {
     format!("?mode=watch&speed=20000#{}", assignment.to_fragment())
 }
 
@@ -69,7 +69,7 @@ pub(super) async fn answer_votes(page: &Page, results: &[bool]) -> Outcome {
             vote.current_term = Some(99);
         }
 
-        enter(page, &problem, &Response::Vote(vote)).await?;
+        enter_response(page, &problem, &Response::Vote(vote)).await?;
         page.click("button", "Check answer").await?;
         let is_last = position + 1 == ids.len();
         page.click("button", if is_last { "See results" } else { "Next problem" }).await?;
@@ -113,29 +113,32 @@ async fn field_value(page: &Page, label: &str) -> TestResult<String> {
 }
 
 #[tokio::test]
-async fn a_set_fills_the_window_after_a_challenge_and_both_are_handed_in_together() -> Outcome {
-    let story = async |page: &Page| {
+async fn a_challenge_and_a_practice_set_are_solved_in_turn_and_handed_in_together() -> Outcome {
+    let scenario = async |page: &Page| {
         page.fill("Your name", ADA).await?;
         solve_challenge(page).await?;
         page.click("button", &format!("Next part: {SET_TITLE}")).await?;
         assert_eq!(field_value(page, "Your name").await?, ADA);
 
+        // The practice set fills the window and hides the cluster's controls.
         open_set(page, "Start").await?;
         assert!(page.bounds_of("main", "Practice").await?.width >= 1280.0);
         assert!(page.find_all("button", "Set").await?.is_empty());
         answer_and_return(page, &[true, true]).await?;
 
+        // One file contains both submissions.
         let file = save_with_main_button(page).await?;
         let names: Vec<_> = answers_in(&file).into_iter().map(|answer| answer.name).collect();
         assert_eq!(names, [ADA, ADA]);
         Axe::new().judge_both(page, "handing in a whole assignment").await?;
 
+        // Both pass when the file's text is pasted into the gradebook.
         page.press_keys(Key::Escape + "").await?;
         open(page, "Grade submissions").await?;
         paste(page, "Submission link", &file).await?;
         Ok(page.wait_for_text("2 of 2 submissions passed").await?)
     };
-    SMALL_LAPTOP.open(&query(&assignment(1)), story).await
+    SMALL_LAPTOP.open(&assignment_query(&assignment(1)), scenario).await
 }
 
 async fn paste(page: &Page, label: &str, text: &str) -> Outcome {
@@ -151,7 +154,8 @@ async fn paste(page: &Page, label: &str, text: &str) -> Outcome {
 
 #[tokio::test]
 async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
+        // The first attempt gets one of two problems right, which doesn't pass.
         page.fill("Your name", ADA).await?;
         let first = open_set(page, "Start").await?;
         answer_votes(page, &[true, false]).await?;
@@ -163,6 +167,7 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         page.wait_for_text_in("dialog", "Week 3", "Not passed. Best attempt: 2 of 2 answered")
             .await?;
 
+        // The second attempt has new problems, keeps them after a reload, and gets both wrong.
         let second = open_set(page, "New attempt").await?;
         assert_ne!(second.problem_ids(), first.problem_ids());
         page.click("button", "Back to the assignment").await?;
@@ -170,6 +175,7 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         assert_eq!(open_set(page, "Continue").await?, second);
         answer_and_return(page, &[false, false]).await?;
 
+        // The review shows the wrong term, 99, that `answer_votes` entered.
         page.click("button", "Review attempt 1").await?;
         page.find("button", "Problem 1, correct").await?;
         page.click("button", "Problem 2, wrong").await?;
@@ -180,6 +186,7 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         );
         Axe::new().judge_both(page, "a reviewed answer").await?;
 
+        // The first attempt was better, so that's the one to hand in.
         page.click("button", "Back to the assignment").await?;
         assert_eq!(hand_in_only_set(page).await?.variant(), first);
 
@@ -190,16 +197,17 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
         assert_ne!(open_set(page, "Start").await?.problem_ids(), first.problem_ids());
         Ok(())
     };
-    SMALL_LAPTOP.open(&query(&assignment(2)), story).await
+    SMALL_LAPTOP.open(&assignment_query(&assignment(2)), scenario).await
 }
 
 #[tokio::test]
 async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         page.fill("Your name", ADA).await?;
         solve_challenge(page).await?;
         page.click("button", &format!("Next part: {SET_TITLE}")).await?;
 
+        // Ben starts from scratch, and his submission doesn't include Ada's challenge.
         page.fill("Your name", "Ben Li").await?;
         page.wait_for_text("This browser also has work by “Ada Okafor”").await?;
         page.reload().await?;
@@ -209,6 +217,7 @@ async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
         assert_eq!(hand_in_only_set(page).await?.name, "Ben Li");
         page.wait_for_text("Still to do: “A quiet election”").await?;
 
+        // Ada still has her challenge, but not Ben's practice set.
         page.click("button", "Switch to that name").await?;
         page.wait_for_text_in(
             "list",
@@ -218,16 +227,17 @@ async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
         .await?;
         Ok(page.wait_for_text(&format!("Still to do: “{SET_TITLE}”")).await?)
     };
-    SMALL_LAPTOP.open(&query(&assignment(2)), story).await
+    SMALL_LAPTOP.open(&assignment_query(&assignment(2)), scenario).await
 }
 
 #[tokio::test]
 async fn a_respelled_name_keeps_its_problems() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         page.fill("Your name", "José").await?;
         let variant = open_set(page, "Start").await?;
         answer_and_return(page, &[true]).await?;
 
+        // A combining accent, capitals, and extra spaces all count as the same name.
         for spelling in ["Jose\u{301}", " JOSE "] {
             page.fill("Your name", spelling).await?;
             assert!(!page.text_of("dialog", "Week 3").await?.contains("also has work"));
@@ -239,13 +249,14 @@ async fn a_respelled_name_keeps_its_problems() -> Outcome {
         assert!(submission.is_variant_for(&submission.name));
         Ok(())
     };
-    SMALL_LAPTOP.open(&query(&assignment(1)), story).await
+    SMALL_LAPTOP.open(&assignment_query(&assignment(1)), scenario).await
 }
 
 #[tokio::test]
-async fn an_edited_assignment_keeps_its_set() -> Outcome {
+async fn renaming_an_assignment_keeps_its_practice_set() -> Outcome {
     let original = assignment(1);
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
+        // Finish the set and review it.
         page.fill("Your name", ADA).await?;
         open_set(page, "Start").await?;
         answer_and_return(page, &[true, true]).await?;
@@ -253,16 +264,17 @@ async fn an_edited_assignment_keeps_its_set() -> Outcome {
         page.find("button", "Problem 2, correct").await?;
         page.click("button", "Exit practice").await?;
 
+        // The edited assignment differs from the original only in its title.
         open(page, "Make an assignment").await?;
         page.click("button", "Edit an existing assignment…").await?;
         paste(page, "Link to edit", &original.to_fragment()).await?;
         page.fill("Assignment title", "Votes").await?;
         let edited = Assignment { title: "Votes".to_string(), ..original.clone() };
         let is_edited = |link: &str| Assignment::parse(link).as_ref() == Ok(&edited);
-        link_where(page, "Link to the assignment", is_edited).await?;
+        wait_for_link_where(page, "Link to the assignment", is_edited).await?;
         Ok(())
     };
-    SMALL_LAPTOP.open(&query(&original), story).await
+    SMALL_LAPTOP.open(&assignment_query(&original), scenario).await
 }
 
 /// Makes an assignment with two RequestVote problems, and then opens it as a student would.
@@ -282,14 +294,15 @@ async fn make_and_open_week_3(page: &Page) -> Outcome {
 }
 
 #[tokio::test]
-async fn next_years_identical_assignment_starts_afresh() -> Outcome {
-    let story = async |page: &Page| {
+async fn recreating_an_identical_assignment_starts_with_no_progress() -> Outcome {
+    let scenario = async |page: &Page| {
         make_and_open_week_3(page).await?;
         page.fill("Your name", ADA).await?;
         open_set(page, "Start").await?;
         answer_and_return(page, &[true, true]).await?;
         page.wait_for_text_in("dialog", "Week 3", "Passed. Best attempt: 2 of 2").await?;
 
+        // Remove the assignment from the address, and make another with the same settings.
         page.run_js("history.replaceState(null, '', '?paused')").await?;
         page.reload().await?;
         make_and_open_week_3(page).await?;
@@ -297,12 +310,12 @@ async fn next_years_identical_assignment_starts_afresh() -> Outcome {
         assert!(open_set(page, "Start").await?.allows_retakes());
         Ok(())
     };
-    SMALL_LAPTOP.open("?paused", story).await
+    SMALL_LAPTOP.open("?paused", scenario).await
 }
 
 #[tokio::test]
 async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
         solve_challenge(page).await?;
 
         let button = page.bounds_of("button", &format!("Next part: {SET_TITLE}")).await?;
@@ -310,7 +323,7 @@ async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
         assert!(button.y + button.height <= guide.y + guide.height, "{button:?} in {guide:?}");
         Ok(())
     };
-    Window { height: 664, ..Window::PHONE }.open(&query(&assignment(2)), story).await
+    Window { height: 664, ..Window::PHONE }.open(&assignment_query(&assignment(2)), scenario).await
 }
 
 #[tokio::test]
@@ -320,7 +333,8 @@ async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outco
     const SUBMISSIONS: &str = include_str!("../../recorded/0.6.0/answers-zoe.txt");
 
     let site = Site::start().await;
-    let story = async |page: &Page| {
+    let scenario = async |page: &Page| {
+        // Restore what version 0.6.0 stored. The submissions match the ones that it saved.
         page.run_js(&format!(
             "for (const item of ({STORAGE}).origins[0].localStorage) localStorage[item.name] = item.value"
         ))
@@ -330,10 +344,11 @@ async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outco
         page.wait_for_text("1 of 3 parts done").await?;
         assert_eq!(answers_in(&save_with_main_button(page).await?), answers_in(SUBMISSIONS));
 
+        // The set continues with its fifth problem.
         page.click("button", "Show my assignment").await?;
         page.click("button", "Continue: Practice: 8 mixed problems").await?;
         let fifth = Problem::generate(current_variant(page).await?.problem_ids()[4])?;
-        enter(page, &fifth, fifth.key()).await?;
+        enter_response(page, &fifth, fifth.key()).await?;
         page.click("button", "Check answer").await?;
         page.click("button", "Back to the assignment").await?;
         page.wait_for_text("5 of 8 answered, 4 correct").await?;
@@ -347,5 +362,5 @@ async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outco
         page.reload().await?;
         Ok(page.wait_for_text("problem 5 of 8").await?)
     };
-    SMALL_LAPTOP.open_at(&site.blank_page_url(), story).await
+    SMALL_LAPTOP.open_at(&site.blank_page_url(), scenario).await
 }

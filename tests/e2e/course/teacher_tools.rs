@@ -8,27 +8,31 @@ use kvorum_course::{Answer, Assignment, EXERCISES, Entry, Part};
 use roxmltree::{Document, ParsingOptions};
 use thirtyfour::Key;
 
-use super::homework::{choose_file, link, link_where, open};
-use super::stages::press;
+use super::exercises::press_button;
+use super::homework::{choose_file, link, open, wait_for_link_where};
 use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
 #[tokio::test]
-async fn a_student_who_is_stuck_at_a_locked_challenge_is_seen_on_the_desk() -> Outcome {
+async fn an_unsolved_attempt_at_a_locked_challenge_appears_in_the_gradebook() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
+            // The teacher assigns two challenges and locks their solutions.
             open(page, "Make an assignment").await?;
             page.set_checked("One copy is not enough", true).await?;
             page.set_checked("Two nodes believe they lead", true).await?;
             let minutes = |id| Entry::named(id).map_or(0, Entry::minutes);
-            let sum = minutes("one-copy") + minutes("two-believe");
-            page.wait_for_text(&format!("2 parts selected (about {sum} minutes)")).await?;
+            let total_minutes = minutes("one-copy") + minutes("two-believe");
+            page.wait_for_text(&format!("2 parts selected (about {total_minutes} minutes)"))
+                .await?;
             page.set_checked("Lock the solutions", true).await?;
             let is_locked = |link: &str| {
                 link.contains("#assignment=")
                     && Assignment::parse(link).is_ok_and(|parsed| parsed.locks_solutions)
             };
-            let assignment = link_where(page, "Link to the assignment", is_locked).await?;
+            let assignment = wait_for_link_where(page, "Link to the assignment", is_locked).await?;
+
+            // A student can't see the solution, takes a hint, and hands in a failed attempt.
             page.open_app_at(&assignment).await?;
             page.click("button", "Start: Two nodes believe they lead").await?;
             assert!(!page.find("button", "Solution locked").await?.is_enabled().await?);
@@ -39,41 +43,56 @@ async fn a_student_who_is_stuck_at_a_locked_challenge_is_seen_on_the_desk() -> O
             let answer = link(page, "Link to your submission", "#answer=").await?;
             assert!(Answer::parse(&answer)?.minutes.is_some());
             page.press_keys(Key::Escape + "").await?;
+
+            // A challenge that wasn't assigned stays unlocked.
             page.open_app("?seed=42&paused&challenge=quiet-election").await?;
             page.find("button", "Show the solution").await?;
-            desk(page, &answer, &assignment).await
+
+            check_gradebook(page, &answer, &assignment).await
         })
         .await
 }
 
-async fn desk(page: &Page, answer: &str, assignment: &str) -> Outcome {
+/// Grades a class in which two students handed in the same failed attempt and one handed in
+/// nothing.
+async fn check_gradebook(page: &Page, answer: &str, assignment: &str) -> Outcome {
     open(page, "Grade submissions").await?;
     let table = format!("Name;Link\nAda;{answer}\nBob;{answer}\nCleo;\n");
     choose_file(page, "stuck.csv", &table).await?;
-    let words = "Of 3 students: 2 didn't pass, 1 handed nothing in.";
-    page.wait_for_text_in("list", "Where students struggled", words).await?;
+
+    let summary = "Of 3 students: 2 didn't pass, 1 handed nothing in.";
+    page.wait_for_text_in("list", "Where students struggled", summary).await?;
     page.wait_for_text_in("group", "Students", "min, 1 hint").await?;
+
+    // A truncated assignment link is reported.
     page.fill("Assignment link (to count only assigned tasks)", &assignment[..80]).await?;
     page.wait_for_text("This link is damaged").await?;
     Axe::new().judge_both(page, "the desk").await?;
+
+    // The most common mistake opens the run in which the student killed n2.
     page.click("button", "Show this mistake: Two nodes believe they lead").await?;
     page.wait_for_text("You're viewing the end of the submitted run").await?;
     page.wait_for_text_in("group", "n2", "Down").await?;
     Ok(())
 }
 
-/// The other tests ask for all panels, but a link from a teacher comes without a query.
+/// Most tests show every panel, but a teacher's link opens the app in watch mode.
 #[tokio::test]
-async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
+async fn assignments_and_submissions_open_in_watch_mode() -> Outcome {
     let parts = vec![Part::Known(EXERCISES[0].slug())];
     let fragment = Assignment { parts, ..Assignment::default() }.to_fragment();
     let site = Site::start().await;
     Window::LAPTOP
         .open_at(&format!("{}?mode=watch&seed=1#{fragment}", site.url()), async |page| {
+            // The assignment is in the address when the app loads.
             page.wait_for_text_in("dialog", "My assignment", "0 of 1 part done").await?;
+
+            // The assignment is added to the address afterward.
             page.open_app("?mode=watch&seed=2&paused").await?;
             page.run_js(&format!("location.hash = '{fragment}'")).await?;
             page.find("dialog", "My assignment").await?;
+
+            // Submissions are dropped on the app.
             page.open_app("?mode=watch&seed=3&paused").await?;
             page.drop_files(&[("Ada.txt", "I could not do it."), ("Bob.txt", "")]).await?;
             page.wait_for_text("0 of 2 submissions passed").await?;
@@ -83,15 +102,16 @@ async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
 }
 
 #[tokio::test]
-async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard() -> Outcome {
+async fn exercises_are_graded_incrementally_and_their_mistakes_open_by_keyboard() -> Outcome {
     let (store, vote) = (&EXERCISES[0], &EXERCISES[3]);
     let site = Site::start_holding_files("code-engine", HoldMode::NotFound).await;
     Window::LAPTOP
         .open_at(&format!("{}?seed=42&paused", site.url()), async |page| {
+            // Grading fails while the engine is missing, and can be retried once it's available.
             page.drop_files(&[("week-3.csv", &sample_submissions_csv())]).await?;
             page.wait_for_text("Can't grade because the JavaScript engine didn't load").await?;
             site.set_hold_mode(HoldMode::Serve);
-            press(page, "Try again").await?;
+            press_button(page, "Try again").await?;
             page.wait_for_text("3 of 8 submissions passed").await?;
             page.wait_for_text_in(
                 "list",
@@ -100,9 +120,9 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
             )
             .await?;
 
-            // Only the new program is played.
-            let count = "window.hired = 0; window.Worker = class extends Worker { \
-                constructor(...all) { super(...all); hired += 1; } }";
+            // When a late submission is added, only one worker is started, for the new program.
+            let count = "window.workerCount = 0; window.Worker = class extends Worker { \
+                constructor(...all) { super(...all); workerCount += 1; } }";
             page.run_js(count).await?;
             let late = submission_link(&exercise_submission(
                 store,
@@ -111,18 +131,21 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
             page.drop_files(&[("Niklaus.txt", &late)]).await?;
             page.wait_for_text("4 of 9 submissions passed").await?;
             page.wait_for_text_in("group", "Students", "Niklaus.txt 1 of 3").await?;
-            assert_eq!(page.run_js("return hired").await?, 1);
+            assert_eq!(page.run_js("return workerCount").await?, 1);
 
-            press(page, &format!("Show this mistake: {}", store.heading())).await?;
-            press(page, "Run the program").await?;
-            // No property is broken, so only the notice tells what is wrong.
-            let gaps = exercise_submission(store, &store.start()).trial().expect("a program");
-            let why = native_verdict(&gaps).failed.expect("the gaps fail");
+            // Open the class's mistake in the first exercise.
+            press_button(page, &format!("Show this mistake: {}", store.heading())).await?;
+            press_button(page, "Run the program").await?;
+            // The starter program violates no property, so only the notice says why it failed.
+            let starter = exercise_submission(store, &store.start()).trial().expect("a program");
+            let why = native_verdict(&starter).failed.expect("the starter program fails");
             page.wait_for_text(&format!("Not passed: {why}.").replace('`', "\"")).await?;
             page.wait_for_program(&store.start()).await?;
-            press(page, "Lessons").await?;
-            press(page, "Grade submissions").await?;
-            press(page, &format!("Show this mistake: {}", vote.heading())).await?;
+
+            // The mistake in the voting exercise is traced to a line.
+            press_button(page, "Lessons").await?;
+            press_button(page, "Grade submissions").await?;
+            press_button(page, &format!("Show this mistake: {}", vote.heading())).await?;
             page.click("button", "Run the program").await?;
             page.wait_for_marked_line("wrong", "this.votedFor = from").await?;
             Ok(())
@@ -131,14 +154,16 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
 }
 
 #[tokio::test]
-async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outcome {
+async fn a_worksheet_is_saved_with_or_without_its_answer_key() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.run_js(CAPTURE_DOWNLOADS).await?;
             open(page, "Printable worksheets").await?;
             page.select_option("Lesson", "Stale read").await?;
+
+            // Both versions have three questions, but only the key marks the correct answers.
             let mut file = String::new();
-            for (button, keys) in [("Save worksheet", 0), ("Save with answer key", 3)] {
+            for (button, marked_answers) in [("Save worksheet", 0), ("Save with answer key", 3)] {
                 file = saved(page, button).await?;
                 let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
                 let sheet = Document::parse_with_options(&file, options)?;
@@ -146,9 +171,11 @@ async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outc
                     sheet.descendants().filter(|it| it.attribute("class") == Some(class)).count()
                 };
                 assert!(file.contains("<h1>Stale read</h1>"));
-                assert_eq!((count("question"), count("right")), (3, keys));
+                assert_eq!((count("question"), count("right")), (3, marked_answers));
             }
             Axe::new().judge_both(page, "sheets to print").await?;
+
+            // The saved answer key opens on its own and fits the width of a phone.
             let path = files::output_path("sheet.html");
             std::fs::write(&path, file)?;
             page.load_url(&format!("file://{}", path.display())).await?;
